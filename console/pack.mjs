@@ -9,6 +9,8 @@ const BUILD = "node_modules/.cache/console";
 const DIST = "dist";
 /** build.sh and api/build.rs take this file's Brotli copy as proof of a complete build, so it is written last. */
 const ENTRY = "app.js";
+/** main.tsx imports this module when the catalogue has loaded. */
+const START = "src/shell/start.tsx";
 const BUDGET_BYTES = 300_000;
 
 const isServed = (name) => !name.startsWith(".") && statSync(join(BUILD, name)).isFile();
@@ -23,10 +25,12 @@ function scriptBytes(keys) {
   return [...needed].reduce((sum, key) => sum + compressed.get(manifest[key].file).length, 0);
 }
 
-/** A link can lead to any page, so each page counts as a first page. */
+/** A link can lead to any page, so each page counts as a first page, together with the largest catalogue. */
 function checkBudget() {
   const pages = Object.keys(manifest).filter((key) => manifest[key].isDynamicEntry && key.endsWith(".tsx"));
-  const sizes = pages.map((page) => ({ page, bytes: scriptBytes(["index.html", page]) }));
+  const catalogues = Object.keys(manifest).filter((key) => key.startsWith("src/i18n/catalogues/"));
+  const catalogueBytes = Math.max(0, ...catalogues.map((key) => scriptBytes([key])));
+  const sizes = pages.map((page) => ({ page, bytes: scriptBytes(["index.html", START, page]) + catalogueBytes }));
   const { page, bytes } = sizes.reduce((largest, size) => (size.bytes > largest.bytes ? size : largest));
   const summary = `the largest first page, ${page}, needs ${bytes} of ${BUDGET_BYTES} bytes of compressed script`;
   if (bytes > BUDGET_BYTES) throw new Error(summary);

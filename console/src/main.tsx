@@ -2,30 +2,7 @@ import "@mantine/core/styles.css";
 import "./shell/shell.css";
 import "./kit/kit.css";
 import "./kit/table/table.css";
-import { QueryClientProvider } from "@tanstack/react-query";
-import { StrictMode, Suspense, lazy } from "react";
-import { createRoot } from "react-dom/client";
-import { queryClient } from "./api/cache";
-import { App } from "./shell/App";
+import { loadCatalogue } from "./i18n";
 
-const Signup = lazy(() => import("./signup/Signup"));
-const SsoCallback = lazy(() => import("./auth/SsoCallback"));
-const LineTest = lazy(() => import("./line-test/Prospect"));
-/** The pages that run in place of the console. */
-const PUBLIC_PAGES = [
-  [/^\/signup\/?$/, Signup],
-  [/^\/sso\//, SsoCallback],
-  [/^\/line-test\//, LineTest],
-] as const;
-const PublicPage = PUBLIC_PAGES.find(([path]) => path.test(location.pathname))?.[1];
-
-const root = document.getElementById("root");
-if (root) {
-  createRoot(root).render(
-    <StrictMode>
-      <QueryClientProvider client={queryClient}>
-        <Suspense>{PublicPage ? <PublicPage /> : <App />}</Suspense>
-      </QueryClientProvider>
-    </StrictMode>,
-  );
-}
+// Modules translate their constants when they are imported, so the catalogue comes first.
+void loadCatalogue().then(() => import("./shell/start"));

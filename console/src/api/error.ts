@@ -1,3 +1,4 @@
+import { t } from "../i18n";
 import type { Schemas } from "./types";
 
 /** An error response of the API (RFC 9457). The status is 0 if no node responded. */
@@ -15,7 +16,7 @@ export class ApiError extends Error {
 
   /** The error for a name or key that is taken. */
   static alreadyInUse(field: string): ApiError {
-    return new ApiError(409, "is already in use", field, [], "conflict", "duplicate");
+    return new ApiError(409, t("is already in use"), field, [], "conflict", "duplicate");
   }
 
   /** The same error, at another field of a form. */
@@ -29,9 +30,9 @@ export class EditConflict extends Error {}
 
 export async function toApiError(response: Response): Promise<ApiError | EditConflict> {
   const problem: Partial<Schemas["Problem"]> & { code?: string } = await response.json().catch(() => ({}));
-  const detail = problem.detail ?? `The server responded with status ${response.status}`;
+  const detail = problem.detail ?? t("The server responded with status {status}", { status: response.status });
   if (problem.code === "precondition_failed" && problem.field === "If-Match")
-    return new EditConflict("Somebody else has changed or deleted this in the meantime, so nothing was saved");
+    return new EditConflict(t("Somebody else has changed or deleted this in the meantime, so nothing was saved"));
   const { field, errors, code, reason } = problem;
   return new ApiError(response.status, detail, field ?? undefined, errors, code, reason ?? undefined);
 }
@@ -44,6 +45,6 @@ export function errorText(error: unknown, subject?: string): string {
   const field = error instanceof ApiError ? error.field?.split(/[ .]/).at(-1)?.replaceAll("_", " ") : undefined;
   const isPredicate =
     error instanceof ApiError && error.reason !== undefined && (error.code === "invalid_value" || field !== undefined);
-  const text = isPredicate ? `${subject ?? field ?? "The value"} ${detail}` : detail;
+  const text = isPredicate ? `${subject ?? field ?? t("The value")} ${detail}` : detail;
   return text.charAt(0).toUpperCase() + text.slice(1) + (/[.?!]$/.test(text) ? "" : ".");
 }

@@ -1,5 +1,6 @@
 // Sends each request to a node that responds.
 
+import { t } from "../i18n";
 import { ApiError, toApiError } from "./error";
 import { encodePassword, needsPassword, withPassword } from "./password";
 
@@ -77,5 +78,5 @@ export async function send(url: string, options: SendOptions = {}): Promise<Resp
     if (response.status === 401 && token && !isLogin) connection.dispatchEvent(new Event("expired"));
     throw error;
   }
-  throw new ApiError(0, "The server does not respond. Check your connection and try again");
+  throw new ApiError(0, t("The server does not respond. Check your connection and try again"));
 }

@@ -1,4 +1,5 @@
 import { api, useSession } from "../api";
+import { t } from "../i18n";
 import { DescriptionList, Form, Page, ROLE_LABELS, SecretField, Section, formatDateTime, useForm } from "../kit";
 import { NO_PASSWORD_HINT, NewPasswordFields, checkRepeated } from "./NewPassword";
 import { SecondFactorSection } from "./SecondFactor";
@@ -9,16 +10,16 @@ function PasswordSection() {
     validate: checkRepeated,
     onSubmit: ({ present, password }) =>
       api.put("/v1/session/password", { body: { present: present || undefined, password } }),
-    success: "Your password is changed.",
+    success: t("Your password is changed."),
     // The change ends the session. This request finds that out, which brings up the login form.
     onSuccess: () => void api.get("/v1/session").catch(() => undefined),
   });
   return (
-    <Section title="Password" description="Changing your password logs you out of all browsers.">
-      <Form form={form} submitLabel="Change password" worksWhenFrozen>
+    <Section title={t("Password")} description={t("Changing your password logs you out of all browsers.")}>
+      <Form form={form} submitLabel={t("Change password")} worksWhenFrozen>
         <SecretField
           name="present"
-          label="Current password"
+          label={t("Current password")}
           description={NO_PASSWORD_HINT}
           autoComplete="current-password"
         />
@@ -31,15 +32,15 @@ function PasswordSection() {
 export default function Account() {
   const { name, email, role, phone, expires_at } = useSession();
   return (
-    <Page title="My account" width="narrow">
-      <Section title="Profile">
+    <Page title={t("My account")} width="narrow">
+      <Section title={t("Profile")}>
         <DescriptionList
           items={[
-            { label: "Name", value: name },
-            { label: "E-mail address", value: email },
-            { label: "Role", value: ROLE_LABELS[role] },
-            !!phone && { label: "Extension", value: phone.extension },
-            { label: "Session ends", value: formatDateTime(expires_at) },
+            { label: t("Name"), value: name },
+            { label: t("E-mail address"), value: email },
+            { label: t("Role"), value: ROLE_LABELS[role] },
+            !!phone && { label: t("Extension"), value: phone.extension },
+            { label: t("Session ends"), value: formatDateTime(expires_at) },
           ]}
         />
       </Section>

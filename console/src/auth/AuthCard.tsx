@@ -1,6 +1,7 @@
 import { Card, Center, Stack, Text, Title } from "@mantine/core";
 import { useDocumentTitle } from "@mantine/hooks";
 import type { ReactNode } from "react";
+import { LanguageSelect } from "../i18n/LanguageSelect";
 import { Brand } from "../shell/Brand";
 import { Theme } from "../shell/theme";
 import { useOffer } from "../signup/visitor";
@@ -33,6 +34,7 @@ export function AuthCard({
               {children}
             </Stack>
           </Card>
+          <LanguageSelect />
         </Stack>
       </Center>
     </Theme>

@@ -2,6 +2,7 @@ import { Alert, Anchor, Button, Text } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, type Schemas, type Session, api } from "../api";
 import { logIn } from "../api/session";
+import { t } from "../i18n";
 import { Form, SecretField, TextField, useForm } from "../kit";
 import { useOffer } from "../signup/visitor";
 import { AuthCard } from "./AuthCard";
@@ -20,26 +21,28 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
     onSubmit: (body) => api.post("/v1/session/password-reset", { body }),
     onSuccess: (_, body) => setSentTo(body.email),
   });
-  const back = <TextButton onClick={onBack}>Back to login</TextButton>;
+  const back = <TextButton onClick={onBack}>{t("Back to login")}</TextButton>;
   if (sentTo) {
-    const description =
-      `If ${sentTo} has an account and your provider has set up e-mail, you get a link that sets a new password. ` +
-      "If no e-mail arrives, ask your administrator or your provider for a link.";
+    const description = t(
+      "If {sentTo} has an account and your provider has set up e-mail, you get a link that sets a new " +
+        "password. If no e-mail arrives, ask your administrator or your provider for a link.",
+      { sentTo },
+    );
     return (
-      <AuthCard title="Reset link requested" description={description}>
+      <AuthCard title={t("Reset link requested")} description={description}>
         {back}
       </AuthCard>
     );
   }
   return (
     <AuthCard
-      title="Reset your password"
-      description="The link arrives only if your provider has set up e-mail. Otherwise, ask your administrator."
+      title={t("Reset your password")}
+      description={t("The link arrives only if your provider has set up e-mail. Otherwise, ask your administrator.")}
     >
       <Form form={form} submitLabel={false}>
         <TextField
           name="email"
-          label="E-mail address"
+          label={t("E-mail address")}
           type="email"
           autoComplete="username"
           required
@@ -47,7 +50,7 @@ function ForgotPassword({ email, onBack }: { email?: string; onBack: () => void 
           autoFocus
         />
         <Button type="submit" loading={form.isSubmitting}>
-          Request reset link
+          {t("Request reset link")}
         </Button>
       </Form>
       {back}
@@ -59,9 +62,9 @@ function SignupLink() {
   if (!useOffer().data) return null;
   return (
     <Text size="sm" c="dimmed" ta="center">
-      No account yet?{" "}
+      {t("No account yet?")}{" "}
       <Anchor href="/signup" inherit underline="always">
-        Sign up
+        {t("Sign up")}
       </Anchor>
     </Text>
   );
@@ -91,16 +94,23 @@ export default function Login({ notice, started, onLogin }: Props) {
   if (isForgotten) return <ForgotPassword email={form.values.email ?? undefined} onBack={() => setForgotten(false)} />;
   const required = { required: true, withAsterisk: false };
   return (
-    <AuthCard title="Log in">
+    <AuthCard title={t("Log in")}>
       {notice && <Alert color="yellow">{notice}</Alert>}
       <Form form={form} submitLabel={false}>
-        <TextField name="email" label="E-mail address" type="email" autoComplete="username" autoFocus {...required} />
-        <SecretField name="password" label="Password" autoComplete="current-password" {...required} />
+        <TextField
+          name="email"
+          label={t("E-mail address")}
+          type="email"
+          autoComplete="username"
+          autoFocus
+          {...required}
+        />
+        <SecretField name="password" label={t("Password")} autoComplete="current-password" {...required} />
         {needsCode && (
           <TextField
             name="code"
-            label="Authentication code"
-            description="Enter the six digits from your authenticator app."
+            label={t("Authentication code")}
+            description={t("Enter the six digits from your authenticator app.")}
             inputMode="numeric"
             autoComplete="one-time-code"
             autoFocus
@@ -108,10 +118,10 @@ export default function Login({ notice, started, onLogin }: Props) {
           />
         )}
         <Button type="submit" loading={form.isSubmitting}>
-          Log in
+          {t("Log in")}
         </Button>
       </Form>
-      <TextButton onClick={() => setForgotten(true)}>Forgot your password?</TextButton>
+      <TextButton onClick={() => setForgotten(true)}>{t("Forgot your password?")}</TextButton>
       <SsoButtons />
       <SignupLink />
     </AuthCard>

@@ -3,6 +3,7 @@
 import { Text } from "@mantine/core";
 import { useEffect, useState } from "react";
 import { type PasswordRequest, passwordRequests } from "../api/password";
+import { t } from "../i18n";
 import { SecretField } from "../kit/form/fields";
 import { FormDialog } from "../kit/form/Form";
 import { useForm } from "../kit/form/useForm";
@@ -18,9 +19,15 @@ function PasswordDialog({ request, onClose }: { request: PasswordRequest; onClos
     onClose();
   };
   return (
-    <FormDialog form={form} title="Confirm your password" submitLabel="Confirm" onClose={cancel} worksWhenFrozen>
-      <Text size="sm">This change grants access to the account.</Text>
-      <SecretField name="password" label="Your password" autoComplete="current-password" required data-autofocus />
+    <FormDialog
+      form={form}
+      title={t("Confirm your password")}
+      submitLabel={t("Confirm")}
+      onClose={cancel}
+      worksWhenFrozen
+    >
+      <Text size="sm">{t("This change grants access to the account.")}</Text>
+      <SecretField name="password" label={t("Your password")} autoComplete="current-password" required data-autofocus />
     </FormDialog>
   );
 }

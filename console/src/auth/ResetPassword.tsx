@@ -2,6 +2,7 @@ import { Anchor, Button } from "@mantine/core";
 import { ApiError, type Schemas, type Session } from "../api";
 import { logIn } from "../api/session";
 import { send } from "../api/transport";
+import { t } from "../i18n";
 import { Form, toast, useForm } from "../kit";
 import { AuthCard } from "./AuthCard";
 import { NewPasswordFields, checkRepeated } from "./NewPassword";
@@ -36,20 +37,20 @@ export default function ResetPassword({ token, onDone }: { token: string; onDone
     validate: checkRepeated,
     onSubmit: ({ password }) => setPassword(token, password),
     onSuccess: (outcome) => {
-      toast.success(outcome.session ? "Your password is set." : "Your password is set. Log in with it now.");
+      toast.success(outcome.session ? t("Your password is set.") : t("Your password is set. Log in with it now."));
       leave(outcome);
     },
   });
   return (
-    <AuthCard title="Choose a password">
+    <AuthCard title={t("Choose a password")}>
       <Form form={form} submitLabel={false}>
         <NewPasswordFields />
         <Button type="submit" loading={form.isSubmitting}>
-          Set password
+          {t("Set password")}
         </Button>
       </Form>
       <Anchor component="button" type="button" size="sm" onClick={() => leave({})}>
-        Back to login
+        {t("Back to login")}
       </Anchor>
     </AuthCard>
   );

@@ -1,6 +1,7 @@
 import { Button, Center, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, api } from "../api";
+import { t } from "../i18n";
 import { CopyField, FormDialog, QrCode, SecretField, Section, TextField, useAction, useForm } from "../kit";
 import { NO_PASSWORD_HINT } from "./NewPassword";
 
@@ -14,35 +15,40 @@ function save({ code, present, ...rest }: Body) {
 }
 
 const PasswordField = () => (
-  <SecretField name="password" label="Your password" description={NO_PASSWORD_HINT} autoComplete="current-password" />
+  <SecretField
+    name="password"
+    label={t("Your password")}
+    description={NO_PASSWORD_HINT}
+    autoComplete="current-password"
+  />
 );
 
 function SetUpDialog({ factor, onClose }: { factor: Schemas["SecondFactorView"]; onClose: () => void }) {
   const form = useForm<Body>({
     initial: { secret: factor.secret },
     onSubmit: save,
-    success: "Two-factor authentication is on. Your next login asks for a code.",
+    success: t("Two-factor authentication is on. Your next login asks for a code."),
     onSuccess: onClose,
   });
   return (
     <FormDialog
       form={form}
-      title="Set up two-factor authentication"
-      submitLabel="Turn on"
+      title={t("Set up two-factor authentication")}
+      submitLabel={t("Turn on")}
       onClose={onClose}
       worksWhenFrozen
     >
-      <Text size="sm">Scan this QR code with an authenticator app, or enter the setup key there.</Text>
+      <Text size="sm">{t("Scan this QR code with an authenticator app, or enter the setup key there.")}</Text>
       <Center>
-        <QrCode text={factor.uri} label="QR code for your authenticator app" />
+        <QrCode text={factor.uri} label={t("QR code for your authenticator app")} />
       </Center>
-      <CopyField label="Setup key" value={factor.secret} />
-      <TextField name="code" label="Authentication code" required {...CODE_INPUT} />
+      <CopyField label={t("Setup key")} value={factor.secret} />
+      <TextField name="code" label={t("Authentication code")} required {...CODE_INPUT} />
       <PasswordField />
       <TextField
         name="present"
-        label="Code from your previous app"
-        description="Only needed if you replace an earlier setup."
+        label={t("Code from your previous app")}
+        description={t("Only needed if you replace an earlier setup.")}
         {...CODE_INPUT}
       />
     </FormDialog>
@@ -53,17 +59,17 @@ function TurnOffDialog({ onClose }: { onClose: () => void }) {
   const form = useForm<Body>({
     initial: {},
     onSubmit: save,
-    success: "Two-factor authentication is off.",
+    success: t("Two-factor authentication is off."),
     onSuccess: onClose,
   });
   return (
     <FormDialog
       {...{ form, onClose }}
-      title="Turn off two-factor authentication"
-      submitLabel="Turn off"
+      title={t("Turn off two-factor authentication")}
+      submitLabel={t("Turn off")}
       worksWhenFrozen
     >
-      <TextField name="present" label="Authentication code" required {...CODE_INPUT} />
+      <TextField name="present" label={t("Authentication code")} required {...CODE_INPUT} />
       <PasswordField />
     </FormDialog>
   );
@@ -76,17 +82,17 @@ export function SecondFactorSection() {
   const actions = (
     <>
       <Button variant="default" loading={start.isPending} onClick={() => start.run()}>
-        Set up
+        {t("Set up")}
       </Button>
       <Button variant="subtle" onClick={() => setTurningOff(true)}>
-        Turn off
+        {t("Turn off")}
       </Button>
     </>
   );
   return (
     <Section
-      title="Two-factor authentication"
-      description="With it, each login also asks for a code from an authenticator app."
+      title={t("Two-factor authentication")}
+      description={t("With it, each login also asks for a code from an authenticator app.")}
       actions={actions}
     >
       {factor && <SetUpDialog factor={factor} onClose={() => setFactor(undefined)} />}

@@ -2,6 +2,7 @@ import { Anchor, Button, Divider } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { useState } from "react";
 import { ApiError, type Schemas, apiUrl } from "../api";
+import { t } from "../i18n";
 import { ErrorAlert, Form, TextField, useForm } from "../kit";
 import { ask, useAnswer } from "../signup/visitor";
 import { knownTenant, startSso } from "./sso";
@@ -15,7 +16,7 @@ function TenantForm({ onFound }: { onFound: (tenant: string) => void }) {
   const find = async ({ tenant }: { tenant: string }) => {
     const { providers } = await ask<Choices>(apiUrl(PATH, { query: { tenant } }));
     const [first, second] = providers.filter((provider) => provider.tenant);
-    if (!first) throw new ApiError(404, "No organisation with this name has single sign-on", "tenant");
+    if (!first) throw new ApiError(404, t("No organisation with this name has single sign-on"), "tenant");
     return second ? onFound(tenant) : startSso(first);
   };
   const form = useForm({ initial: { tenant: "" }, onSubmit: find });
@@ -23,14 +24,14 @@ function TenantForm({ onFound }: { onFound: (tenant: string) => void }) {
     <Form form={form} submitLabel={false}>
       <TextField
         name="tenant"
-        label="Organisation"
-        description="Enter its short name or SIP domain, or ask your administrator for the login link."
+        label={t("Organisation")}
+        description={t("Enter its short name or SIP domain, or ask your administrator for the login link.")}
         required
         withAsterisk={false}
         autoFocus
       />
       <Button type="submit" variant="default" loading={form.isSubmitting}>
-        Continue
+        {t("Continue")}
       </Button>
     </Form>
   );
@@ -49,16 +50,16 @@ export function SsoButtons() {
   };
   const askForTenant = choices.providers.some((provider) => provider.tenant) ? (
     <Anchor component="button" type="button" size="sm" onClick={() => setAsking(true)}>
-      Use another organisation
+      {t("Use another organisation")}
     </Anchor>
   ) : (
     <Button variant="default" onClick={() => setAsking(true)}>
-      Use single sign-on
+      {t("Use single sign-on")}
     </Button>
   );
   return (
     <>
-      <Divider label="or" styles={{ label: { color: "var(--mantine-color-dimmed)" } }} />
+      <Divider label={t("or")} styles={{ label: { color: "var(--mantine-color-dimmed)" } }} />
       {choices.providers.map((provider) => (
         <Button
           key={`${provider.tenant}/${provider.name}`}
@@ -66,7 +67,7 @@ export function SsoButtons() {
           loading={start.isPending && start.variables === provider}
           onClick={() => start.mutate(provider)}
         >
-          Continue with {provider.label}
+          {t("Continue with {label}", { label: provider.label })}
           {provider.tenant && ` (${provider.tenant})`}
         </Button>
       ))}

@@ -1,5 +1,6 @@
 import { Button, Center, Loader } from "@mantine/core";
 import { useEffect, useState } from "react";
+import { t } from "../i18n";
 import { ErrorAlert } from "../kit";
 import { AuthCard } from "./AuthCard";
 import { finishSso } from "./sso";
@@ -13,18 +14,18 @@ export default function SsoCallback() {
   useEffect(() => void failure.then(setError), []);
   if (!error) {
     return (
-      <AuthCard title="Logging in">
+      <AuthCard title={t("Logging in")}>
         <Center>
-          <Loader role="status" aria-label="Logging in" />
+          <Loader role="status" aria-label={t("Logging in")} />
         </Center>
       </AuthCard>
     );
   }
   return (
-    <AuthCard title="Single sign-on failed">
+    <AuthCard title={t("Single sign-on failed")}>
       <ErrorAlert error={error} />
       <Button component="a" href="/">
-        Back to login
+        {t("Back to login")}
       </Button>
     </AuthCard>
   );

@@ -1,6 +1,7 @@
 // A single sign-on in the browser. The tab keeps the login's ticket while the user is at the identity provider.
 
 import { ApiError, type Schemas } from "../api";
+import { t } from "../i18n";
 import { ask } from "../signup/visitor";
 
 const STARTED = "tandem.sso";
@@ -24,7 +25,7 @@ export async function finishSso() {
   const [url, started] = [location.href, JSON.parse(sessionStorage.getItem(STARTED) ?? "null")];
   sessionStorage.removeItem(STARTED);
   history.replaceState(null, "", location.pathname);
-  if (!started) throw new ApiError(401, "This login did not start in this browser tab. Start it again");
+  if (!started) throw new ApiError(401, t("This login did not start in this browser tab. Start it again"));
   await ask("/v1/session/sso/callback", { ticket: started.ticket, url });
   if (started.tenant) localStorage.setItem(TENANT, started.tenant);
   location.replace(started.page);

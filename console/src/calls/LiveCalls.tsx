@@ -2,6 +2,7 @@ import { Button, Group } from "@mantine/core";
 import { PhoneCall } from "lucide-react";
 import { useState } from "react";
 import { useSession } from "../api";
+import { t } from "../i18n";
 import { DataTable, Page, StatusBadge, formatTime } from "../kit";
 import { OriginateDialog } from "./control/dialogs";
 import { CustomerLink, Party } from "./display";
@@ -11,9 +12,9 @@ import { scopedPath, useScope } from "./scope";
 const States = ({ call }: { call: LiveCall }) => (
   <Group gap={6}>
     <CallState call={call} />
-    {call.legs.some((leg) => leg.muted) && <StatusBadge tone="warning">Muted</StatusBadge>}
-    {call.legs.some((leg) => leg.at_mobile) && <StatusBadge tone="info">On a mobile</StatusBadge>}
-    {call.recording && <StatusBadge tone="neutral">Recording</StatusBadge>}
+    {call.legs.some((leg) => leg.muted) && <StatusBadge tone="warning">{t("Muted")}</StatusBadge>}
+    {call.legs.some((leg) => leg.at_mobile) && <StatusBadge tone="info">{t("On a mobile")}</StatusBadge>}
+    {call.recording && <StatusBadge tone="neutral">{t("Recording")}</StatusBadge>}
   </Group>
 );
 
@@ -23,7 +24,7 @@ function OriginateButton({ tenant }: { tenant: string }) {
   if (!phone && (role === "user" || role === "supervisor")) return null;
   return (
     <>
-      <Button onClick={() => setOpen(true)}>Place a call</Button>
+      <Button onClick={() => setOpen(true)}>{t("Place a call")}</Button>
       {isOpen && <OriginateDialog tenant={tenant} onClose={() => setOpen(false)} />}
     </>
   );
@@ -34,33 +35,35 @@ export default function LiveCalls() {
   const isOperator = useSession().role === "operator";
   return (
     <Page
-      title="Live calls"
-      description="The calls that are ringing or connected right now. Open a call to hold, mute or transfer its parties."
+      title={t("Live calls")}
+      description={t(
+        "The calls that are ringing or connected right now. Open a call to hold, mute or transfer its parties.",
+      )}
       actions={tenant && <OriginateButton tenant={tenant} />}
     >
       <DataTable
         list={tenant ? "/v1/tenants/{tenant}/calls" : "/v1/calls"}
-        label="Live calls"
-        search={tenant ? "Number" : "Number or customer"}
+        label={t("Live calls")}
+        search={tenant ? t("Number") : t("Number or customer")}
         defaultSort="-start"
         every={3_000}
         csv={["start", "tenant", "from", "to", "state", "answer", "node", "id"]}
         rowKey={(call) => call.id}
         rowHref={(call) => scopedPath(tenant, "calls", call.id)}
         columns={[
-          { header: "Started", sort: "start", cell: (call) => formatTime(call.start) },
-          !tenant && { header: "Customer", sort: "tenant", cell: (call) => <CustomerLink tenant={call.tenant} /> },
-          { header: "From", sort: "from", cell: (call) => <Party number={call.from} name={call.from_name} /> },
+          { header: t("Started"), sort: "start", cell: (call) => formatTime(call.start) },
+          !tenant && { header: t("Customer"), sort: "tenant", cell: (call) => <CustomerLink tenant={call.tenant} /> },
+          { header: t("From"), sort: "from", cell: (call) => <Party number={call.from} name={call.from_name} /> },
           { header: "To", sort: "to", cell: (call) => <Party number={call.to} /> },
-          { header: "State", sort: "state", cell: (call) => <States call={call} /> },
-          { header: "Duration", align: "right", cell: (call) => <Elapsed call={call} /> },
-          isOperator && { header: "Node", sort: "node", secondary: true, cell: (call) => call.node },
+          { header: t("State"), sort: "state", cell: (call) => <States call={call} /> },
+          { header: t("Duration"), align: "right", cell: (call) => <Elapsed call={call} /> },
+          isOperator && { header: t("Node"), sort: "node", secondary: true, cell: (call) => call.node },
           { header: "", cell: (call) => <HangUpButton call={call} size="xs" /> },
         ]}
         empty={{
           icon: PhoneCall,
-          title: "No active calls",
-          description: "A call appears here as soon as it starts, and moves to the call records when it ends.",
+          title: t("No active calls"),
+          description: t("A call appears here as soon as it starts, and moves to the call records when it ends."),
         }}
       />
     </Page>

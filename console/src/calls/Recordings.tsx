@@ -1,5 +1,6 @@
 import { Mic } from "lucide-react";
 import { useGet, useMay, useTenant } from "../api";
+import { t } from "../i18n";
 import { DataTable, Page, tenantPath } from "../kit";
 import { recordingColumns } from "./recordingColumns";
 
@@ -9,19 +10,19 @@ export default function Recordings() {
   const settings = useGet("/v1/tenants/{tenant}", { path: { tenant }, enabled: may("GET /v1/tenants/{tenant}") }).data;
   const description =
     settings && !settings.recording
-      ? "Call recording is turned off for this account. The provider turns it on in the account's settings."
-      : "A call is recorded if its extension or queue is set to record, or if somebody starts a recording.";
+      ? t("Call recording is turned off for this account. The provider turns it on in the account's settings.")
+      : t("A call is recorded if its extension or queue is set to record, or if somebody starts a recording.");
   return (
-    <Page title="Recordings" description="Play or download recorded calls. The audit log notes each access.">
+    <Page title={t("Recordings")} description={t("Play or download recorded calls. The audit log notes each access.")}>
       <DataTable
         list="/v1/tenants/{tenant}/recordings"
-        label="Recordings"
-        search="Number, name or queue"
+        label={t("Recordings")}
+        search={t("Number, name or queue")}
         defaultSort="-start"
         columns={recordingColumns(tenant)}
         rowKey={(one) => one.id}
         rowHref={(one) => tenantPath(tenant, "calls", one.call)}
-        empty={{ icon: Mic, title: "No recordings yet", description }}
+        empty={{ icon: Mic, title: t("No recordings yet"), description }}
       />
     </Page>
   );

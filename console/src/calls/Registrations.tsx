@@ -3,15 +3,16 @@
 import { Text } from "@mantine/core";
 import { ShieldCheck, Smartphone } from "lucide-react";
 import { useSession } from "../api";
+import { t } from "../i18n";
 import { DataTable, Page, PageTabs, StatusBadge, formatNumber, formatRelative, humanize } from "../kit";
 import { CustomerLink } from "./display";
 import { useScope } from "./scope";
 
 const STATES = [
-  { value: "ok", label: "Online", tone: "good" },
-  { value: "asleep", label: "Asleep", tone: "info" },
-  { value: "unproven", label: "Unconfirmed", tone: "warning" },
-  { value: "unreachable", label: "Unreachable", tone: "bad" },
+  { value: "ok", label: t("Online"), tone: "good" },
+  { value: "asleep", label: t("Asleep"), tone: "info" },
+  { value: "unproven", label: t("Unconfirmed"), tone: "warning" },
+  { value: "unreachable", label: t("Unreachable"), tone: "bad" },
 ] as const;
 
 function State({ state }: { state: string }) {
@@ -24,24 +25,24 @@ function Registered({ tenant }: { tenant?: string }) {
   return (
     <DataTable
       list={tenant ? "/v1/tenants/{tenant}/registrations" : "/v1/registrations"}
-      label="Registrations"
-      search="Extension, address or phone model"
-      filters={[{ field: "state", label: "State", options: [...STATES] }]}
+      label={t("Registrations")}
+      search={t("Extension, address or phone model")}
+      filters={[{ field: "state", label: t("State"), options: [...STATES] }]}
       rowKey={(one) => `${one.tenant} ${one.number} ${one.contact}`}
       columns={[
-        { header: "Extension", sort: "number", cell: (one) => one.number },
-        !tenant && { header: "Customer", sort: "tenant", cell: (one) => <CustomerLink tenant={one.tenant} /> },
-        { header: "State", sort: "state", cell: (one) => <State state={one.state} /> },
-        { header: "Phone", sort: "user_agent", cell: (one) => one.user_agent },
-        { header: "Source address", cell: (one) => <span title={one.contact}>{one.received}</span> },
-        { header: "Transport", sort: "transport", secondary: true, cell: (one) => one.transport.toUpperCase() },
-        isOperator && { header: "Node", sort: "node", secondary: true, cell: (one) => one.node },
-        { header: "Expires", sort: "expires_at", secondary: true, cell: (one) => formatRelative(one.expires_at) },
+        { header: t("Extension"), sort: "number", cell: (one) => one.number },
+        !tenant && { header: t("Customer"), sort: "tenant", cell: (one) => <CustomerLink tenant={one.tenant} /> },
+        { header: t("State"), sort: "state", cell: (one) => <State state={one.state} /> },
+        { header: t("Phone"), sort: "user_agent", cell: (one) => one.user_agent },
+        { header: t("Source address"), cell: (one) => <span title={one.contact}>{one.received}</span> },
+        { header: t("Transport"), sort: "transport", secondary: true, cell: (one) => one.transport.toUpperCase() },
+        isOperator && { header: t("Node"), sort: "node", secondary: true, cell: (one) => one.node },
+        { header: t("Expires"), sort: "expires_at", secondary: true, cell: (one) => formatRelative(one.expires_at) },
       ]}
       empty={{
         icon: Smartphone,
-        title: "No phone is registered",
-        description: "If a phone is set up and does not appear here, look for it under Failed registrations.",
+        title: t("No phone is registered"),
+        description: t("If a phone is set up and does not appear here, look for it under Failed registrations."),
       }}
     />
   );
@@ -63,23 +64,23 @@ function Refused({ tenant }: { tenant?: string }) {
     <DataTable
       id="failed"
       list={tenant ? "/v1/tenants/{tenant}/registrations/refused" : "/v1/registrations/refused"}
-      label="Failed registrations"
-      search="User, address or phone model"
+      label={t("Failed registrations")}
+      search={t("User, address or phone model")}
       defaultSort="-last"
       rowKey={(one) => `${one.user} ${one.from} ${one.why}`}
       columns={[
-        { header: "SIP user", sort: "user", cell: (one) => one.user },
-        !tenant && { header: "Customer", sort: "tenant", cell: (one) => <CustomerLink tenant={one.tenant} /> },
-        { header: "Reason", sort: "why", cell: (one) => <Reason why={one.why} advice={one.advice} /> },
-        { header: "Phone", secondary: true, cell: (one) => one.user_agent },
-        { header: "Source address", cell: (one) => one.from },
-        { header: "Attempts", sort: "count", align: "right", cell: (one) => formatNumber(one.count) },
-        { header: "Last attempt", sort: "last", cell: (one) => formatRelative(one.last) },
+        { header: t("SIP user"), sort: "user", cell: (one) => one.user },
+        !tenant && { header: t("Customer"), sort: "tenant", cell: (one) => <CustomerLink tenant={one.tenant} /> },
+        { header: t("Reason"), sort: "why", cell: (one) => <Reason why={one.why} advice={one.advice} /> },
+        { header: t("Phone"), secondary: true, cell: (one) => one.user_agent },
+        { header: t("Source address"), cell: (one) => one.from },
+        { header: t("Attempts"), sort: "count", align: "right", cell: (one) => formatNumber(one.count) },
+        { header: t("Last attempt"), sort: "last", cell: (one) => formatRelative(one.last) },
       ]}
       empty={{
         icon: ShieldCheck,
-        title: "No failed registrations",
-        description: "A denied phone, or one with a wrong password, extension or domain, is listed here for a day.",
+        title: t("No failed registrations"),
+        description: t("A denied phone, or one with a wrong password, extension or domain, is listed here for a day."),
       }}
     />
   );
@@ -88,11 +89,14 @@ function Refused({ tenant }: { tenant?: string }) {
 export default function Registrations() {
   const tenant = useScope();
   return (
-    <Page title="Registrations" description="The desk phones, softphones and browsers that can receive calls.">
+    <Page
+      title={t("Registrations")}
+      description={t("The desk phones, softphones and browsers that can receive calls.")}
+    >
       <PageTabs
         tabs={[
-          { value: "registered", label: "Registered", content: <Registered tenant={tenant} /> },
-          { value: "failed", label: "Failed registrations", content: <Refused tenant={tenant} /> },
+          { value: "registered", label: t("Registered"), content: <Registered tenant={tenant} /> },
+          { value: "failed", label: t("Failed registrations"), content: <Refused tenant={tenant} /> },
         ]}
       />
     </Page>

@@ -3,41 +3,48 @@
 import { Button, Text, Timeline } from "@mantine/core";
 import { Route } from "lucide-react";
 import { type Schemas, refresh, useGet, useTenant } from "../api";
+import { t, verbatim } from "../i18n";
+import { apiWord } from "../i18n/apiWords";
 import { EmptyState, FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextField } from "../kit";
 import { humanize, setUrlParams, useForm, useUrlState } from "../kit";
 import { causeOf } from "./causes";
 import { sipStatus } from "./sipCodes";
 
 const STEPS: Record<string, string> = {
-  block: "Fraud block",
-  cap: "Spend cap",
-  class: "Number class",
-  flow: "Call flow",
-  forward: "Call forwarding",
-  free: "Free minutes",
-  guest: "Hot desking",
-  location: "Emergency location",
+  block: t("Fraud block"),
+  cap: t("Spend cap"),
+  class: t("Number class"),
+  flow: t("Call flow"),
+  forward: t("Call forwarding"),
+  free: t("Free minutes"),
+  guest: t("Hot desking"),
+  location: t("Emergency location"),
 };
 
-const TARGETS: Record<string, string> = { flow: "call flow" };
+const TARGETS: Record<string, string> = { flow: t("call flow") };
 
 /** The API's text names settings as an apply file does. */
 const inWords = (text: string) =>
   text
-    .replace("the `allow` setting of", "the list of allowed destinations of")
+    .replace(verbatim("the `allow` setting of"), t("the list of allowed destinations of"))
     .replaceAll("`", "")
     .replace(/\b[a-z]+(_[a-z]+)+\b/g, (name) => name.replaceAll("_", " "));
 
 function Result({ steps, decision: { outcome, target, cause, sip } }: Schemas["ExplainedView"]) {
   const refusal = outcome === "refused" ? causeOf(cause ?? outcome) : undefined;
   const title = refusal
-    ? "The call would be refused"
-    : `The call would go to ${TARGETS[outcome] ?? outcome} ${target ?? ""}`;
+    ? t("The call would be refused")
+    : t("The call would go to {outcome} {target}", {
+        outcome: TARGETS[outcome] ?? apiWord(outcome),
+        target: target ?? "",
+      });
   return (
     <Section
       title={title.trim()}
-      description={refusal && `${refusal.meaning}${sip ? ` The caller gets ${sipStatus(sip)}.` : ""}`}
-      actions={<StatusBadge tone={refusal ? "bad" : "good"}>{refusal?.label ?? "Routable"}</StatusBadge>}
+      description={
+        refusal && `${refusal.meaning}${sip ? ` ${t("The caller gets {sip}.", { sip: sipStatus(sip) })}` : ""}`
+      }
+      actions={<StatusBadge tone={refusal ? "bad" : "good"}>{refusal?.label ?? t("Routable")}</StatusBadge>}
     >
       <Timeline bulletSize={12} lineWidth={2} active={steps.length}>
         {steps.map(({ step, found }, index) => (
@@ -70,15 +77,19 @@ export default function RouteTester() {
     },
   });
   return (
-    <Page title="Route tester" width="narrow" description="See how a call would be routed and rated at this moment.">
+    <Page
+      title={t("Route tester")}
+      width="narrow"
+      description={t("See how a call would be routed and rated at this moment.")}
+    >
       <Section>
         <Form form={form} submitLabel={false} worksWhenFrozen>
           <FieldRow>
-            <PickerField name="from" kind="extension" label="Calling extension" required />
-            <TextField name="to" label="Dialled number" placeholder="As the caller dials it" required />
+            <PickerField name="from" kind="extension" label={t("Calling extension")} required />
+            <TextField name="to" label={t("Dialled number")} placeholder={t("As the caller dials it")} required />
           </FieldRow>
           <Button type="submit" loading={form.isSubmitting} ml="auto">
-            Test route
+            {t("Test route")}
           </Button>
         </Form>
       </Section>
@@ -88,8 +99,8 @@ export default function RouteTester() {
         <Section>
           <EmptyState
             icon={Route}
-            title="Choose an extension and a number"
-            description="The test shows each check in order. It places no call and costs nothing."
+            title={t("Choose an extension and a number")}
+            description={t("The test shows each check in order. It places no call and costs nothing.")}
           />
         </Section>
       )}

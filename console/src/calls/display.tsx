@@ -2,6 +2,7 @@
 
 import { Text } from "@mantine/core";
 import type { Schemas } from "../api";
+import { t } from "../i18n";
 import { NO_VALUE, StatusBadge, TextLink, formatDate, formatNumber, formatPhone, formatTime, tenantPath } from "../kit";
 import { causeOf } from "./causes";
 
@@ -11,7 +12,7 @@ export function Party({ number, name }: { number: string; name?: string }) {
   return (
     <>
       <span className={number.startsWith("+") ? "no-wrap" : undefined}>
-        {number ? formatPhone(number) : "Anonymous"}
+        {number ? formatPhone(number) : t("Anonymous")}
       </span>
       {name && name !== number && (
         <Text span display="block" size="xs" c="dimmed">
@@ -35,7 +36,7 @@ export function StartTime({ at }: { at: string }) {
 }
 
 export const partyText = (number: string, name?: string) =>
-  name && name !== number ? `${name} (${formatPhone(number)})` : number ? formatPhone(number) : "Anonymous";
+  name && name !== number ? `${name} (${formatPhone(number)})` : number ? formatPhone(number) : t("Anonymous");
 
 export function toneOf({ cause, status }: Cdr) {
   if (causeOf(cause).tone === "failure") return status === "answered" ? "warning" : "bad";

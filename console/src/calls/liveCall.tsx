@@ -1,12 +1,13 @@
 // The state of an active call, and the button that ends it.
 
 import { type Schemas, api } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton, StatusBadge, formatDuration, humanize, useNow } from "../kit";
 import { partyText } from "./display";
 
 export type LiveCall = Schemas["CallView"];
 
-const STATES: Record<string, string> = { trying: "Connecting", answered: "Connected", held: "On hold" };
+const STATES: Record<string, string> = { trying: t("Connecting"), answered: t("Connected"), held: t("On hold") };
 
 export const CallState = ({ call: { state } }: { call: LiveCall }) => (
   <StatusBadge tone={state === "answered" ? "good" : state === "held" ? "warning" : "info"}>
@@ -23,12 +24,15 @@ export function HangUpButton({ call, size }: { call: LiveCall; size?: "xs" }) {
   return (
     <ConfirmButton
       size={size}
-      title="Hang up this call?"
-      message={`The call from ${partyText(call.from)} to ${partyText(call.to)} ends for both parties.`}
-      success="Call ended"
+      title={t("Hang up this call?")}
+      message={t("The call from {from} to {to} ends for both parties.", {
+        from: partyText(call.from),
+        to: partyText(call.to),
+      })}
+      success={t("Call ended")}
       onConfirm={() => api.delete("/v1/tenants/{tenant}/calls/{id}", { path })}
     >
-      Hang up
+      {t("Hang up")}
     </ConfirmButton>
   );
 }

@@ -2,6 +2,7 @@
 
 import { Group } from "@mantine/core";
 import { type Schemas, api, apiUrl, download, useMay } from "../api";
+import { t } from "../i18n";
 import { AudioPlayer, type Column, ConfirmButton, formatDateTime, formatDuration } from "../kit";
 import { DownloadButton } from "../customers/DownloadButton";
 import { Transcript } from "../speech/Transcript";
@@ -9,14 +10,20 @@ import { partyText } from "./display";
 
 type Recording = Schemas["RecordingView"];
 
-const partiesOf = ({ legs }: Recording) => legs.map(({ number, name }) => partyText(number, name)).join(" and ");
+const partiesOf = ({ legs }: Recording) =>
+  legs.map(({ number, name }) => partyText(number, name)).join(` ${t("and")} `);
 
 function Parties({ tenant, recording }: { tenant: string; recording: Recording }) {
   const [parties, path] = [partiesOf(recording), { tenant, id: recording.id }];
   return (
     <>
       {parties}
-      <Transcript list="recordings" path={path} label={`recording of ${parties}`} summary={recording.transcript} />
+      <Transcript
+        list="recordings"
+        path={path}
+        label={t("recording of {parties}", { parties })}
+        summary={recording.transcript}
+      />
     </>
   );
 }
@@ -25,23 +32,23 @@ function Actions({ tenant, recording }: { tenant: string; recording: Recording }
   const may = useMay();
   const path = { tenant, id: recording.id };
   const url = apiUrl("/v1/tenants/{tenant}/recordings/{id}/sound", { path });
-  const label = `recording of ${partiesOf(recording)}`;
+  const label = t("recording of {parties}", { parties: partiesOf(recording) });
   const fileName = `recording-${recording.start.slice(0, 19).replaceAll(":", "-")}.wav`;
   return (
     <Group gap="xs" justify="flex-end">
       <AudioPlayer url={url} label={label} />
       <DownloadButton what={label} onDownload={() => download(url, fileName)}>
-        Download
+        {t("Download")}
       </DownloadButton>
       {may("DELETE /v1/tenants/{tenant}/recordings/{id}") && (
         <ConfirmButton
           size="xs"
-          title="Delete this recording?"
-          message={`The ${label} cannot be restored. The call record stays.`}
-          success="Recording deleted"
+          title={t("Delete this recording?")}
+          message={t("The {label} cannot be restored. The call record stays.", { label })}
+          success={t("Recording deleted")}
           onConfirm={() => api.delete("/v1/tenants/{tenant}/recordings/{id}", { path })}
         >
-          Delete
+          {t("Delete")}
         </ConfirmButton>
       )}
     </Group>
@@ -49,9 +56,9 @@ function Actions({ tenant, recording }: { tenant: string; recording: Recording }
 }
 
 export const recordingColumns = (tenant: string): Column<Recording>[] => [
-  { header: "Time", sort: "start", cell: (one) => formatDateTime(one.start) },
-  { header: "Parties", cell: (one) => <Parties tenant={tenant} recording={one} /> },
-  { header: "Queue", sort: "queue", secondary: true, cell: (one) => one.queue },
-  { header: "Length", sort: "duration_s", align: "right", cell: (one) => formatDuration(one.duration_s) },
+  { header: t("Time"), sort: "start", cell: (one) => formatDateTime(one.start) },
+  { header: t("Parties"), cell: (one) => <Parties tenant={tenant} recording={one} /> },
+  { header: t("Queue"), sort: "queue", secondary: true, cell: (one) => one.queue },
+  { header: t("Length"), sort: "duration_s", align: "right", cell: (one) => formatDuration(one.duration_s) },
   { header: "", cell: (one) => <Actions tenant={tenant} recording={one} /> },
 ];

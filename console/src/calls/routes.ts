@@ -1,17 +1,18 @@
 import { History, List, Mic, PhoneCall, PhoneMissed, Route, Wifi } from "lucide-react";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const records = {
   load: () => import("./records/CallRecords"),
-  nav: { group: "calls", label: "Call records", icon: List, order: 10 },
+  nav: { group: "calls", label: t("Call records"), icon: List, order: 10 },
 } as const;
 const live = {
   load: () => import("./LiveCalls"),
-  nav: { group: "calls", label: "Live calls", icon: PhoneCall, order: 20, when: ({ role }) => role !== "user" },
+  nav: { group: "calls", label: t("Live calls"), icon: PhoneCall, order: 20, when: ({ role }) => role !== "user" },
 } satisfies Partial<PageRoute>;
 const registrations = {
   load: () => import("./Registrations"),
-  nav: { group: "calls", label: "Registrations", icon: Wifi, order: 40 },
+  nav: { group: "calls", label: t("Registrations"), icon: Wifi, order: 40 },
 } as const;
 const call = { load: () => import("./call/CallPage") };
 
@@ -24,7 +25,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/history",
     needs: "GET /v1/tenants/{tenant}/interactions",
     load: () => import("./history/CallHistory"),
-    nav: { group: "calls", label: "Call history", icon: History, order: 5 },
+    nav: { group: "calls", label: t("Call history"), icon: History, order: 5 },
   },
   {
     path: "/t/:tenant/history/:id",
@@ -35,7 +36,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/missed-calls",
     needs: "GET /v1/tenants/{tenant}/reports/missed-calls",
     load: () => import("./history/MissedCalls"),
-    nav: { group: "calls", label: "Missed calls", icon: PhoneMissed, order: 46 },
+    nav: { group: "calls", label: t("Missed calls"), icon: PhoneMissed, order: 46 },
   },
   { path: "/t/:tenant/cdrs", needs: "GET /v1/tenants/{tenant}/cdrs", ...records },
   { path: "/t/:tenant/calls/:id", needs: "GET /v1/tenants/{tenant}/cdrs", ...call },
@@ -45,12 +46,12 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/recordings",
     needs: "GET /v1/tenants/{tenant}/recordings",
     load: () => import("./Recordings"),
-    nav: { group: "calls", label: "Recordings", icon: Mic, order: 30 },
+    nav: { group: "calls", label: t("Recordings"), icon: Mic, order: 30 },
   },
   {
     path: "/t/:tenant/route-tester",
     needs: "GET /v1/tenants/{tenant}/explain",
     load: () => import("./RouteTester"),
-    nav: { group: "calls", label: "Route tester", icon: Route, order: 50 },
+    nav: { group: "calls", label: t("Route tester"), icon: Route, order: 50 },
   },
 ];

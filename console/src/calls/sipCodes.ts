@@ -1,6 +1,8 @@
 // The standard reason phrases of final SIP responses (RFC 3261 section 21, RFC 8197, RFC 8688).
 
-const PHRASES: Record<number, string> = {
+import { t, verbatim } from "../i18n";
+
+const PHRASES: Record<number, string> = verbatim({
   200: "OK",
   301: "Moved Permanently",
   302: "Moved Temporarily",
@@ -32,7 +34,7 @@ const PHRASES: Record<number, string> = {
   606: "Not Acceptable",
   607: "Unwanted",
   608: "Rejected",
-};
+});
 
 /** For example "503 Service Unavailable". */
 export const sipStatus = (code: number) => `${code} ${PHRASES[code] ?? ""}`.trim();
@@ -40,15 +42,20 @@ export const sipStatus = (code: number) => `${code} ${PHRASES[code] ?? ""}`.trim
 /** What a carrier's refusal usually means, where the hangup cause alone would mislead. */
 export function carrierAdvice(code: number): string | undefined {
   if ([401, 403, 407].includes(code)) {
-    return "The carrier did not accept the trunk's credentials, source address or caller ID, or bars this destination.";
+    return t(
+      "The carrier did not accept the trunk's credentials, source address or caller ID, or bars this " + "destination.",
+    );
   }
-  if (code === 402) return "The provider's account at the carrier probably has no credit.";
+  if (code === 402) return t("The provider's account at the carrier probably has no credit.");
   if ([404, 484, 604].includes(code)) {
-    return "The number may not exist. If all numbers fail, the trunk sends them in a format that the carrier rejects.";
+    return t(
+      "The number may not exist. If all numbers fail, the trunk sends them in a format that the " + "carrier rejects.",
+    );
   }
-  if (code === 408) return "The carrier did not respond in time. Its address may be wrong, or a firewall may block it.";
+  if (code === 408)
+    return t("The carrier did not respond in time. Its address may be wrong, or a firewall may block it.");
   if (code >= 500 && code < 600) {
-    return "The fault is on the carrier's side. If it persists, send the carrier this call's SIP messages.";
+    return t("The fault is on the carrier's side. If it persists, send the carrier this call's SIP messages.");
   }
   return undefined;
 }

@@ -1,5 +1,6 @@
 import { MessagesSquare } from "lucide-react";
 import { type ListPath, type Schemas, api, apiUrl, useTenant } from "../api";
+import { t } from "../i18n";
 import { MultiPickerField, TextField } from "../kit";
 import { NAME_HELP, nameError, toName } from "../pbx/names";
 import { useExtensionLabel } from "../pbx/useExtensionLabel";
@@ -9,7 +10,8 @@ type Group = Schemas["ChatGroup"];
 
 const PATH = "/v1/tenants/{tenant}/chat-groups/{key}";
 
-const groupNameError = (name?: string) => nameError(name) || (!/^[a-z]/i.test(toName(name)) && "Start with a letter.");
+const groupNameError = (name?: string) =>
+  nameError(name) || (!/^[a-z]/i.test(toName(name)) && t("Start with a letter."));
 
 function Fields({ isNew }: { isNew: boolean }) {
   return (
@@ -17,17 +19,17 @@ function Fields({ isNew }: { isNew: boolean }) {
       {isNew && (
         <TextField
           name="name"
-          label="Name"
-          description={`Phones write to the group by this name. ${NAME_HELP}`}
+          label={t("Name")}
+          description={t("Phones write to the group by this name. {nameHelp}", { nameHelp: NAME_HELP })}
           required
         />
       )}
-      <TextField name="title" label="Title" description="The chat shows it in place of the name." />
+      <TextField name="title" label={t("Title")} description={t("The chat shows it in place of the name.")} />
       <MultiPickerField
         name="members"
         kind="extension"
-        label="Members"
-        description="A new member sees the messages that are sent from now on."
+        label={t("Members")}
+        description={t("A new member sees the messages that are sent from now on.")}
       />
     </>
   );
@@ -44,22 +46,29 @@ export default function ChatGroups() {
     <ResourceTable<Group>
       isPage
       list={apiUrl("/v1/tenants/{tenant}/chat-groups", { path: { tenant } }) as ListPath}
-      label="Chat groups"
-      noun="chat group"
-      description="Conversations for a team. Only a group's members read its messages."
+      label={t("Chat groups")}
+      texts={{
+        add: t("Add chat group"),
+        saved: t("Chat group saved"),
+        deleted: t("Chat group deleted"),
+        confirmDelete: (name) => t("Delete chat group {name}?", { name }),
+        edit: (name) => t("Edit chat group {name}", { name }),
+        empty: t("No chat groups yet"),
+      }}
+      description={t("Conversations for a team. Only a group's members read its messages.")}
       icon={MessagesSquare}
       keyOf={(group) => group.name}
       columns={[
-        { header: "Name", sort: "name", cell: ({ name }) => name },
-        { header: "Title", secondary: true, cell: ({ title }) => title },
-        { header: "Members", cell: ({ members = [] }) => members.map((member) => labelOf(member)).join(", ") },
+        { header: t("Name"), sort: "name", cell: ({ name }) => name },
+        { header: t("Title"), secondary: true, cell: ({ title }) => title },
+        { header: t("Members"), cell: ({ members = [] }) => members.map((member) => labelOf(member)).join(", ") },
       ]}
       blank={{}}
       validate={(group, saved) => ({ name: !saved && groupNameError(group.name) })}
       save={save}
       remove={(key) => api.delete(PATH, { path: { tenant, key } })}
-      absence="Colleagues can already chat in pairs. Add a group for a team."
-      removal="Its members can no longer read its messages, even if you add a group of the same name."
+      absence={t("Colleagues can already chat in pairs. Add a group for a team.")}
+      removal={t("Its members can no longer read its messages, even if you add a group of the same name.")}
       fields={(_, isNew) => <Fields isNew={isNew} />}
     />
   );

@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { MessagesSquare, Smartphone } from "lucide-react";
 import { useState } from "react";
 import { useGet, useSession, useTenant } from "../api";
+import { t } from "../i18n";
 import { EmptyState, ErrorAlert, Loading, Page, useUrlState } from "../kit";
 import classes from "./chat.module.css";
 import { useRecipients } from "./contacts";
@@ -37,11 +38,11 @@ export default function ChatPage() {
   const conversation = useConversation(selected, own, people ?? []);
   const newSms = numbers.length > 0 && (
     <Button visibleFrom={conversation && "md"} leftSection={<Smartphone size={16} />} onClick={() => setNewSms(true)}>
-      New SMS
+      {t("New SMS")}
     </Button>
   );
   return (
-    <Page title="Chat" actions={newSms}>
+    <Page title={t("Chat")} actions={newSms}>
       {!people && (error ? <ErrorAlert error={error} /> : <Loading />)}
       {people && (
         <div className={classes.chat} data-open={conversation ? true : undefined}>
@@ -52,8 +53,8 @@ export default function ChatPage() {
             <div className={classes.placeholder}>
               <EmptyState
                 icon={MessagesSquare}
-                title="Choose a conversation or a colleague"
-                description="Your messages also reach their desk phones and softphones."
+                title={t("Choose a conversation or a colleague")}
+                description={t("Your messages also reach their desk phones and softphones.")}
               />
             </div>
           )}

@@ -3,7 +3,7 @@ import { useMutation } from "@tanstack/react-query";
 import { SendHorizontal } from "lucide-react";
 import { type KeyboardEvent, useEffect, useState } from "react";
 import { ApiError, errorText, useTenant } from "../api";
-import { plural } from "../kit";
+import { t } from "../i18n";
 import classes from "./chat.module.css";
 import type { Conversation } from "./model";
 import { sendMessage } from "./queries";
@@ -16,17 +16,22 @@ const drafts = new Map<string, string>();
 
 function smsCounter(text: string) {
   const { parts, left, isUnicode } = smsSize(text);
-  const counter = `${plural(parts, "SMS part")} · ${plural(left, "character")} left`;
-  return isUnicode ? `${counter} · Special characters shorten each part` : counter;
+  const counter = t(
+    "{count, plural, one {# SMS part} other {# SMS parts}} · {count2, plural, one {# character} " +
+      "other {# characters}} left",
+    { count: parts, count2: left },
+  );
+  return isUnicode ? t("{counter} · Special characters shorten each part", { counter }) : counter;
 }
 
 function sizeError(text: string, isSms: boolean) {
-  if (isSms && smsSize(text).parts > SMS_PARTS_MAX) return `An SMS can have ${SMS_PARTS_MAX} parts. Shorten the text.`;
-  return new Blob([text]).size > TEXT_BYTES_MAX && "The message is too long. Send it in several pieces.";
+  if (isSms && smsSize(text).parts > SMS_PARTS_MAX)
+    return t("An SMS can have {smsPartsMax} parts. Shorten the text.", { smsPartsMax: SMS_PARTS_MAX });
+  return new Blob([text]).size > TEXT_BYTES_MAX && t("The message is too long. Send it in several pieces.");
 }
 
 const sendError = (error: Error) =>
-  errorText(error, error instanceof ApiError && error.field === "to" ? "This number" : undefined);
+  errorText(error, error instanceof ApiError && error.field === "to" ? t("This number") : undefined);
 
 export function Composer({ conversation, onSent }: { conversation: Conversation; onSent: (id: string) => void }) {
   const tenant = useTenant();
@@ -61,8 +66,8 @@ export function Composer({ conversation, onSent }: { conversation: Conversation;
     <div className={classes.composer}>
       <Textarea
         flex={1}
-        aria-label="Message"
-        placeholder={isSms ? "Write an SMS" : "Write a message"}
+        aria-label={t("Message")}
+        placeholder={isSms ? t("Write an SMS") : t("Write a message")}
         autosize
         autoFocus={matchMedia("(pointer: fine)").matches}
         maxRows={6}
@@ -73,7 +78,7 @@ export function Composer({ conversation, onSent }: { conversation: Conversation;
         error={tooLong || (error && sendError(error))}
         inputWrapperOrder={["input", "description", "error"]}
       />
-      <ActionIcon size={36} aria-label="Send" disabled={!maySend} onClick={send}>
+      <ActionIcon size={36} aria-label={t("Send")} disabled={!maySend} onClick={send}>
         <SendHorizontal size={18} />
       </ActionIcon>
     </div>

@@ -2,6 +2,7 @@ import { Badge, Button, Text, TextInput, UnstyledButton } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { Search } from "lucide-react";
 import { useState } from "react";
+import { t } from "../i18n";
 import { Loaded, formatPhone } from "../kit";
 import classes from "./chat.module.css";
 import { ChatAvatar } from "./ChatAvatar";
@@ -32,14 +33,14 @@ interface Props {
 
 function preview({ kind, last_message: last }: Conversation, own: string) {
   if (!last) return undefined;
-  const sender = isOwn(last, own) ? "You" : kind !== "direct" && (last.from_name || last.from);
+  const sender = isOwn(last, own) ? t("You") : kind !== "direct" && (last.from_name || last.from);
   return sender ? `${sender}: ${last.text}` : last.text;
 }
 
 function Row({ conversation, own, people, selected, onSelect }: Props & { conversation: Conversation }) {
   const { id, kind, partner, unread, last_message: last } = conversation;
   const presence = kind === "direct" ? people.find(({ extension }) => extension === partner)?.presence : undefined;
-  const empty = kind === "sms" ? `SMS to ${formatPhone(partner)}` : "No messages yet";
+  const empty = kind === "sms" ? t("SMS to {number}", { number: formatPhone(partner) }) : t("No messages yet");
   const fallback = presence ? `${partner} · ${PRESENCE_LABELS[presence]}` : empty;
   return (
     <UnstyledButton className={classes.row} aria-current={id === selected} onClick={() => onSelect(conversation)}>
@@ -55,7 +56,7 @@ function Row({ conversation, own, people, selected, onSelect }: Props & { conver
       </Text>
       {unread > 0 && (
         <Badge component="span" size="sm" variant="filled" tt="none" ml="auto">
-          {unread} new
+          {t("{unread} new", { unread })}
         </Badge>
       )}
     </UnstyledButton>
@@ -98,12 +99,12 @@ export function ConversationList(props: Props) {
   const rows = (conversations: Conversation[]) =>
     conversations.map((one) => <Row key={one.id} conversation={one} {...props} />);
   return (
-    <nav className={classes.list} aria-label="Conversations">
+    <nav className={classes.list} aria-label={t("Conversations")}>
       <TextInput
         m="sm"
         type="search"
-        aria-label="Search conversations and colleagues"
-        placeholder="Name or number"
+        aria-label={t("Search conversations and colleagues")}
+        placeholder={t("Name or number")}
         leftSection={<Search size={15} />}
         value={typed}
         onChange={(event) => setTyped(event.currentTarget.value)}
@@ -117,16 +118,16 @@ export function ConversationList(props: Props) {
                 {rows(items)}
                 {next_cursor && limit < LIMIT_MAX && (
                   <Button variant="subtle" size="xs" fullWidth onClick={() => setLimit(limit + PAGE_SIZE)}>
-                    Show more
+                    {t("Show more")}
                   </Button>
                 )}
-                {others.length > 0 && <h2 className={classes.heading}>Colleagues</h2>}
+                {others.length > 0 && <h2 className={classes.heading}>{t("Colleagues")}</h2>}
                 {rows(others)}
-                {contacts.length > 0 && <h2 className={classes.heading}>Phone book</h2>}
+                {contacts.length > 0 && <h2 className={classes.heading}>{t("Phone book")}</h2>}
                 {rows(contacts)}
                 {items.length + others.length + contacts.length === 0 && (
                   <Text size="sm" c="dimmed" ta="center" p="md">
-                    {search ? "Nobody matches your search." : "You have no colleagues here yet."}
+                    {search ? t("Nobody matches your search.") : t("You have no colleagues here yet.")}
                   </Text>
                 )}
               </>

@@ -1,18 +1,19 @@
 import { Button, Text } from "@mantine/core";
 import { Check, CheckCheck, CircleAlert, CircleHelp, Clock, MessageSquare } from "lucide-react";
 import { Fragment } from "react";
-import { EmptyState, Loaded, formatMoney, plural } from "../kit";
+import { t } from "../i18n";
+import { EmptyState, Loaded, formatMoney } from "../kit";
 import classes from "./chat.module.css";
 import { LinkedText } from "./LinkedText";
 import { type Conversation, type Message, dayOf, isOutgoing, isOwn, timeOf, titleOf } from "./model";
 import { useChat, useHistory, useLiveConversation, useMarkRead } from "./queries";
 
 const DELIVERY = {
-  queued: { icon: Clock, label: "Sending" },
-  sent: { icon: Check, label: "Sent" },
-  delivered: { icon: CheckCheck, label: "Delivered" },
-  failed: { icon: CircleAlert, label: "Not delivered" },
-  unknown: { icon: CircleHelp, label: "Delivery unknown" },
+  queued: { icon: Clock, label: t("Sending") },
+  sent: { icon: Check, label: t("Sent") },
+  delivered: { icon: CheckCheck, label: t("Delivered") },
+  failed: { icon: CircleAlert, label: t("Not delivered") },
+  unknown: { icon: CircleHelp, label: t("Delivery unknown") },
 };
 
 function Delivery({ sms: { state, parts, price, error } }: { sms: NonNullable<Message["sms"]> }) {
@@ -21,7 +22,7 @@ function Delivery({ sms: { state, parts, price, error } }: { sms: NonNullable<Me
   const { icon: Icon, label } = DELIVERY[state];
   return (
     <>
-      {parts > 1 && ` · ${plural(parts, "part")}`}
+      {parts > 1 && ` · ${t("{count, plural, one {# part} other {# parts}}", { count: parts })}`}
       {Number(price) > 0 && ` · ${formatMoney(price, currency)}`}
       {" · "}
       <span className={classes.delivery} data-state={state}>
@@ -34,7 +35,7 @@ function Delivery({ sms: { state, parts, price, error } }: { sms: NonNullable<Me
 function Bubble({ message, conversation, own }: { message: Message; conversation: Conversation; own: string }) {
   const isOut = isOutgoing(message, own);
   const unnamed = isOut ? "API" : titleOf(conversation);
-  const sender = isOwn(message, own) ? "You" : message.from_name || message.from || unnamed;
+  const sender = isOwn(message, own) ? t("You") : message.from_name || message.from || unnamed;
   return (
     <div className={classes.message} data-outgoing={isOut || undefined}>
       <div className={classes.bubble} dir="auto">
@@ -55,12 +56,16 @@ export function Messages({ conversation, own }: { conversation: Conversation; ow
   useLiveConversation(conversation.id);
   useMarkRead(conversation.id, messages.at(-1)?.number, conversation.unread > 0);
   return (
-    <div className={classes.history} role="log" aria-label="Messages" tabIndex={0}>
+    <div className={classes.history} role="log" aria-label={t("Messages")} tabIndex={0}>
       <div className={classes.messages}>
         <Loaded query={history}>
           {() =>
             messages.length === 0 && (
-              <EmptyState icon={MessageSquare} title="No messages yet" description="Write the first one below." />
+              <EmptyState
+                icon={MessageSquare}
+                title={t("No messages yet")}
+                description={t("Write the first one below.")}
+              />
             )
           }
         </Loaded>
@@ -72,7 +77,7 @@ export function Messages({ conversation, own }: { conversation: Conversation; ow
             loading={history.isFetchingNextPage}
             onClick={() => void history.fetchNextPage()}
           >
-            Show earlier messages
+            {t("Show earlier messages")}
           </Button>
         )}
         {messages.map((message, index) => (

@@ -2,6 +2,7 @@ import { ActionIcon, Text, Title } from "@mantine/core";
 import { ArrowLeft, Phone } from "lucide-react";
 import { useTenant } from "../api";
 import { useTenantPhone } from "../desk/useTenantPhone";
+import { t } from "../i18n";
 import { formatPhone } from "../kit";
 import { isDialable } from "../phone";
 import classes from "./chat.module.css";
@@ -19,7 +20,10 @@ interface Props {
 }
 
 function subtitle({ kind, did, members, title, partner: number }: Conversation, people: Person[], partner?: Person) {
-  if (kind === "sms") return `${title === number ? "" : `${formatPhone(number)} · `}SMS through ${formatPhone(did)}`;
+  if (kind === "sms")
+    return title === number
+      ? t("SMS through {number}", { number: formatPhone(did) })
+      : t("{number} · SMS through {number2}", { number: formatPhone(number), number2: formatPhone(did) });
   if (kind === "direct") return partner && `${partner.extension} · ${PRESENCE_LABELS[partner.presence]}`;
   return people
     .filter(({ extension }) => members.includes(extension))
@@ -29,8 +33,8 @@ function subtitle({ kind, did, members, title, partner: number }: Conversation, 
 
 /** Why the user cannot write to a conversation. */
 function closedBecause({ kind, members, partner }: Conversation) {
-  if (members.length === 0) return "This extension was removed. You can still read the conversation.";
-  return kind === "sms" && /[^+\d]/.test(partner) && "This sender cannot receive replies.";
+  if (members.length === 0) return t("This extension was removed. You can still read the conversation.");
+  return kind === "sms" && /[^+\d]/.test(partner) && t("This sender cannot receive replies.");
 }
 
 export function Thread({ conversation, own, people, onOpen }: Props) {
@@ -39,13 +43,16 @@ export function Thread({ conversation, own, people, onOpen }: Props) {
   const person = kind === "direct" ? people.find(({ extension }) => extension === partner) : undefined;
   const closed = closedBecause(conversation);
   return (
-    <section className={classes.thread} aria-label={`Conversation with ${titleOf(conversation)}`}>
+    <section
+      className={classes.thread}
+      aria-label={t("Conversation with {conversation}", { conversation: titleOf(conversation) })}
+    >
       <div className={classes.header}>
         <ActionIcon
           hiddenFrom="md"
           variant="subtle"
           size={32}
-          aria-label="All conversations"
+          aria-label={t("All conversations")}
           onClick={() => onOpen(null)}
         >
           <ArrowLeft size={18} />
@@ -60,7 +67,12 @@ export function Thread({ conversation, own, people, onOpen }: Props) {
           </Text>
         </div>
         {phone && kind !== "group" && !closed && isDialable(partner) && (
-          <ActionIcon variant="default" size={36} aria-label={`Call ${title}`} onClick={() => phone.dial(partner)}>
+          <ActionIcon
+            variant="default"
+            size={36}
+            aria-label={t("Call {title}", { title })}
+            onClick={() => phone.dial(partner)}
+          >
             <Phone size={17} />
           </ActionIcon>
         )}

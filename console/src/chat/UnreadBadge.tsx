@@ -1,5 +1,6 @@
 import { Badge } from "@mantine/core";
 import { useGet, useTenant } from "../api";
+import { t } from "../i18n";
 
 /** The number of unread messages in the user's conversations. */
 export default function UnreadBadge() {
@@ -7,7 +8,7 @@ export default function UnreadBadge() {
   if (!data?.unread) return null;
   return (
     <Badge size="sm" variant="filled" tt="none">
-      {data.unread} new
+      {t("{unread} new", { unread: data.unread })}
     </Badge>
   );
 }

@@ -1,4 +1,5 @@
 import type { Schemas } from "../api";
+import { locale, t } from "../i18n";
 import { formatPhone } from "../kit";
 
 export type Conversation = Schemas["ConversationView"];
@@ -7,10 +8,10 @@ export type Person = Schemas["ChatPersonView"];
 export type Presence = Person["presence"];
 
 export const PRESENCE_LABELS: Record<Presence, string> = {
-  online: "Online",
-  on_call: "On a call",
-  do_not_disturb: "Do not disturb",
-  offline: "Offline",
+  online: t("Online"),
+  on_call: t("On a call"),
+  do_not_disturb: t("Do not disturb"),
+  offline: t("Offline"),
 };
 
 export const directId = (one: string, other: string) => `direct:${[one, other].sort().join(":")}`;
@@ -39,7 +40,7 @@ const DAY_MS = 86_400_000;
 const daysAgo = (at: string) =>
   Math.round((new Date().setHours(0, 0, 0, 0) - new Date(at).setHours(0, 0, 0, 0)) / DAY_MS);
 
-export const timeOf = (at: string) => new Date(at).toLocaleTimeString(undefined, { timeStyle: "short" });
+export const timeOf = (at: string) => new Date(at).toLocaleTimeString(locale, { timeStyle: "short" });
 export const dayOf = (at: string) =>
-  ["Today", "Yesterday"][daysAgo(at)] ?? new Date(at).toLocaleDateString(undefined, { dateStyle: "medium" });
+  [t("Today"), t("Yesterday")][daysAgo(at)] ?? new Date(at).toLocaleDateString(locale, { dateStyle: "medium" });
 export const timeOrDayOf = (at: string) => (daysAgo(at) <= 0 ? timeOf(at) : dayOf(at));

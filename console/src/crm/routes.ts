@@ -1,5 +1,6 @@
 import { BookUser, Contact, MousePointerClick } from "lucide-react";
 import type { Session } from "../api";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const CRMS = "GET /v1/tenants/{tenant}/crms";
@@ -17,19 +18,19 @@ export const routes: PageRoute[] = [
     path: "/crm-templates",
     needs: "GET /v1/crm-templates",
     load: () => import("./connections/TemplateList"),
-    nav: { group: "integrations", label: "CRM templates", icon: Contact, order: 15 },
+    nav: { group: "integrations", label: t("CRM templates"), icon: Contact, order: 15 },
   },
   {
     path: "/t/:tenant/phone-book",
     needs: "GET /v1/tenants/{tenant}/contacts",
     load: () => import("./phoneBook/PhoneBookPage"),
-    nav: { group: "desk", label: "Phone book", icon: BookUser, order: 35 },
+    nav: { group: "desk", label: t("Phone book"), icon: BookUser, order: 35 },
   },
   {
     path: "/t/:tenant/click-to-call",
     when: hasExtension,
     load: () => import("./calling/CallingSettings"),
-    nav: { group: "desk", label: "Click to call", icon: MousePointerClick, order: 45 },
+    nav: { group: "desk", label: t("Click to call"), icon: MousePointerClick, order: 45 },
   },
   { path: "/dial", load: () => import("./calling/DialPage") },
 ];

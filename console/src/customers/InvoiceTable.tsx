@@ -3,6 +3,7 @@
 import { FileText } from "lucide-react";
 import type { ReactNode } from "react";
 import { useGet } from "../api";
+import { locale, t } from "../i18n";
 import { DataTable, TextLink, formatAmount, formatDate, tenantPath } from "../kit";
 import { InvoiceActions } from "../shop/billing/InvoiceActions";
 import { type Invoice, PAYMENT_SETTINGS } from "../shop/billing/payment";
@@ -12,7 +13,7 @@ import { INVOICE_STATES, StateBadge, stateOptions } from "../shop/states";
 
 /** The middle of the period is in the invoiced month in every time zone. */
 export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
-  new Date((Date.parse(from) + Date.parse(until)) / 2).toLocaleDateString(undefined, {
+  new Date((Date.parse(from) + Date.parse(until)) / 2).toLocaleDateString(locale, {
     month: "long",
     year: "numeric",
   });
@@ -20,15 +21,21 @@ export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
 const title = ({ number, corrects }: Invoice) => (
   <>
     {number}
-    <Detail>{corrects && `Credit note for ${corrects}`}</Detail>
+    <Detail>{corrects && t("Credit note for {corrects}", { corrects })}</Detail>
   </>
 );
 
 const amounts = ({ total, open, credited, status, currency }: Invoice) => (
   <>
     {formatAmount(total, currency)}
-    <Detail>{isPositive(open) && open !== total && `${formatAmount(open, currency)} unpaid`}</Detail>
-    <Detail>{isPositive(credited) && status !== "credited" && `${formatAmount(credited, currency)} credited`}</Detail>
+    <Detail>
+      {isPositive(open) && open !== total && t("{amount} unpaid", { amount: formatAmount(open, currency) })}
+    </Detail>
+    <Detail>
+      {isPositive(credited) &&
+        status !== "credited" &&
+        t("{amount} credited", { amount: formatAmount(credited, currency) })}
+    </Detail>
   </>
 );
 
@@ -40,22 +47,26 @@ export function InvoiceTable({ tenant, whyEmpty }: { tenant?: string; whyEmpty: 
     <DataTable
       id="invoices"
       list={tenant ? "/v1/tenants/{tenant}/invoices" : "/v1/invoices"}
-      label="Invoices"
-      search={tenant ? false : "Customer or invoice number"}
-      filters={[{ field: "status", label: "Status", options: stateOptions(INVOICE_STATES) }]}
+      label={t("Invoices")}
+      search={tenant ? false : t("Customer or invoice number")}
+      filters={[{ field: "status", label: t("Status"), options: stateOptions(INVOICE_STATES) }]}
       defaultSort="-made"
       rowKey={(invoice) => invoice.number}
       columns={[
-        { header: "Invoice", sort: "number", cell: title },
-        !tenant && { header: "Customer", sort: "tenant", cell: customer },
-        { header: "Month", sort: "from", cell: monthOf },
-        { header: "Status", sort: "status", cell: ({ status }) => <StateBadge of={INVOICE_STATES} state={status} /> },
-        { header: "Issued", sort: "made", secondary: true, cell: (invoice) => formatDate(invoice.made) },
-        { header: "Due", sort: "due", cell: ({ due, corrects }) => formatDate(corrects ? null : due) },
-        { header: "Total", sort: "total", align: "right", cell: amounts },
+        { header: t("Invoice"), sort: "number", cell: title },
+        !tenant && { header: t("Customer"), sort: "tenant", cell: customer },
+        { header: t("Month"), sort: "from", cell: monthOf },
+        {
+          header: t("Status"),
+          sort: "status",
+          cell: ({ status }) => <StateBadge of={INVOICE_STATES} state={status} />,
+        },
+        { header: t("Issued"), sort: "made", secondary: true, cell: (invoice) => formatDate(invoice.made) },
+        { header: t("Due"), sort: "due", cell: ({ due, corrects }) => formatDate(corrects ? null : due) },
+        { header: t("Total"), sort: "total", align: "right", cell: amounts },
         { header: "", cell: (invoice) => <InvoiceActions invoice={invoice} canPay={settings.data?.available} /> },
       ]}
-      empty={{ icon: FileText, title: "No invoices yet", description: whyEmpty }}
+      empty={{ icon: FileText, title: t("No invoices yet"), description: whyEmpty }}
     />
   );
 }

@@ -1,6 +1,7 @@
 // Shared by the customer pages: rights, amounts, number classes, and what may be assigned to an account.
 
 import { type Schemas, isProvider, useGet, useSession } from "../api";
+import { t } from "../i18n";
 import type { FormErrors } from "../kit";
 import { getPath } from "../kit/form/paths";
 
@@ -16,7 +17,9 @@ export function useManages(tenant: string): boolean {
 /** The error of an optional amount. */
 export function amountError(amount: string | null | undefined, { signed = false } = {}): string | false {
   if (!amount || (signed ? /^-?\d+(\.\d{1,6})?$/ : /^\d+(\.\d{1,6})?$/).test(amount)) return false;
-  return `Enter an amount such as ${signed ? "12.50 or -12.50" : "12.50"}, with a point before the decimals.`;
+  return signed
+    ? t("Enter an amount such as 12.50 or -12.50, with a point before the decimals.")
+    : t("Enter an amount such as 12.50, with a point before the decimals.");
 }
 
 /** The errors of the optional amounts at these paths. */
@@ -24,18 +27,20 @@ export const amountErrors = (values: object, ...paths: string[]): FormErrors =>
   Object.fromEntries(paths.map((path) => [path, amountError(getPath(values, path) as string | undefined)]));
 
 export const nameError = (name = "") =>
-  !/^[a-z0-9-]{1,63}$/.test(name) && "Use up to 63 lower-case letters, digits and hyphens.";
+  !/^[a-z0-9-]{1,63}$/.test(name) && t("Use up to 63 lower-case letters, digits and hyphens.");
 
 export const vatIdError = (id?: string) =>
-  !!id && !/^[A-Z]{2}[A-Za-z\d .+*-]{2,30}$/.test(id) && "Start with the country code in capitals, as in GB123456789.";
+  !!id &&
+  !/^[A-Z]{2}[A-Za-z\d .+*-]{2,30}$/.test(id) &&
+  t("Start with the country code in capitals, as in GB123456789.");
 
 export const CLASS_OPTIONS = [
-  { value: "domestic", label: "Domestic" },
-  { value: "mobile", label: "Mobile" },
-  { value: "international", label: "International" },
-  { value: "premium", label: "Premium rate" },
-  { value: "satellite", label: "Satellite" },
-  { value: "high_risk", label: "High-risk countries" },
+  { value: "domestic", label: t("Domestic") },
+  { value: "mobile", label: t("Mobile") },
+  { value: "international", label: t("International") },
+  { value: "premium", label: t("Premium rate") },
+  { value: "satellite", label: t("Satellite") },
+  { value: "high_risk", label: t("High-risk countries") },
 ];
 
 export const DEFAULT_CLASSES: Schemas["NumberClass"][] = ["domestic", "international", "mobile"];

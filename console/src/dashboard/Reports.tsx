@@ -1,6 +1,7 @@
 import { Group, Select, SimpleGrid, Text } from "@mantine/core";
 import { ChartColumn } from "lucide-react";
 import { useMay } from "../api";
+import { t, uncapitalize } from "../i18n";
 import { Loaded, Page, Picker, UrlTable, setUrlParams, useParam, useUrlState } from "../kit";
 import { CallsChart, MoneyChart } from "./charts";
 import { PeriodPicker, usePeriod } from "./period";
@@ -22,14 +23,14 @@ export default function Reports() {
   const scope = isUsage ? { tenant } : { customer };
   const traffic = useTraffic(period.step, period, scope);
   const description = isUsage
-    ? "Calls, minutes and charges. Days are in your browser's time zone."
-    : "Traffic, revenue and margin, with one row for each currency. Days are in your browser's time zone.";
+    ? t("Calls, minutes and charges. Days are in your browser's time zone.")
+    : t("Traffic, revenue and margin, with one row for each currency. Days are in your browser's time zone.");
   return (
-    <Page title={isUsage ? "Usage" : "Reports"} description={description}>
+    <Page title={isUsage ? t("Usage") : t("Reports")} description={description}>
       <Group gap="sm" align="flex-start">
         <PeriodPicker />
         <Select
-          label="Group by"
+          label={t("Group by")}
           w={160}
           allowDeselect={false}
           data={offered.map((value) => ({ value, label: DIMENSIONS[value].label }))}
@@ -39,8 +40,8 @@ export default function Reports() {
         {!isUsage && (
           <Picker
             kind="tenant"
-            label="Customer"
-            placeholder="All customers"
+            label={t("Customer")}
+            placeholder={t("All customers")}
             value={customer}
             onChange={(next) => setCustomer(next ?? null)}
           />
@@ -62,20 +63,24 @@ export default function Reports() {
       <UrlTable<TrafficRow>
         key={by}
         url={trafficUrl(by, period, scope)}
-        label={`${isUsage ? "Usage" : "Traffic"} by ${DIMENSIONS[by].label.toLowerCase()}`}
-        search={by === "tenant" || by === "trunk" ? "Name" : false}
+        label={
+          isUsage
+            ? t("Usage by {label}", { label: uncapitalize(DIMENSIONS[by].label) })
+            : t("Traffic by {label}", { label: uncapitalize(DIMENSIONS[by].label) })
+        }
+        search={by === "tenant" || by === "trunk" ? t("Name") : false}
         defaultSort={by === "day" || by === "hour" ? "-key" : "-minutes"}
         toolbar={
           by === "destination" && (
             <Text size="sm" c="dimmed" pb={8}>
-              Outbound calls, by country code
+              {t("Outbound calls, by country code")}
             </Text>
           )
         }
         live={false}
         columns={reportColumns(by, isUsage)}
         rowKey={(row) => `${row.key}/${row.currency}`}
-        empty={{ icon: ChartColumn, title: "No calls in this period", description: "Choose a longer period." }}
+        empty={{ icon: ChartColumn, title: t("No calls in this period"), description: t("Choose a longer period.") }}
       />
     </Page>
   );

@@ -1,5 +1,6 @@
 import { useMay } from "../api";
-import { Stat, StatGrid, TextLink, formatDuration, formatNumber, formatPercent, plural } from "../kit";
+import { t } from "../i18n";
+import { Stat, StatGrid, TextLink, formatDuration, formatNumber, formatPercent } from "../kit";
 import { Amounts } from "./Amounts";
 import { type TrafficRow, lacksExchangeRate, sum } from "./traffic";
 
@@ -8,9 +9,15 @@ function MarginHint({ rows }: { rows: TrafficRow[] }) {
   const missing = [...new Set(rows.filter(lacksExchangeRate).map((row) => row.currency))];
   const { uncosted } = sum(rows);
   if (missing.length > 0 && may("GET /v1/exchange-rates")) {
-    return <TextLink href="/exchange-rates">{missing.join(", ")}: add an exchange rate</TextLink>;
+    return (
+      <TextLink href="/exchange-rates">
+        {t("{missing}: add an exchange rate", { missing: missing.join(", ") })}
+      </TextLink>
+    );
   }
-  return uncosted > 0 ? `Without ${plural(uncosted, "call")} of unknown cost` : "Revenue less cost";
+  return uncosted > 0
+    ? t("Without {count, plural, one {# call} other {# calls}} of unknown cost", { count: uncosted })
+    : t("Revenue less cost");
 }
 
 /** The totals of a report. With `isUsage`, the amounts are what a tenant was charged. */
@@ -18,11 +25,21 @@ export function TrafficStats({ rows, isUsage }: { rows: TrafficRow[]; isUsage?: 
   const total = sum(rows);
   return (
     <StatGrid>
-      <Stat label="Calls" value={formatNumber(total.attempts)} hint={`${formatNumber(total.answered)} answered`} />
-      <Stat label="ASR" value={formatPercent(total.asr)} hint="Answer-seizure ratio" />
-      <Stat label="Minutes" value={formatNumber(total.minutes, 0)} hint={`ACD ${formatDuration(total.acd)}`} />
-      <Stat label={isUsage ? "Charges" : "Revenue"} value={<Amounts amounts={total.revenue} />} hint="For calls" />
-      {!isUsage && <Stat label="Margin" value={<Amounts amounts={total.margin} />} hint={<MarginHint rows={rows} />} />}
+      <Stat
+        label={t("Calls")}
+        value={formatNumber(total.attempts)}
+        hint={t("{answered} answered", { answered: formatNumber(total.answered) })}
+      />
+      <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />
+      <Stat label={t("Minutes")} value={formatNumber(total.minutes, 0)} hint={`ACD ${formatDuration(total.acd)}`} />
+      <Stat
+        label={isUsage ? t("Charges") : t("Revenue")}
+        value={<Amounts amounts={total.revenue} />}
+        hint={t("For calls")}
+      />
+      {!isUsage && (
+        <Stat label={t("Margin")} value={<Amounts amounts={total.margin} />} hint={<MarginHint rows={rows} />} />
+      )}
     </StatGrid>
   );
 }

@@ -3,6 +3,8 @@
 import { SegmentedControl } from "@mantine/core";
 import { ChartColumn, Coins } from "lucide-react";
 import { useState } from "react";
+import { t } from "../i18n";
+import { apiWord } from "../i18n/apiWords";
 import { type ChartSeries, EmptyState, Section, TimeChart, formatMoney, formatNumber } from "../kit";
 import { type Period, startOf, stepsOf } from "./period";
 import { type Totals, type TrafficRow, sum, totalsByKey } from "./traffic";
@@ -27,16 +29,25 @@ function timeline({ rows, period }: Props) {
 export function CallsChart(props: Props) {
   const { times, values } = timeline(props);
   const series: ChartSeries[] = [
-    { label: "All calls", kind: "bars", color: MUTED, values: values((total) => total.attempts) },
-    { label: "Answered", kind: "bars", color: "brand", values: values((total) => total.answered) },
+    { label: t("All calls"), kind: "bars", color: MUTED, values: values((total) => total.attempts) },
+    { label: t("Answered"), kind: "bars", color: "brand", values: values((total) => total.answered) },
   ];
   const wholeNumber = (value: number) => (Number.isInteger(value) ? formatNumber(value) : "");
   return (
-    <Section title="Calls over time">
+    <Section title={t("Calls over time")}>
       {props.rows.length === 0 ? (
-        <EmptyState icon={ChartColumn} title="No calls in this period" description="A call counts once it has ended." />
+        <EmptyState
+          icon={ChartColumn}
+          title={t("No calls in this period")}
+          description={t("A call counts once it has ended.")}
+        />
       ) : (
-        <TimeChart label={`Calls per ${props.period.step}`} times={times} series={series} format={wholeNumber} />
+        <TimeChart
+          label={t("Calls per {step}", { step: apiWord(props.period.step) })}
+          times={times}
+          series={series}
+          format={wholeNumber}
+        />
       )}
     </Section>
   );
@@ -48,28 +59,39 @@ export function MoneyChart({ isUsage, ...props }: Props & { isUsage?: boolean })
   const minutes = (currency: string) => sum(props.rows.filter((row) => row.currency === currency)).minutes;
   const currencies = Object.keys(sum(props.rows).revenue).sort((a, b) => minutes(b) - minutes(a));
   const currency = currencies.includes(chosen) ? chosen : currencies[0];
-  const title = isUsage ? "Charges" : "Revenue and margin";
+  const title = isUsage ? t("Charges") : t("Revenue and margin");
   if (!currency) {
     return (
       <Section title={title}>
-        <EmptyState icon={Coins} title="No charged calls in this period" description="Internal calls are free." />
+        <EmptyState
+          icon={Coins}
+          title={t("No charged calls in this period")}
+          description={t("Internal calls are free.")}
+        />
       </Section>
     );
   }
   const { times, values } = timeline(props);
   const margins = values(({ revenue, margin }) => (currency in revenue ? (margin[currency] ?? null) : 0));
   const series: ChartSeries[] = [
-    { label: isUsage ? "Charges" : "Revenue", values: values(({ revenue }) => revenue[currency] ?? 0) },
-    ...(isUsage ? [] : [{ label: "Margin", color: "teal", values: margins }]),
+    { label: isUsage ? t("Charges") : t("Revenue"), values: values(({ revenue }) => revenue[currency] ?? 0) },
+    ...(isUsage ? [] : [{ label: t("Margin"), color: "teal", values: margins }]),
   ];
   const picker = currencies.length > 1 && (
-    <SegmentedControl aria-label="Currency" size="xs" my={-4} data={currencies} value={currency} onChange={choose} />
+    <SegmentedControl
+      aria-label={t("Currency")}
+      size="xs"
+      my={-4}
+      data={currencies}
+      value={currency}
+      onChange={choose}
+    />
   );
   return (
     <Section title={title} actions={picker}>
       <TimeChart
         key={currency}
-        label={`${title} in ${currency} per ${props.period.step}`}
+        label={t("{title} in {currency} per {step}", { title, currency, step: apiWord(props.period.step) })}
         times={times}
         series={series}
         format={(amount) => formatMoney(amount, currency)}

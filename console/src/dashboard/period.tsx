@@ -1,6 +1,7 @@
 // The period of a report. The URL keeps it, and its days are those of the browser's time zone.
 
 import { Group, SegmentedControl, Select, TextInput } from "@mantine/core";
+import { t } from "../i18n";
 import { setUrlParams, useNow, useUrlState } from "../kit";
 
 export interface Period {
@@ -17,15 +18,15 @@ const DAY_MS = 86_400_000;
 const DAYS_MAX = 1_000;
 
 const RECENT = [
-  { value: "today", label: "Today" },
-  { value: "7d", label: "7 days" },
-  { value: "30d", label: "30 days" },
+  { value: "today", label: t("Today") },
+  { value: "7d", label: t("7 days") },
+  { value: "30d", label: t("30 days") },
 ];
 const ALL = [
   ...RECENT,
-  { value: "month", label: "This month" },
-  { value: "last-month", label: "Last month" },
-  { value: "custom", label: "Custom" },
+  { value: "month", label: t("This month") },
+  { value: "last-month", label: t("Last month") },
+  { value: "custom", label: t("Custom") },
 ];
 
 /** The start of a report's day, such as "2030-01-31", or of its hour, which has an offset. */
@@ -52,7 +53,10 @@ export function usePeriod(): Period {
   const custom = between(startOf(first), addDays(startOf(last), 1));
   const days = Math.round((custom.until.getTime() - custom.since.getTime()) / DAY_MS);
   if (days >= 1 && days <= DAYS_MAX) return custom;
-  return { ...named(DEFAULT, now), error: `Choose 1 to ${DAYS_MAX} days. The report shows the last 30 days.` };
+  return {
+    ...named(DEFAULT, now),
+    error: t("Choose 1 to {daysMax} days. The report shows the last 30 days.", { daysMax: DAYS_MAX }),
+  };
 }
 
 /** The start of each day or hour of the period, in milliseconds. */
@@ -66,7 +70,7 @@ export function stepsOf({ since, until, step }: Period): number[] {
 
 export function PeriodSwitch() {
   const [name, setName] = useUrlState("period", DEFAULT);
-  return <SegmentedControl aria-label="Period" size="sm" data={RECENT} value={name} onChange={setName} />;
+  return <SegmentedControl aria-label={t("Period")} size="sm" data={RECENT} value={name} onChange={setName} />;
 }
 
 function DateInput({ name, label, error }: { name: string; label: string; error?: string }) {
@@ -83,9 +87,9 @@ export function PeriodPicker() {
   };
   return (
     <Group gap="sm" align="flex-start">
-      <Select label="Period" w={160} data={ALL} value={name} allowDeselect={false} onChange={choose} />
-      {name === "custom" && <DateInput name="first" label="First day" />}
-      {name === "custom" && <DateInput name="last" label="Last day" error={error} />}
+      <Select label={t("Period")} w={160} data={ALL} value={name} allowDeselect={false} onChange={choose} />
+      {name === "custom" && <DateInput name="first" label={t("First day")} />}
+      {name === "custom" && <DateInput name="last" label={t("Last day")} error={error} />}
     </Group>
   );
 }

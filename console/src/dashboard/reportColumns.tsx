@@ -1,4 +1,5 @@
 import { destinationOf } from "../carriers/destination";
+import { t } from "../i18n";
 import { type Column, formatBytes, formatDate, formatDateTime, formatDuration } from "../kit";
 import { formatAmount, formatNumber, formatPercent } from "../kit";
 import { Amounts } from "./Amounts";
@@ -6,11 +7,11 @@ import { startOf } from "./period";
 import { type Dimension, type TrafficRow, formatPdd, sum } from "./traffic";
 
 export const DIMENSIONS: Record<Dimension, { label: string; name: (key: string) => string }> = {
-  day: { label: "Day", name: (key) => formatDate(startOf(key)) },
-  hour: { label: "Hour", name: (key) => formatDateTime(startOf(key)) },
-  tenant: { label: "Customer", name: (key) => key },
-  trunk: { label: "Trunk", name: (key) => key || "No trunk" },
-  destination: { label: "Destination", name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : "Other") },
+  day: { label: t("Day"), name: (key) => formatDate(startOf(key)) },
+  hour: { label: t("Hour"), name: (key) => formatDateTime(startOf(key)) },
+  tenant: { label: t("Customer"), name: (key) => key },
+  trunk: { label: t("Trunk"), name: (key) => key || t("No trunk") },
+  destination: { label: t("Destination"), name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : t("Other")) },
 };
 
 const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], secondary = false) =>
@@ -19,13 +20,13 @@ const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], 
 /** With `isUsage`, the columns are those of a tenant's own report, which has no cost or margin. */
 export const reportColumns = (by: Dimension, isUsage: boolean): (Column<TrafficRow> | false)[] => [
   { header: DIMENSIONS[by].label, sort: "key", cell: ({ key }) => DIMENSIONS[by].name(key) },
-  figure("Calls", "attempts", (row) => formatNumber(row.attempts)),
+  figure(t("Calls"), "attempts", (row) => formatNumber(row.attempts)),
   figure("ASR", "asr_percent", (row) => formatPercent(row.asr_percent)),
   figure("ACD", "acd_s", (row) => formatDuration(row.acd_s), true),
   !isUsage && figure("PDD", "pdd_ms", (row) => formatPdd(row.pdd_ms), true),
-  figure("Minutes", "minutes", (row) => formatNumber(row.minutes, 0)),
-  !isUsage && figure("Media", "media_bytes", (row) => formatBytes(row.media_bytes), true),
-  figure(isUsage ? "Charges" : "Revenue", "revenue", (row) => formatAmount(row.revenue, row.currency)),
-  !isUsage && figure("Cost", "carrier_cost", (row) => <Amounts amounts={sum([row]).cost} />, true),
-  !isUsage && figure("Margin", "margin", (row) => formatAmount(row.margin, row.currency)),
+  figure(t("Minutes"), "minutes", (row) => formatNumber(row.minutes, 0)),
+  !isUsage && figure(t("Media"), "media_bytes", (row) => formatBytes(row.media_bytes), true),
+  figure(isUsage ? t("Charges") : t("Revenue"), "revenue", (row) => formatAmount(row.revenue, row.currency)),
+  !isUsage && figure(t("Cost"), "carrier_cost", (row) => <Amounts amounts={sum([row]).cost} />, true),
+  !isUsage && figure(t("Margin"), "margin", (row) => formatAmount(row.margin, row.currency)),
 ];

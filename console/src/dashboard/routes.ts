@@ -1,6 +1,7 @@
 import { Bell, ChartColumn, LayoutDashboard } from "lucide-react";
 import { lazy } from "react";
 import { isProvider } from "../api";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const reports = () => import("./Reports");
@@ -10,25 +11,25 @@ export const routes: PageRoute[] = [
     path: "/",
     when: isProvider,
     load: () => import("./Dashboard"),
-    nav: { group: "overview", label: "Dashboard", icon: LayoutDashboard, order: 10 },
+    nav: { group: "overview", label: t("Dashboard"), icon: LayoutDashboard, order: 10 },
   },
   {
     path: "/reports",
     needs: "GET /v1/reports/traffic",
     load: reports,
-    nav: { group: "overview", label: "Reports", icon: ChartColumn, order: 20 },
+    nav: { group: "overview", label: t("Reports"), icon: ChartColumn, order: 20 },
   },
   {
     path: "/alerts",
     needs: "GET /v1/alerts",
     when: isProvider,
     load: () => import("./AlertList"),
-    nav: { group: "overview", label: "Alerts", icon: Bell, order: 30, badge: lazy(() => import("./AlertCount")) },
+    nav: { group: "overview", label: t("Alerts"), icon: Bell, order: 30, badge: lazy(() => import("./AlertCount")) },
   },
   {
     path: "/t/:tenant/usage",
     needs: "GET /v1/tenants/{tenant}/reports/traffic",
     load: reports,
-    nav: { group: "calls", label: "Usage", icon: ChartColumn, order: 45 },
+    nav: { group: "calls", label: t("Usage"), icon: ChartColumn, order: 45 },
   },
 ];

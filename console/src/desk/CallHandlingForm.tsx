@@ -2,6 +2,7 @@ import { Alert, Switch } from "@mantine/core";
 import type { ReactElement } from "react";
 import { useGet } from "../api";
 import { refreshed } from "../api/cache";
+import { t } from "../i18n";
 import { DurationField, FieldRow, Form, SecretField, SwitchField, TagsField, TextField } from "../kit";
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
 import { ForwardField } from "./handling/ForwardField";
@@ -18,8 +19,10 @@ function DoNotDisturb({ saved, ...path }: Props): ReactElement {
     <Section>
       <Switch
         size="md"
-        label="Do not disturb"
-        description="No phone rings, and calls are handled as when busy. The switch applies at once, like dialling *41."
+        label={t("Do not disturb")}
+        description={t(
+          "No phone rings, and calls are handled as when busy. The switch applies at once, like dialling *41.",
+        )}
         checked={saved.do_not_disturb ?? false}
         aria-busy={toggle.isPending}
         onChange={(event) => toggle.run(event.currentTarget.checked)}
@@ -31,18 +34,24 @@ function DoNotDisturb({ saved, ...path }: Props): ReactElement {
 function Forwarding(path: ExtensionRef): ReactElement {
   return (
     <Section
-      title="Forwarding and follow-me"
-      description="Choose voicemail or a colleague, or type a number. To have calls follow you, forward unanswered
-        calls to your mobile."
+      title={t("Forwarding and follow-me")}
+      description={t(
+        "Choose voicemail or a colleague, or type a number. To have calls follow you, forward " +
+          "unanswered calls to your mobile.",
+      )}
     >
       <FieldRow>
-        <ForwardField {...path} name="forward.always" label="All calls" />
-        <ForwardField {...path} name="forward.busy" label="When busy" />
-        <ForwardField {...path} name="forward.no_answer" label="When unanswered" />
-        <DurationField name="forward.after" label="Ring time before forwarding" placeholder="20" />
-        <ForwardField {...path} name="forward.unreachable" label="When no phone is online" />
+        <ForwardField {...path} name="forward.always" label={t("All calls")} />
+        <ForwardField {...path} name="forward.busy" label={t("When busy")} />
+        <ForwardField {...path} name="forward.no_answer" label={t("When unanswered")} />
+        <DurationField name="forward.after" label={t("Ring time before forwarding")} placeholder="20" />
+        <ForwardField {...path} name="forward.unreachable" label={t("When no phone is online")} />
       </FieldRow>
-      <SwitchField name="one_call" label="Disable call waiting" description="A second caller gets a busy signal." />
+      <SwitchField
+        name="one_call"
+        label={t("Disable call waiting")}
+        description={t("A second caller gets a busy signal.")}
+      />
     </Section>
   );
 }
@@ -50,35 +59,39 @@ function Forwarding(path: ExtensionRef): ReactElement {
 function Calendar({ error }: { error?: string | null }): ReactElement {
   const { value: calendar } = useField<CallHandling["calendar"]>("calendar");
   return (
-    <Section title="Calendar" description="Do not disturb turns on while this calendar shows a busy event.">
+    <Section title={t("Calendar")} description={t("Do not disturb turns on while this calendar shows a busy event.")}>
       {error && (
-        <Alert color="yellow" title="The calendar cannot be read">
+        <Alert color="yellow" title={t("The calendar cannot be read")}>
           {error}
         </Alert>
       )}
       {!calendar?.mailbox && (
-        <TextField name="calendar.url" label="Calendar address" placeholder="https:// or webcal://" />
+        <TextField name="calendar.url" label={t("Calendar address")} placeholder={t("https:// or webcal://")} />
       )}
       {!calendar?.url && (
         <TextField
           name="calendar.mailbox"
           type="email"
-          label="Outlook mailbox"
-          description="In place of a calendar address, if your administrator has connected Microsoft 365."
+          label={t("Outlook mailbox")}
+          description={t("In place of a calendar address, if your administrator has connected Microsoft 365.")}
         />
       )}
       {calendar?.url && (
         <FieldRow>
           <TextField
             name="calendar.auth.username"
-            label="Calendar user name"
-            placeholder="If the calendar needs one"
+            label={t("Calendar user name")}
+            placeholder={t("If the calendar needs one")}
           />
-          <SecretField name="calendar.auth.password" label="Calendar password" placeholder="Unchanged" />
+          <SecretField name="calendar.auth.password" label={t("Calendar password")} placeholder={t("Unchanged")} />
         </FieldRow>
       )}
       {(calendar?.url || calendar?.mailbox) && (
-        <TagsField name="calendar.except" label="Callers who always ring through" placeholder="Add a number" />
+        <TagsField
+          name="calendar.except"
+          label={t("Callers who always ring through")}
+          placeholder={t("Add a number")}
+        />
       )}
     </Section>
   );
@@ -90,37 +103,39 @@ function Settings({ saved, ...path }: Props): ReactElement {
     initial,
     draft: `call-handling/${path.tenant}/${path.extension}`,
     validate: ({ pin, speed_dials }) => ({
-      pin: Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && "Use 4 to 12 digits.",
+      pin: Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && t("Use 4 to 12 digits."),
       ...speedDialErrors(speed_dials),
     }),
     onSubmit: (values) => saveChanges(path, changesOf(fromValues(initial), fromValues(values))),
-    success: "Call handling saved",
+    success: t("Call handling saved"),
   });
   return (
     <Form form={form}>
       <Forwarding {...path} />
       <Section
-        title="Mobile handover"
-        description="Press *40 during a call to move it to your mobile. Dial *40 on a phone to move it back."
+        title={t("Mobile handover")}
+        description={t("Press *40 during a call to move it to your mobile. Dial *40 on a phone to move it back.")}
       >
-        <TextField name="mobile" type="tel" label="Mobile number" placeholder="+44 7700 900123" maw={260} />
+        <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
       </Section>
-      <Section title="Blocked callers">
+      <Section title={t("Blocked callers")}>
         <TagsField
           name="refuses"
-          label="Reject calls from"
-          description="Add “anonymous” to reject callers who withhold their number."
-          placeholder="Add a number"
+          label={t("Reject calls from")}
+          description={t("Add “anonymous” to reject callers who withhold their number.")}
+          placeholder={t("Add a number")}
           suggestions={["anonymous"]}
         />
       </Section>
       <SpeedDials />
       <Calendar error={saved.calendar_error} />
       <Section
-        title="Hot desking"
-        description={`Dial *0${path.extension} at any phone and enter the PIN to take calls there.`}
+        title={t("Hot desking")}
+        description={t("Dial *0{extension} at any phone and enter the PIN to take calls there.", {
+          extension: path.extension,
+        })}
       >
-        <SecretField name="pin" label="New PIN" placeholder="4 to 12 digits" inputMode="numeric" maw={260} />
+        <SecretField name="pin" label={t("New PIN")} placeholder={t("4 to 12 digits")} inputMode="numeric" maw={260} />
       </Section>
     </Form>
   );

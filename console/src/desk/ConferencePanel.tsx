@@ -2,6 +2,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { Lock, LockOpen, Phone, Users } from "lucide-react";
 import type { ReactElement } from "react";
 import { api, randomHex, useAll, useGet, useMay } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton, Form, Loaded, Section, SimpleTable, StatusBadge, TextField, useAction, useForm } from "../kit";
 import { partyLabel } from "../phone";
 import { normalizeNumber } from "../phone/state";
@@ -27,22 +28,22 @@ function Invite({ tenant, room }: Props): ReactElement {
         path: { tenant, id: `invite-${randomHex(12)}` },
         body: { calls: normalizeNumber(calls), by, to: { room } },
       }),
-    success: "Calling the invited participant",
+    success: t("Calling the invited participant"),
   });
   return (
     <Form form={form} submitLabel={false}>
       <Group gap="xs" align="flex-start" wrap="nowrap">
         <TextField
           name="calls"
-          label="Invite a participant"
-          placeholder="Extension or number"
+          label={t("Invite a participant")}
+          placeholder={t("Extension or number")}
           type="tel"
           required
           withAsterisk={false}
           w={260}
         />
         <Button type="submit" variant="default" mt={25} flex="none" loading={form.isSubmitting}>
-          Invite
+          {t("Invite")}
         </Button>
       </Group>
     </Form>
@@ -60,16 +61,16 @@ function Moderation({ tenant, room, participant }: Props & { participant: Partic
   return (
     <Group gap="xs" justify="flex-end">
       <Button size="xs" variant="default" loading={mute.isPending} onClick={() => mute.run()}>
-        {muted ? "Unmute" : "Mute"}
+        {muted ? t("Unmute") : t("Mute")}
       </Button>
       <ConfirmButton
         size="xs"
-        title={`Remove ${labelOf(participant)}?`}
-        message="The participant's call ends."
-        confirmLabel="Remove participant"
+        title={t("Remove {participant}?", { participant: labelOf(participant) })}
+        message={t("The participant's call ends.")}
+        confirmLabel={t("Remove participant")}
         onConfirm={() => api.delete("/v1/tenants/{tenant}/calls/{id}", { path: { tenant, id: call } })}
       >
-        Remove
+        {t("Remove")}
       </ConfirmButton>
     </Group>
   );
@@ -82,7 +83,7 @@ function Join({ tenant, room }: Props): ReactElement | null {
   if (!phone || !number) return null;
   return (
     <Button leftSection={<Phone size={15} />} disabled={phone.phase !== "ready"} onClick={() => phone.dial(number)}>
-      Join
+      {t("Join")}
     </Button>
   );
 }
@@ -90,8 +91,8 @@ function Join({ tenant, room }: Props): ReactElement | null {
 function Status({ participant: { moderates, muted } }: { participant: Participant }): ReactElement {
   return (
     <Group gap={6}>
-      {moderates && <StatusBadge tone="info">Moderator</StatusBadge>}
-      <StatusBadge tone={muted ? "neutral" : "good"}>{muted ? "Muted" : "Live"}</StatusBadge>
+      {moderates && <StatusBadge tone="info">{t("Moderator")}</StatusBadge>}
+      <StatusBadge tone={muted ? "neutral" : "good"}>{muted ? t("Muted") : t("Live")}</StatusBadge>
     </Group>
   );
 }
@@ -110,7 +111,7 @@ export function ConferencePanel({ tenant, room }: Props): ReactElement {
   const LockIcon = isLocked ? LockOpen : Lock;
   const actions = (
     <>
-      {isLocked && <StatusBadge tone="warning">Locked</StatusBadge>}
+      {isLocked && <StatusBadge tone="warning">{t("Locked")}</StatusBadge>}
       {participants.length > 0 && (
         <Button
           variant="default"
@@ -118,31 +119,35 @@ export function ConferencePanel({ tenant, room }: Props): ReactElement {
           loading={lock.isPending}
           onClick={() => lock.run()}
         >
-          {isLocked ? "Unlock" : "Lock"}
+          {isLocked ? t("Unlock") : t("Lock")}
         </Button>
       )}
       <Join tenant={tenant} room={room} />
     </>
   );
-  const count = query.data && <Text inherit>{`${participants.length} of ${query.data.members} participants`}</Text>;
+  const count = query.data && (
+    <Text inherit>
+      {t("{count} of {members} participants", { count: participants.length, members: query.data.members })}
+    </Text>
+  );
   return (
-    <Section title="Live conference" description={count} actions={actions}>
+    <Section title={t("Live conference")} description={count} actions={actions}>
       <Loaded query={query}>
         {() => (
           <SimpleTable
-            label="Participants"
+            label={t("Participants")}
             rows={participants}
             rowKey={({ call }) => call}
             columns={[
-              { header: "Participant", cell: labelOf },
-              { header: "Status", cell: (participant) => <Status participant={participant} /> },
-              { header: "Duration", secondary: true, cell: ({ since }) => <Timer since={since} /> },
+              { header: t("Participant"), cell: labelOf },
+              { header: t("Status"), cell: (participant) => <Status participant={participant} /> },
+              { header: t("Duration"), secondary: true, cell: ({ since }) => <Timer since={since} /> },
               { header: "", cell: (participant) => <Moderation {...{ tenant, room, participant }} /> },
             ]}
             empty={{
               icon: Users,
-              title: "Nobody is in this conference",
-              description: "Callers appear here as they join.",
+              title: t("Nobody is in this conference"),
+              description: t("Callers appear here as they join."),
             }}
           />
         )}

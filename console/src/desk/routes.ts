@@ -1,6 +1,7 @@
 import { ConciergeBell, Gauge, PhoneForwarded, Voicemail } from "lucide-react";
 import { lazy } from "react";
 import type { Session } from "../api";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const hasExtension = (session: Session, tenant?: string): boolean =>
@@ -14,26 +15,26 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/reception",
     needs: "GET /v1/tenants/{tenant}/busy",
     load: () => import("./reception/ReceptionPage"),
-    nav: { group: "desk", label: "Reception", icon: ConciergeBell, order: 10 },
+    nav: { group: "desk", label: t("Reception"), icon: ConciergeBell, order: 10 },
   },
   {
     path: "/t/:tenant/wallboard",
     needs: "GET /v1/tenants/{tenant}/agents",
     load: () => import("./wallboard/WallboardPage"),
-    nav: { group: "desk", label: "Wallboard", icon: Gauge, order: 20 },
+    nav: { group: "desk", label: t("Wallboard"), icon: Gauge, order: 20 },
   },
   {
     path: "/t/:tenant/voicemail",
     needs: "GET /v1/tenants/{tenant}/messages",
     when: hasOrManagesExtension,
     load: () => import("./voicemail/VoicemailPage"),
-    nav: { group: "desk", label: "Voicemail", icon: Voicemail, order: 30, badge: UnreadBadge },
+    nav: { group: "desk", label: t("Voicemail"), icon: Voicemail, order: 30, badge: UnreadBadge },
   },
   {
     path: "/t/:tenant/call-handling",
     needs: "PUT /v1/tenants/{tenant}/reach/{extension}",
     when: hasOrManagesExtension,
     load: () => import("./handling/CallHandlingPage"),
-    nav: { group: "desk", label: "Call handling", icon: PhoneForwarded, order: 40 },
+    nav: { group: "desk", label: t("Call handling"), icon: PhoneForwarded, order: 40 },
   },
 ];

@@ -1,6 +1,8 @@
 import { Group, Text } from "@mantine/core";
+import type { ReactNode } from "react";
 import { api, useTenant } from "../api";
 import { useManages } from "../customers/account";
+import { rich, t } from "../i18n";
 import { FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextLink } from "../kit";
 import { formatPhone, tenantPath, useForm } from "../kit";
 import { DidField } from "./fields";
@@ -11,23 +13,25 @@ import { RecentCalls } from "./RecentCalls";
 
 function Numbers({ numbers }: Pick<Emergency, "numbers">) {
   const tenant = useTenant();
-  const rules = <TextLink href={tenantPath(tenant, "settings")}>dial rules</TextLink>;
+  const link = (text: ReactNode) => <TextLink href={tenantPath(tenant, "settings")}>{text}</TextLink>;
+  const source = useManages(tenant)
+    ? rich("They come from the <link>dial rules</link>.", { link })
+    : rich("Your provider sets them in the <link>dial rules</link>.", { link });
   const tester = `${tenantPath(tenant, "route-tester")}?to=${numbers[0]}`;
   const actions = numbers.length > 0 && (
     <Text size="sm">
-      <TextLink href={tester}>Test the route without calling</TextLink>
+      <TextLink href={tester}>{t("Test the route without calling")}</TextLink>
     </Text>
   );
-  const source = useManages(tenant) ? <>They come from the {rules}.</> : <>Your provider sets them in the {rules}.</>;
   return (
-    <Section title="Emergency numbers" description={source} actions={actions}>
+    <Section title={t("Emergency numbers")} description={source} actions={actions}>
       <Group gap="xs">
         {numbers.map((number) => (
           <StatusBadge key={number} tone="info">
             {number}
           </StatusBadge>
         ))}
-        {numbers.length === 0 && <StatusBadge tone="bad">None</StatusBadge>}
+        {numbers.length === 0 && <StatusBadge tone="bad">{t("None")}</StatusBadge>}
       </Group>
     </Section>
   );
@@ -41,25 +45,25 @@ function Defaults({ view: { main_number, default_location, presented_number } }:
     // The API keeps an omitted field, and removes an empty one.
     onSubmit: ({ main_number = "", default_location = "" }) =>
       api.put(EMERGENCY, { path: { tenant }, body: { main_number, default_location } }),
-    success: "Defaults saved",
+    success: t("Defaults saved"),
   });
   const oldest = !main_number && presented_number ? `, ${formatPhone(presented_number)}` : "";
   return (
-    <Section title="Defaults">
+    <Section title={t("Defaults")}>
       <Form form={form}>
         <FieldRow>
           <DidField
             name="main_number"
-            label="Main number"
-            description="The caller ID of extensions that have neither a caller ID nor a DID of their own."
-            placeholder={presented_number ? `The oldest DID${oldest}` : "There is no DID"}
+            label={t("Main number")}
+            description={t("The caller ID of extensions that have neither a caller ID nor a DID of their own.")}
+            placeholder={presented_number ? t("The oldest DID{oldest}", { oldest }) : t("There is no DID")}
           />
           <PickerField
             name="default_location"
             kind="location"
-            label="Default location"
-            description="For emergency calls from phones that have no other location."
-            placeholder="None"
+            label={t("Default location")}
+            description={t("For emergency calls from phones that have no other location.")}
+            placeholder={t("None")}
           />
         </FieldRow>
       </Form>
@@ -69,7 +73,10 @@ function Defaults({ view: { main_number, default_location, presented_number } }:
 
 export default function EmergencyPage() {
   return (
-    <Page title="Emergency calls" description="The number and address that a call to the emergency service presents.">
+    <Page
+      title={t("Emergency calls")}
+      description={t("The number and address that a call to the emergency service presents.")}
+    >
       <Loaded query={useEmergency()}>
         {(view) => (
           <>

@@ -1,4 +1,5 @@
 import type { Schemas } from "../api";
+import { t } from "../i18n";
 import { DescriptionList, Section, StatusBadge, formatPhone } from "../kit";
 import { fullAddress } from "./address";
 import { LocationField } from "./fields";
@@ -12,10 +13,10 @@ interface Presented {
 }
 
 const LOCATED_BY: Record<string, string> = {
-  device: "the desk phone's location",
-  network: "by the phone's network",
-  extension: "the extension's location",
-  default: "the default location",
+  device: t("the desk phone's location"),
+  network: t("by the phone's network"),
+  extension: t("the extension's location"),
+  default: t("the default location"),
 };
 
 const missing = (text: string) => <StatusBadge tone="warning">{text}</StatusBadge>;
@@ -26,18 +27,18 @@ export function EmergencySection({ saved }: { saved: Schemas["Extension"] }) {
   const rule = LOCATED_BY[located_by ?? ""];
   return (
     <Section
-      title="Emergency calls"
-      description="The number and address are those of the phone that registered last, with the saved settings."
+      title={t("Emergency calls")}
+      description={t("The number and address are those of the phone that registered last, with the saved settings.")}
     >
       <LocationField
-        description="A desk phone's own location, or one that lists the phone's network, takes precedence."
-        placeholder="The default location"
+        description={t("A desk phone's own location, or one that lists the phone's network, takes precedence.")}
+        placeholder={t("The default location")}
       />
       <DescriptionList
         items={[
-          { label: "Presented number", value: callback ? formatPhone(callback) : missing("No DID") },
-          { label: "Address", value: fullAddress(address) || missing("No address") },
-          !!location && { label: "Location in use", value: rule ? `${location} (${rule})` : location },
+          { label: t("Presented number"), value: callback ? formatPhone(callback) : missing(t("No DID")) },
+          { label: t("Address"), value: fullAddress(address) || missing(t("No address")) },
+          !!location && { label: t("Location in use"), value: rule ? `${location} (${rule})` : location },
         ]}
       />
     </Section>

@@ -1,5 +1,6 @@
 import { MapPin } from "lucide-react";
 import { type Schemas, api, useGet, useTenant } from "../api";
+import { t } from "../i18n";
 import { FieldRow, TagsField, TextField, formatPhone } from "../kit";
 import { AddressFields } from "../kit/form/AddressFields";
 import { NAME_HELP, nameError, toName } from "../pbx/names";
@@ -32,11 +33,11 @@ function Fields({ values, isNew }: FieldsProps) {
   return (
     <>
       <FieldRow>
-        {isNew && <TextField name="name" label="Name" description={NAME_HELP} required data-autofocus />}
+        {isNew && <TextField name="name" label={t("Name")} description={NAME_HELP} required data-autofocus />}
         <DidField
           name="callback"
-          label="Callback number"
-          description="Emergency calls present this DID. For an hour, it then also rings the phone that called."
+          label={t("Callback number")}
+          description={t("Emergency calls present this DID. For an hour, it then also rings the phone that called.")}
           required
         />
       </FieldRow>
@@ -44,15 +45,15 @@ function Fields({ values, isNew }: FieldsProps) {
       <Registration values={values} isNew={isNew} />
       <TagsField
         name="networks"
-        label="Networks"
-        placeholder="Add an address or a network"
-        description="Phones that connect from these IP addresses are here. Behind NAT, enter the public ones."
+        label={t("Networks")}
+        placeholder={t("Add an address or a network")}
+        description={t("Phones that connect from these IP addresses are here. Behind NAT, enter the public ones.")}
       />
       <TagsField
         name="notify"
-        label="Contacts"
-        placeholder="Add an e-mail address"
-        description="They get an e-mail for each emergency call from here. Without any, the administrators do."
+        label={t("Contacts")}
+        placeholder={t("Add an e-mail address")}
+        description={t("They get an e-mail for each emergency call from here. Without any, the administrators do.")}
       />
     </>
   );
@@ -68,26 +69,35 @@ export function Locations() {
     <ResourceTable<Location>
       list="/v1/tenants/{tenant}/locations"
       tenant={tenant}
-      label="Locations"
-      noun="location"
-      description="A call uses its desk phone's location, else its network's, else its extension's, else the default."
+      label={t("Locations")}
+      texts={{
+        add: t("Add location"),
+        saved: t("Location saved"),
+        deleted: t("Location deleted"),
+        confirmDelete: (name) => t("Delete location {name}?", { name }),
+        edit: (name) => t("Edit location {name}", { name }),
+        empty: t("No locations yet"),
+      }}
+      description={t(
+        "A call uses its desk phone's location, else its network's, else its extension's, else the default.",
+      )}
       icon={MapPin}
       keyOf={({ name }) => name}
       columns={[
-        { header: "Location", sort: "name", cell: ({ name }) => name },
-        { header: "Callback number", cell: ({ callback }) => formatPhone(callback) },
-        { header: "Address", cell: ({ address }) => fullAddress(address) },
-        { header: "At the carrier", cell: (location) => <RegistrationBadge of={location} /> },
-        { header: "Networks", secondary: true, cell: ({ networks }) => networks?.join(", ") },
-        { header: "Contacts", secondary: true, cell: ({ notify }) => notify?.join(", ") || "Administrators" },
+        { header: t("Location"), sort: "name", cell: ({ name }) => name },
+        { header: t("Callback number"), cell: ({ callback }) => formatPhone(callback) },
+        { header: t("Address"), cell: ({ address }) => fullAddress(address) },
+        { header: t("At the carrier"), cell: (location) => <RegistrationBadge of={location} /> },
+        { header: t("Networks"), secondary: true, cell: ({ networks }) => networks?.join(", ") },
+        { header: t("Contacts"), secondary: true, cell: ({ notify }) => notify?.join(", ") || t("Administrators") },
       ]}
       blank={{}}
       fields={(values, isNew) => <Fields values={values} isNew={isNew} />}
       validate={({ name }) => ({ name: nameError(name) })}
       save={save}
       remove={(key) => api.delete(LOCATION, { path: { tenant, key } }).catch(explainInUse)}
-      removal="Phones in its networks then use their extension's location, or the default."
-      absence="Add each office or floor that has phones. A location needs a DID as its callback number."
+      removal={t("Phones in its networks then use their extension's location, or the default.")}
+      absence={t("Add each office or floor that has phones. A location needs a DID as its callback number.")}
     />
   );
 }

@@ -4,16 +4,20 @@ import { Alert, List, Stack } from "@mantine/core";
 import { Siren, TriangleAlert } from "lucide-react";
 import { errorText, useTenant } from "../api";
 import { useManages } from "../customers/account";
-import { TextLink, plural, tenantPath } from "../kit";
+import { t } from "../i18n";
+import { TextLink, tenantPath } from "../kit";
 import type { Emergency } from "./queries";
 
 /** The API words its warnings for an apply file. */
 const REWORDINGS: [RegExp, string][] = [
-  [/^tenant \S+ has no location .*/, "There is no location, so emergency calls may carry no address"],
-  [/^tenant \S+ (extension \S+) has no location .*/, "$1 has no location, and there is no default location"],
-  [/^tenant \S+ main_number /, "The main number "],
-  [/^tenant \S+ default_location /, "The default location "],
-  [/^location [^/]+\/(\S+) callback /, "The callback number of location $1 "],
+  [/^tenant \S+ has no location .*/, t("There is no location, so emergency calls may carry no address")],
+  [
+    /^tenant \S+ extension (\S+) has no location .*/,
+    t("Extension $1 has no location, and there is no default location"),
+  ],
+  [/^tenant \S+ main_number /, `${t("The main number")} `],
+  [/^tenant \S+ default_location /, `${t("The default location")} `],
+  [/^location [^/]+\/(\S+) callback /, `${t("The callback number of location $1")} `],
   [/^tenant \S+: /, ""],
 ];
 
@@ -25,11 +29,11 @@ function Warning({ warning }: { warning: string }) {
   }
   return (
     <>
-      Emergency calls do not work, because there are no dial rules.{" "}
+      {t("Emergency calls do not work, because there are no dial rules.")}{" "}
       {manages ? (
-        <TextLink href={tenantPath(tenant, "settings")}>Add them in the settings</TextLink>
+        <TextLink href={tenantPath(tenant, "settings")}>{t("Add them in the settings")}</TextLink>
       ) : (
-        "Ask your provider to add them."
+        t("Ask your provider to add them.")
       )}
     </>
   );
@@ -43,13 +47,26 @@ export function EmergencyNotices({ view: { warnings, calls }, isLinked }: { view
   return (
     <>
       {failed.length > 0 && (
-        <Alert color="red" icon={<Siren size={18} />} title={`${plural(failed.length, "emergency call")} failed`}>
-          In the last hour, extension {callers} did not reach the emergency service. Check on the caller.{" "}
-          {isLinked && <TextLink href={page}>See the calls</TextLink>}
+        <Alert
+          color="red"
+          icon={<Siren size={18} />}
+          title={t("{count, plural, one {# emergency call failed} other {# emergency calls failed}}", {
+            count: failed.length,
+          })}
+        >
+          {t("In the last hour, extension {callers} did not reach the emergency service. Check on the caller.", {
+            callers,
+          })}{" "}
+          {isLinked && <TextLink href={page}>{t("See the calls")}</TextLink>}
         </Alert>
       )}
       {warnings.length > 0 && (
-        <Alert color="yellow" role="status" icon={<TriangleAlert size={18} />} title="Emergency calls need attention">
+        <Alert
+          color="yellow"
+          role="status"
+          icon={<TriangleAlert size={18} />}
+          title={t("Emergency calls need attention")}
+        >
           <Stack gap={4} align="flex-start">
             <List size="sm">
               {warnings.map((warning) => (
@@ -58,7 +75,7 @@ export function EmergencyNotices({ view: { warnings, calls }, isLinked }: { view
                 </List.Item>
               ))}
             </List>
-            {isLinked && <TextLink href={page}>Set up emergency calls</TextLink>}
+            {isLinked && <TextLink href={page}>{t("Set up emergency calls")}</TextLink>}
           </Stack>
         </Alert>
       )}

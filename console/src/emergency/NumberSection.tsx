@@ -1,5 +1,6 @@
 import { Text } from "@mantine/core";
 import { type Schemas, useTenant } from "../api";
+import { rich, t } from "../i18n";
 import { Section, TextLink, tenantPath, useFormContext } from "../kit";
 import { EMERGENCY_HELP, EmergencyFields } from "../shop/EmergencyFields";
 import { fullAddress } from "./address";
@@ -15,7 +16,10 @@ export function AddressSection({ saved }: { saved: Did }) {
   if (location) {
     const link = <TextLink href={tenantPath(tenant, "emergency")}>{location.name}</TextLink>;
     return (
-      <Section title="Emergency address" description={<>This is the callback number of the location {link}.</>}>
+      <Section
+        title={t("Emergency address")}
+        description={<>{rich("This is the callback number of the location {link}.", { link })}</>}
+      >
         <Text size="sm">{fullAddress(location.address)}</Text>
         <RegistrationStatus of={saved} did={saved.number} address={location.address} />
       </Section>
@@ -23,7 +27,7 @@ export function AddressSection({ saved }: { saved: Did }) {
   }
   const isChanged = hasAddress && fullAddress(emergency_address) !== fullAddress(saved.emergency_address);
   return (
-    <Section title="Emergency address" description={EMERGENCY_HELP}>
+    <Section title={t("Emergency address")} description={EMERGENCY_HELP}>
       <EmergencyFields />
       <RegistrationStatus of={saved} did={saved.number} address={saved.emergency_address} isChanged={isChanged} />
     </Section>

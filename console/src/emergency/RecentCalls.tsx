@@ -1,37 +1,38 @@
 import { useTenant } from "../api";
 import { causeOf } from "../calls/causes";
+import { t } from "../i18n";
 import { Section, SimpleTable, StatusBadge, formatPhone, formatTime, tenantPath } from "../kit";
 import { fullAddress } from "./address";
 import type { Emergency } from "./queries";
 
 /** The API reports only failures, so a call without one may still be ringing. */
 function Result({ failure }: { failure?: string | null }) {
-  if (!failure) return <StatusBadge>Placed</StatusBadge>;
+  if (!failure) return <StatusBadge>{t("Placed")}</StatusBadge>;
   return (
     <>
-      <StatusBadge tone="bad">Failed</StatusBadge> {causeOf(failure).label}
+      <StatusBadge tone="bad">{t("Failed")}</StatusBadge> {causeOf(failure).label}
     </>
   );
 }
 
 export function RecentCalls({ calls }: Pick<Emergency, "calls">) {
   const tenant = useTenant();
-  if (calls.length === 0) return <Section title="Calls in the last hour" description="No emergency calls." />;
+  if (calls.length === 0) return <Section title={t("Calls in the last hour")} description={t("No emergency calls.")} />;
   return (
-    <Section title="Calls in the last hour">
+    <Section title={t("Calls in the last hour")}>
       <SimpleTable
-        label="Emergency calls"
+        label={t("Emergency calls")}
         rows={calls}
         rowKey={({ call }) => call}
         rowHref={({ call }) => tenantPath(tenant, "calls", call)}
         columns={[
-          { header: "Time", cell: ({ at }) => formatTime(at) },
-          { header: "Extension", cell: ({ extension }) => extension },
-          { header: "Dialled", cell: ({ dialled }) => dialled },
-          { header: "Presented number", cell: ({ callback }) => formatPhone(callback) },
-          { header: "Location", cell: ({ location }) => location },
-          { header: "Address", cell: ({ address }) => fullAddress(address) },
-          { header: "Result", cell: ({ failure }) => <Result failure={failure} /> },
+          { header: t("Time"), cell: ({ at }) => formatTime(at) },
+          { header: t("Extension"), cell: ({ extension }) => extension },
+          { header: t("Dialled"), cell: ({ dialled }) => dialled },
+          { header: t("Presented number"), cell: ({ callback }) => formatPhone(callback) },
+          { header: t("Location"), cell: ({ location }) => location },
+          { header: t("Address"), cell: ({ address }) => fullAddress(address) },
+          { header: t("Result"), cell: ({ failure }) => <Result failure={failure} /> },
         ]}
       />
     </Section>

@@ -1,3 +1,4 @@
+import { t } from "../i18n";
 import { type FieldProps, PickerField, SelectField, formatPhone, useField } from "../kit";
 import { isDid } from "../pbx/routing/destination";
 import { useNumbers } from "../pbx/routing/numbers";
@@ -12,13 +13,13 @@ export function DidField(props: FieldProps) {
 
 /** The `location` of an extension or a desk phone. */
 export function LocationField(props: Pick<FieldProps, "description" | "placeholder">) {
-  return <PickerField name="location" kind="location" label="Location" {...props} />;
+  return <PickerField name="location" kind="location" label={t("Location")} {...props} />;
 }
 
 export const PhoneLocationField = () => (
   <LocationField
-    description="Where the phone is, for emergency calls."
-    placeholder="By its network, or else as its extension"
+    description={t("Where the phone is, for emergency calls.")}
+    placeholder={t("By its network, or else as its extension")}
   />
 );
 

@@ -2,6 +2,7 @@
 
 import { Group, Stack, Text } from "@mantine/core";
 import { type Schemas, apiUrl, request, useAll, useGet, useMay, useTenant } from "../api";
+import { rich, t } from "../i18n";
 import { ConfirmButton, StatusBadge, type Tone, formatPhone, humanize } from "../kit";
 import { fullAddress } from "./address";
 
@@ -14,10 +15,10 @@ const registrationOf = ({ emergency_registration }: Registrable) =>
   emergency_registration as { status: string; detail: string } | null | undefined;
 
 const STATES: Record<string, [string, Tone]> = {
-  registered: ["Registered", "good"],
-  pending: ["Pending", "info"],
-  failed: ["Registration failed", "bad"],
-  not_registered: ["Not registered", "warning"],
+  registered: [t("Registered"), "good"],
+  pending: [t("Pending"), "info"],
+  failed: [t("Registration failed"), "bad"],
+  not_registered: [t("Not registered"), "warning"],
 };
 
 export function RegistrationBadge({ of }: { of: Registrable }) {
@@ -45,21 +46,23 @@ function ConfirmRegistration({ did, address }: { did: string; address: Schemas["
   const path = { tenant: useTenant(), number: did };
   const message = (
     <Stack gap="sm">
-      <b>{fullAddress(address)}</b>
-      Confirm only after the carrier has this address. Tandem records your confirmation, and sends nothing to the
-      carrier.
+      {rich(
+        "{address}Confirm only after the carrier has this address. Tandem records your confirmation, and " +
+          "sends nothing to the carrier.",
+        { address: <b>{fullAddress(address)}</b> },
+      )}
     </Stack>
   );
   return (
     <ConfirmButton
       size="xs"
       danger={false}
-      title={`Have you registered this address for ${formatPhone(did)}?`}
+      title={t("Have you registered this address for {number}?", { number: formatPhone(did) })}
       message={message}
-      success="Address marked as registered"
+      success={t("Address marked as registered")}
       onConfirm={() => request("POST", apiUrl(CONFIRM, { path }), { address })}
     >
-      Mark as registered
+      {t("Mark as registered")}
     </ConfirmButton>
   );
 }
@@ -79,13 +82,13 @@ export function RegistrationStatus({ of, did, address, isChanged }: StatusProps)
   if (isChanged) {
     return (
       <Text size="sm" c="dimmed">
-        The carrier does not have a new address at once. After saving, check that it becomes “Registered”.
+        {t("The carrier does not have a new address at once. After saving, check that it becomes “Registered”.")}
       </Text>
     );
   }
   if (!registration) return null;
   return (
-    <Group gap="xs" role="group" aria-label="Address registration">
+    <Group gap="xs" role="group" aria-label={t("Address registration")}>
       <RegistrationBadge of={of} />
       <Text size="sm" flex="1 1 200px">
         {registration.detail}

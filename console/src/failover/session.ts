@@ -2,6 +2,7 @@
 // tab also keeps the session's token and the node list.
 
 import type { Session } from "../api/types";
+import { t } from "../i18n";
 
 const KEY = "tandem.session";
 /** The other nodes are asked too if the page's own node has not responded within this time. */
@@ -14,7 +15,7 @@ export const rememberSession = ({ token, nodes }: Remembered): void =>
 
 async function fromNode(node: string, token: string): Promise<Session> {
   const response = await fetch(`${node}/v1/session`, { headers: { authorization: `Bearer ${token}` } });
-  if (!response.ok) throw new Error(`${node} responded with ${response.status}`);
+  if (!response.ok) throw new Error(t("{node} responded with {status}", { node, status: response.status }));
   return response.json();
 }
 

@@ -4,7 +4,8 @@ import { Alert, Button, Group } from "@mantine/core";
 import { Plus, Workflow } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, useMay, useTenant } from "../api";
-import { DataTable, NO_VALUE, Page, plural, StatusBadge, tenantPath, TextLink } from "../kit";
+import { t } from "../i18n";
+import { DataTable, NO_VALUE, Page, StatusBadge, tenantPath, TextLink } from "../kit";
 import { KindIcon } from "./editor/KindIcon";
 import { listDrafts } from "./editor/storage";
 import { NewFlowDialog } from "./list/NewFlowDialog";
@@ -19,7 +20,9 @@ function Steps({ flow }: { flow: Schemas["Callflow"] }) {
   const kinds = [...new Set(steps.map(([, step]) => kindOf(step)))];
   return (
     <Group gap={4} wrap="nowrap">
-      <span style={{ minWidth: 68 }}>{plural(steps.length, "step")}</span>
+      <span style={{ minWidth: 68 }}>
+        {t("{count, plural, one {# step} other {# steps}}", { count: steps.length })}
+      </span>
       {kinds.slice(0, ICONS_MAX).map((kind) => (
         <Group key={kind.label} title={kind.label}>
           <KindIcon kind={kind} size={24} />
@@ -33,7 +36,7 @@ function Name({ flow }: { flow: Schemas["Callflow"] }) {
   return (
     <Group gap="xs" component="span">
       {flow.name}
-      {Boolean(flow.last_error) && <StatusBadge tone="bad">Stream failed</StatusBadge>}
+      {Boolean(flow.last_error) && <StatusBadge tone="bad">{t("Stream failed")}</StatusBadge>}
     </Group>
   );
 }
@@ -42,7 +45,7 @@ function Drafts({ tenant }: { tenant: string }) {
   const [drafts] = useState(() => listDrafts(tenant));
   if (drafts.length === 0) return null;
   return (
-    <Alert role="status" title="Unsaved drafts in this browser">
+    <Alert role="status" title={t("Unsaved drafts in this browser")}>
       <Group gap="md">
         {drafts.map(({ flow: { name } }) => (
           <TextLink key={name} href={tenantPath(tenant, "flows", name)}>
@@ -67,29 +70,29 @@ export default function FlowList() {
     );
   return (
     <Page
-      title="Call flows"
-      description="A call flow routes incoming calls through business hours, IVR menus, ring groups and voicemail."
-      actions={add("Add call flow")}
+      title={t("Call flows")}
+      description={t("A call flow routes incoming calls through business hours, IVR menus, ring groups and voicemail.")}
+      actions={add(t("Add call flow"))}
     >
       {mayEdit && <Drafts tenant={tenant} />}
       <DataTable
         list="/v1/tenants/{tenant}/flows"
-        label="Call flows"
-        search="Name"
+        label={t("Call flows")}
+        search={t("Name")}
         defaultSort="name"
         csv={["name", "start"]}
         rowKey={({ name = "" }) => name}
         rowHref={({ name }) => tenantPath(tenant, "flows", name)}
         columns={[
-          { header: "Name", sort: "name", cell: (flow) => <Name flow={flow} /> },
-          { header: "Numbers", cell: ({ name = "" }) => numbers.get(name)?.join(", ") ?? NO_VALUE },
-          { header: "Steps", secondary: true, cell: (flow) => <Steps flow={flow} /> },
+          { header: t("Name"), sort: "name", cell: (flow) => <Name flow={flow} /> },
+          { header: t("Numbers"), cell: ({ name = "" }) => numbers.get(name)?.join(", ") ?? NO_VALUE },
+          { header: t("Steps"), secondary: true, cell: (flow) => <Steps flow={flow} /> },
         ]}
         empty={{
           icon: Workflow,
-          title: "No call flows yet",
-          description: mayEdit ? "Build an IVR in the visual editor." : "An administrator can add one.",
-          action: add("Start from a template"),
+          title: t("No call flows yet"),
+          description: mayEdit ? t("Build an IVR in the visual editor.") : t("An administrator can add one."),
+          action: add(t("Start from a template")),
         }}
       />
       {isAdding && <NewFlowDialog onClose={() => setAdding(false)} />}

@@ -5,6 +5,7 @@ import { Workflow } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
 import { useMay, useTenant } from "../api";
+import { t } from "../i18n";
 import { EmptyState, Loaded, Page, tenantPath, useParam } from "../kit";
 import { type Draft, readDraft } from "./editor/storage";
 import { EditorContext, useEditorState } from "./editor/useEditor";
@@ -28,12 +29,12 @@ function OpenFlow({ tenant, name, saved }: { tenant: string; name: string; saved
   if (draft) return <Editor {...{ tenant, draft, isReadOnly }} />;
   const back = (
     <Button component={Link} href={tenantPath(tenant, "flows")} variant="default">
-      All call flows
+      {t("All call flows")}
     </Button>
   );
   return (
     <Page title={name}>
-      <EmptyState icon={Workflow} title="This call flow does not exist" action={back} />
+      <EmptyState icon={Workflow} title={t("This call flow does not exist")} action={back} />
     </Page>
   );
 }

@@ -5,6 +5,7 @@ import { KeyRound } from "lucide-react";
 import { useState } from "react";
 import { api, randomHex, type Schemas, useAll, useTenant } from "../api";
 import { nameError } from "../customers/account";
+import { t } from "../i18n";
 import { CopyField, type FormState, NO_VALUE, SecretField, TextField } from "../kit";
 import { ResourceTable } from "../system/ResourceTable";
 import { STREAM_TOKENS } from "./queries";
@@ -12,7 +13,7 @@ import { STREAM_TOKENS } from "./queries";
 type Token = Schemas["StreamToken"];
 
 const PATH = `${STREAM_TOKENS}/{key}` as const;
-const HELP = "Set it as the Twilio auth token of your bot. It is not shown again after you save.";
+const HELP = t("Set it as the Twilio auth token of your bot. It is not shown again after you save.");
 
 function Fields({ form, isNew }: { form: FormState<Token>; isNew: boolean }) {
   const [generated, setGenerated] = useState<string>();
@@ -23,19 +24,19 @@ function Fields({ form, isNew }: { form: FormState<Token>; isNew: boolean }) {
   };
   return (
     <>
-      {isNew && <TextField name="name" label="Name" placeholder="Such as support-bot" required />}
+      {isNew && <TextField name="name" label={t("Name")} placeholder={t("Such as support-bot")} required />}
       {generated ? (
-        <CopyField label="Secret" value={generated} description={HELP} />
+        <CopyField label={t("Secret")} value={generated} description={HELP} />
       ) : (
         <>
           <SecretField
             name="secret"
-            label="Secret"
+            label={t("Secret")}
             required={isNew}
-            description={isNew ? HELP : "Leave it empty to keep the present secret."}
+            description={isNew ? HELP : t("Leave it empty to keep the present secret.")}
           />
           <Button variant="default" size="xs" w="fit-content" onClick={generate}>
-            Generate a secret
+            {t("Generate a secret")}
           </Button>
         </>
       )}
@@ -44,7 +45,7 @@ function Fields({ form, isNew }: { form: FormState<Token>; isNew: boolean }) {
 }
 
 const secretError = (secret?: string) =>
-  !!secret && !/^[!-~]{16,128}$/.test(secret) && "Use 16 to 128 characters without spaces.";
+  !!secret && !/^[!-~]{16,128}$/.test(secret) && t("Use 16 to 128 characters without spaces.");
 
 export default function StreamTokens() {
   const tenant = useTenant();
@@ -56,15 +57,24 @@ export default function StreamTokens() {
       isPage
       list={STREAM_TOKENS}
       tenant={tenant}
-      label="Stream tokens"
-      noun="stream token"
-      description="A token lets a voice agent check that a stream comes from this phone system, and hang up its calls."
+      label={t("Stream tokens")}
+      texts={{
+        add: t("Add stream token"),
+        saved: t("Stream token saved"),
+        deleted: t("Stream token deleted"),
+        confirmDelete: (name) => t("Delete stream token {name}?", { name }),
+        edit: (name) => t("Edit stream token {name}", { name }),
+        empty: t("No stream tokens yet"),
+      }}
+      description={t(
+        "A token lets a voice agent check that a stream comes from this phone system, and hang up its calls.",
+      )}
       icon={KeyRound}
       keyOf={(token) => token.name}
       columns={[
-        { header: "Name", sort: "name", cell: (token) => token.name },
+        { header: t("Name"), sort: "name", cell: (token) => token.name },
         {
-          header: "Call flows",
+          header: t("Call flows"),
           cell: (token) =>
             usersOf(token)
               .map(({ name }) => name)
@@ -75,8 +85,10 @@ export default function StreamTokens() {
       validate={(token, saved) => ({ name: !saved && nameError(token.name), secret: secretError(token.secret) })}
       save={(body, isNew) => (isNew ? api.create : api.put)(PATH, { path: { tenant, key: body.name ?? "" }, body })}
       remove={(key) => api.delete(PATH, { path: { tenant, key } })}
-      absence="Add one, and choose it in the “Voice agent” step of a call flow. Streams without a token are not signed."
-      removal="Bots that use its secret can no longer hang up. A token that a call flow uses cannot be deleted."
+      absence={t(
+        "Add one, and choose it in the “Voice agent” step of a call flow. Streams without a token are not signed.",
+      )}
+      removal={t("Bots that use its secret can no longer hang up. A token that a call flow uses cannot be deleted.")}
       fields={(_, isNew, form) => <Fields form={form} isNew={isNew} />}
     />
   );

@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Play } from "lucide-react";
 import { useEffect } from "react";
 import { fetchBlob } from "../api";
+import { t } from "../i18n";
 import { useAction } from "./hooks";
 
 interface Props {
@@ -39,11 +40,11 @@ function Player({ url, label, onPlay }: Props) {
       variant="default"
       size="xs"
       leftSection={<Play size={14} />}
-      aria-label={`Play ${label}`}
+      aria-label={t("Play {label}", { label })}
       loading={load.isPending}
       onClick={() => load.run()}
     >
-      Play
+      {t("Play")}
     </Button>
   );
 }

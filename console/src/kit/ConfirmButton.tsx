@@ -1,11 +1,12 @@
 import { Button, type ButtonProps, Group, Modal, Stack, Text } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { type ReactNode, useState } from "react";
+import { t } from "../i18n";
 import { ErrorAlert } from "./states";
 import { toast } from "./toast";
 
 /** The message for deleting something that the trash keeps. */
-export const RESTORABLE = "You can restore it from the trash.";
+export const RESTORABLE = t("You can restore it from the trash.");
 
 interface ConfirmProps {
   /** The question, such as "Delete extension 101?". */
@@ -21,7 +22,7 @@ interface ConfirmProps {
 
 /** A dialog that asks before an action, and shows the action's error. */
 export function ConfirmDialog(props: ConfirmProps & { opened: boolean; onClose: () => void }) {
-  const { title, message, confirmLabel = "Delete", danger = true, success, onConfirm, opened, onClose } = props;
+  const { title, message, confirmLabel = t("Delete"), danger = true, success, onConfirm, opened, onClose } = props;
   const action = useMutation({
     mutationFn: async () => onConfirm(),
     onSuccess: () => {
@@ -42,7 +43,7 @@ export function ConfirmDialog(props: ConfirmProps & { opened: boolean; onClose: 
         <ErrorAlert error={action.error} />
         <Group justify="flex-end" gap="xs">
           <Button variant="default" onClick={cancel} data-autofocus>
-            Cancel
+            {t("Cancel")}
           </Button>
           <Button color={danger ? "red.9" : undefined} loading={action.isPending} onClick={() => action.mutate()}>
             {confirmLabel}

@@ -3,6 +3,7 @@ import { useDocumentTitle } from "@mantine/hooks";
 import { ChevronRight } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { t } from "../i18n";
 
 interface PageProps {
   title: string;
@@ -25,7 +26,7 @@ export function Page({ title, description, breadcrumbs, badge, actions, width = 
     <Stack gap="lg" maw={MAX_WIDTH[width]} mx="auto">
       <div>
         {breadcrumbs && (
-          <nav aria-label="Breadcrumbs">
+          <nav aria-label={t("Breadcrumbs")}>
             <Breadcrumbs mb={6} separatorMargin={4} separator={<ChevronRight size={14} />}>
               {breadcrumbs.map(({ label, href }) => (
                 <Anchor key={href} component={Link} href={href} size="sm" fw={500}>

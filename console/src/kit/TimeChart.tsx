@@ -3,6 +3,7 @@ import { useElementSize } from "@mantine/hooks";
 import { useEffect, useEffectEvent, useRef } from "react";
 import uPlot from "uplot";
 import "uplot/dist/uPlot.min.css";
+import { locale, t } from "../i18n";
 import { NO_VALUE, formatDate, formatDateTime, formatNumber } from "./format";
 
 export interface ChartSeries {
@@ -34,7 +35,7 @@ const isDaily = ({ data: [times] }: uPlot) => (times[1] ?? Infinity) - (times[0]
 function timeLabels(_plot: uPlot, ticks: number[], _axis: number, _space: number, step: number) {
   const options: Intl.DateTimeFormatOptions =
     step >= DAY_S ? { month: "short", day: "numeric" } : { timeStyle: "short" };
-  return ticks.map((tick) => new Date(tick * 1000).toLocaleString(undefined, options));
+  return ticks.map((tick) => new Date(tick * 1000).toLocaleString(locale, options));
 }
 
 function chartOptions({ series, height = 240, format = formatNumber }: Props, colors: string[], isDark: boolean) {
@@ -65,7 +66,7 @@ function chartOptions({ series, height = 240, format = formatNumber }: Props, co
     height,
     cursor: { y: false, drag: { x: false, y: false } },
     scales: { x: { range: timeRange }, y: { range: valueRange } },
-    series: [{ label: "Time", value: showTime }, ...lines],
+    series: [{ label: t("Time"), value: showTime }, ...lines],
     axes: [
       { ...axis, grid: { show: false }, space: 80, size: 32, values: timeLabels },
       {

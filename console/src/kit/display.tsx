@@ -5,6 +5,7 @@ import { useClipboard } from "@mantine/hooks";
 import { Check, Copy } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
+import { t } from "../i18n";
 import { NO_VALUE } from "./format";
 import { toast } from "./toast";
 
@@ -80,9 +81,9 @@ export function DescriptionList({ items }: { items: ({ label: string; value: Rea
 export function CopyButton({ value, label }: { value: string; label: string }) {
   const { copy, copied } = useClipboard();
   const onClick = () =>
-    window.isSecureContext ? copy(value) : toast.info("Copying needs HTTPS. Select the text and copy it by hand.");
+    window.isSecureContext ? copy(value) : toast.info(t("Copying needs HTTPS. Select the text and copy it by hand."));
   return (
-    <Tooltip label={copied ? "Copied" : "Copy"}>
+    <Tooltip label={copied ? t("Copied") : t("Copy")}>
       <ActionIcon variant="default" size="input-sm" aria-label={label} onClick={onClick}>
         {copied ? <Check size={16} /> : <Copy size={16} />}
       </ActionIcon>
@@ -104,7 +105,7 @@ export function CopyField({ label, value, description }: { label: string; value:
         styles={{ input: { fontFamily: "var(--mantine-font-family-monospace)" }, description: { marginBottom: 4 } }}
         onFocus={(event) => event.currentTarget.select()}
       />
-      <CopyButton value={value} label="Copy" />
+      <CopyButton value={value} label={t("Copy")} />
     </Group>
   );
 }

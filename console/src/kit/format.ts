@@ -1,6 +1,8 @@
 // Formatters. Each returns a dash for a missing value.
 
 import type { Role } from "../api";
+import { language, locale, t } from "../i18n";
+import { API_LABELS } from "../i18n/apiWords";
 
 export const NO_VALUE = "–";
 
@@ -24,7 +26,7 @@ export function formatMoney(amount: Maybe<string | number>, currency: Maybe<stri
   const maximumFractionDigits = maxDecimals ?? (Math.abs(Number(amount)) < 1 ? 4 : decimals);
   const digits = { minimumFractionDigits: Math.min(decimals, maximumFractionDigits), maximumFractionDigits };
   const value = Math.abs(Number(amount)) < 0.5 / 10 ** maximumFractionDigits ? 0 : Number(amount);
-  return new Intl.NumberFormat(undefined, { ...currencyStyle(currency), ...digits }).format(value);
+  return new Intl.NumberFormat(locale, { ...currencyStyle(currency), ...digits }).format(value);
 }
 
 /** A balance or a payable amount, rounded to the currency's minor unit: "$0.43", "¥80". */
@@ -32,10 +34,11 @@ export const formatAmount = (amount: Maybe<string | number>, currency: Maybe<str
   formatMoney(amount, currency, decimalsOf(currency));
 
 export const formatNumber = (value: Maybe<number | string>, maximumFractionDigits = 1) =>
-  isMissing(value) ? NO_VALUE : Number(value).toLocaleString(undefined, { maximumFractionDigits });
+  isMissing(value) ? NO_VALUE : Number(value).toLocaleString(locale, { maximumFractionDigits });
 
 /** Takes a number from 0 to 100. */
-export const formatPercent = (value: Maybe<number>) => (isMissing(value) ? NO_VALUE : `${formatNumber(value)}%`);
+export const formatPercent = (value: Maybe<number>) =>
+  isMissing(value) ? NO_VALUE : (value / 100).toLocaleString(locale, { style: "percent", maximumFractionDigits: 1 });
 
 export function formatBytes(bytes: Maybe<number>): string {
   if (isMissing(bytes)) return NO_VALUE;
@@ -47,7 +50,7 @@ type Moment = Maybe<string | number | Date>;
 
 function formatMoment(moment: Moment, options: Intl.DateTimeFormatOptions): string {
   const date = new Date(moment ?? 0);
-  return date.getTime() > 0 ? date.toLocaleString(undefined, options) : NO_VALUE;
+  return date.getTime() > 0 ? date.toLocaleString(locale, options) : NO_VALUE;
 }
 
 export const formatDate = (moment: Moment, timeZone?: string) =>
@@ -68,8 +71,8 @@ export function formatRelative(moment: Moment, now = Date.now()): string {
   if (!moment) return NO_VALUE;
   const seconds = (new Date(moment).getTime() - now) / 1000;
   const unit = RELATIVE_UNITS.find(([, size]) => Math.abs(seconds) >= size);
-  if (!unit) return seconds > 5 ? "in under a minute" : "just now";
-  return new Intl.RelativeTimeFormat("en", { numeric: "auto" }).format(Math.trunc(seconds / unit[1]), unit[0]);
+  if (!unit) return seconds > 5 ? t("in under a minute") : t("just now");
+  return new Intl.RelativeTimeFormat(language, { numeric: "auto" }).format(Math.trunc(seconds / unit[1]), unit[0]);
 }
 
 /** "0:42", "12:05", "1:02:03". */
@@ -100,19 +103,19 @@ const ACRONYMS =
 export function humanize(name: Maybe<string>): string {
   if (!name) return NO_VALUE;
   const words = name.replace(/[_-]+/g, " ").replace(ACRONYMS, (acronym) => acronym.toUpperCase());
-  return words.charAt(0).toUpperCase() + words.slice(1);
+  return API_LABELS.get(name) ?? words.charAt(0).toUpperCase() + words.slice(1);
 }
 
-/** "1 call", "2 calls". */
+/** "1 call", "2 calls", for the pages that are only in English. */
 export const plural = (count: number, one: string, many = `${one}s`) =>
   `${formatNumber(count)} ${count === 1 ? one : many}`;
 
 export const ROLE_LABELS: Record<Role, string> = {
-  user: "User",
-  supervisor: "Supervisor",
-  tenant_admin: "Administrator",
-  reseller: "Reseller",
-  operator: "Operator",
+  user: t("User"),
+  supervisor: t("Supervisor"),
+  tenant_admin: t("Administrator"),
+  reseller: t("Reseller"),
+  operator: t("Operator"),
 };
 
 /** The API's `last_error`, which starts in lower case, as a sentence. */

@@ -4,6 +4,7 @@ import { Alert, Button, Skeleton, Stack, Text, ThemeIcon } from "@mantine/core";
 import { CircleAlert, Inbox, type LucideIcon, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
 import { ApiError, errorText, isNotFound } from "../api/error";
+import { t } from "../i18n";
 
 export interface EmptyStateProps {
   icon?: LucideIcon;
@@ -31,7 +32,7 @@ export function EmptyState({ icon: Icon = Inbox, title, description, action }: E
 
 export function Loading({ rows = 4 }: { rows?: number }) {
   return (
-    <Stack gap="sm" py="xs" role="status" aria-label="Loading" aria-busy>
+    <Stack gap="sm" py="xs" role="status" aria-label={t("Loading")} aria-busy>
       {Array.from({ length: rows }, (_, row) => (
         <Skeleton key={row} height={22} width={`${100 - (row % 3) * 12}%`} />
       ))}
@@ -50,10 +51,12 @@ export function ErrorAlert({ error, title, retry }: { error: unknown; title?: st
       {details.slice(0, LISTED_ERRORS).map((detail, index) => (
         <div key={index}>{errorText(detail)}</div>
       ))}
-      {details.length > LISTED_ERRORS && <div>There are {details.length - LISTED_ERRORS} more errors.</div>}
+      {details.length > LISTED_ERRORS && (
+        <div>{t("There are {count} more errors.", { count: details.length - LISTED_ERRORS })}</div>
+      )}
       {retry && (
         <Button display="block" mt="xs" size="xs" variant="default" onClick={() => retry()}>
-          Try again
+          {t("Try again")}
         </Button>
       )}
     </Alert>
@@ -69,7 +72,9 @@ interface LoadedProps<T> {
 export function Loaded<T>({ query: { data, error, refetch }, children }: LoadedProps<T>) {
   if (data !== undefined) return children(data);
   if (isNotFound(error)) {
-    return <EmptyState icon={SearchX} title="Not found" description="This item does not exist, or was deleted." />;
+    return (
+      <EmptyState icon={SearchX} title={t("Not found")} description={t("This item does not exist, or was deleted.")} />
+    );
   }
-  return error ? <ErrorAlert error={error} title="The data could not be loaded" retry={refetch} /> : <Loading />;
+  return error ? <ErrorAlert error={error} title={t("The data could not be loaded")} retry={refetch} /> : <Loading />;
 }

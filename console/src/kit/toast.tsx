@@ -1,6 +1,7 @@
 import { Notification, Portal } from "@mantine/core";
 import { useSyncExternalStore } from "react";
 import { errorText } from "../api/error";
+import { t } from "../i18n";
 
 const KINDS = {
   success: { color: "teal", visibleMs: 4_000 },
@@ -50,14 +51,14 @@ export function Toasts() {
   const visible = useSyncExternalStore(subscribe, () => toasts);
   return (
     <Portal>
-      <section className="toasts" aria-label="Notifications" aria-live="polite">
+      <section className="toasts" aria-label={t("Notifications")} aria-live="polite">
         {visible.map(({ id, kind, message }) => (
           <Notification
             key={id}
             withBorder
             role={kind === "error" ? "alert" : "status"}
             color={KINDS[kind].color}
-            closeButtonProps={{ "aria-label": "Dismiss" }}
+            closeButtonProps={{ "aria-label": t("Dismiss") }}
             onClose={() => dismiss(id)}
           >
             {message}

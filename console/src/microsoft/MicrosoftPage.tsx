@@ -1,4 +1,5 @@
 import { useAll, useTenant } from "../api";
+import { t } from "../i18n";
 import { Loaded, Page } from "../kit";
 import { OutlookApp } from "./OutlookApp";
 import { People } from "./People";
@@ -8,7 +9,9 @@ export default function MicrosoftPage() {
   return (
     <Page
       title="Microsoft 365"
-      description="Outlook calendars set do not disturb, and Teams users make and take the calls of their extensions."
+      description={t(
+        "Outlook calendars set do not disturb, and Teams users make and take the calls of their extensions.",
+      )}
     >
       <Loaded query={apps}>{([app]) => <OutlookApp app={app} />}</Loaded>
       <People />

@@ -4,6 +4,7 @@ import { Alert } from "@mantine/core";
 import { Users } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, useCurrent, useGet, useTenant } from "../api";
+import { t } from "../i18n";
 import { DataTable, FormDialog, Section, TextField, formatPhone, sentence, useForm } from "../kit";
 import { toNumber } from "../pbx/names";
 
@@ -24,32 +25,38 @@ function PersonDialog({ extension, onClose }: { extension: Extension; onClose: (
   const form = useForm({
     initial: useCurrent(PATH, path, extension),
     onSubmit: (values) => api.put(PATH, { path, body: toBody(values) }),
-    success: "Extension saved",
+    success: t("Extension saved"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Extension ${extension.number} in Microsoft 365`} onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={t("Extension {number} in Microsoft 365", { number: extension.number })}
+      onClose={onClose}
+    >
       {Boolean(error) && (
-        <Alert color="yellow" title="The calendar cannot be read">
+        <Alert color="yellow" title={t("The calendar cannot be read")}>
           {sentence(error)}
         </Alert>
       )}
       <TextField
         name="calendar.mailbox"
         type="email"
-        label="Outlook mailbox"
+        label={t("Outlook mailbox")}
         description={
-          extension.calendar?.url ? "Replaces the extension's calendar address." : "Its meetings set do not disturb."
+          extension.calendar?.url
+            ? t("Replaces the extension's calendar address.")
+            : t("Its meetings set do not disturb.")
         }
-        placeholder="None"
+        placeholder={t("None")}
         data-autofocus
       />
       <TextField
         name="teams_number"
         type="tel"
-        label="Teams number"
-        description="The user's phone number in Teams, with its country code."
-        placeholder="None"
+        label={t("Teams number")}
+        description={t("The user's phone number in Teams, with its country code.")}
+        placeholder={t("None")}
       />
     </FormDialog>
   );
@@ -59,26 +66,29 @@ export function People() {
   const [editing, setEditing] = useState<Extension>();
   return (
     <Section
-      title="People"
-      description="Select an extension to set its mailbox or its Teams number. Calls in Teams need a trunk from your provider."
+      title={t("People")}
+      description={t(
+        "Select an extension to set its mailbox or its Teams number. Calls in Teams need a trunk from " +
+          "your provider.",
+      )}
     >
       <DataTable
         list="/v1/tenants/{tenant}/extensions"
-        label="People"
-        search="Name or number"
+        label={t("People")}
+        search={t("Name or number")}
         csv={false}
         rowKey={({ number }) => number}
         onRowClick={setEditing}
         columns={[
-          { header: "Extension", sort: "number", cell: ({ number }) => number },
-          { header: "Name", sort: "name", secondary: true, cell: ({ name }) => name },
-          { header: "Outlook mailbox", cell: ({ calendar }) => calendar?.mailbox },
-          { header: "Teams number", cell: ({ teams_number }) => teams_number && formatPhone(teams_number) },
+          { header: t("Extension"), sort: "number", cell: ({ number }) => number },
+          { header: t("Name"), sort: "name", secondary: true, cell: ({ name }) => name },
+          { header: t("Outlook mailbox"), cell: ({ calendar }) => calendar?.mailbox },
+          { header: t("Teams number"), cell: ({ teams_number }) => teams_number && formatPhone(teams_number) },
         ]}
         empty={{
           icon: Users,
-          title: "No extensions yet",
-          description: "Each Teams or Outlook user needs an extension.",
+          title: t("No extensions yet"),
+          description: t("Each Teams or Outlook user needs an extension."),
         }}
       />
       {editing && <PersonDialog extension={editing} onClose={() => setEditing(undefined)} />}

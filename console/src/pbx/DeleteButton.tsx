@@ -1,4 +1,5 @@
 import { useTenant } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton, tenantPath, useNavigate } from "../kit";
 import { explainInUse } from "./refusal";
 
@@ -16,8 +17,13 @@ export function DeleteButton({ what, message, page, remove }: Props) {
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const onConfirm = () => remove().then(() => navigate(tenantPath(tenant, page)), explainInUse);
   return (
-    <ConfirmButton title={`Delete ${what}?`} message={message} success={`Deleted ${what}`} onConfirm={onConfirm}>
-      Delete
+    <ConfirmButton
+      title={t("Delete {what}?", { what })}
+      message={message}
+      success={t("Deleted {what}", { what })}
+      onConfirm={onConfirm}
+    >
+      {t("Delete")}
     </ConfirmButton>
   );
 }

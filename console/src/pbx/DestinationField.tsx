@@ -1,6 +1,7 @@
 import { Select } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useAll } from "../api";
+import { t } from "../i18n";
 import { type Destination, describe, join, split } from "./routing/destination";
 
 interface Props {
@@ -35,7 +36,7 @@ function useOptions(tenant: string) {
     ...routes.sort((a, b) => a.label.localeCompare(b.label)),
     ...extensions.map(({ number, name }) => ({
       value: `extension:${number}`,
-      label: name ? `Extension ${number} – ${name}` : `Extension ${number}`,
+      label: name ? t("Extension {number} – {name}", { number, name }) : t("Extension {number}", { number }),
     })),
   ];
 }
@@ -50,11 +51,11 @@ export function DestinationField({ tenant, value, onChange, ...input }: Props) {
   return (
     <Select
       {...input}
-      placeholder="Search extensions, groups, queues…"
+      placeholder={t("Search extensions, groups, queues…")}
       searchable
       allowDeselect={false}
       limit={SHOWN_OPTIONS}
-      nothingFoundMessage="No matches"
+      nothingFoundMessage={t("No matches")}
       data={useOptions(tenant)}
       value={key ? `${kind}:${key}` : null}
       onChange={choose}

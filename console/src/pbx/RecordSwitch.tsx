@@ -1,4 +1,5 @@
 import { useGet, useTenant } from "../api";
+import { t } from "../i18n";
 import { SwitchField } from "../kit";
 import { useCatalog } from "../shop/catalog";
 
@@ -7,8 +8,10 @@ export function useRecordingNote(): string | undefined {
   const { data } = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false });
   const addons = useCatalog().data?.products.filter(({ recording }) => recording);
   if (!data || !addons || data.recording || addons.some(({ subscribed }) => subscribed)) return undefined;
-  const remedy = addons[0] ? `you add ${addons[0].title} in the shop` : "your provider enables call recording";
-  return `Nothing is recorded until ${remedy}.`;
+  const remedy = addons[0]
+    ? t("you add {title} in the shop", { title: addons[0].title })
+    : t("your provider enables call recording");
+  return t("Nothing is recorded until {remedy}.", { remedy });
 }
 
 export function RecordSwitch({ label }: { label: string }) {

@@ -1,5 +1,6 @@
 // Helpers for form fields.
 
+import { t } from "../i18n";
 import { type Option, durationMs } from "../kit";
 
 export const toOptions = (labels: Record<string, string>): Option[] =>
@@ -12,7 +13,8 @@ const inWords = (duration: string) =>
 /** Checks a duration in the browser, because the server's error uses the API's notation. */
 export function rangeError(duration: string | null | undefined, least: string, most: string): string | false {
   const isOutside = duration && (durationMs(duration) < durationMs(least) || durationMs(duration) > durationMs(most));
-  return Boolean(isOutside) && `Choose from ${inWords(least)} to ${inWords(most)}.`;
+  return Boolean(isOutside) && t("Choose from {least} to {most}.", { least: inWords(least), most: inWords(most) });
 }
 
-export const pinError = (pin?: string | null) => Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && "Use 4 to 12 digits.";
+export const pinError = (pin?: string | null) =>
+  Boolean(pin) && !/^\d{4,12}$/.test(pin ?? "") && t("Use 4 to 12 digits.");

@@ -1,6 +1,8 @@
 // The names of queues, conferences, call flows and greetings.
 
-export const NAME_HELP = "Letters, digits and hyphens. Spaces become hyphens.";
+import { t } from "../i18n";
+
+export const NAME_HELP = t("Letters, digits and hyphens. Spaces become hyphens.");
 
 /** The last part of the path of a page that creates a named resource. No name contains a tilde. */
 export const NEW = "~new";
@@ -8,15 +10,15 @@ export const NEW = "~new";
 export const toName = (typed = "") => typed.trim().replace(/\s+/g, "-");
 
 export const nameError = (typed?: string) =>
-  !/^(?!\.+$)[\w.-]{1,63}$/.test(toName(typed)) && "Use up to 63 letters without accents, digits and hyphens.";
+  !/^(?!\.+$)[\w.-]{1,63}$/.test(toName(typed)) && t("Use up to 63 letters without accents, digits and hyphens.");
 
 /** A phone number without the separators that people type. */
 export const toNumber = (typed = "") => typed.replace(/[\s().-]/g, "");
 
-export const digitsError = (typed?: string) => !/^\d{1,15}$/.test(toNumber(typed)) && "Use 1 to 15 digits.";
+export const digitsError = (typed?: string) => !/^\d{1,15}$/.test(toNumber(typed)) && t("Use 1 to 15 digits.");
 
 export const phoneNumberError = (typed?: string) =>
-  !/^\+?\d{1,20}$/.test(toNumber(typed)) && "Enter a phone number, such as +442079460000.";
+  !/^\+?\d{1,20}$/.test(toNumber(typed)) && t("Enter a phone number, such as +442079460000.");
 
 /** The API does not say which files are fax documents, so the console keeps `.pdf` in their names. */
 export const isDocument = (name: string) => name.toLowerCase().endsWith(".pdf");

@@ -12,6 +12,7 @@ import {
 } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import type { Operation, Session } from "../api";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 import { NEW } from "./names";
 
@@ -41,51 +42,51 @@ const named = (path: string, resource: "flows" | "queues" | "rooms", load: Load)
 export const routes: PageRoute[] = [
   {
     ...page("extensions", "GET /v1/tenants/{tenant}/extensions", () => import("./extensions/ExtensionList")),
-    ...entry(10, "Extensions", Phone),
+    ...entry(10, t("Extensions"), Phone),
   },
   page("extensions/:number", "GET /v1/tenants/{tenant}/extensions/{key}", () => import("./extensions/ExtensionPage")),
   {
     ...page("numbers", "GET /v1/tenants/{tenant}/numbers", () => import("./numbers/NumberList")),
-    ...entry(15, "Numbers", Hash),
+    ...entry(15, t("Numbers"), Hash),
   },
   page("numbers/:number", "GET /v1/tenants/{tenant}/numbers/{key}", () => import("./numbers/NumberPage")),
   {
     ...page("ring-groups", "GET /v1/tenants/{tenant}/flows", () => import("./ring-groups/RingGroupList")),
-    ...entry(20, "Ring groups", UsersRound),
+    ...entry(20, t("Ring groups"), UsersRound),
   },
   ...named("ring-groups", "flows", () => import("./ring-groups/RingGroupPage")),
   {
     ...page("queues", "GET /v1/tenants/{tenant}/queues", () => import("./queues/QueueList")),
-    ...entry(22, "Queues", Headset, isStaff),
+    ...entry(22, t("Queues"), Headset, isStaff),
   },
   ...named("queues", "queues", () => import("./queues/QueuePage")),
   {
     ...page("conferences", "GET /v1/tenants/{tenant}/rooms", () => import("./conferences/ConferenceList")),
-    ...entry(23, "Conferences", Presentation, isStaff),
+    ...entry(23, t("Conferences"), Presentation, isStaff),
   },
   ...named("conferences", "rooms", () => import("./conferences/ConferencePage")),
   {
     ...page("hours", "GET /v1/tenants/{tenant}/flows", () => import("./hours/HoursList")),
-    ...entry(24, "Business hours", Clock),
+    ...entry(24, t("Business hours"), Clock),
   },
   ...named("hours", "flows", () => import("./hours/HoursPage")),
   {
     ...page("greetings", "GET /v1/tenants/{tenant}/objects", () => import("./greetings/GreetingList")),
-    ...entry(70, "Greetings and music", Music),
+    ...entry(70, t("Greetings and music"), Music),
   },
   {
     ...page("phones", "GET /v1/tenants/{tenant}/devices", () => import("./phones/PhoneList")),
-    ...entry(75, "Desk phones", Router),
+    ...entry(75, t("Desk phones"), Router),
   },
   page("phones/import", "POST /v1/tenants/{tenant}/devices", () => import("./phones/ImportPage")),
   page("phones/:mac", "GET /v1/tenants/{tenant}/devices/{key}", () => import("./phones/PhonePage")),
   {
     ...page("scheduled-calls", "GET /v1/tenants/{tenant}/appointments", () => import("./scheduled/ScheduledList")),
-    nav: { group: "calls", order: 80, label: "Scheduled calls", icon: CalendarClock },
+    nav: { group: "calls", order: 80, label: t("Scheduled calls"), icon: CalendarClock },
   },
   {
     ...page("users", "GET /v1/tenants/{tenant}/users", () => import("./users/UserList")),
-    nav: { group: "system", order: 10, label: "Users", icon: Users },
+    nav: { group: "system", order: 10, label: t("Users"), icon: Users },
   },
   page("users/:email", "GET /v1/tenants/{tenant}/users/{key}", () => import("./users/UserPage")),
 ];

@@ -1,6 +1,7 @@
 import { Button, Group, Stack, Text } from "@mantine/core";
 import { type LucideIcon, Mic, MicOff, Pause, Phone, PhoneForwarded, PhoneOff, Play } from "lucide-react";
 import { type ReactElement, useState } from "react";
+import { t } from "../i18n";
 import { startCallDrag } from "./drag";
 import { Keypad } from "./Keypad";
 import { MoveToMobile } from "./MoveToMobile";
@@ -22,7 +23,7 @@ function Party({ call, isDraggable }: { call: CallState; isDraggable: boolean })
       <Group gap="xs" justify="center" c="dimmed" fz="sm">
         {hasName && <span>{number}</span>}
         {answeredAt && (
-          <span role="timer" aria-label="Call duration">
+          <span role="timer" aria-label={t("Call duration")}>
             <Timer since={answeredAt} />
           </span>
         )}
@@ -60,13 +61,18 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
       <Group grow gap={6}>
         <Control
           icon={isMuted ? MicOff : Mic}
-          label={isMuted ? "Unmute" : "Mute"}
+          label={isMuted ? t("Unmute") : t("Mute")}
           isOn={isMuted}
           onClick={toggleMute}
         />
-        <Control icon={isHeld ? Play : Pause} label={isHeld ? "Resume" : "Hold"} isOn={isHeld} onClick={toggleHold} />
+        <Control
+          icon={isHeld ? Play : Pause}
+          label={isHeld ? t("Resume") : t("Hold")}
+          isOn={isHeld}
+          onClick={toggleHold}
+        />
         {canTransfer && (
-          <Control icon={PhoneForwarded} label="Transfer" isOn={isTransferring} onClick={toggleTransfer} />
+          <Control icon={PhoneForwarded} label={t("Transfer")} isOn={isTransferring} onClick={toggleTransfer} />
         )}
       </Group>
       {isTransferring && canTransfer ? (
@@ -76,7 +82,7 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
       )}
       {digits && (
         <Text size="xs" c="dimmed" ta="center">
-          Keys sent: {digits}
+          {t("Keys sent: {digits}", { digits })}
         </Text>
       )}
     </>
@@ -92,7 +98,7 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
     <Stack gap="xs">
       {consultation && (
         <Text size="sm" c="dimmed" ta="center">
-          {partyLabel(call)} is on hold.
+          {t("{call} is on hold.", { call: partyLabel(call) })}
         </Text>
       )}
       <Party call={active} isDraggable={isConnected && !consultation} />
@@ -101,16 +107,16 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
       {consultation ? (
         <>
           <Button leftSection={<PhoneForwarded size={16} />} onClick={() => send({ type: "completeTransfer" })}>
-            Complete transfer
+            {t("Complete transfer")}
           </Button>
           <Button variant="default" onClick={() => send({ type: "cancelTransfer" })}>
-            Cancel transfer
+            {t("Cancel transfer")}
           </Button>
         </>
       ) : (
         <Group grow gap={6}>
           <Button color={HANG_UP_COLOR} leftSection={<PhoneOff size={16} />} onClick={() => send({ type: "hangUp" })}>
-            Hang up
+            {t("Hang up")}
           </Button>
           {isRinging && (
             <Button
@@ -119,14 +125,14 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
               loading={active.isAnswering}
               onClick={() => send({ type: "answer" })}
             >
-              Answer
+              {t("Answer")}
             </Button>
           )}
         </Group>
       )}
       {audioGap && (
         <Text size="xs" c="dimmed" ta="center">
-          Last audio gap: {audioGap.ms} ms
+          {t("Last audio gap: {ms} ms", { ms: audioGap.ms })}
         </Text>
       )}
     </Stack>

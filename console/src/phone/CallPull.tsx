@@ -1,6 +1,7 @@
 import { Button } from "@mantine/core";
 import type { ReactElement } from "react";
 import { useGet, useSession } from "../api";
+import { t } from "../i18n";
 import { send } from "./store";
 
 const CALL_PULL_CODE = "*40";
@@ -15,7 +16,7 @@ export function CallPull({ extension }: { extension: string }): ReactElement | n
   if (!items?.some(({ number, talks }) => talks && number === extension)) return null;
   return (
     <Button variant="light" onClick={() => send({ type: "dial", number: CALL_PULL_CODE })}>
-      Move your call here
+      {t("Move your call here")}
     </Button>
   );
 }

@@ -1,5 +1,6 @@
 import { Button, NativeSelect, Stack, Text } from "@mantine/core";
 import { type ReactElement, useEffect, useState } from "react";
+import { t } from "../i18n";
 import { describeMicrophoneError } from "./engine/errors";
 import { microphoneId, speakerId } from "./storage";
 import { send } from "./store";
@@ -24,7 +25,7 @@ function DeviceSelect({ label, devices, saved }: DeviceSelectProps): ReactElemen
   return (
     <NativeSelect
       label={label}
-      data={[{ value: "", label: "System default" }, ...options]}
+      data={[{ value: "", label: t("System default") }, ...options]}
       value={options.some(({ value }) => value === id) ? id : ""}
       onChange={(event) => select(event.currentTarget.value)}
     />
@@ -51,11 +52,11 @@ export function Devices(): ReactElement {
   const needsPermission = isSecureContext && devices && !ofKind("audioinput").some((device) => device.label);
   return (
     <Stack gap="xs">
-      <DeviceSelect label="Microphone" devices={ofKind("audioinput")} saved={microphoneId} />
-      <DeviceSelect label="Speaker" devices={ofKind("audiooutput")} saved={speakerId} />
+      <DeviceSelect label={t("Microphone")} devices={ofKind("audioinput")} saved={microphoneId} />
+      <DeviceSelect label={t("Speaker")} devices={ofKind("audiooutput")} saved={speakerId} />
       {needsPermission && (
         <Button variant="default" onClick={() => allow().catch((cause) => setError(describeMicrophoneError(cause)))}>
-          Allow the microphone
+          {t("Allow the microphone")}
         </Button>
       )}
       {error && (

@@ -1,6 +1,7 @@
 import { ActionIcon, Button, Group, Stack, TextInput } from "@mantine/core";
 import { Delete, Phone, RotateCcw } from "lucide-react";
 import { type FormEvent, type ReactElement, useState } from "react";
+import { t } from "../i18n";
 import { Keypad } from "./Keypad";
 import { CALL_COLOR } from "./status";
 import { lastDialled } from "./storage";
@@ -15,15 +16,20 @@ export function Dialer({ uri }: { uri: string }): ReactElement {
     if (number.trim()) send({ type: "dial", number });
   };
   const erase = number && (
-    <ActionIcon variant="subtle" color="gray" aria-label="Erase a digit" onClick={() => setNumber(number.slice(0, -1))}>
+    <ActionIcon
+      variant="subtle"
+      color="gray"
+      aria-label={t("Erase a digit")}
+      onClick={() => setNumber(number.slice(0, -1))}
+    >
       <Delete size={18} />
     </ActionIcon>
   );
   return (
     <Stack component="form" gap="xs" onSubmit={submit}>
       <TextInput
-        aria-label="Number"
-        placeholder="Extension or number"
+        aria-label={t("Number")}
+        placeholder={t("Extension or number")}
         type="tel"
         size="md"
         autoComplete="off"
@@ -36,14 +42,14 @@ export function Dialer({ uri }: { uri: string }): ReactElement {
         <Button
           variant="default"
           leftSection={<RotateCcw size={16} />}
-          title={last ? `Call ${last} again` : undefined}
+          title={last ? t("Call {last} again", { last }) : undefined}
           disabled={!last}
           onClick={() => send({ type: "dial", number: last })}
         >
-          Redial
+          {t("Redial")}
         </Button>
         <Button type="submit" color={CALL_COLOR} leftSection={<Phone size={16} />} disabled={!number.trim()}>
-          Call
+          {t("Call|verb")}
         </Button>
       </Group>
     </Stack>

@@ -2,6 +2,7 @@ import { ActionIcon, Box, Group, ScrollArea, Text } from "@mantine/core";
 import { Phone, PhoneIncoming, PhoneMissed, PhoneOutgoing } from "lucide-react";
 import type { ReactElement } from "react";
 import { type Schemas, useGet, useSession } from "../api";
+import { locale, t } from "../i18n";
 import { Loaded, formatDuration } from "../kit";
 import { isDialable, partyLabel } from "./state";
 import { send } from "./store";
@@ -15,21 +16,26 @@ const POLL_MS = 3_000;
 function formatStart(startedAt: string): string {
   const start = new Date(startedAt);
   const isToday = start.toDateString() === new Date().toDateString();
-  return start.toLocaleString([], isToday ? { timeStyle: "short" } : { month: "short", day: "numeric" });
+  return start.toLocaleString(locale, isToday ? { timeStyle: "short" } : { month: "short", day: "numeric" });
 }
 
 function outcomeOf(call: Interaction, extension: string): string {
   const { outcome, answered_by: answeredBy } = call;
   const talk = formatDuration(call.talk_s);
   if (call.from === extension) {
-    return { answered: `Outgoing, ${talk}`, voicemail: "Left a message" }[outcome as string] ?? "Not connected";
+    return (
+      { answered: t("Outgoing, {talk}", { talk }), voicemail: t("Left a message") }[outcome as string] ??
+      t("Not connected")
+    );
   }
   if (outcome !== "answered") {
-    return `${outcome === "voicemail" ? "Voicemail" : "Missed"}${call.called_back ? ", called back" : ""}`;
+    return `${outcome === "voicemail" ? t("Voicemail") : t("Missed")}${call.called_back ? t(", called back") : ""}`;
   }
-  if (!answeredBy || answeredBy === extension) return `Incoming, ${talk}`;
+  if (!answeredBy || answeredBy === extension) return t("Incoming, {talk}", { talk });
   const other = call.answered_by_name || answeredBy;
-  return call.handled_by.includes(extension) ? `Incoming, transferred to ${other}` : `Answered by ${other}`;
+  return call.handled_by.includes(extension)
+    ? t("Incoming, transferred to {other}", { other })
+    : t("Answered by {other}", { other });
 }
 
 function Entry({ call, extension }: { call: Interaction; extension: string }): ReactElement {
@@ -43,14 +49,14 @@ function Entry({ call, extension }: { call: Interaction; extension: string }): R
       <Icon size={16} color={`var(--mantine-color-${isMissed ? "error" : "dimmed"})`} />
       <Box flex={1} miw={0}>
         <Text size="sm" fw={500} truncate>
-          {partyLabel({ name, number }) || "Anonymous"}
+          {partyLabel({ name, number }) || t("Anonymous")}
         </Text>
         <Text size="xs" c="dimmed">
           {formatStart(call.started_at)} · {outcomeOf(call, extension)}
         </Text>
       </Box>
       {isDialable(number) && (
-        <ActionIcon variant="default" aria-label={`Call ${number}`} onClick={dial}>
+        <ActionIcon variant="default" aria-label={t("Call {number}", { number })} onClick={dial}>
           <Phone size={14} />
         </ActionIcon>
       )}
@@ -68,11 +74,11 @@ export function History({ extension }: { extension: string }): ReactElement {
       {({ items }) =>
         items.length === 0 ? (
           <Text size="sm" c="dimmed" ta="center" py="xl">
-            Calls that you make or receive appear here.
+            {t("Calls that you make or receive appear here.")}
           </Text>
         ) : (
           <ScrollArea.Autosize mah={280} scrollbars="y">
-            <Box component="ul" m={0} p={0} style={{ contain: "inline-size" }} miw={250} aria-label="Recent calls">
+            <Box component="ul" m={0} p={0} style={{ contain: "inline-size" }} miw={250} aria-label={t("Recent calls")}>
               {items.map((call) => (
                 <Entry key={call.id} call={call} extension={extension} />
               ))}

@@ -4,6 +4,7 @@ import type { ReactElement } from "react";
 import { useGet, useSession } from "../api";
 import { refreshed } from "../api/cache";
 import { type PartyProps, failureOf, handOver } from "../calls/control/actions";
+import { t } from "../i18n";
 import { useAction } from "../kit/hooks";
 
 const POLL_MS = 2_000;
@@ -48,10 +49,10 @@ export function MoveToMobile(): ReactElement | null {
         disabled={isRinging}
         onClick={() => move.run(side)}
       >
-        Move to mobile
+        {t("Move to mobile")}
       </Button>
       <Text size="xs" c="dimmed" ta="center" role="status">
-        {isRinging ? "Your mobile is ringing. Answer it and press 1." : failureOf(side.leg)}
+        {isRinging ? t("Your mobile is ringing. Answer it and press 1.") : failureOf(side.leg)}
       </Text>
     </>
   );

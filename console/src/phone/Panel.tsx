@@ -1,6 +1,7 @@
 import { ActionIcon, Alert, CloseButton, Group, Paper, SegmentedControl, Stack, Text } from "@mantine/core";
 import { Headphones } from "lucide-react";
 import { type KeyboardEvent, type ReactElement, Suspense, lazy, useState } from "react";
+import { t } from "../i18n";
 import { ActiveCall } from "./ActiveCall";
 import { CallPull } from "./CallPull";
 import { Devices } from "./Devices";
@@ -15,21 +16,25 @@ import { send, usePhoneState } from "./store";
 const PhoneBookSearch = lazy(() => import("../crm/phoneBook/PhoneBookSearch"));
 
 export const PANEL_ID = "softphone";
-const VIEWS = ["Keypad", "Contacts", "History"];
+const VIEWS = [
+  { value: "keypad", label: t("Keypad") },
+  { value: "contacts", label: t("Contacts") },
+  { value: "history", label: t("History") },
+];
 
 function IdlePhone({ account }: { account: SipAccount }): ReactElement {
-  const [view, setView] = useState("Keypad");
+  const [view, setView] = useState("keypad");
   return (
     <>
       <CallPull extension={account.extension} />
-      <SegmentedControl aria-label="View" size="xs" data={VIEWS} value={view} onChange={setView} />
-      {view === "Keypad" && <Dialer uri={account.uri} />}
-      {view === "Contacts" && (
+      <SegmentedControl aria-label={t("View")} size="xs" data={VIEWS} value={view} onChange={setView} />
+      {view === "keypad" && <Dialer uri={account.uri} />}
+      {view === "contacts" && (
         <Suspense>
           <PhoneBookSearch onChoose={(number) => send({ type: "dial", number })} />
         </Suspense>
       )}
-      {view === "History" && <History extension={account.extension} />}
+      {view === "history" && <History extension={account.extension} />}
       {account.push_key && <PushSwitch account={account} />}
     </>
   );
@@ -48,7 +53,7 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
     <Paper
       component="section"
       id={PANEL_ID}
-      aria-label="Phone"
+      aria-label={t("Phone")}
       tabIndex={-1}
       className={classes.panel}
       withBorder
@@ -60,19 +65,19 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
       <Stack gap="xs">
         <Group gap={4}>
           <Text fw={600} size="sm" flex={1}>
-            Extension {account.extension}
+            {t("Extension {extension}", { extension: account.extension })}
           </Text>
           <ActionIcon
             variant={showsDevices ? "light" : "subtle"}
             color="gray"
-            aria-label="Audio devices"
-            title="Audio devices"
+            aria-label={t("Audio devices")}
+            title={t("Audio devices")}
             aria-expanded={showsDevices}
             onClick={() => setShowsDevices(!showsDevices)}
           >
             <Headphones size={16} />
           </ActionIcon>
-          <CloseButton aria-label="Close phone" onClick={onClose} />
+          <CloseButton aria-label={t("Close phone")} onClick={onClose} />
         </Group>
         {showsDevices && <Devices />}
         {message && (
@@ -81,7 +86,7 @@ export function Panel({ account, onClose }: { account: SipAccount; onClose: () =
             color={message.isError ? "red" : "blue"}
             p="xs"
             withCloseButton
-            closeButtonLabel="Dismiss"
+            closeButtonLabel={t("Dismiss")}
             onClose={() => send({ type: "dismiss" })}
           >
             {message.text}

@@ -1,6 +1,7 @@
 import { Switch } from "@mantine/core";
 import { type ReactElement, useState } from "react";
 import { endPushSubscription } from "../failover/register";
+import { t } from "../i18n";
 import type { SipAccount } from "./engine/phone";
 import { pushParameters, subscribe } from "./push";
 import { send } from "./store";
@@ -20,8 +21,8 @@ export function PushSwitch({ account }: { account: SipAccount }): ReactElement {
     <Switch
       mt={4}
       size="xs"
-      label="Notify me of calls"
-      description="Also while this page is closed."
+      label={t("Notify me of calls")}
+      description={t("Also while this page is closed.")}
       checked={pushParameters(account) !== ""}
       aria-busy={isBusy}
       error={error && <span role="alert">{error}</span>}

@@ -2,6 +2,7 @@ import { Button, Portal } from "@mantine/core";
 import { Phone } from "lucide-react";
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useGet } from "../api";
+import { t } from "../i18n";
 import type { SipAccount } from "./engine/phone";
 import { startPhone } from "./engine/tabs";
 import { PANEL_ID, Panel } from "./Panel";
@@ -48,7 +49,7 @@ export default function Softphone({ account: first, nodes }: { account: SipAccou
         px="xs"
         className={classes.button}
         style={{ "--status": `var(--tone-${tone})` }}
-        aria-label={`Phone: ${label}`}
+        aria-label={t("Phone: {label}", { label })}
         aria-expanded={state.isPanelOpen}
         onClick={state.isPanelOpen ? close : open}
       >

@@ -1,5 +1,6 @@
 import { Button, Stack, Text, TextInput } from "@mantine/core";
 import { type FormEvent, type ReactElement, useState } from "react";
+import { t } from "../i18n";
 import { send } from "./store";
 
 export function TransferForm({ onDone }: { onDone: () => void }): ReactElement {
@@ -15,8 +16,8 @@ export function TransferForm({ onDone }: { onDone: () => void }): ReactElement {
   return (
     <Stack component="form" gap={6} onSubmit={submit}>
       <TextInput
-        label="Transfer to"
-        placeholder="Extension or number"
+        label={t("Transfer to")}
+        placeholder={t("Extension or number")}
         type="tel"
         autoComplete="off"
         autoFocus
@@ -24,13 +25,13 @@ export function TransferForm({ onDone }: { onDone: () => void }): ReactElement {
         onChange={(event) => setNumber(event.currentTarget.value)}
       />
       <Button type="submit" disabled={!number.trim()}>
-        Blind transfer
+        {t("Blind transfer")}
       </Button>
       <Button variant="default" disabled={!number.trim()} onClick={() => start("consult")}>
-        Attended transfer
+        {t("Attended transfer")}
       </Button>
       <Text size="xs" c="dimmed">
-        An attended transfer holds the call and lets you talk to the target first.
+        {t("An attended transfer holds the call and lets you talk to the target first.")}
       </Text>
     </Stack>
   );

@@ -1,6 +1,7 @@
 // The browser's Web Push subscription, which the phone names in its REGISTER (RFC 8599).
 
 import { endPushSubscription } from "../failover/register";
+import { t } from "../i18n";
 import type { SipAccount } from "./engine/phone";
 import { savedPush } from "./storage";
 
@@ -12,11 +13,13 @@ interface Saved {
   parameters: string;
 }
 
-const NO_WORKER = "Notifications need a trusted HTTPS certificate. Ask your provider.";
-const NO_SUPPORT =
-  "This browser cannot show notifications of calls. On an iPhone, add this page to the Home Screen and open it there.";
-const BLOCKED = "The browser blocks notifications from this site. Allow them in its site settings.";
-const NO_SERVICE = "The browser cannot reach its push service. Try again later.";
+const NO_WORKER = t("Notifications need a trusted HTTPS certificate. Ask your provider.");
+const NO_SUPPORT = t(
+  "This browser cannot show notifications of calls. On an iPhone, add this page to the Home Screen " +
+    "and open it there.",
+);
+const BLOCKED = t("The browser blocks notifications from this site. Allow them in its site settings.");
+const NO_SERVICE = t("The browser cannot reach its push service. Try again later.");
 
 function load(): Partial<Saved> {
   try {

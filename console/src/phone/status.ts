@@ -1,3 +1,4 @@
+import { t } from "../i18n";
 import type { Tone } from "../kit";
 import type { PhoneState } from "./state";
 
@@ -12,9 +13,9 @@ export interface Status {
 
 export function statusOf({ isRegistered, call, consultation }: PhoneState): Status {
   const active = consultation ?? call;
-  if (!active) return isRegistered ? { label: "Ready", tone: "good" } : { label: "Connecting", tone: "neutral" };
-  if (active.phase === "ringing") return { label: "Incoming call", tone: "warning" };
-  if (active.phase === "calling") return { label: "Calling", tone: "warning" };
-  if (active.isMediaLost) return { label: "No audio", tone: "bad" };
-  return active.isHeld ? { label: "On hold", tone: "warning" } : { label: "Connected", tone: "info" };
+  if (!active) return isRegistered ? { label: t("Ready"), tone: "good" } : { label: t("Connecting"), tone: "neutral" };
+  if (active.phase === "ringing") return { label: t("Incoming call"), tone: "warning" };
+  if (active.phase === "calling") return { label: t("Calling"), tone: "warning" };
+  if (active.isMediaLost) return { label: t("No audio"), tone: "bad" };
+  return active.isHeld ? { label: t("On hold"), tone: "warning" } : { label: t("Connected"), tone: "info" };
 }

@@ -1,6 +1,7 @@
 import { Alert, Button, Group } from "@mantine/core";
 import { Download } from "lucide-react";
 import { type Schemas, api, apiUrl, download, useTenant } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton, DescriptionList, Section, SimpleTable, formatNumber, formatPhone, useAction } from "../kit";
 
 export type PersonalData = Schemas["PersonalDataView"];
@@ -12,20 +13,20 @@ function rowsOf(data: PersonalData) {
     effect,
     more: !data.is_complete,
   });
-  const stored = (label: string, count: number, effect = "Deleted") => ({ label, count, effect, more: false });
+  const stored = (label: string, count: number, effect = t("Deleted")) => ({ label, count, effect, more: false });
   const rows = [
-    archived("CDRs", data.cdrs, "Number and name removed; times and amounts stay"),
-    archived("Events", data.events, "Number and name removed"),
-    archived("Audit records", data.audit_records, "Person removed"),
-    archived("Chat and SMS", data.chat_messages, "Text, number and name removed"),
-    stored("Voicemail", data.voicemail, "Deleted, with transcripts and queued e-mails"),
-    stored("Received faxes", data.faxes),
-    stored("Recordings", data.recordings, "Deleted, with transcripts"),
-    stored("Contacts", data.contacts),
-    stored("Scheduled calls", data.scheduled_calls),
-    stored("Console users", data.users.length),
-    stored("Extension", Number(data.is_extension), "Stays in service, without its name and personal settings"),
-    stored("Extensions in the trash", data.deleted_extensions, "Name and personal settings removed"),
+    archived("CDRs", data.cdrs, t("Number and name removed; times and amounts stay")),
+    archived(t("Events"), data.events, t("Number and name removed")),
+    archived(t("Audit records"), data.audit_records, t("Person removed")),
+    archived(t("Chat and SMS"), data.chat_messages, t("Text, number and name removed")),
+    stored(t("Voicemail"), data.voicemail, t("Deleted, with transcripts and queued e-mails")),
+    stored(t("Received faxes"), data.faxes),
+    stored(t("Recordings"), data.recordings, t("Deleted, with transcripts")),
+    stored(t("Contacts"), data.contacts),
+    stored(t("Scheduled calls"), data.scheduled_calls),
+    stored(t("Console users"), data.users.length),
+    stored(t("Extension"), Number(data.is_extension), t("Stays in service, without its name and personal settings")),
+    stored(t("Extensions in the trash"), data.deleted_extensions, t("Name and personal settings removed")),
   ];
   return rows.filter(({ count, more }) => count > 0 || more);
 }
@@ -36,7 +37,7 @@ const listed = (label: string, values: string[]) => values.length > 0 && { label
 export function Findings({ data, onErased }: { data: PersonalData; onErased: () => void }) {
   const path = { tenant: useTenant() };
   const { number } = data;
-  const title = data.is_extension ? `extension ${number}` : formatPhone(number);
+  const title = data.is_extension ? t("extension {number}", { number }) : formatPhone(number);
   const rows = rowsOf(data);
   const save = useAction(() =>
     download(apiUrl("/v1/tenants/{tenant}/personal-data/export", { path, query: { number } }), "personal-data.zip"),
@@ -46,10 +47,10 @@ export function Findings({ data, onErased }: { data: PersonalData; onErased: () 
     onErased();
   };
   const details = [
-    listed("Name", data.names),
-    listed("Console users", data.users),
-    listed("Other numbers, to erase separately", data.other_numbers.map(formatPhone)),
-    listed("Stays in the settings of", data.configured_in),
+    listed(t("Name"), data.names),
+    listed(t("Console users"), data.users),
+    listed(t("Other numbers, to erase separately"), data.other_numbers.map(formatPhone)),
+    listed(t("Stays in the settings of"), data.configured_in),
   ];
   const actions = rows.length > 0 && (
     <Group gap="xs">
@@ -59,37 +60,45 @@ export function Findings({ data, onErased }: { data: PersonalData; onErased: () 
         loading={save.isPending}
         onClick={() => save.run()}
       >
-        Export
+        {t("Export")}
       </Button>
       <ConfirmButton
         disabled={data.is_in_call}
-        title={`Erase the data of ${title}?`}
-        message="This cannot be undone. Issued invoices, earlier backups and copies in other systems, such as a CRM, are kept."
-        success="Data erased"
+        title={t("Erase the data of {title}?", { title })}
+        message={t(
+          "This cannot be undone. Issued invoices, earlier backups and copies in other systems, such as a " +
+            "CRM, are kept.",
+        )}
+        success={t("Data erased")}
         onConfirm={erase}
       >
-        Erase
+        {t("Erase")}
       </ConfirmButton>
     </Group>
   );
   return (
-    <Section title={`Data of ${title}`} actions={actions}>
-      {data.is_in_call && <Alert color="yellow">This person is in a call. Search again when it has ended.</Alert>}
+    <Section title={t("Data of {title}", { title })} actions={actions}>
+      {data.is_in_call && (
+        <Alert color="yellow">{t("This person is in a call. Search again when it has ended.")}</Alert>
+      )}
       {details.some(Boolean) && <DescriptionList items={details} />}
       <SimpleTable
-        label="Data found"
+        label={t("Data found")}
         rows={rows}
         rowKey={({ label }) => label}
         columns={[
-          { header: "Data", cell: ({ label }) => label },
+          { header: t("Data"), cell: ({ label }) => label },
           {
-            header: "Found",
+            header: t("Found"),
             align: "right",
-            cell: ({ count, more }) => formatNumber(count) + (more ? " or more" : ""),
+            cell: ({ count, more }) => formatNumber(count) + (more ? ` ${t("or more")}` : ""),
           },
-          { header: "After an erasure", cell: ({ effect }) => <span style={{ whiteSpace: "normal" }}>{effect}</span> },
+          {
+            header: t("After an erasure"),
+            cell: ({ effect }) => <span style={{ whiteSpace: "normal" }}>{effect}</span>,
+          },
         ]}
-        empty={{ title: "No data found", description: "Check the number, and try it with its country code." }}
+        empty={{ title: t("No data found"), description: t("Check the number, and try it with its country code.") }}
       />
     </Section>
   );

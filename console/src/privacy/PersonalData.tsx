@@ -2,13 +2,14 @@ import { Group } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, useGet, useTenant } from "../api";
+import { t } from "../i18n";
 import { Form, Loaded, Page, Section, SimpleTable, StatusBadge, TextField, formatDateTime, useForm } from "../kit";
 import { Findings, type PersonalData as Data } from "./Findings";
 
 type Erasure = Schemas["ErasureView"];
 
 function NodeProgress({ node, cleaned, is_down }: Schemas["ErasureNodeView"]) {
-  if (cleaned) return <StatusBadge tone="good">{node}: clean</StatusBadge>;
+  if (cleaned) return <StatusBadge tone="good">{t("{node}: clean", { node })}</StatusBadge>;
   return <StatusBadge tone={is_down ? "warning" : "info"}>{`${node}: ${is_down ? "down" : "cleaning"}`}</StatusBadge>;
 }
 
@@ -24,25 +25,25 @@ function Erasures({ tenant }: { tenant: string }) {
   const erasures = useGet("/v1/tenants/{tenant}/erasures", { path: { tenant }, query: { limit: 50 }, every: 2_000 });
   return (
     <Section
-      title="Latest erasures"
-      description="Erased data is hidden at once. An erasure is complete when no server or object store has it."
+      title={t("Latest erasures")}
+      description={t("Erased data is hidden at once. An erasure is complete when no server or object store has it.")}
     >
       <Loaded query={erasures}>
         {({ items }) => (
           <SimpleTable<Erasure>
-            label="Erasures"
+            label={t("Erasures")}
             rows={items}
             rowKey={({ id }) => String(id)}
             columns={[
-              { header: "Erasure", secondary: true, cell: ({ id }) => `No. ${id}` },
-              { header: "Started", cell: ({ started }) => formatDateTime(started) },
-              { header: "Completed", secondary: true, cell: ({ completed }) => formatDateTime(completed) },
-              { header: "Servers", cell: nodesOf },
+              { header: t("Erasure"), secondary: true, cell: ({ id }) => t("No. {id}", { id }) },
+              { header: t("Started"), cell: ({ started }) => formatDateTime(started) },
+              { header: t("Completed"), secondary: true, cell: ({ completed }) => formatDateTime(completed) },
+              { header: t("Servers"), cell: nodesOf },
             ]}
             empty={{
               icon: ShieldCheck,
-              title: "No erasures yet",
-              description: "This list never shows who was erased.",
+              title: t("No erasures yet"),
+              description: t("This list never shows who was erased."),
             }}
           />
         )}
@@ -60,12 +61,12 @@ function Search({ tenant, onFound }: { tenant: string; onFound: (data?: Data) =>
     },
   });
   return (
-    <Section title="Find a person">
-      <Form form={form} submitLabel="Find data">
+    <Section title={t("Find a person")}>
+      <Form form={form} submitLabel={t("Find data")}>
         <TextField
           name="number"
-          label="Extension or phone number"
-          description="Any usual spelling works. Searching changes nothing."
+          label={t("Extension or phone number")}
+          description={t("Any usual spelling works. Searching changes nothing.")}
           placeholder="+44 20 7946 0321"
           inputMode="tel"
           maw={360}
@@ -85,7 +86,10 @@ export default function PersonalData() {
     setErased(erased + 1);
   };
   return (
-    <Page title="Personal data" description="Export or erase everything that is stored about one caller or colleague.">
+    <Page
+      title={t("Personal data")}
+      description={t("Export or erase everything that is stored about one caller or colleague.")}
+    >
       <Search key={erased} tenant={tenant} onFound={setFound} />
       {found && <Findings data={found} onErased={clear} />}
       <Erasures tenant={tenant} />

@@ -8,13 +8,14 @@ import { type Cdr, CustomerLink, Party, StartTime } from "../calls/display";
 import { faultLabel, faultTone } from "../calls/faults";
 import { scopedPath, useScope } from "../calls/scope";
 import { PeriodPicker, usePeriod } from "../dashboard/period";
+import { t } from "../i18n";
 import { type Column, DataTable, Page, StatusBadge, formatDuration, formatPercent, useUrlState } from "../kit";
 import { type Grouping, formatScore, nameOf, periodParameters } from "./groups";
 
 const AUDIO = [
-  { value: "all", label: "All calls" },
-  { value: "poor", label: "Poor calls" },
-  { value: "fault", label: "Calls with a fault" },
+  { value: "all", label: t("All calls") },
+  { value: "poor", label: t("Poor calls") },
+  { value: "fault", label: t("Calls with a fault") },
 ];
 
 function FaultBadges({ faults }: { faults: NonNullable<Cdr["faults"]> }) {
@@ -31,19 +32,19 @@ function FaultBadges({ faults }: { faults: NonNullable<Cdr["faults"]> }) {
 
 function columnsOf(isProviderWide: boolean): (Column<Cdr> | false)[] {
   return [
-    { header: "Time", cell: (cdr) => <StartTime at={cdr.start} /> },
-    isProviderWide && { header: "Customer", secondary: true, cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
-    { header: "From", cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
+    { header: t("Time"), cell: (cdr) => <StartTime at={cdr.start} /> },
+    isProviderWide && { header: t("Customer"), secondary: true, cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
+    { header: t("From"), cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
     { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
-    { header: "Talk time", align: "right", secondary: true, cell: (cdr) => formatDuration(cdr.billed_s) },
-    { header: "Media fault", cell: ({ faults }) => (faults?.length ? <FaultBadges faults={faults} /> : undefined) },
+    { header: t("Talk time"), align: "right", secondary: true, cell: (cdr) => formatDuration(cdr.billed_s) },
+    { header: t("Media fault"), cell: ({ faults }) => (faults?.length ? <FaultBadges faults={faults} /> : undefined) },
     {
       header: "MOS",
       align: "right",
       cell: ({ quality }) => formatScore(quality?.mos_x100 ? quality.mos_x100 / 100 : null),
     },
     {
-      header: "Packet loss",
+      header: t("Packet loss"),
       align: "right",
       secondary: true,
       cell: ({ quality }) => formatPercent(quality?.mos_x100 ? quality.loss_ppm / 10_000 : null),
@@ -69,7 +70,7 @@ function DenyButton({ model, firmware }: { model: string; firmware: string }) {
       variant="default"
       leftSection={<Ban size={16} />}
     >
-      Add to deny list
+      {t("Add to deny list")}
     </Button>
   );
 }
@@ -83,28 +84,28 @@ export default function GroupCalls() {
   const times = { since: period.since.toISOString(), until: period.until.toISOString() };
   return (
     <Page
-      title={name ? `Calls of ${name}` : "Calls"}
-      description="Each call shows the figures of its worse direction. Open a call to see both."
-      breadcrumbs={[{ label: "Phone quality", href: report }]}
+      title={name ? t("Calls of {name}", { name }) : t("Calls")}
+      description={t("Each call shows the figures of its worse direction. Open a call to see both.")}
+      breadcrumbs={[{ label: t("Phone quality"), href: report }]}
       actions={
         model && model !== "unknown" && may("PUT /v1/denied-phones/{key}") && <DenyButton {...{ model, firmware }} />
       }
     >
       <Group gap="sm" align="flex-start">
         <PeriodPicker />
-        <Select label="Show" w={180} allowDeselect={false} data={AUDIO} value={audio} onChange={setAudio} />
+        <Select label={t("Show")} w={180} allowDeselect={false} data={AUDIO} value={audio} onChange={setAudio} />
       </Group>
       <DataTable
         list={tenant ? "/v1/tenants/{tenant}/cdrs" : "/v1/cdrs"}
         path={{ tenant }}
-        label="Calls"
+        label={t("Calls")}
         search={false}
         live={false}
         query={{ ...conditions, ...times, audio: audio === "all" ? undefined : audio }}
         columns={columnsOf(!scope)}
         rowKey={(cdr) => cdr.id}
         rowHref={(cdr) => scopedPath(scope, "calls", cdr.call)}
-        empty={{ icon: History, title: "No such calls in this period", description: "Choose a longer period." }}
+        empty={{ icon: History, title: t("No such calls in this period"), description: t("Choose a longer period.") }}
       />
     </Page>
   );

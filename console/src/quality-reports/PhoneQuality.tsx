@@ -2,6 +2,7 @@
 
 import { type Schemas, useAll } from "../api";
 import type { Cdr } from "../calls/display";
+import { t } from "../i18n";
 import { Section, SimpleTable, formatPercent } from "../kit";
 import { formatMs, formatScore } from "./groups";
 
@@ -12,7 +13,7 @@ interface Report {
   metrics: Schemas["PhoneMetricsView"];
 }
 
-const PARTIES: Record<string, string> = { caller: "Caller", callee: "Callee", former: "Earlier party" };
+const PARTIES: Record<string, string> = { caller: t("Caller"), callee: t("Callee"), former: t("Earlier party") };
 
 const percent = (ppm?: number | null) => formatPercent(typeof ppm === "number" ? ppm / 10_000 : null);
 
@@ -32,7 +33,7 @@ function useReports({ tenant, call, quality, phones }: Cdr): Report[] {
     ...(published.data ?? []).map(({ party, extension, codec, metrics }, nth) => ({
       id: String(nth),
       party: `${PARTIES[party] ?? party} (${extension})`,
-      source: codec ? `Final report, ${codec}` : "Final report",
+      source: codec ? t("Final report, {codec}", { codec }) : t("Final report"),
       metrics,
     })),
   ];
@@ -46,35 +47,38 @@ export default function PhoneQuality({ cdr }: { cdr: Cdr }) {
   return (
     <>
       {phones.length > 0 && (
-        <Section title="Phones">
+        <Section title={t("Phones")}>
           <SimpleTable
-            label="Phones"
+            label={t("Phones")}
             rows={phones}
             rowKey={({ id }) => id}
             columns={[
-              { header: "Party", cell: ({ party }) => PARTIES[party] },
-              { header: "Model", cell: ({ model }) => model || "Unknown" },
-              { header: "Firmware", cell: ({ firmware }) => firmware || undefined },
-              phones.some(({ site }) => site) && { header: "Site", secondary: true, cell: ({ site }) => site },
+              { header: t("Party"), cell: ({ party }) => PARTIES[party] },
+              { header: t("Model"), cell: ({ model }) => model || t("Unknown") },
+              { header: t("Firmware"), cell: ({ firmware }) => firmware || undefined },
+              phones.some(({ site }) => site) && { header: t("Site"), secondary: true, cell: ({ site }) => site },
             ]}
           />
         </Section>
       )}
       {reports.length > 0 && (
-        <Section title="Reported quality" description="Each party’s own measurements of the audio that it received.">
+        <Section
+          title={t("Reported quality")}
+          description={t("Each party’s own measurements of the audio that it received.")}
+        >
           <SimpleTable
-            label="Reported quality"
+            label={t("Reported quality")}
             rows={reports}
             rowKey={({ id }) => id}
             columns={[
-              { header: "Party", cell: ({ party }) => party },
-              { header: "Source", secondary: true, cell: ({ source }) => source },
+              { header: t("Party"), cell: ({ party }) => party },
+              { header: t("Source"), secondary: true, cell: ({ source }) => source },
               { header: "MOS", ...figure, cell: ({ metrics }) => mos(metrics) },
-              { header: "Packet loss", ...figure, cell: ({ metrics }) => percent(metrics.loss_ppm) },
-              { header: "Discarded", ...detail, cell: ({ metrics }) => percent(metrics.discard_ppm) },
-              { header: "Jitter", ...detail, cell: ({ metrics }) => formatMs(metrics.jitter_ms) },
-              { header: "Round trip", ...detail, cell: ({ metrics }) => formatMs(metrics.round_trip_ms) },
-              { header: "Jitter buffer", ...detail, cell: ({ metrics }) => formatMs(metrics.jitter_buffer_ms) },
+              { header: t("Packet loss"), ...figure, cell: ({ metrics }) => percent(metrics.loss_ppm) },
+              { header: t("Discarded"), ...detail, cell: ({ metrics }) => percent(metrics.discard_ppm) },
+              { header: t("Jitter"), ...detail, cell: ({ metrics }) => formatMs(metrics.jitter_ms) },
+              { header: t("Round trip"), ...detail, cell: ({ metrics }) => formatMs(metrics.round_trip_ms) },
+              { header: t("Jitter buffer"), ...detail, cell: ({ metrics }) => formatMs(metrics.jitter_buffer_ms) },
             ]}
           />
         </Section>

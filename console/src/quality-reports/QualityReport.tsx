@@ -6,6 +6,7 @@ import { apiUrl, useMay } from "../api";
 import { CustomerLink } from "../calls/display";
 import { useScope } from "../calls/scope";
 import { PeriodPicker, usePeriod } from "../dashboard/period";
+import { t, uncapitalize } from "../i18n";
 import { type Column, Page, StatusBadge, UrlTable, formatNumber, formatPercent } from "../kit";
 import { setUrlParams, useUrlState } from "../kit";
 import { GROUPINGS, type Grouping, POOR_MOS, type Row, callsPath, formatMs, formatScore, nameOf } from "./groups";
@@ -23,30 +24,34 @@ function columnsOf(by: Grouping, isProviderWide: boolean): (Column<Row> | false)
   const detail = { ...figure, secondary: true };
   return [
     { header: GROUPINGS[by === "firmware" ? "model" : by], sort: "key", cell: (row) => nameOf(row.key) },
-    by === "firmware" && { header: "Firmware", sort: "firmware", cell: (row) => row.firmware && nameOf(row.firmware) },
+    by === "firmware" && {
+      header: t("Firmware"),
+      sort: "firmware",
+      cell: (row) => row.firmware && nameOf(row.firmware),
+    },
     by === "site" &&
       isProviderWide && {
-        header: "Customer",
+        header: t("Customer"),
         sort: "tenant",
         cell: (row) => row.tenant && <CustomerLink tenant={row.tenant} />,
       },
-    { header: "Calls", sort: "calls", ...figure, cell: (row) => formatNumber(row.calls) },
+    { header: t("Calls"), sort: "calls", ...figure, cell: (row) => formatNumber(row.calls) },
     { header: "MOS", sort: "mos", ...figure, cell: (row) => formatScore(row.mos) },
     {
-      header: "Poor calls",
+      header: t("Poor calls"),
       sort: "poor_percent",
       ...figure,
       cell: (row) => <Share calls={row.poor_calls} percent={row.poor_percent} />,
     },
     {
-      header: "With a fault",
+      header: t("With a fault"),
       sort: "fault_percent",
       ...detail,
       cell: (row) => <Share calls={row.fault_calls} percent={row.fault_percent} />,
     },
-    { header: "Packet loss", sort: "loss_percent", ...detail, cell: (row) => formatPercent(row.loss_percent) },
-    { header: "Jitter", sort: "jitter_ms", ...detail, cell: (row) => formatMs(row.jitter_ms) },
-    { header: "Reported MOS", sort: "reported_mos", ...detail, cell: (row) => formatScore(row.reported_mos) },
+    { header: t("Packet loss"), sort: "loss_percent", ...detail, cell: (row) => formatPercent(row.loss_percent) },
+    { header: t("Jitter"), sort: "jitter_ms", ...detail, cell: (row) => formatMs(row.jitter_ms) },
+    { header: t("Reported MOS"), sort: "reported_mos", ...detail, cell: (row) => formatScore(row.reported_mos) },
   ];
 }
 
@@ -61,13 +66,13 @@ export default function QualityReport() {
   });
   return (
     <Page
-      title="Phone quality"
-      description="The groups with the most poor calls come first. Open one to see its calls."
+      title={t("Phone quality")}
+      description={t("The groups with the most poor calls come first. Open one to see its calls.")}
     >
       <Group gap="sm" align="flex-start">
         <PeriodPicker />
         <Select
-          label="Group by"
+          label={t("Group by")}
           w={160}
           allowDeselect={false}
           data={offered.map((value) => ({ value, label: GROUPINGS[value] }))}
@@ -78,18 +83,26 @@ export default function QualityReport() {
       <UrlTable<Row>
         key={by}
         url={url}
-        label={`Quality by ${GROUPINGS[by].toLowerCase()}`}
-        search={by === "site" ? "Address" : "Name"}
+        label={t("Quality by {by}", { by: uncapitalize(GROUPINGS[by]) })}
+        search={by === "site" ? t("Address") : t("Name")}
         live={false}
         columns={columnsOf(by, !tenant)}
         rowKey={(row) => [row.key, row.firmware, row.tenant].join("/")}
         rowHref={(row) => callsPath(by, row, tenant)}
-        empty={{ icon: AudioLines, title: "No answered calls in this period", description: "Choose a longer period." }}
+        empty={{
+          icon: AudioLines,
+          title: t("No answered calls in this period"),
+          description: t("Choose a longer period."),
+        }}
       />
       <Text size="sm" c="dimmed">
-        MOS, packet loss and jitter describe the audio that arrived from each group. A call is poor below a MOS of{" "}
-        {POOR_MOS}. The reported MOS is the group’s own score for the audio that it received.
-        {by === "site" && " A site is the public address from which a customer’s phones connect."}
+        {t(
+          "MOS, packet loss and jitter describe the audio that arrived from each group. A call is poor " +
+            "below a MOS of {poorMos}. The reported MOS is the group’s own score for the audio that it " +
+            "received.",
+          { poorMos: POOR_MOS },
+        )}
+        {by === "site" && ` ${t("A site is the public address from which a customer’s phones connect.")}`}
       </Text>
     </Page>
   );

@@ -2,11 +2,12 @@
 
 import type { Schemas } from "../api";
 import { scopedPath } from "../calls/scope";
+import { t } from "../i18n";
 import { NO_VALUE } from "../kit";
 
 export type Row = Schemas["QualityRowView"];
 
-export const GROUPINGS = { model: "Phone model", firmware: "Firmware", site: "Site", carrier: "Carrier" };
+export const GROUPINGS = { model: t("Phone model"), firmware: t("Firmware"), site: t("Site"), carrier: t("Carrier") };
 export type Grouping = keyof typeof GROUPINGS;
 
 export const POOR_MOS = 3.6;
@@ -15,7 +16,7 @@ export const formatScore = (mos?: number | null) => mos?.toFixed(2) ?? NO_VALUE;
 export const formatMs = (ms?: number | null) => (typeof ms === "number" ? `${Number(ms.toFixed(1))} ms` : NO_VALUE);
 
 /** The server names a missing model or firmware "unknown", and the sum of too many groups "". */
-export const nameOf = (key: string) => ({ "": "All others", unknown: "Unknown" })[key] ?? key;
+export const nameOf = (key: string) => ({ "": t("All others"), unknown: t("Unknown") })[key] ?? key;
 
 /** The current URL's period, which the list of calls shares with the report. */
 export function periodParameters(): URLSearchParams {

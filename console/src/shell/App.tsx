@@ -1,7 +1,9 @@
 import { Center, Loader } from "@mantine/core";
 import { Suspense, lazy, useEffect, useState } from "react";
-import { ApiError, type Schemas, type Session, errorText } from "../api";
+import { ApiError, type Schemas, type Session, errorText, isProvider } from "../api";
 import { SessionContext, openSession } from "../api/session";
+import { t } from "../i18n";
+import { adaptLanguage } from "../i18n/language";
 import { Toasts } from "../kit/toast";
 import { ErrorBoundary } from "./ErrorBoundary";
 import { Shell } from "./Shell";
@@ -25,7 +27,7 @@ interface Visit {
 
 function failedVisit(error: unknown): Visit {
   if (!(error instanceof ApiError) || error.status !== 401) return { notice: errorText(error) };
-  return fragment.has("link") ? { notice: "This login link has expired or was already used." } : {};
+  return fragment.has("link") ? { notice: t("This login link has expired or was already used.") } : {};
 }
 
 // This runs once for each page load, outside React, because a login link works only once.
@@ -36,7 +38,7 @@ addEventListener("hashchange", () => /^#(link|reset)=/.test(location.hash) && lo
 
 const Spinner = () => (
   <Center mih="100dvh">
-    <Loader role="status" aria-label="Loading" />
+    <Loader role="status" aria-label={t("Loading")} />
   </Center>
 );
 
@@ -46,7 +48,7 @@ function Screen({ visit, setVisit }: { visit?: Visit; setVisit: (visit: Visit) =
   if (!visit.session) return <Login {...visit} onLogin={(session) => setVisit({ session })} />;
   return (
     <SessionContext value={visit.session}>
-      <Shell onExpired={() => setVisit({ notice: "Your session has ended. Log in again to continue." })} />
+      <Shell onExpired={() => setVisit({ notice: t("Your session has ended. Log in again to continue.") })} />
     </SessionContext>
   );
 }
@@ -54,6 +56,10 @@ function Screen({ visit, setVisit }: { visit?: Visit; setVisit: (visit: Visit) =
 export function App() {
   const [visit, setVisit] = useState<Visit>();
   useEffect(() => void firstVisit?.then(setVisit), []);
+  useEffect(() => {
+    // A session that came from another node has no cookie here, so a reload would end it.
+    if (visit?.session && !fragment.has("session")) adaptLanguage(isProvider(visit.session));
+  }, [visit]);
   return (
     <Theme color={visit?.session?.brand?.color}>
       <ErrorBoundary>

@@ -1,6 +1,7 @@
 import { Button } from "@mantine/core";
 import { TriangleAlert } from "lucide-react";
 import { Component, type ReactNode } from "react";
+import { t } from "../i18n";
 import { EmptyState } from "../kit/states";
 
 interface Props {
@@ -21,9 +22,9 @@ export class ErrorBoundary extends Component<Props, { hasFailed: boolean }> {
       <div role="alert" data-error>
         <EmptyState
           icon={TriangleAlert}
-          title="This page could not be shown"
-          description="The server may have been restarted or upgraded. Reloading keeps your drafts and your call."
-          action={<Button onClick={() => reload()}>Reload</Button>}
+          title={t("This page could not be shown")}
+          description={t("The server may have been restarted or upgraded. Reloading keeps your drafts and your call.")}
+          action={<Button onClick={() => reload()}>{t("Reload")}</Button>}
         />
       </div>
     );

@@ -1,5 +1,6 @@
 import { type ReactNode, useState } from "react";
 import { type AroundNavHandler, Router } from "wouter";
+import { t } from "../i18n";
 import { ConfirmDialog } from "../kit/ConfirmButton";
 import { hasUnsavedChanges } from "../kit/form/leaveGuard";
 
@@ -20,9 +21,9 @@ export function GuardedRouter({ children }: { children: ReactNode }) {
       {children}
       <ConfirmDialog
         opened={pending !== undefined}
-        title="Leave without saving?"
-        message="Your changes on this page are not saved yet."
-        confirmLabel="Leave page"
+        title={t("Leave without saving?")}
+        message={t("Your changes on this page are not saved yet.")}
+        confirmLabel={t("Leave page")}
         danger={false}
         onConfirm={() => pending?.proceed()}
         onClose={() => setPending(undefined)}

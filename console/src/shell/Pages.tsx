@@ -4,6 +4,7 @@ import { Suspense } from "react";
 import { Link, Redirect, Route, Switch, useLocation } from "wouter";
 import { reloadAtLiveNode, useSession } from "../api";
 import { tenantOfPath } from "../api/session";
+import { t } from "../i18n";
 import { Page } from "../kit/Page";
 import { EmptyState, Loading } from "../kit/states";
 import { ErrorBoundary } from "./ErrorBoundary";
@@ -13,13 +14,13 @@ import { useIsTenantMissing } from "./useIsTenantMissing";
 
 const NOT_FOUND = {
   icon: Compass,
-  title: "There is no page at this address",
-  description: "Check the link for typos.",
+  title: t("There is no page at this address"),
+  description: t("Check the link for typos."),
 };
 const FORBIDDEN = {
   icon: Lock,
-  title: "Your role cannot open this page",
-  description: "Ask an administrator for access.",
+  title: t("Your role cannot open this page"),
+  description: t("Ask an administrator for access."),
 };
 
 function Unavailable({ exists }: { exists: boolean }) {
@@ -29,11 +30,11 @@ function Unavailable({ exists }: { exists: boolean }) {
   if (target) return <Redirect to={target} replace />;
   const home = (
     <Button component={Link} href="/">
-      Go to the start page
+      {t("Go to the start page")}
     </Button>
   );
   return (
-    <Page title={exists ? "No access" : "Page not found"}>
+    <Page title={exists ? t("No access") : t("Page not found")}>
       <EmptyState {...(exists ? FORBIDDEN : NOT_FOUND)} action={home} />
     </Page>
   );

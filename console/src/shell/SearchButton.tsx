@@ -2,6 +2,7 @@ import { Box, Kbd, UnstyledButton } from "@mantine/core";
 import { useHotkeys } from "@mantine/hooks";
 import { Search } from "lucide-react";
 import { useState } from "react";
+import { t } from "../i18n";
 import { SearchDialog } from "./SearchDialog";
 
 export function SearchButton({ tenant }: { tenant?: string }) {
@@ -10,10 +11,10 @@ export function SearchButton({ tenant }: { tenant?: string }) {
   useHotkeys([["/", () => setOpen(true), { usePhysicalKeys: false }]]);
   return (
     <>
-      <UnstyledButton className="search-button" aria-label="Search everything" onClick={() => setOpen(true)}>
+      <UnstyledButton className="search-button" aria-label={t("Search everything")} onClick={() => setOpen(true)}>
         <Search size={15} />
         <Box component="span" visibleFrom="sm" flex={1}>
-          Search
+          {t("Search")}
         </Box>
         <Kbd size="xs" visibleFrom="sm" aria-hidden>
           /

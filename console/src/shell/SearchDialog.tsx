@@ -2,6 +2,7 @@ import { Box, Loader, Modal, Stack, Text, TextInput } from "@mantine/core";
 import { Search } from "lucide-react";
 import { type KeyboardEvent, useState } from "react";
 import { useLocation } from "wouter";
+import { t } from "../i18n";
 import { ErrorAlert } from "../kit/states";
 import { type SearchResult, useSearchResults } from "./searchResults";
 
@@ -51,8 +52,8 @@ function SearchBox({ tenant, onClose }: Props) {
     document.getElementById(optionId(next))?.scrollIntoView({ block: "nearest" });
   };
   const hint = text.trim()
-    ? "Nothing matches."
-    : "Find a customer, number, extension, MAC address, user, call or page.";
+    ? t("Nothing matches.")
+    : t("Find a customer, number, extension, MAC address, user, call or page.");
   return (
     <Stack gap="xs">
       <TextInput
@@ -60,7 +61,7 @@ function SearchBox({ tenant, onClose }: Props) {
         autoFocus
         size="md"
         role="combobox"
-        aria-label="Search everything"
+        aria-label={t("Search everything")}
         aria-controls="search-results"
         aria-expanded={results.length > 0}
         aria-activedescendant={results[selected] && optionId(selected)}
@@ -76,7 +77,7 @@ function SearchBox({ tenant, onClose }: Props) {
       <Box
         id="search-results"
         role="listbox"
-        aria-label="Results"
+        aria-label={t("Results")}
         hidden={!results.length}
         mah="55vh"
         style={{ overflowY: "auto" }}
@@ -98,7 +99,7 @@ function SearchBox({ tenant, onClose }: Props) {
       <ErrorAlert error={error} />
       {results.length === 0 && !error && (
         <Text size="sm" c="dimmed" ta="center" py="md" role="status">
-          {isLoading ? "Searching…" : hint}
+          {isLoading ? t("Searching…") : hint}
         </Text>
       )}
     </Stack>
@@ -107,7 +108,7 @@ function SearchBox({ tenant, onClose }: Props) {
 
 export function SearchDialog({ opened, ...props }: Props & { opened: boolean }) {
   return (
-    <Modal opened={opened} onClose={props.onClose} title="Search" size="lg" transitionProps={{ duration: 0 }}>
+    <Modal opened={opened} onClose={props.onClose} title={t("Search")} size="lg" transitionProps={{ duration: 0 }}>
       <SearchBox {...props} />
     </Modal>
   );

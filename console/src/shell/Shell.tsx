@@ -6,6 +6,7 @@ import { useLocation } from "wouter";
 import { activeNode, connection, isProvider, queryClient, useSession } from "../api";
 import { followEvents } from "../api/events";
 import { tenantOfPath } from "../api/session";
+import { t } from "../i18n";
 import { toast } from "../kit/toast";
 import { PhoneButton } from "../phone";
 import { Brand } from "./Brand";
@@ -41,7 +42,7 @@ function Layout() {
     >
       <AppShell.Header className="shell-bar">
         <a className="skip-link" href="#content">
-          Skip to content
+          {t("Skip to content")}
         </a>
         <Group h="100%" px="md" gap="xs" wrap="nowrap">
           <Burger
@@ -49,7 +50,7 @@ function Layout() {
             onClick={() => setOpenAt(isOpen ? undefined : path)}
             hiddenFrom="sm"
             size="sm"
-            aria-label="Menu"
+            aria-label={t("Menu")}
           />
           <Box w={SIDEBAR_WIDTH - 10} pl={4} flex="none" visibleFrom="sm">
             <Brand brand={session.brand} />
@@ -61,7 +62,7 @@ function Layout() {
           <UserMenu />
         </Group>
       </AppShell.Header>
-      <AppShell.Navbar className="shell-bar shell-nav" aria-label="Main" data-open={isOpen || undefined}>
+      <AppShell.Navbar className="shell-bar shell-nav" aria-label={t("Main")} data-open={isOpen || undefined}>
         <Box hiddenFrom="sm" px="lg" pt="md">
           <Brand brand={session.brand} />
         </Box>
@@ -87,9 +88,14 @@ export function Shell({ onExpired }: { onExpired: () => void }) {
     const stop = new AbortController();
     const on = (name: string, listener: (event: Event) => void) => connection.addEventListener(name, listener, stop);
     on("expired", () => expire());
-    on("warning", (event) => toast.warning(`Warning: ${(event as CustomEvent<string>).detail.replaceAll("`", "")}`));
+    on("warning", (event) =>
+      toast.warning(t("Warning: {detail}", { detail: (event as CustomEvent<string>).detail.replaceAll("`", "") })),
+    );
     on("failover", () =>
-      toast.info(`A node does not respond. The console now uses ${new URL(activeNode()).host}.`, "failover"),
+      toast.info(
+        t("A node does not respond. The console now uses {host}.", { host: new URL(activeNode()).host }),
+        "failover",
+      ),
     );
     return () => stop.abort();
   }, []);

@@ -4,6 +4,7 @@ import { ArrowLeft, ChevronDown } from "lucide-react";
 import { Suspense } from "react";
 import { Link, useLocation } from "wouter";
 import { isProvider, useSession } from "../api";
+import { t } from "../i18n";
 import { type NavEntry, activeEntry, navGroups } from "./registry";
 
 function NavLink({ entry, isActive }: { entry: NavEntry; isActive: boolean }) {
@@ -34,7 +35,7 @@ export function Sidebar({ tenant }: { tenant?: string }) {
       {tenant && isProvider(session) && (
         <Link href="/customers" className="nav-link">
           <ArrowLeft size={16} />
-          All customers
+          {t("All customers")}
         </Link>
       )}
       {groups.map(({ group, label, entries }) => (

@@ -4,6 +4,7 @@ import { Building2, ChevronsUpDown } from "lucide-react";
 import { useState } from "react";
 import { useLocation } from "wouter";
 import { isProvider, useGet, useSession } from "../api";
+import { t } from "../i18n";
 import { activeEntry, navEntries } from "./registry";
 
 const ALL = "*";
@@ -47,33 +48,33 @@ function Switcher({ tenant }: { tenant?: string }) {
           px={10}
           miw={0}
           maw={240}
-          aria-label={`Switch customer: ${tenant ?? "All customers"}`}
+          aria-label={t("Switch customer: {tenant}", { tenant: tenant ?? t("All customers") })}
           aria-expanded={combobox.dropdownOpened}
           leftSection={<Building2 size={15} />}
           rightSection={<ChevronsUpDown size={14} />}
           onClick={() => combobox.toggleDropdown()}
         >
           <Text span inherit truncate lh={1.5}>
-            {tenant ?? "All customers"}
+            {tenant ?? t("All customers")}
           </Text>
         </Button>
       </Combobox.Target>
       <Combobox.Dropdown>
         <Combobox.Search
-          aria-label="Find a customer"
-          placeholder="Find a customer"
+          aria-label={t("Find a customer")}
+          placeholder={t("Find a customer")}
           value={search}
           onChange={(event) => setSearch(event.currentTarget.value)}
         />
-        <Combobox.Options aria-label="Customers" tabIndex={0} mah={320} style={{ overflowY: "auto" }}>
-          {!search && <Combobox.Option value={ALL}>All customers</Combobox.Option>}
+        <Combobox.Options aria-label={t("Customers")} tabIndex={0} mah={320} style={{ overflowY: "auto" }}>
+          {!search && <Combobox.Option value={ALL}>{t("All customers")}</Combobox.Option>}
           {names.map((name) => (
             <Combobox.Option key={name} value={name} fw={name === tenant ? 650 : undefined}>
               {name}
             </Combobox.Option>
           ))}
-          {data?.items.length === 0 && <Combobox.Empty>No customers found</Combobox.Empty>}
-          {data?.next_cursor && <Combobox.Empty>Type to find more</Combobox.Empty>}
+          {data?.items.length === 0 && <Combobox.Empty>{t("No customers found")}</Combobox.Empty>}
+          {data?.next_cursor && <Combobox.Empty>{t("Type to find more")}</Combobox.Empty>}
         </Combobox.Options>
       </Combobox.Dropdown>
     </Combobox>

@@ -1,15 +1,35 @@
 import { Avatar, Menu, Text, UnstyledButton, useMantineColorScheme } from "@mantine/core";
-import { BookOpen, Check, Headset, LogOut, Monitor, Moon, Sun, UserRound } from "lucide-react";
+import { BookOpen, Check, Headset, Languages, LogOut, Monitor, Moon, Sun, UserRound } from "lucide-react";
 import { Link } from "wouter";
 import { activeNode, isProvider, useSession } from "../api";
 import { logOut } from "../api/session";
+import { t } from "../i18n";
+import { LANGUAGES, type Language, chooseLanguage, language } from "../i18n/language";
 import { ROLE_LABELS } from "../kit/format";
 
 const SCHEMES = [
-  { scheme: "light", label: "Light", icon: Sun },
-  { scheme: "dark", label: "Dark", icon: Moon },
-  { scheme: "auto", label: "Same as system", icon: Monitor },
+  { scheme: "light", label: t("Light"), icon: Sun },
+  { scheme: "dark", label: t("Dark"), icon: Moon },
+  { scheme: "auto", label: t("Same as system"), icon: Monitor },
 ] as const;
+
+function LanguageItems() {
+  return (
+    <>
+      <Menu.Divider />
+      {Object.entries(LANGUAGES).map(([code, name]) => (
+        <Menu.Item
+          key={code}
+          leftSection={<Languages size={15} />}
+          rightSection={code === language && <Check size={15} role="img" aria-label={t("selected")} />}
+          onClick={() => chooseLanguage(code as Language)}
+        >
+          <span lang={code}>{name}</span>
+        </Menu.Item>
+      ))}
+    </>
+  );
+}
 
 export function UserMenu() {
   const session = useSession();
@@ -18,7 +38,7 @@ export function UserMenu() {
   return (
     <Menu position="bottom-end" width={240} shadow="md">
       <Menu.Target>
-        <UnstyledButton aria-label="Account menu" style={{ borderRadius: "50%" }}>
+        <UnstyledButton aria-label={t("Account menu")} style={{ borderRadius: "50%" }}>
           <Avatar color="brand" size={34}>
             <UserRound size={17} />
           </Avatar>
@@ -32,30 +52,31 @@ export function UserMenu() {
           {ROLE_LABELS[session.role]}
         </Menu.Label>
         <Menu.Item component={Link} href="/account" leftSection={<UserRound size={15} />}>
-          My account
+          {t("My account")}
         </Menu.Item>
         {isProvider(session) && session.phone && (
           <Menu.Item component={Link} href={`/t/${session.tenant}/reception`} leftSection={<Headset size={15} />}>
-            My workspace
+            {t("My workspace")}
           </Menu.Item>
         )}
         <Menu.Item component="a" href={`${activeNode()}/v1/docs`} target="_blank" leftSection={<BookOpen size={15} />}>
-          API reference
+          {t("API reference")}
         </Menu.Item>
         <Menu.Divider />
         {SCHEMES.map(({ scheme, label, icon: Icon }) => (
           <Menu.Item
             key={scheme}
             leftSection={<Icon size={15} />}
-            rightSection={scheme === colorScheme && <Check size={15} role="img" aria-label="selected" />}
+            rightSection={scheme === colorScheme && <Check size={15} role="img" aria-label={t("selected")} />}
             onClick={() => setColorScheme(scheme)}
           >
             {label}
           </Menu.Item>
         ))}
+        {!isProvider(session) && <LanguageItems />}
         <Menu.Divider />
         <Menu.Item leftSection={<LogOut size={15} />} onClick={logOut}>
-          Log out
+          {t("Log out")}
         </Menu.Item>
       </Menu.Dropdown>
     </Menu>

@@ -2,6 +2,7 @@
 
 import { lazy } from "react";
 import { type Session, isProvider } from "../api";
+import { t } from "../i18n";
 import type { NavGroup, PageRoute } from "./route";
 
 const areas = import.meta.glob<{ routes: PageRoute[] }>("../*/routes.ts", { eager: true });
@@ -23,16 +24,16 @@ export function isAllowed({ needs, when }: PageRoute, session: Session, tenant?:
 
 const GROUP_LABELS: Record<NavGroup, string> = {
   overview: "",
-  customers: "Customers",
-  sales: "Sales",
-  numbers: "Numbers",
-  carriers: "Carriers",
-  pbx: "Phone system",
-  desk: "Workspace",
-  calls: "Calls",
-  billing: "Billing",
-  integrations: "Integrations",
-  system: "System",
+  customers: t("Customers"),
+  sales: t("Sales"),
+  numbers: t("Numbers"),
+  carriers: t("Carriers"),
+  pbx: t("Phone system"),
+  desk: t("Workspace"),
+  calls: t("Calls"),
+  billing: t("Billing"),
+  integrations: t("Integrations"),
+  system: t("System"),
 };
 
 export type NavEntry = NonNullable<PageRoute["nav"]> & { href: string };
@@ -50,7 +51,7 @@ export function navEntries(session: Session, tenant?: string): NavEntry[] {
 
 export function navGroups(session: Session, tenant?: string) {
   const entries = navEntries(session, tenant);
-  const labels = { ...GROUP_LABELS, ...(tenant && { system: "Settings" }) };
+  const labels = { ...GROUP_LABELS, ...(tenant && { system: t("Settings") }) };
   // Users and supervisors spend their day in the workspace.
   const first = session.role === "user" || session.role === "supervisor" ? ["overview", "desk"] : [];
   const order = new Set([...first, ...Object.keys(labels)] as NavGroup[]);

@@ -13,6 +13,7 @@ import {
   UserRound,
 } from "lucide-react";
 import { type Schemas, type Session, isProvider, useGet, useSession } from "../api";
+import { t } from "../i18n";
 import { tenantPath } from "../kit/hooks";
 import { navEntries } from "./registry";
 
@@ -27,13 +28,13 @@ export interface SearchResult {
 }
 
 const KINDS = {
-  tenant: { kind: "Customer", icon: Building2, list: "" },
-  number: { kind: "Number", icon: Hash, list: "numbers" },
-  extension: { kind: "Extension", icon: Phone, list: "extensions" },
-  device: { kind: "Desk phone", icon: Smartphone, list: "phones" },
-  user: { kind: "User", icon: UserRound, list: "users" },
-  trunk: { kind: "Trunk", icon: Cable, list: "trunks" },
-  call: { kind: "Call", icon: PhoneCall, list: "calls" },
+  tenant: { kind: t("Customer"), icon: Building2, list: "" },
+  number: { kind: t("Number"), icon: Hash, list: "numbers" },
+  extension: { kind: t("Extension"), icon: Phone, list: "extensions" },
+  device: { kind: t("Desk phone"), icon: Smartphone, list: "phones" },
+  user: { kind: t("User"), icon: UserRound, list: "users" },
+  trunk: { kind: t("Trunk"), icon: Cable, list: "trunks" },
+  call: { kind: t("Call"), icon: PhoneCall, list: "calls" },
 };
 
 function hrefOf({ kind, tenant, key }: Hit, session: Session): string {
@@ -47,7 +48,7 @@ function hrefOf({ kind, tenant, key }: Hit, session: Session): string {
 function matchingPages(session: Session, text: string, tenant?: string): SearchResult[] {
   const scopes = new Set([tenant, ...(isProvider(session) ? [undefined] : [])]);
   return [...scopes]
-    .flatMap((scope) => navEntries(session, scope).map((entry) => ({ ...entry, kind: "Page", detail: scope })))
+    .flatMap((scope) => navEntries(session, scope).map((entry) => ({ ...entry, kind: t("Page"), detail: scope })))
     .filter(({ label }) => text !== "" && label.toLowerCase().includes(text.toLowerCase()));
 }
 
@@ -59,7 +60,9 @@ function callRecordsOf(session: Session, text: string, tenant?: string): SearchR
   if (!page || !/^\+?\d{5,17}$/.test(number)) return [];
   // Records hold E.164 numbers, which have no national or international dialling prefix.
   const href = `${page.href}?q=${encodeURIComponent(number.replace(/^0+(?=\d{4})/, ""))}`;
-  return [{ href, icon: History, kind: "Calls", label: `Call records of ${text}`, detail: "All time" }];
+  return [
+    { href, icon: History, kind: t("Calls"), label: t("Call records of {text}", { text }), detail: t("All time") },
+  ];
 }
 
 export function useSearchResults(text: string, tenant?: string) {

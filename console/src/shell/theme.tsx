@@ -1,12 +1,13 @@
 import { type CSSVariablesResolver, MantineProvider, createTheme } from "@mantine/core";
 import { type ReactNode, useMemo } from "react";
+import { t, verbatim } from "../i18n";
 import { palette } from "./palette";
 
 const DEFAULT_COLOR = "#4f46e5";
-const FONT = 'Inter, -apple-system, BlinkMacSystemFont, "Segoe UI", Roboto, Lato, "Noto Sans", sans-serif';
+const FONT = verbatim('Inter, -apple-system, BlinkMacSystemFont, "Segoe UI", Roboto, Lato, "Noto Sans", sans-serif');
 
-const closeButtonProps = { "aria-label": "Close" };
-const clearButtonProps = { "aria-label": "Clear" };
+const closeButtonProps = { "aria-label": t("Close") };
+const clearButtonProps = { "aria-label": t("Clear") };
 
 const buildTheme = (color: string) =>
   createTheme({

@@ -1,4 +1,5 @@
 import { api } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton } from "../kit";
 
 export function CancelAddon(props: { tenant: string; name: string; title: string; size?: "xs" }) {
@@ -6,14 +7,14 @@ export function CancelAddon(props: { tenant: string; name: string; title: string
   return (
     <ConfirmButton
       size={size}
-      aria-label={`Cancel add-on: ${title}`}
-      title={`Cancel ${title}?`}
-      message="Its features stop working now, also in call flows that use them. You pay for it until today."
-      confirmLabel="End subscription"
-      success="Add-on cancelled"
+      aria-label={t("Cancel add-on: {title}", { title })}
+      title={t("Cancel {title}?", { title })}
+      message={t("Its features stop working now, also in call flows that use them. You pay for it until today.")}
+      confirmLabel={t("End subscription")}
+      success={t("Add-on cancelled")}
       onConfirm={() => api.delete("/v1/tenants/{tenant}/addons/{key}", { path: { tenant, key: name } })}
     >
-      Cancel add-on
+      {t("Cancel add-on")}
     </ConfirmButton>
   );
 }

@@ -1,6 +1,7 @@
 import { Alert, Group } from "@mantine/core";
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
+import { t } from "../i18n";
 
 const TONES = {
   good: { color: "green", Icon: CircleCheck },
@@ -26,7 +27,7 @@ export function Notice({ tone, title, actions, onClose, children }: Props) {
       {...{ color, title, onClose }}
       icon={<Icon size={18} />}
       withCloseButton={Boolean(onClose)}
-      closeButtonLabel="Dismiss"
+      closeButtonLabel={t("Dismiss")}
     >
       {children}
       {actions && (

@@ -3,6 +3,7 @@
 import { Button, Input, Radio, SimpleGrid, Stack, Text, TextInput } from "@mantine/core";
 import { Search, SearchX } from "lucide-react";
 import { useState } from "react";
+import { t } from "../i18n";
 import { EmptyState, ErrorAlert, Loading, formatPhone } from "../kit";
 import { priceText } from "./money";
 import classes from "./shop.module.css";
@@ -68,8 +69,8 @@ export function NumberPicker<Offer extends NumberOffer>(props: Props<Offer>) {
     <Stack gap="sm">
       <TextInput
         type="search"
-        label="Search numbers"
-        description="Enter a country and area code, such as +44 20, or digits that the number should contain."
+        label={t("Search numbers")}
+        description={t("Enter a country and area code, such as +44 20, or digits that the number should contain.")}
         leftSection={<Search size={15} />}
         value={search}
         onChange={(event) => onSearch(event.currentTarget.value)}
@@ -80,12 +81,12 @@ export function NumberPicker<Offer extends NumberOffer>(props: Props<Offer>) {
       {offers?.length === 0 && (
         <EmptyState
           icon={SearchX}
-          title={search ? "No available number matches" : "No numbers are in stock"}
-          description={search ? "Try fewer digits or another area code." : "Search for a country and area code."}
+          title={search ? t("No available number matches") : t("No numbers are in stock")}
+          description={search ? t("Try fewer digits or another area code.") : t("Search for a country and area code.")}
         />
       )}
       {!!offers?.length && (
-        <Radio.Group aria-label="Available numbers" value={value ?? null} onChange={choose}>
+        <Radio.Group aria-label={t("Available numbers")} value={value ?? null} onChange={choose}>
           <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs">
             {offers.slice(0, shown).map((offer) => (
               <OfferCard key={offer.number} offer={offer} currency={currency} />
@@ -95,7 +96,7 @@ export function NumberPicker<Offer extends NumberOffer>(props: Props<Offer>) {
       )}
       {offers && offers.length > shown && (
         <Button variant="subtle" size="xs" onClick={() => setShown(shown + 2 * PAGE_SIZE)}>
-          Show more numbers
+          {t("Show more numbers")}
         </Button>
       )}
       {error && <Input.Error role="alert">{error}</Input.Error>}

@@ -1,4 +1,5 @@
 import { ArrowRightLeft, CreditCard, ReceiptText, ShoppingBag } from "lucide-react";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 export const routes: PageRoute[] = [
@@ -6,13 +7,13 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/billing",
     needs: "GET /v1/tenants/{tenant}/payments",
     load: () => import("./billing/BillingPage"),
-    nav: { group: "billing", label: "Billing", icon: CreditCard, order: 10 },
+    nav: { group: "billing", label: t("Billing"), icon: CreditCard, order: 10 },
   },
   {
     path: "/t/:tenant/shop",
     needs: "POST /v1/tenants/{tenant}/orders",
     load: () => import("./store/ShopPage"),
-    nav: { group: "billing", label: "Shop", icon: ShoppingBag, order: 20 },
+    nav: { group: "billing", label: t("Shop"), icon: ShoppingBag, order: 20 },
   },
   {
     path: "/t/:tenant/numbers/buy",
@@ -23,7 +24,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/orders",
     needs: "GET /v1/tenants/{tenant}/orders",
     load: () => import("./orders/OrderList"),
-    nav: { group: "billing", label: "Orders", icon: ReceiptText, order: 30 },
+    nav: { group: "billing", label: t("Orders"), icon: ReceiptText, order: 30 },
   },
   {
     path: "/t/:tenant/orders/:id",
@@ -34,7 +35,7 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/port-orders",
     needs: "GET /v1/tenants/{tenant}/port-orders",
     load: () => import("./ports/PortList"),
-    nav: { group: "billing", label: "Port orders", icon: ArrowRightLeft, order: 40 },
+    nav: { group: "billing", label: t("Port orders"), icon: ArrowRightLeft, order: 40 },
   },
   ...["new", ":id/edit"].map<PageRoute>((path) => ({
     path: `/t/:tenant/port-orders/${path}`,

@@ -1,40 +1,41 @@
 // The labels of the states of orders, port orders, payments and invoices.
 
 import type { Schemas } from "../api";
+import { t } from "../i18n";
 import { StatusBadge, type Tone } from "../kit";
 
 type States<State extends string> = Record<State, [label: string, tone: Tone]>;
 
 export const ORDER_STATES: States<Schemas["OrderState"]> = {
-  pending: ["Pending", "info"],
-  completed: ["Completed", "good"],
-  failed: ["Failed", "bad"],
-  cancelled: ["Cancelled", "neutral"],
+  pending: [t("Pending"), "info"],
+  completed: [t("Completed"), "good"],
+  failed: [t("Failed"), "bad"],
+  cancelled: [t("Cancelled"), "neutral"],
 };
 
 export const PORT_STATES: States<Schemas["PortState"]> = {
-  draft: ["Draft", "neutral"],
-  action_required: ["Action required", "warning"],
-  submitted: ["Submitted", "info"],
-  scheduled: ["Scheduled", "info"],
-  completed: ["Completed", "good"],
-  rejected: ["Rejected", "bad"],
-  cancelled: ["Cancelled", "neutral"],
+  draft: [t("Draft"), "neutral"],
+  action_required: [t("Action required"), "warning"],
+  submitted: [t("Submitted"), "info"],
+  scheduled: [t("Scheduled"), "info"],
+  completed: [t("Completed"), "good"],
+  rejected: [t("Rejected"), "bad"],
+  cancelled: [t("Cancelled"), "neutral"],
 };
 
 export const PAYMENT_STATES: States<Schemas["PaymentState"]> = {
-  pending: ["Pending", "info"],
-  succeeded: ["Succeeded", "good"],
-  failed: ["Failed", "bad"],
-  cancelled: ["Cancelled", "neutral"],
+  pending: [t("Pending"), "info"],
+  succeeded: [t("Succeeded"), "good"],
+  failed: [t("Failed"), "bad"],
+  cancelled: [t("Cancelled"), "neutral"],
 };
 
 export const INVOICE_STATES: States<Schemas["InvoiceStatus"]> = {
-  open: ["Open", "info"],
-  overdue: ["Overdue", "bad"],
-  paid: ["Paid", "good"],
-  credited: ["Credited", "neutral"],
-  issued: ["Issued", "neutral"],
+  open: [t("Open|unpaid"), "info"],
+  overdue: [t("Overdue"), "bad"],
+  paid: [t("Paid"), "good"],
+  credited: [t("Credited"), "neutral"],
+  issued: [t("Issued"), "neutral"],
 };
 
 export function StateBadge<State extends string>({ of, state }: { of: States<State>; state: State }) {

@@ -3,6 +3,7 @@
 import { Alert, Button, Text, TextInput } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, type Schemas, errorText } from "../api";
+import { t } from "../i18n";
 import { ErrorAlert, Form, Loading, SecretField, useForm } from "../kit";
 import { Frame, stepsOf } from "./Frame";
 import { NumberField } from "./NumberField";
@@ -44,14 +45,22 @@ function PasswordForm({ offer, token, request }: { offer: Offer; token: string; 
   const lacksNumber = numberError && !choice.number;
   return (
     <Frame
-      title="Choose your password"
-      description={`Your e-mail address is confirmed. This is the last step to open the account of ${request.company}.`}
-      progress={{ steps: stepsOf(offer.plans), step: "Confirm" }}
+      title={t("Choose your password")}
+      description={t("Your e-mail address is confirmed. This is the last step to open the account of {company}.", {
+        company: request.company,
+      })}
+      progress={{ steps: stepsOf(offer.plans), step: "confirm" }}
       summary={<Summary offer={offer} {...choice} />}
     >
       <Form form={form} submitLabel={false}>
-        <TextInput label="E-mail address" autoComplete="username" variant="filled" value={request.email} readOnly />
-        <SecretField name="password" label="Password" description="Use at least 10 characters." required />
+        <TextInput
+          label={t("E-mail address")}
+          autoComplete="username"
+          variant="filled"
+          value={request.email}
+          readOnly
+        />
+        <SecretField name="password" label={t("Password")} description={t("Use at least 10 characters.")} required />
         {numberError && <Alert color="yellow">{numberError}</Alert>}
         {numberError && <NumberField key={numberError} offer={offer} />}
         <Button
@@ -60,12 +69,12 @@ function PasswordForm({ offer, token, request }: { offer: Offer; token: string; 
           variant={lacksNumber ? "default" : "filled"}
           loading={form.isSubmitting || isLeaving}
         >
-          {isPaid ? "Continue to payment" : "Open my account"}
-          {lacksNumber && " without a number"}
+          {isPaid ? t("Continue to payment") : t("Open my account")}
+          {lacksNumber && ` ${t("without a number")}`}
         </Button>
         {isPaid && (
           <Text size="xs" c="dimmed" ta="center">
-            You pay on our payment provider&apos;s page. Your card is saved there, and pays your future invoices.
+            {t("You pay on our payment provider's page. Your card is saved there, and pays your future invoices.")}
           </Text>
         )}
       </Form>
@@ -78,26 +87,29 @@ function Unusable({ error, retry }: { error: unknown; retry: () => void }) {
   if (status === 409) {
     return (
       <Frame
-        title="This link was already used"
-        description="Your account is open. You can also finish a payment there."
+        title={t("This link was already used")}
+        description={t("Your account is open. You can also finish a payment there.")}
       >
         <Button component="a" href={WELCOME_PATH}>
-          Go to my account
+          {t("Go to my account")}
         </Button>
       </Frame>
     );
   }
   if (status === 401) {
     return (
-      <Frame title="This link does not work" description="It is older than 24 hours, or a part of it is missing.">
+      <Frame
+        title={t("This link does not work")}
+        description={t("It is older than 24 hours, or a part of it is missing.")}
+      >
         <Button component="a" href="/signup">
-          Sign up again
+          {t("Sign up again")}
         </Button>
       </Frame>
     );
   }
   return (
-    <Frame title="Confirm your e-mail address">
+    <Frame title={t("Confirm your e-mail address")}>
       {error ? <ErrorAlert error={error} retry={retry} /> : <Loading />}
     </Frame>
   );

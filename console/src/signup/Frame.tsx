@@ -2,9 +2,17 @@
 
 import { Card, Stack, Text, Title } from "@mantine/core";
 import { type ReactNode, useEffect, useRef } from "react";
+import { t } from "../i18n";
 import classes from "./signup.module.css";
 
-export type Step = "Plan" | "Number" | "Details" | "Confirm";
+export type Step = "plan" | "number" | "details" | "confirm";
+
+const STEP_LABELS: Record<Step, string> = {
+  plan: t("Plan"),
+  number: t("Number"),
+  details: t("Details"),
+  confirm: t("Confirm"),
+};
 
 interface Props {
   title: string;
@@ -18,14 +26,14 @@ interface Props {
 
 function Progress({ steps, step }: { steps: Step[]; step: Step }) {
   return (
-    <ol className={classes.steps} aria-label="Steps">
+    <ol className={classes.steps} aria-label={t("Steps")}>
       {steps.map((one, index) => (
         <li
           key={one}
           aria-current={one === step ? "step" : undefined}
           data-reached={index <= steps.indexOf(step) || undefined}
         >
-          {one}
+          {STEP_LABELS[one]}
         </li>
       ))}
     </ol>
@@ -65,8 +73,8 @@ export function Frame({ title, description, progress, summary, children }: Props
 
 /** The steps of a page. One without plans has no step for them. */
 export const stepsOf = (plans: unknown[]): Step[] => [
-  ...(plans.length > 0 ? ["Plan" as const] : []),
-  "Number",
-  "Details",
-  "Confirm",
+  ...(plans.length > 0 ? ["plan" as const] : []),
+  "number",
+  "details",
+  "confirm",
 ];

@@ -1,19 +1,25 @@
 import { Group, Radio, SimpleGrid, Text } from "@mantine/core";
 import { Check } from "lucide-react";
-import { formatAmount, plural, useField } from "../kit";
+import { rich, t } from "../i18n";
+import { formatAmount, useField } from "../kit";
 import { featureLabel } from "../shop/features";
 import classes from "./signup.module.css";
 import type { Offer, Plan } from "./visitor";
 
 function benefits(plan: Plan, currency: string): string[] {
   const isPerExtension = Number(plan.per_extension) > 0;
-  const further = plan.included_extensions > 0 ? "further " : "";
   return [
-    isPerExtension && plan.included_extensions > 0 && `${plural(plan.included_extensions, "extension")} included`,
+    isPerExtension &&
+      plan.included_extensions > 0 &&
+      t("{count, plural, one {# extension} other {# extensions}} included", { count: plan.included_extensions }),
     isPerExtension
-      ? `${formatAmount(plan.per_extension, currency)} a month per ${further}extension`
-      : "No fee per extension",
-    plan.free_minutes > 0 && `${plural(plan.free_minutes, "free minute")} a month`,
+      ? t("{amount} a month per {included, plural, =0 {extension} other {further extension}}", {
+          amount: formatAmount(plan.per_extension, currency),
+          included: plan.included_extensions,
+        })
+      : t("No fee per extension"),
+    plan.free_minutes > 0 &&
+      t("{count, plural, one {# free minute} other {# free minutes}} a month", { count: plan.free_minutes }),
     ...plan.features.map(featureLabel),
   ].filter((benefit) => benefit !== false);
 }
@@ -26,10 +32,14 @@ function PlanCard({ plan, offer }: { plan: Plan; offer: Offer }) {
         <Radio.Indicator size="xs" />
       </Group>
       <Text size="sm" c="dimmed">
-        <Text span fz={26} fw={700} c="var(--mantine-color-text)">
-          {formatAmount(plan.monthly, offer.currency)}
-        </Text>{" "}
-        a month{offer.added_tax_percent && ", plus tax"}
+        {rich("{amount} a month", {
+          amount: (
+            <Text span fz={26} fw={700} c="var(--mantine-color-text)">
+              {formatAmount(plan.monthly, offer.currency)}
+            </Text>
+          ),
+        })}
+        {offer.added_tax_percent && t(", plus tax")}
       </Text>
       {plan.description && (
         <Text size="sm" c="dimmed" mb={4}>
@@ -47,9 +57,9 @@ function PlanCard({ plan, offer }: { plan: Plan; offer: Offer }) {
 }
 
 export function PlanField({ offer }: { offer: Offer }) {
-  const { value, error, onChange } = useField<string>("plan", { label: "A plan", required: true });
+  const { value, error, onChange } = useField<string>("plan", { label: t("A plan"), required: true });
   return (
-    <Radio.Group aria-label="Plans" value={value ?? null} onChange={onChange} error={error}>
+    <Radio.Group aria-label={t("Plans")} value={value ?? null} onChange={onChange} error={error}>
       <SimpleGrid cols={{ base: 1, xs: Math.min(2, offer.plans.length) }}>
         {offer.plans.map((plan) => (
           <PlanCard key={plan.name} plan={plan} offer={offer} />

@@ -2,6 +2,8 @@
 
 import { Anchor, Group, Text } from "@mantine/core";
 import { isNotFound } from "../api";
+import { t } from "../i18n";
+import { LanguageSelect } from "../i18n/LanguageSelect";
 import { ErrorAlert } from "../kit";
 import { Toasts } from "../kit/toast";
 import { Brand } from "../shell/Brand";
@@ -20,10 +22,12 @@ addEventListener("hashchange", () => location.reload());
 
 function Unavailable({ error, retry }: { error: unknown; retry: () => void }) {
   if (isNotFound(error)) {
-    return <Frame title="Sign-up is not available" description="Ask your provider to open an account for you." />;
+    return (
+      <Frame title={t("Sign-up is not available")} description={t("Ask your provider to open an account for you.")} />
+    );
   }
   return (
-    <Frame title="Sign up">
+    <Frame title={t("Sign up")}>
       <ErrorAlert error={error} retry={retry} />
     </Frame>
   );
@@ -39,10 +43,10 @@ export default function Signup() {
           <Brand brand={offer?.brand} reloads />
           <Text size="sm" c="dimmed" flex="none">
             <Text span inherit visibleFrom="xs">
-              Already a customer?{" "}
+              {t("Already a customer?")}{" "}
             </Text>
             <Anchor href="/" inherit underline="always">
-              Log in
+              {t("Log in")}
             </Anchor>
           </Text>
         </Group>
@@ -50,6 +54,9 @@ export default function Signup() {
           {!offer && <Unavailable error={error} retry={refetch} />}
           {offer && (token ? <Confirm offer={offer} token={token} /> : <Wizard offer={offer} />)}
         </ErrorBoundary>
+        <Group component="footer" justify="center" mt="lg">
+          <LanguageSelect />
+        </Group>
       </div>
       <Toasts />
     </Theme>

@@ -3,7 +3,8 @@
 import { Card, Divider, Group, Stack, Text, Title } from "@mantine/core";
 import type { ReactNode } from "react";
 import type { Schemas } from "../api";
-import { ErrorAlert, formatAmount, formatPhone, plural } from "../kit";
+import { t } from "../i18n";
+import { ErrorAlert, formatAmount, formatPhone } from "../kit";
 import classes from "./signup.module.css";
 import { type Offer, useAnswer } from "./visitor";
 
@@ -31,10 +32,10 @@ function Amounts({ offer, quote }: { offer: Offer; quote: Quote }) {
   const money = (amount: string) => formatAmount(amount, offer.currency);
   const isPaidNow = Number(quote.total) > 0;
   const parts: [string, string][] = [
-    [isPaidNow ? "First month" : "Monthly fees", quote.monthly],
-    ["Set-up fee", quote.setup],
-    ["Calling credit", quote.credit],
-    [`Tax (${offer.added_tax_percent}%)`, quote.tax],
+    [isPaidNow ? t("First month") : t("Monthly fees"), quote.monthly],
+    [t("Set-up fee"), quote.setup],
+    [t("Calling credit"), quote.credit],
+    [t("Tax ({addedTaxPercent}%)", { addedTaxPercent: offer.added_tax_percent }), quote.tax],
   ];
   const lines = parts.filter(([, amount]) => Number(amount) > 0);
   return (
@@ -46,13 +47,15 @@ function Amounts({ offer, quote }: { offer: Offer; quote: Quote }) {
         </Line>
       ))}
       <Divider />
-      <Line label="Due today" strong>
+      <Line label={t("Due today")} strong>
         {money(quote.total)}
       </Line>
       {Number(quote.monthly) > 0 && (
         <Text size="xs" c="dimmed">
-          You then pay {money(quote.monthly)} a month{offer.added_tax_percent && " plus tax"}, and your calls. A part of
-          a month is charged pro rata.
+          {offer.added_tax_percent
+            ? t("You then pay {amount} a month plus tax, and your calls.", { amount: money(quote.monthly) })
+            : t("You then pay {amount} a month, and your calls.", { amount: money(quote.monthly) })}{" "}
+          {t("A part of a month is charged pro rata.")}
         </Text>
       )}
     </>
@@ -60,22 +63,28 @@ function Amounts({ offer, quote }: { offer: Offer; quote: Quote }) {
 }
 
 function probation({ probation_days: days, probation_daily_spend: spend, currency }: Offer) {
-  const period = days > 0 ? `For the first ${plural(days, "day")}` : "Until we have reviewed your account";
-  return `${period}, you can make domestic calls only, for up to ${formatAmount(spend, currency)} a day.`;
+  const period =
+    days > 0
+      ? t("For the first {count, plural, one {# day} other {# days}}", { count: days })
+      : t("Until we have reviewed your account");
+  return t("{period}, you can make domestic calls only, for up to {amount} a day.", {
+    period,
+    amount: formatAmount(spend, currency),
+  });
 }
 
 export function Summary({ offer, plan, number }: Choice & { offer: Offer }) {
   const quote = useQuote({ plan, number });
   return (
-    <Card component="section" aria-label="Your order" className={classes.summary}>
+    <Card component="section" aria-label={t("Your order")} className={classes.summary}>
       <Stack gap="xs">
         <Title order={2} mb={4}>
-          Your order
+          {t("Your order")}
         </Title>
         {offer.plans.length > 0 && (
-          <Line label="Plan">{offer.plans.find(({ name }) => name === plan)?.title ?? "Not chosen"}</Line>
+          <Line label={t("Plan")}>{offer.plans.find(({ name }) => name === plan)?.title ?? t("Not chosen")}</Line>
         )}
-        <Line label="Number">{number ? formatPhone(number) : "Not chosen"}</Line>
+        <Line label={t("Number")}>{number ? formatPhone(number) : t("Not chosen")}</Line>
         {quote.data && <Amounts offer={offer} quote={quote.data} />}
         <ErrorAlert error={quote.error} retry={quote.refetch} />
         <Text size="xs" c="dimmed">

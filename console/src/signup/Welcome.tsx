@@ -5,6 +5,7 @@ import { CircleAlert, CreditCard, PhoneIncoming } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
 import { type Schemas, api, useGet, useSession, useTenant } from "../api";
+import { t } from "../i18n";
 import {
   EmptyState,
   Loaded,
@@ -25,9 +26,9 @@ type Payment = Schemas["PaymentView"];
 const POLL_MS = 1_000;
 
 const NEXT_STEPS = [
-  { page: "extensions", title: "Add your team", text: "Give each colleague an extension." },
-  { page: "port-orders/new", title: "Port your numbers", text: "Bring your existing numbers." },
-  { page: "shop", title: "Visit the shop", text: "Order handsets and more numbers." },
+  { page: "extensions", title: t("Add your team"), text: t("Give each colleague an extension.") },
+  { page: "port-orders/new", title: t("Port your numbers"), text: t("Bring your existing numbers.") },
+  { page: "shop", title: t("Visit the shop"), text: t("Order handsets and more numbers.") },
 ];
 
 const numberOf = (order?: Order) => order?.items.find((item) => item.number)?.number;
@@ -58,20 +59,29 @@ function Unpaid({ order, payment }: { order: Order; payment: Payment }) {
   const [query] = useState(() => new URLSearchParams(location.search));
   const isSubmitted = query.get("payment") === payment.id && !query.has("checkout");
   if (payment.state === "pending" && isSubmitted) {
-    return <Waiting title="Confirming your payment" text="This page continues as soon as your bank has answered." />;
+    return (
+      <Waiting
+        title={t("Confirming your payment")}
+        text={t("This page continues as soon as your bank has answered.")}
+      />
+    );
   }
   if (payment.state === "pending" && !payment.checkout_url) {
-    return <Waiting title="Preparing your payment" text="Our payment provider has not answered yet." />;
+    return <Waiting title={t("Preparing your payment")} text={t("Our payment provider has not answered yet.")} />;
   }
-  const reserved = numberOf(order) ? formatPhone(numberOf(order)) : "your order";
+  const reserved = numberOf(order) ? formatPhone(numberOf(order)) : t("your order");
   return (
     <EmptyState
       icon={CreditCard}
-      title={payment.state === "failed" ? "Your payment failed" : "Finish your payment"}
-      description={`${payment.failure ?? ""} We keep ${reserved} for you until ${formatDateTime(order.awaits_payment_until)}.`}
+      title={payment.state === "failed" ? t("Your payment failed") : t("Finish your payment")}
+      description={t("{failure} We keep {reserved} for you until {time}.", {
+        failure: payment.failure ?? "",
+        reserved,
+        time: formatDateTime(order.awaits_payment_until),
+      })}
       action={
         <Button loading={pay.isPending} onClick={() => pay.run(undefined)}>
-          Pay {formatAmount(payment.amount, payment.currency)}
+          {t("Pay {amount}", { amount: formatAmount(payment.amount, payment.currency) })}
         </Button>
       }
     />
@@ -84,11 +94,22 @@ function Ended({ order }: { order: Order }) {
   return (
     <EmptyState
       icon={CircleAlert}
-      title={isFailed ? "We could not complete your order" : "Your first order was cancelled"}
-      description={`${order.failure ? `${order.failure}. ` : ""}It costs you nothing, and any payment stays in your account as credit. Choose your plan and a number in the shop.`}
+      title={isFailed ? t("We could not complete your order") : t("Your first order was cancelled")}
+      description={
+        order.failure
+          ? t(
+              "{failure}. It costs you nothing, and any payment stays in your account as credit. Choose your " +
+                "plan and a number in the shop.",
+              { failure: order.failure },
+            )
+          : t(
+              "It costs you nothing, and any payment stays in your account as credit. Choose your plan and a " +
+                "number in the shop.",
+            )
+      }
       action={
         <Button component={Link} href={tenantPath(tenant, "shop")}>
-          Open the shop
+          {t("Open the shop")}
         </Button>
       }
     />
@@ -101,14 +122,14 @@ function Ready({ number }: { number?: string | null }) {
   if (!number) {
     const choose = (
       <Button component={Link} href={tenantPath(tenant, "numbers", "buy")}>
-        Choose a number
+        {t("Choose a number")}
       </Button>
     );
     return (
       <EmptyState
         icon={PhoneIncoming}
-        title="Your account is ready"
-        description="You need a number to receive calls."
+        title={t("Your account is ready")}
+        description={t("You need a number to receive calls.")}
         action={choose}
       />
     );
@@ -116,16 +137,16 @@ function Ready({ number }: { number?: string | null }) {
   const isConnecting = phase === "connecting";
   return (
     <Stack align="center" gap="xs" py={40} ta="center" role="status">
-      <Text fw={600}>Your number is live</Text>
+      <Text fw={600}>{t("Your number is live")}</Text>
       <Text fz={{ base: 28, sm: 40 }} fw={700} lh={1.2}>
         {formatPhone(number)}
       </Text>
       <Text c="dimmed" size="sm">
-        Call it from your mobile. It rings here in your browser, on any page of this console.
+        {t("Call it from your mobile. It rings here in your browser, on any page of this console.")}
       </Text>
       {available && (
         <StatusBadge tone={isConnecting ? "neutral" : "good"}>
-          {isConnecting ? "Your phone is connecting" : "Your phone is ready"}
+          {isConnecting ? t("Your phone is connecting") : t("Your phone is ready")}
         </StatusBadge>
       )}
     </Stack>
@@ -137,7 +158,7 @@ function Progress({ order, payment }: { order?: Order; payment?: Payment }) {
   if (order.state !== "pending") return <Ended order={order} />;
   if (order.awaits_payment_until && payment && payment.state !== "succeeded") return <Unpaid {...{ order, payment }} />;
   const note = order.items.find((item) => item.note)?.note;
-  return <Waiting title="Activating your order" text={note ?? "You also get an e-mail when it is complete."} />;
+  return <Waiting title={t("Activating your order")} text={note ?? t("You also get an e-mail when it is complete.")} />;
 }
 
 function NextSteps() {
@@ -168,7 +189,7 @@ export default function Welcome() {
   if (!isSettled && orders.data && order?.state !== "pending") setSettled(true);
   const payment = payments.data?.items.find(({ method }) => method === "checkout");
   return (
-    <Page title={name ? `Welcome, ${name}` : "Welcome"} width="narrow">
+    <Page title={name ? t("Welcome, {name}", { name }) : t("Welcome")} width="narrow">
       <Card>
         <Loaded query={orders}>
           {() => <Loaded query={payments}>{() => <Progress {...{ order, payment }} />}</Loaded>}

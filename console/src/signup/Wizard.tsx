@@ -3,6 +3,7 @@
 import { Button, Group } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, errorText } from "../api";
+import { rich, t } from "../i18n";
 import { Form, type FormErrors, toast, useAction, useForm } from "../kit";
 import { DetailsFields } from "./DetailsFields";
 import { Frame, type Step, stepsOf } from "./Frame";
@@ -12,35 +13,38 @@ import { Summary } from "./Summary";
 import { type Offer, type SignupRequest, ask } from "./visitor";
 
 const TEXTS = {
-  Plan: { title: "Choose your plan", description: "You can change it at any time." },
-  Number: { title: "Choose your number", description: "You can add more numbers later, or port the ones you have." },
-  Details: {
-    title: "Enter your details",
-    description: "You pay nothing until you have confirmed your e-mail address.",
+  plan: { title: t("Choose your plan"), description: t("You can change it at any time.") },
+  number: {
+    title: t("Choose your number"),
+    description: t("You can add more numbers later, or port the ones you have."),
+  },
+  details: {
+    title: t("Enter your details"),
+    description: t("You pay nothing until you have confirmed your e-mail address."),
   },
 };
 
 /** The steps that show a field which the server can refuse later. */
-const STEP_OF_FIELD: Record<string, Step> = { plan: "Plan", number: "Number" };
+const STEP_OF_FIELD: Record<string, Step> = { plan: "plan", number: "number" };
 
 const send = (values: SignupRequest) => ask("/v1/signup", { ...values, company: values.address?.name });
 
 function detailErrors(offer: Offer, { email, accepts_terms }: SignupRequest): FormErrors {
   return {
-    email: !!email && !/^\S+@\S+\.\S+$/.test(email.trim()) && "Enter an address such as ann@example.com.",
-    accepts_terms: !!offer.terms_url && !accepts_terms && "Accept the terms of service to continue.",
+    email: !!email && !/^\S+@\S+\.\S+$/.test(email.trim()) && t("Enter an address such as ann@example.com."),
+    accepts_terms: !!offer.terms_url && !accepts_terms && t("Accept the terms of service to continue."),
   };
 }
 
 function Sent({ values, onBack }: { values: SignupRequest; onBack: () => void }) {
-  const resend = useAction(send, { success: "The e-mail was sent again" });
+  const resend = useAction(send, { success: t("The e-mail was sent again") });
   return (
     <Group gap="xs">
       <Button variant="default" loading={resend.isPending} onClick={() => resend.run(values)}>
-        Send again
+        {t("Send again")}
       </Button>
       <Button variant="subtle" onClick={onBack}>
-        Change my details
+        {t("Change my details")}
       </Button>
     </Group>
   );
@@ -48,13 +52,13 @@ function Sent({ values, onBack }: { values: SignupRequest; onBack: () => void })
 
 export function Wizard({ offer }: { offer: Offer }) {
   const steps = stepsOf(offer.plans);
-  const [step, setStep] = useState(steps[0] ?? "Number");
+  const [step, setStep] = useState(steps[0] ?? "number");
   const [initial, setInitial] = useState<SignupRequest>({ plan: offer.plans[0]?.name });
   const go = (distance: number) => setStep(steps[steps.indexOf(step) + distance] ?? step);
 
   const submit = async (values: SignupRequest) => {
     try {
-      if (step === "Details") await send(values);
+      if (step === "details") await send(values);
       setInitial(values);
       go(1);
     } catch (error) {
@@ -66,9 +70,9 @@ export function Wizard({ offer }: { offer: Offer }) {
     }
   };
   const validate = (values: SignupRequest): FormErrors =>
-    step === "Details"
+    step === "details"
       ? detailErrors(offer, values)
-      : { number: step === "Number" && !values.number && "Choose a number." };
+      : { number: step === "number" && !values.number && t("Choose a number.") };
   const form = useForm({ initial, validate, onSubmit: submit });
   const skipNumber = () => {
     form.set("number", undefined);
@@ -79,15 +83,18 @@ export function Wizard({ offer }: { offer: Offer }) {
     progress: { steps, step },
     summary: <Summary offer={offer} plan={form.values.plan} number={form.values.number} />,
   };
-  if (step === "Confirm") {
+  if (step === "confirm") {
     const description = (
       <>
-        We have sent an e-mail to <b>{initial.email}</b>. Open its link within 24 hours to choose your password and
-        finish your order. If it does not arrive, look in your spam folder.
+        {rich(
+          "We have sent an e-mail to {email}. Open its link within 24 hours to choose your password and " +
+            "finish your order. If it does not arrive, look in your spam folder.",
+          { email: <b>{initial.email}</b> },
+        )}
       </>
     );
     return (
-      <Frame {...frame} title="Check your e-mail" description={description}>
+      <Frame {...frame} title={t("Check your e-mail")} description={description}>
         <Sent values={initial} onBack={() => go(-1)} />
       </Frame>
     );
@@ -95,22 +102,22 @@ export function Wizard({ offer }: { offer: Offer }) {
   return (
     <Frame {...frame} {...TEXTS[step]}>
       <Form form={form} submitLabel={false}>
-        {step === "Plan" && <PlanField offer={offer} />}
-        {step === "Number" && <NumberField offer={offer} />}
-        {step === "Details" && <DetailsFields offer={offer} />}
+        {step === "plan" && <PlanField offer={offer} />}
+        {step === "number" && <NumberField offer={offer} />}
+        {step === "details" && <DetailsFields offer={offer} />}
         <Group justify="flex-end" gap="xs" mt="xs">
           {step !== steps[0] && (
             <Button variant="default" mr="auto" onClick={() => go(-1)}>
-              Back
+              {t("Back")}
             </Button>
           )}
-          {step === "Number" && (
+          {step === "number" && (
             <Button variant="subtle" px="xs" onClick={skipNumber}>
-              Choose later
+              {t("Choose later")}
             </Button>
           )}
-          <Button type="submit" loading={step === "Details" && form.isSubmitting}>
-            {step === "Details" ? "Send confirmation link" : "Continue"}
+          <Button type="submit" loading={step === "details" && form.isSubmitting}>
+            {step === "details" ? t("Send confirmation link") : t("Continue")}
           </Button>
         </Group>
       </Form>

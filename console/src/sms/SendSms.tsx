@@ -1,10 +1,15 @@
 import { api, useTenant } from "../api";
 import { SMS_PARTS_MAX, smsSize } from "../chat/smsParts";
-import { FormDialog, SelectField, TextAreaField, TextField, formatPhone, plural, useForm } from "../kit";
+import { t } from "../i18n";
+import { FormDialog, SelectField, TextAreaField, TextField, formatPhone, useForm } from "../kit";
 
 function sizeOf(text: string): string {
   const { parts, left } = smsSize(text);
-  return `${plural(parts, "part")}, with room for ${plural(left, "more character")}. Each part is charged.`;
+  return t(
+    "{count, plural, one {# part} other {# parts}}, with room for {count2, plural, one {# more " +
+      "character} other {# more characters}}. Each part is charged.",
+    { count: parts, count2: left },
+  );
 }
 
 export function SendSms({ numbers, onClose }: { numbers: string[]; onClose: () => void }) {
@@ -12,19 +17,21 @@ export function SendSms({ numbers, onClose }: { numbers: string[]; onClose: () =
   const form = useForm<{ from?: string; to?: string; text?: string }>({
     initial: { from: numbers[0] },
     validate: ({ text = "" }) => ({
-      text: smsSize(text).parts > SMS_PARTS_MAX && `Shorten the message to ${SMS_PARTS_MAX} parts.`,
+      text:
+        smsSize(text).parts > SMS_PARTS_MAX &&
+        t("Shorten the message to {smsPartsMax} parts.", { smsPartsMax: SMS_PARTS_MAX }),
     }),
     onSubmit: ({ from = "", to = "", text = "" }) =>
       api.post("/v1/tenants/{tenant}/sms", { path: { tenant }, body: { from, to, text } }),
-    success: "SMS accepted",
+    success: t("SMS accepted"),
     onSuccess: onClose,
   });
   const options = numbers.map((value) => ({ value, label: formatPhone(value) }));
   return (
-    <FormDialog form={form} title="Send SMS" submitLabel="Send" onClose={onClose}>
-      <SelectField name="from" label="From" options={options} required />
+    <FormDialog form={form} title={t("Send SMS")} submitLabel={t("Send")} onClose={onClose}>
+      <SelectField name="from" label={t("From")} options={options} required />
       <TextField name="to" label="To" inputMode="tel" placeholder="+44 7700 900123" required data-autofocus />
-      <TextAreaField name="text" label="Message" description={sizeOf(form.values.text ?? "")} required />
+      <TextAreaField name="text" label={t("Message")} description={sizeOf(form.values.text ?? "")} required />
     </FormDialog>
   );
 }

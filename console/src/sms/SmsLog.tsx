@@ -2,17 +2,18 @@ import { Button, Text } from "@mantine/core";
 import { MessageSquare, Send } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, useAll, useGet, useTenant } from "../api";
+import { t } from "../i18n";
 import { DataTable, NO_VALUE, Page, StatusBadge, TextLink } from "../kit";
 import { formatDateTime, formatMoney, formatPhone, tenantPath } from "../kit";
 import { SendSms } from "./SendSms";
 
 const STATES = {
-  queued: ["Queued", "neutral"],
-  sent: ["Sent", "info"],
-  delivered: ["Delivered", "good"],
-  failed: ["Failed", "bad"],
-  unknown: ["Outcome unknown", "warning"],
-  received: ["Received", "neutral"],
+  queued: [t("Queued"), "neutral"],
+  sent: [t("Sent"), "info"],
+  delivered: [t("Delivered"), "good"],
+  failed: [t("Failed"), "bad"],
+  unknown: [t("Outcome unknown"), "warning"],
+  received: [t("Received"), "neutral"],
 } as const;
 
 const STATE_OPTIONS = Object.entries(STATES).map(([value, [label]]) => ({ value, label }));
@@ -45,31 +46,35 @@ export default function SmsLog() {
   const numbers = all.flatMap(({ number = "", sms }) => (sms ? [number] : []));
   const send = numbers.length > 0 && (
     <Button leftSection={<Send size={16} />} onClick={() => setIsSending(true)}>
-      Send SMS
+      {t("Send SMS")}
     </Button>
   );
-  const setUp = <TextLink href={tenantPath(path.tenant, "numbers")}>Turn on SMS for a number</TextLink>;
+  const setUp = <TextLink href={tenantPath(path.tenant, "numbers")}>{t("Turn on SMS for a number")}</TextLink>;
   return (
-    <Page title="SMS" description="The messages to and from all of your DIDs. A failed message is free." actions={send}>
+    <Page
+      title="SMS"
+      description={t("The messages to and from all of your DIDs. A failed message is free.")}
+      actions={send}
+    >
       <DataTable
         list="/v1/tenants/{tenant}/sms"
         label="SMS"
         rowKey={(sms) => sms.id}
-        search="Number or text"
-        filters={[{ field: "state", label: "State", options: STATE_OPTIONS }]}
+        search={t("Number or text")}
+        filters={[{ field: "state", label: t("State"), options: STATE_OPTIONS }]}
         columns={[
           {
-            header: "Time",
+            header: t("Time"),
             secondary: true,
             cell: (sms) => <span style={{ whiteSpace: "nowrap" }}>{formatDateTime(sms.at)}</span>,
           },
-          { header: "From", cell: (sms) => formatPhone(sms.from) },
+          { header: t("From"), cell: (sms) => formatPhone(sms.from) },
           { header: "To", cell: (sms) => formatPhone(sms.to) },
-          { header: "Message", cell: (sms) => <Message text={sms.text} /> },
-          { header: "State", cell: (sms) => <State sms={sms} /> },
-          { header: "Parts", align: "right", secondary: true, cell: (sms) => sms.parts },
+          { header: t("Message"), cell: (sms) => <Message text={sms.text} /> },
+          { header: t("State"), cell: (sms) => <State sms={sms} /> },
+          { header: t("Parts"), align: "right", secondary: true, cell: (sms) => sms.parts },
           {
-            header: "Price",
+            header: t("Price"),
             align: "right",
             secondary: true,
             cell: ({ price }) => (price ? formatMoney(price, currency, 6) : NO_VALUE),
@@ -77,8 +82,8 @@ export default function SmsLog() {
         ]}
         empty={{
           icon: MessageSquare,
-          title: "No SMS yet",
-          description: "Messages from the chat, from phones and from your programs appear here.",
+          title: t("No SMS yet"),
+          description: t("Messages from the chat, from phones and from your programs appear here."),
           action: numbers.length === 0 && setUp,
         }}
       />

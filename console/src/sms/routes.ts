@@ -1,4 +1,5 @@
 import { MessageSquare } from "lucide-react";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 export const routes: PageRoute[] = [
@@ -6,7 +7,7 @@ export const routes: PageRoute[] = [
     path: "/sms-gateways",
     needs: "GET /v1/sms-gateways",
     load: () => import("./Gateways"),
-    nav: { group: "carriers", label: "SMS gateways", icon: MessageSquare, order: 60 },
+    nav: { group: "carriers", label: t("SMS gateways"), icon: MessageSquare, order: 60 },
   },
   {
     path: "/t/:tenant/sms",

@@ -2,6 +2,7 @@
 
 import { Button, Group, Stack, Text, Textarea } from "@mantine/core";
 import type { FieldProps } from "../flows/fields/props";
+import { t } from "../i18n";
 import { useSpeech } from "./shared";
 
 type Props = FieldProps<string> & { tenant: string; variables: string[] };
@@ -21,14 +22,14 @@ export function SentenceField({ tenant, variables, onChange, ...input }: Props) 
         <Group gap={6}>
           {variables.map((name) => (
             <Button key={name} size="compact-xs" variant="default" onClick={() => onChange(`${input.value}{${name}}`)}>
-              Insert {name}
+              {t("Insert {name}", { name })}
             </Button>
           ))}
         </Group>
       )}
       {speaks === false && (
         <Text size="xs" c={input.value ? "var(--tone-warning)" : "dimmed"}>
-          Text-to-speech is off. Turn it on under “Language and speech”.
+          {t("Text-to-speech is off. Turn it on under “Language and speech”.")}
         </Text>
       )}
     </Stack>

@@ -3,12 +3,13 @@
 import { Alert, Group, Text } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
 import { api, useGet, useMay, useTenant } from "../api";
+import { rich, t } from "../i18n";
 import { AudioPlayer, Form, Loaded, Page, Section, SelectField, SwitchField, TextField, TextLink } from "../kit";
 import { sentence, useForm } from "../kit";
 import { type Speech, languageName, promptUrl } from "./shared";
 
 const PATH = "/v1/tenants/{tenant}/speech";
-const CONSENT = "Tandem sends audio and texts only to the service that you select here.";
+const CONSENT = t("Tandem sends audio and texts only to the service that you select here.");
 
 function NoServices() {
   const may = useMay();
@@ -16,10 +17,12 @@ function NoServices() {
     <Text size="sm" c="dimmed">
       {may("GET /v1/speech-services") ? (
         <>
-          There is no speech service yet. Add one under <TextLink href="/speech-services">Speech services</TextLink>.
+          {rich("There is no speech service yet. Add one under <link>Speech services</link>.", {
+            link: (text) => <TextLink href="/speech-services">{text}</TextLink>,
+          })}
         </>
       ) : (
-        "Your provider offers no speech service."
+        t("Your provider offers no speech service.")
       )}
     </Text>
   );
@@ -31,8 +34,8 @@ function ServiceFields({ services, selected }: { services: Speech["services"]; s
     <>
       <SelectField
         name="speech.service"
-        label="Speech service"
-        placeholder="Off"
+        label={t("Speech service")}
+        placeholder={t("Off")}
         clearable
         options={services.map(({ name }) => ({ value: name, label: name }))}
       />
@@ -40,22 +43,22 @@ function ServiceFields({ services, selected }: { services: Speech["services"]; s
         <>
           <SwitchField
             name="speech.voicemail"
-            label="Transcribe voicemail"
-            description="The text of each new message appears in the inbox and in its e-mail."
+            label={t("Transcribe voicemail")}
+            description={t("The text of each new message appears in the inbox and in its e-mail.")}
           />
           <SwitchField
             name="speech.recordings"
-            label="Transcribe call recordings"
-            description="Everybody who may play a recording can read its transcript."
+            label={t("Transcribe call recordings")}
+            description={t("Everybody who may play a recording can read its transcript.")}
           />
         </>
       )}
       {service?.speaks && (
         <TextField
           name="speech.voice"
-          label="Voice"
+          label={t("Voice")}
           placeholder={service.voice}
-          description="The name of one of the service's voices, for greetings and call flows."
+          description={t("The name of one of the service's voices, for greetings and call flows.")}
         />
       )}
     </>
@@ -74,26 +77,29 @@ function Settings({ tenant, saved }: { tenant: string; saved: Speech }) {
         body: { language, speech: values.speech?.service ? values.speech : {} },
       });
     },
-    success: "Speech settings saved",
+    success: t("Speech settings saved"),
   });
   const { language, speech } = form.values;
   const languages = [...new Set([...saved.languages, saved.language])];
   return (
-    <Form form={form} submitLabel="Save" readOnly={!may(`PUT ${PATH}`)}>
+    <Form form={form} submitLabel={t("Save")} readOnly={!may(`PUT ${PATH}`)}>
       <Section
-        title="Built-in prompts"
-        description="Callers hear prompts, numbers, dates and amounts in this language."
+        title={t("Built-in prompts")}
+        description={t("Callers hear prompts, numbers, dates and amounts in this language.")}
       >
         <SelectField
           name="language"
-          label="Language"
+          label={t("Language")}
           options={languages.map((value) => ({ value, label: languageName(value) }))}
         />
         <Group>
-          <AudioPlayer url={promptUrl(language, "leave-a-message")} label={`a sample in ${languageName(language)}`} />
+          <AudioPlayer
+            url={promptUrl(language, "leave-a-message")}
+            label={t("a sample in {language}", { language: languageName(language) })}
+          />
         </Group>
       </Section>
-      <Section title="Transcripts and text-to-speech" description={CONSENT}>
+      <Section title={t("Transcripts and text-to-speech")} description={CONSENT}>
         {saved.services.length ? (
           <ServiceFields services={saved.services} selected={speech?.service} />
         ) : (
@@ -108,12 +114,16 @@ export default function SpeechSettings() {
   const tenant = useTenant();
   const query = useGet(PATH, { path: { tenant } });
   return (
-    <Page title="Language and speech" width="narrow">
+    <Page title={t("Language and speech")} width="narrow">
       <Loaded query={query}>
         {(saved) => (
           <>
             {saved.last_error && (
-              <Alert color="red" icon={<CircleAlert size={18} />} title="The last request to the speech service failed">
+              <Alert
+                color="red"
+                icon={<CircleAlert size={18} />}
+                title={t("The last request to the speech service failed")}
+              >
                 {sentence(saved.last_error)}
               </Alert>
             )}

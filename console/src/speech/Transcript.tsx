@@ -3,6 +3,7 @@
 import { Anchor, Button, Group, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, api, saveFile, useGet, useMay } from "../api";
+import { t } from "../i18n";
 import { CopyButton, Loaded, formatDuration, formatPhone, sentence, useAction } from "../kit";
 
 type Turn = Schemas["TranscriptTurnView"];
@@ -15,7 +16,7 @@ interface Props {
   summary?: Schemas["TranscriptSummaryView"] | null;
 }
 
-const speakerOf = ({ name, number }: Turn) => name || (number ? formatPhone(number) : "Unknown");
+const speakerOf = ({ name, number }: Turn) => name || (number ? formatPhone(number) : t("Unknown"));
 const timeOf = ({ start_ms }: Turn) => formatDuration(Math.floor(start_ms / 1000));
 
 function FullText({ text, turns }: Schemas["TranscriptView"]) {
@@ -38,12 +39,12 @@ function FullText({ text, turns }: Schemas["TranscriptView"]) {
       ))}
       <Group justify="space-between" gap="xs">
         <Text size="xs" c="dimmed">
-          An automatic transcript can contain errors.
+          {t("An automatic transcript can contain errors.")}
         </Text>
         <Group gap="xs">
-          <CopyButton value={plain} label="transcript" />
+          <CopyButton value={plain} label={t("transcript")} />
           <Button size="xs" variant="default" onClick={() => saveFile(new Blob([plain]), "transcript.txt")}>
-            Download
+            {t("Download")}
           </Button>
         </Group>
       </Group>
@@ -55,7 +56,7 @@ function FullText({ text, turns }: Schemas["TranscriptView"]) {
 function TranscriptDialog({ list, path, label, onClose }: Props & { onClose: () => void }) {
   const query = useGet(`/v1/tenants/{tenant}/${list}/{id}/transcript`, { path, live: false });
   return (
-    <Modal opened size="lg" title={`Transcript of the ${label}`} onClose={onClose}>
+    <Modal opened size="lg" title={t("Transcript of the {label}", { label })} onClose={onClose}>
       <Loaded query={query}>{(transcript) => <FullText {...transcript} />}</Loaded>
     </Modal>
   );
@@ -79,8 +80,8 @@ export function Transcript(props: Props) {
   const { status, text, has_more, error } = summary;
   const note = {
     not_requested: "",
-    pending: "Transcribing…",
-    done: text || has_more ? "" : "Nobody speaks.",
+    pending: t("Transcribing…"),
+    done: text || has_more ? "" : t("Nobody speaks."),
     failed: sentence(error),
   }[status];
   const canRequest = mayRequest && (status === "not_requested" || status === "failed");
@@ -95,12 +96,12 @@ export function Transcript(props: Props) {
       )}
       {has_more && (
         <Link name={label} onClick={() => setOpen(true)}>
-          Read transcript
+          {t("Read transcript")}
         </Link>
       )}
       {canRequest && (
         <Link name={label} onClick={() => request.run()}>
-          {status === "failed" ? "Try again" : "Transcribe"}
+          {status === "failed" ? t("Try again") : t("Transcribe")}
         </Link>
       )}
       {isOpen && <TranscriptDialog {...props} onClose={() => setOpen(false)} />}

@@ -3,10 +3,11 @@
 import { type Schemas, apiUrl, useGet, useMay } from "../api";
 import { refresh } from "../api/cache";
 import { send } from "../api/transport";
+import { language } from "../i18n";
 
 export type Speech = Schemas["TenantSpeechView"];
 
-const LANGUAGE_NAMES = new Intl.DisplayNames("en", { type: "language" });
+const LANGUAGE_NAMES = new Intl.DisplayNames(language, { type: "language" });
 
 export const languageName = (code: string): string => LANGUAGE_NAMES.of(code) ?? code;
 

@@ -2,6 +2,7 @@ import { Alert, Button, Code } from "@mantine/core";
 import { CircleAlert, Users } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, request, useUrl } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton, CopyField, DescriptionList, Loaded, Page, ROLE_LABELS, Section, UrlTable } from "../kit";
 import { sentence, toast, useAction, useNavigate, useParam } from "../kit";
 import { Url } from "../webhooks/WebhookList";
@@ -15,35 +16,38 @@ function Settings({ url, provider }: { url: string; provider: Provider }) {
   const actions = (
     <>
       <Button variant="default" onClick={() => setEditing(true)}>
-        Edit
+        {t("Edit")}
       </Button>
       <ConfirmButton
-        title={`Delete identity provider ${name}?`}
-        message="Its users stay, and need a password or a login link from then on."
-        success="Identity provider deleted"
+        title={t("Delete identity provider {name}?", { name })}
+        message={t("Its users stay, and need a password or a login link from then on.")}
+        success={t("Identity provider deleted")}
         onConfirm={() => request("DELETE", url).then(() => navigate(page))}
       >
-        Delete
+        {t("Delete")}
       </ConfirmButton>
     </>
   );
   return (
-    <Section title="Settings" actions={actions}>
+    <Section title={t("Settings")} actions={actions}>
       <DescriptionList
         items={[
-          { label: "Issuer URL", value: <Url url={provider.issuer} /> },
-          { label: "Client ID", value: <Code>{provider.client_id}</Code> },
-          { label: "E-mail domains", value: domainsText(provider) },
-          { label: "Role of new users", value: role ? ROLE_LABELS[role] : "No users are created" },
-          { label: "Addresses", value: provider.trust_email ? "Trusted in these domains" : "Must be verified" },
-          { label: "Password login", value: provider.disable_passwords ? "Off" : "On" },
+          { label: t("Issuer URL"), value: <Url url={provider.issuer} /> },
+          { label: t("Client ID"), value: <Code>{provider.client_id}</Code> },
+          { label: t("E-mail domains"), value: domainsText(provider) },
+          { label: t("Role of new users"), value: role ? ROLE_LABELS[role] : t("No users are created") },
+          {
+            label: t("Addresses"),
+            value: provider.trust_email ? t("Trusted in these domains") : t("Must be verified"),
+          },
+          { label: t("Password login"), value: provider.disable_passwords ? t("Off") : t("On") },
         ]}
       />
       <RedirectUri tenant={tenant} name={name} />
       {tenant && (
         <CopyField
-          label="Login page"
-          description="Give this link to your users. It shows your login button at once."
+          label={t("Login page")}
+          description={t("Give this link to your users. It shows your login button at once.")}
           value={`${location.origin}/?sso=${tenant}`}
         />
       )}
@@ -58,27 +62,30 @@ function LinkedUsers({ url }: { url: string }) {
   const unlink = ({ email }: Schemas["IdentityLinkView"]) => (
     <ConfirmButton
       size="xs"
-      title={`Unlink ${email}?`}
-      message="The user stays. The next person who logs in with this verified address is linked to the user."
-      success="User unlinked"
+      title={t("Unlink {email}?", { email })}
+      message={t("The user stays. The next person who logs in with this verified address is linked to the user.")}
+      success={t("User unlinked")}
       onConfirm={() => request("DELETE", `${url}/links/${encodeURIComponent(email)}`)}
     >
-      Unlink
+      {t("Unlink")}
     </ConfirmButton>
   );
   return (
-    <Section title="Linked users" description="The first login links a user to one account at the identity provider.">
+    <Section
+      title={t("Linked users")}
+      description={t("The first login links a user to one account at the identity provider.")}
+    >
       <UrlTable<Schemas["IdentityLinkView"]>
         url={`${url}/links`}
-        label="Linked users"
-        search="E-mail address"
+        label={t("Linked users")}
+        search={t("E-mail address")}
         csv={false}
         rowKey={({ email }) => email}
         columns={[
-          { header: "E-mail address", cell: ({ email }) => email },
+          { header: t("E-mail address"), cell: ({ email }) => email },
           { header: "", cell: unlink },
         ]}
-        empty={{ icon: Users, title: "Nobody has logged in yet" }}
+        empty={{ icon: Users, title: t("Nobody has logged in yet") }}
       />
     </Section>
   );
@@ -91,18 +98,20 @@ export default function ProviderPage() {
   const query = useUrl<Provider>(url);
   const test = useAction(() => request<Schemas["IdentityProviderTestView"]>("POST", `${url}/test`), {
     onSuccess: ({ error }) =>
-      error ? toast.warning(sentence(error)) : toast.success("The issuer responds. Log in to test the client secret."),
+      error
+        ? toast.warning(sentence(error))
+        : toast.success(t("The issuer responds. Log in to test the client secret.")),
   });
   const testButton = (
     <Button loading={test.isPending} onClick={() => test.run()}>
-      Test connection
+      {t("Test connection")}
     </Button>
   );
   return (
     <Page
       title={query.data?.label || name}
       width="narrow"
-      breadcrumbs={[{ label: "Single sign-on", href: page }]}
+      breadcrumbs={[{ label: t("Single sign-on"), href: page }]}
       badge={query.data && <ProviderBadge provider={query.data} />}
       actions={query.data && testButton}
     >
@@ -110,7 +119,7 @@ export default function ProviderPage() {
         {(provider) => (
           <>
             {Boolean(provider.last_error) && (
-              <Alert color="red" icon={<CircleAlert size={18} />} title="The last login or test failed">
+              <Alert color="red" icon={<CircleAlert size={18} />} title={t("The last login or test failed")}>
                 {sentence(provider.last_error)}
               </Alert>
             )}

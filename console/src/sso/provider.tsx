@@ -4,6 +4,7 @@ import { useState } from "react";
 import type { Role, Schemas } from "../api";
 import { KindControl, NameField } from "../commerce/fields";
 import { nameError } from "../customers/account";
+import { t } from "../i18n";
 import { CopyField, FieldRow, FormDialog, ROLE_LABELS, SecretField, SelectField, SwitchField } from "../kit";
 import { TagsField, TextField, saveResource, useForm } from "../kit";
 import { useOwnedList } from "../webhooks/owner";
@@ -12,7 +13,7 @@ export type Provider = Schemas["IdentityProvider"];
 
 export const useProviders = () => useOwnedList("identity-providers", "single-sign-on");
 
-const KINDS = { entra: "Microsoft", google: "Google", other: "Other" };
+const KINDS = { entra: "Microsoft", google: "Google", other: t("Other") };
 const PRESETS: Record<string, Provider> = {
   entra: { name: "microsoft", label: "Microsoft" },
   google: { name: "google", label: "Google", issuer: "https://accounts.google.com" },
@@ -22,8 +23,8 @@ const ENTRA_ISSUER = "https://login.microsoftonline.com/DIRECTORY-ID/v2.0";
 
 export const RedirectUri = ({ tenant, name }: { tenant: string; name: string }) => (
   <CopyField
-    label="Redirect URI"
-    description="Register this URI with the application at the identity provider."
+    label={t("Redirect URI")}
+    description={t("Register this URI with the application at the identity provider.")}
     value={[location.origin, "sso", tenant, name].filter(Boolean).join("/")}
   />
 );
@@ -34,27 +35,29 @@ function UserFields({ tenant }: { tenant: string }) {
     <>
       <TagsField
         name="domains"
-        label="E-mail domains"
+        label={t("E-mail domains")}
         placeholder="example.com"
-        description="Only addresses in these domains log in here. Leave it empty to admit all users."
+        description={t("Only addresses in these domains log in here. Leave it empty to admit all users.")}
       />
       <SelectField
         name="default_role"
-        label="Role of new users"
-        placeholder="Create no users"
-        description="A person from these domains who has no user gets one with this role at the first login."
+        label={t("Role of new users")}
+        placeholder={t("Create no users")}
+        description={t("A person from these domains who has no user gets one with this role at the first login.")}
         options={roles.map((value) => ({ value, label: ROLE_LABELS[value] }))}
         clearable
       />
       <SwitchField
         name="trust_email"
-        label="Trust addresses in these domains"
-        description="For a directory that does not mark addresses as verified, and in which only administrators assign them."
+        label={t("Trust addresses in these domains")}
+        description={t(
+          "For a directory that does not mark addresses as verified, and in which only administrators assign them.",
+        )}
       />
       <SwitchField
         name="disable_passwords"
-        label="Turn password login off"
-        description="Try a login first. Login links and API tokens still work."
+        label={t("Turn password login off")}
+        description={t("Try a login first. Login links and API tokens still work.")}
       />
     </>
   );
@@ -74,33 +77,36 @@ export function ProviderDialog({ saved, onSaved, onClose }: DialogProps) {
     initial: saved ?? PRESETS[kind] ?? {},
     validate: ({ name }) => ({ name: !saved && nameError(name) }),
     onSubmit: (body) => saveResource(urlOf(body.name), body, !saved),
-    success: "Identity provider saved",
+    success: t("Identity provider saved"),
     onSuccess: (_, { name = "" }) => onSaved(name),
   });
   const { name, issuer, client_id } = form.values;
   const isMoved = saved && (issuer !== saved.issuer || client_id !== saved.client_id);
-  const hint = kind === "entra" && !saved ? `Enter ${ENTRA_ISSUER} with your directory (tenant) ID.` : undefined;
-  const title = saved ? `Edit identity provider ${saved.name}` : "Add identity provider";
+  const hint =
+    kind === "entra" && !saved
+      ? t("Enter {entraIssuer} with your directory (tenant) ID.", { entraIssuer: ENTRA_ISSUER })
+      : undefined;
+  const title = saved ? t("Edit identity provider {name}", { name: saved.name }) : t("Add identity provider");
   return (
     <FormDialog form={form} title={title} size="lg" onClose={onClose}>
-      {!saved && <KindControl label="Service" labels={KINDS} value={kind} onChange={setKind} />}
+      {!saved && <KindControl label={t("Service")} labels={KINDS} value={kind} onChange={setKind} />}
       <FieldRow>
         {!saved && <NameField example="work" />}
-        <TextField name="label" label="Name on the login button" placeholder={name} />
+        <TextField name="label" label={t("Name on the login button")} placeholder={name} />
       </FieldRow>
       {!saved && name && <RedirectUri tenant={tenant} name={name} />}
       <TextField
         name="issuer"
-        label="Issuer URL"
+        label={t("Issuer URL")}
         required
-        description={isMoved ? "A new issuer or client ID unlinks all users until their next login." : hint}
+        description={isMoved ? t("A new issuer or client ID unlinks all users until their next login.") : hint}
       />
       <FieldRow>
-        <TextField name="client_id" label="Client ID" required />
+        <TextField name="client_id" label={t("Client ID")} required />
         <SecretField
           name="client_secret"
-          label="Client secret"
-          placeholder={saved && issuer === saved.issuer ? "Unchanged" : undefined}
+          label={t("Client secret")}
+          placeholder={saved && issuer === saved.issuer ? t("Unchanged") : undefined}
         />
       </FieldRow>
       <UserFields tenant={tenant} />

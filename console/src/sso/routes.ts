@@ -1,4 +1,5 @@
 import { KeyRound } from "lucide-react";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const OWNERS = [
@@ -11,7 +12,7 @@ export const routes = OWNERS.flatMap(([prefix, needs]): PageRoute[] => [
     path: `${prefix}/single-sign-on`,
     needs,
     load: () => import("./ProviderList"),
-    nav: { group: "integrations", label: "Single sign-on", icon: KeyRound, order: 80 },
+    nav: { group: "integrations", label: t("Single sign-on"), icon: KeyRound, order: 80 },
   },
   { path: `${prefix}/single-sign-on/:name`, needs, load: () => import("./ProviderPage") },
 ]);

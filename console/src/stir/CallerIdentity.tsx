@@ -2,35 +2,36 @@
 
 import type { Schemas } from "../api";
 import type { Cdr } from "../calls/display";
+import { t } from "../i18n";
 import { DescriptionList, Section, StatusBadge, humanize } from "../kit";
 
 type Stir = Schemas["StirView"];
 
 const ATTESTATIONS: Record<string, string> = {
-  A: "A: the signer's customer, with its own number",
-  B: "B: the signer's customer, with an unverified number",
-  C: "C: a call from another network",
+  A: t("A: the signer's customer, with its own number"),
+  B: t("B: the signer's customer, with an unverified number"),
+  C: t("C: a call from another network"),
 };
 
 const FINDINGS: Record<string, string> = {
-  unsigned: "The call had no signature.",
-  unsigned_diversion: "The call was signed for another number, and forwarded without a signature.",
-  malformed: "The signature could not be read.",
-  stale: "The signature's time was more than a minute off.",
-  wrong_number: "The signature was made for another caller or callee.",
-  bad_signature: "The signature does not fit the signer's certificate.",
-  certificate_unavailable: "The signer's certificate could not be downloaded.",
-  certificate_late: "The signer's certificate did not arrive in time.",
-  certificate_untrusted: "The signer's certificate has expired, has no approved CA, or does not cover the number.",
-  certificate_revoked: "The signer's certificate is revoked.",
-  failed_at_carrier: "The carrier reported that the signature is invalid.",
+  unsigned: t("The call had no signature."),
+  unsigned_diversion: t("The call was signed for another number, and forwarded without a signature."),
+  malformed: t("The signature could not be read."),
+  stale: t("The signature's time was more than a minute off."),
+  wrong_number: t("The signature was made for another caller or callee."),
+  bad_signature: t("The signature does not fit the signer's certificate."),
+  certificate_unavailable: t("The signer's certificate could not be downloaded."),
+  certificate_late: t("The signer's certificate did not arrive in time."),
+  certificate_untrusted: t("The signer's certificate has expired, has no approved CA, or does not cover the number."),
+  certificate_revoked: t("The signer's certificate is revoked."),
+  failed_at_carrier: t("The carrier reported that the signature is invalid."),
 };
 
 function Result({ stir: { verification, verstat, rejected } }: { stir: Stir }) {
-  if (rejected) return <StatusBadge tone="bad">Rejected</StatusBadge>;
-  if (verification === "passed") return <StatusBadge tone="good">Verified</StatusBadge>;
+  if (rejected) return <StatusBadge tone="bad">{t("Rejected")}</StatusBadge>;
+  if (verification === "passed") return <StatusBadge tone="good">{t("Verified")}</StatusBadge>;
   const hasFailed = verstat === "TN-Validation-Failed";
-  return <StatusBadge tone={hasFailed ? "bad" : "neutral"}>{hasFailed ? "Failed" : "Not verified"}</StatusBadge>;
+  return <StatusBadge tone={hasFailed ? "bad" : "neutral"}>{hasFailed ? t("Failed") : t("Not verified")}</StatusBadge>;
 }
 
 const attestation = (stir: Stir) => ATTESTATIONS[stir.attestation ?? ""];
@@ -41,18 +42,18 @@ export function CallerIdentity({ attempts }: { attempts: Cdr[] }) {
   if (!all.length) return null;
   const fault = inbound?.verification === "passed" ? undefined : inbound?.verification;
   return (
-    <Section title="Caller ID authentication" description="STIR/SHAKEN">
+    <Section title={t("Caller ID authentication")} description="STIR/SHAKEN">
       <DescriptionList
         items={[
-          !!inbound && { label: "Inbound call", value: <Result stir={inbound} /> },
-          !!fault && { label: "Reason", value: FINDINGS[fault] ?? humanize(fault) },
-          !!inbound?.attestation && { label: "Attestation", value: attestation(inbound) },
-          !!inbound?.diverted && { label: "Forwarded", value: "Each diversion is signed." },
+          !!inbound && { label: t("Inbound call"), value: <Result stir={inbound} /> },
+          !!fault && { label: t("Reason"), value: FINDINGS[fault] ?? humanize(fault) },
+          !!inbound?.attestation && { label: t("Attestation"), value: attestation(inbound) },
+          !!inbound?.diverted && { label: t("Forwarded"), value: t("Each diversion is signed.") },
           !!outbound && {
-            label: "Outbound call",
+            label: t("Outbound call"),
             value: outbound.diverted
-              ? "Forwarded with the caller's signature and a signed diversion"
-              : `Signed with attestation ${attestation(outbound)}`,
+              ? t("Forwarded with the caller's signature and a signed diversion")
+              : t("Signed with attestation {outbound}", { outbound: attestation(outbound) }),
           },
         ]}
       />

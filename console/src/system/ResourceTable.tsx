@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { type LucideIcon, Plus } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { type ListPath, useCurrent } from "../api";
+import { t } from "../i18n";
 import {
   type Column,
   ConfirmButton,
@@ -13,6 +14,7 @@ import {
   UrlTable,
   useForm,
 } from "../kit";
+import { type Wording, textsOf } from "./resourceTexts";
 
 interface Props<Row, Values> {
   list: ListPath;
@@ -20,8 +22,6 @@ interface Props<Row, Values> {
   tenant?: string;
   /** The plural, such as "Mail relays". */
   label: string;
-  /** The singular within a sentence, such as "mail relay". */
-  noun: string;
   description: string;
   icon: LucideIcon;
   columns: Column<Row>[];
@@ -44,21 +44,20 @@ interface Props<Row, Values> {
   isPage?: boolean;
 }
 
-const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
-
 function Editor<Row extends Values, Values extends object>(
-  props: Props<Row, Values> & { row?: Row; onClose: () => void },
+  props: Props<Row, Values> & Wording & { row?: Row; onClose: () => void },
 ) {
-  const { noun, tenant, onClose } = props;
+  const { tenant, onClose } = props;
+  const texts = textsOf(props);
   const row = useCurrent(`${props.list}/{key}`, { tenant, key: props.row && props.keyOf(props.row) }, props.row);
   const form = useForm<Values>({
     initial: row ?? props.blank,
     validate: (values) => props.validate?.(values, row) ?? {},
     onSubmit: (values) => props.save(values, !row),
-    success: `${capitalize(noun)} saved`,
+    success: texts.saved,
     onSuccess: onClose,
   });
-  const title = row ? `Edit ${noun} ${props.keyOf(row)}` : `Add ${noun}`;
+  const title = row ? texts.edit(props.keyOf(row)) : texts.add;
   return (
     <FormDialog form={form} title={title} size="lg" onClose={onClose}>
       {props.fields(form.values, !row, form)}
@@ -67,23 +66,24 @@ function Editor<Row extends Values, Values extends object>(
 }
 
 /** A list of a small resource, whose items are added and edited in a dialog. */
-export function ResourceTable<Row extends Values, Values extends object = Row>(props: Props<Row, Values>) {
-  const { list, label, noun, description, icon, columns, keyOf } = props;
+export function ResourceTable<Row extends Values, Values extends object = Row>(props: Props<Row, Values> & Wording) {
+  const { list, label, description, icon, columns, keyOf } = props;
+  const texts = textsOf(props);
   const [editing, setEditing] = useState<{ row?: Row }>();
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={() => setEditing({})}>
-      Add {noun}
+      {texts.add}
     </Button>
   );
   const remove = (row: Row) => (
     <ConfirmButton
       size="xs"
-      title={`Delete ${noun} ${keyOf(row)}?`}
+      title={texts.confirmDelete(keyOf(row))}
       message={props.removal}
-      success={`${capitalize(noun)} deleted`}
+      success={texts.deleted}
       onConfirm={() => props.remove(keyOf(row) ?? "")}
     >
-      Delete
+      {t("Delete")}
     </ConfirmButton>
   );
   const Frame = props.isPage ? Page : Section;
@@ -99,7 +99,7 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
         onRowClick={props.isImmutable ? undefined : (row) => setEditing({ row })}
         empty={{
           icon,
-          title: `No ${label.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())} yet`,
+          title: texts.empty,
           description: props.absence,
         }}
       />

@@ -1,5 +1,6 @@
 import { Checkbox, Stack } from "@mantine/core";
 import { useState } from "react";
+import { t } from "../i18n";
 import { ConfirmButton, toast } from "../kit";
 
 interface Props {
@@ -15,15 +16,18 @@ export function RestoreButton({ name, label, restore }: Props) {
   const [skipsConflicts, setSkipsConflicts] = useState(false);
   const confirm = async () => {
     const leftOut = await restore(skipsConflicts);
-    if (leftOut.length > 0) toast.warning(`Restored without ${leftOut.join(", ")}`);
-    else toast.success("Restored");
+    if (leftOut.length > 0) toast.warning(t("Restored without {leftOut}", { leftOut: leftOut.join(", ") }));
+    else toast.success(t("Restored"));
   };
   const message = (
     <Stack gap="sm">
-      What you restore is in service again at once, with its old passwords and secrets. API tokens do not return.
+      {t(
+        "What you restore is in service again at once, with its old passwords and secrets. API tokens do " +
+          "not return.",
+      )}
       <Checkbox
-        label="Leave out what conflicts"
-        description="Such items, like a phone number that was ported out, are deleted for good."
+        label={t("Leave out what conflicts")}
+        description={t("Such items, like a phone number that was ported out, are deleted for good.")}
         checked={skipsConflicts}
         onChange={(event) => setSkipsConflicts(event.currentTarget.checked)}
       />
@@ -33,12 +37,12 @@ export function RestoreButton({ name, label, restore }: Props) {
     <ConfirmButton
       size={label ? "sm" : "xs"}
       danger={false}
-      title={`Restore ${name}?`}
+      title={t("Restore {name}?", { name })}
       message={message}
-      confirmLabel="Restore"
+      confirmLabel={t("Restore")}
       onConfirm={confirm}
     >
-      {label ?? "Restore"}
+      {label ?? t("Restore")}
     </ConfirmButton>
   );
 }

@@ -1,4 +1,5 @@
 import { api, apiUrl, useTenant } from "../api";
+import { t } from "../i18n";
 import { Page } from "../kit";
 import { TrashTable } from "./TrashTable";
 
@@ -11,7 +12,10 @@ export default function TenantTrash() {
     purge: (id: number) => api.delete("/v1/tenants/{tenant}/trash/{id}", { path: { tenant, id } }),
   };
   return (
-    <Page title="Trash" description="Restore an extension, a call flow or another item that was deleted recently.">
+    <Page
+      title={t("Trash")}
+      description={t("Restore an extension, a call flow or another item that was deleted recently.")}
+    >
       <TrashTable key={url} url={url} actions={actions} />
     </Page>
   );

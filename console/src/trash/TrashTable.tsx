@@ -3,7 +3,8 @@ import { Trash2 } from "lucide-react";
 import { useState } from "react";
 import { useSearch } from "wouter";
 import { apiUrl, fetchAll, useIsFrozen, useSession } from "../api";
-import { type Column, ConfirmButton, UrlTable, formatDateTime, formatNumber, plural, useAction } from "../kit";
+import { t } from "../i18n";
+import { type Column, ConfirmButton, UrlTable, formatDateTime, formatNumber, useAction } from "../kit";
 import { RestoreButton } from "./RestoreButton";
 import { type Actions, type Entry, nameOf, purgeAll, restoreAll, typeOf } from "./entries";
 
@@ -17,13 +18,13 @@ function PurgeButton({ name, label, purge }: { name: string; label?: string; pur
   return (
     <ConfirmButton
       size={label ? "sm" : "xs"}
-      title={`Purge ${name}?`}
-      message="What you purge is deleted for good, with its audio. This cannot be undone."
-      confirmLabel="Purge"
-      success="Purged"
+      title={t("Purge {name}?", { name })}
+      message={t("What you purge is deleted for good, with its audio. This cannot be undone.")}
+      confirmLabel={t("Purge")}
+      success={t("Purged")}
       onConfirm={purge}
     >
-      {label ?? "Purge"}
+      {label ?? t("Purge")}
     </ConfirmButton>
   );
 }
@@ -55,43 +56,51 @@ export function TrashTable({ url, actions, showsTenant = false }: Props) {
     </Group>
   );
   const columns: (Column<Entry> | false)[] = [
-    { header: "Name", cell: checkbox },
-    showsTenant && { header: "Tenant", cell: (entry) => entry.tenant ?? "Provider" },
-    { header: "Type", cell: typeOf },
-    { header: "Audio files", secondary: true, cell: (entry) => formatNumber(entry.audio_files) },
-    { header: "Deleted", secondary: true, cell: (entry) => formatDateTime(entry.deleted) },
-    { header: "Deleted by", secondary: true, cell: (entry) => entry.deleted_by?.replace(/^user:/, "") },
-    { header: "Kept until", secondary: true, cell: (entry) => formatDateTime(entry.expires) },
-    !isFrozen && { header: "", cell: (entry) => (mayActOn(entry) ? buttons(entry) : "Ask your provider") },
+    { header: t("Name"), cell: checkbox },
+    showsTenant && { header: t("Tenant"), cell: (entry) => entry.tenant ?? t("Provider") },
+    { header: t("Type"), cell: typeOf },
+    { header: t("Audio files"), secondary: true, cell: (entry) => formatNumber(entry.audio_files) },
+    { header: t("Deleted"), secondary: true, cell: (entry) => formatDateTime(entry.deleted) },
+    { header: t("Deleted by"), secondary: true, cell: (entry) => entry.deleted_by?.replace(/^user:/, "") },
+    { header: t("Kept until"), secondary: true, cell: (entry) => formatDateTime(entry.expires) },
+    !isFrozen && { header: "", cell: (entry) => (mayActOn(entry) ? buttons(entry) : t("Ask your provider")) },
   ];
-  const count = plural(selected.length, "item");
+  const count = t("{count, plural, one {# item} other {# items}}", { count: selected.length });
   const toolbar =
     selected.length === 0 ? (
       <Button variant="default" loading={selectAll.isPending} onClick={() => selectAll.run()}>
-        {q ? "Select all matches" : "Select all"}
+        {q ? t("Select all matches") : t("Select all")}
       </Button>
     ) : (
       <>
         <RestoreButton
           name={count}
-          label={`Restore ${count}`}
+          label={t("Restore {count}", { count })}
           restore={(skips) => restoreAll(selected, actions, skips, deselect)}
         />
-        <PurgeButton name={count} label={`Purge ${count}`} purge={() => purgeAll(selected, actions, deselect)} />
+        <PurgeButton
+          name={count}
+          label={t("Purge {count}", { count })}
+          purge={() => purgeAll(selected, actions, deselect)}
+        />
         <Button variant="subtle" onClick={() => setSelected([])}>
-          Clear selection
+          {t("Clear selection")}
         </Button>
       </>
     );
   return (
     <UrlTable<Entry>
       url={url}
-      label="Deleted items"
-      search={showsTenant ? "Name, type, tenant or user" : "Name, type or user"}
+      label={t("Deleted items")}
+      search={showsTenant ? t("Name, type, tenant or user") : t("Name, type or user")}
       rowKey={({ id }) => String(id)}
       columns={columns}
       toolbar={!isFrozen && toolbar}
-      empty={{ icon: Trash2, title: "The trash is empty", description: "Deleted items stay here until they expire." }}
+      empty={{
+        icon: Trash2,
+        title: t("The trash is empty"),
+        description: t("Deleted items stay here until they expire."),
+      }}
     />
   );
 }

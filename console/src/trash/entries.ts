@@ -1,7 +1,8 @@
 // Restores or purges several entries of the trash, in an order that satisfies their references.
 
 import { type Schemas, errorText, isNotFound } from "../api";
-import { plural } from "../kit";
+import { t } from "../i18n";
+import { apiWord } from "../i18n/apiWords";
 
 export type Entry = Schemas["TrashEntryView"];
 
@@ -13,7 +14,7 @@ export interface Actions {
 /** Gets the IDs of the entries that have left the trash. */
 type OnGone = (ids: number[]) => void;
 
-export const typeOf = (entry: Entry) => entry.kind.replaceAll("_", " ");
+export const typeOf = (entry: Entry) => apiWord(entry.kind);
 export const nameOf = (entry: Entry) => `${typeOf(entry)} ${entry.key}`;
 
 /** One failure does not stop the others. The error counts what was `done`, and names the first failure. */
@@ -32,10 +33,19 @@ async function actOnEach(entries: Entry[], done: string, act: (id: number) => Pr
   const [first] = failures;
   if (!first) return;
   if (entries.length === 1) throw first.error;
-  const others = failures.length > 1 ? ` and ${plural(failures.length - 1, "other")}` : "";
+  const others =
+    failures.length > 1
+      ? ` ${t("and {count, plural, one {# other} other {# others}}", { count: failures.length - 1 })}`
+      : "";
   // The API speaks of its one entry.
   const why = errorText(errorText(first.error).replace(/^Nothing was restored: /, ""));
-  const summary = `${done} ${gone.length} of ${entries.length} items, but not the ${nameOf(first.entry)}${others}`;
+  const summary = t("{done} {count} of {total} items, but not the {entry}{others}", {
+    done,
+    count: gone.length,
+    total: entries.length,
+    entry: nameOf(first.entry),
+    others,
+  });
   throw new Error(`${summary}. ${why}`);
 }
 
@@ -46,7 +56,7 @@ export async function restoreAll(entries: Entry[], actions: Actions, skipConflic
     leftOut.push(...(await actions.restore(id, skipConflicts)).left_out);
   };
   const newestFirst = [...entries].sort((one, other) => other.id - one.id);
-  await actOnEach(newestFirst, "Restored", restore, onGone);
+  await actOnEach(newestFirst, t("Restored"), restore, onGone);
   return leftOut;
 }
 
@@ -56,5 +66,5 @@ export function purgeAll(entries: Entry[], actions: Actions, onGone: OnGone) {
     actions.purge(id).catch((error: unknown) => {
       if (!isNotFound(error)) throw error;
     });
-  return actOnEach(entries, "Purged", purge, onGone);
+  return actOnEach(entries, t("Purged"), purge, onGone);
 }

@@ -1,30 +1,34 @@
 import { Button, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, request } from "../api";
+import { t } from "../i18n";
 import { CopyField, FormDialog, Section, SelectField, formatDateTime, useAction, useForm } from "../kit";
 
 type Secret = Schemas["WebhookSecretView"];
 
 const OVERLAPS = [
-  { value: "0", label: "At once" },
-  { value: "3600", label: "In 1 hour" },
-  { value: "86400", label: "In 24 hours" },
-  { value: "604800", label: "In 7 days" },
+  { value: "0", label: t("At once") },
+  { value: "3600", label: t("In 1 hour") },
+  { value: "86400", label: t("In 24 hours") },
+  { value: "604800", label: t("In 7 days") },
 ];
 
 function RotateDialog({ url, onDone }: { url: string; onDone: (secret?: string) => void }) {
   const form = useForm({
     initial: { overlap: "86400" },
     onSubmit: ({ overlap }) => request<Secret>("POST", url, { overlap_s: Number(overlap) }),
-    success: "Secret rotated",
+    success: t("Secret rotated"),
     onSuccess: ({ secret }) => onDone(secret),
   });
   return (
-    <FormDialog form={form} title="Rotate the signing secret?" submitLabel="Rotate" onClose={() => onDone()}>
+    <FormDialog form={form} title={t("Rotate the signing secret?")} submitLabel={t("Rotate")} onClose={() => onDone()}>
       <SelectField
         name="overlap"
-        label="The present secret expires"
-        description="Until then, each request has a signature of either secret, so you can update your receiver without losing a request."
+        label={t("The present secret expires")}
+        description={t(
+          "Until then, each request has a signature of either secret, so you can update your receiver " +
+            "without losing a request.",
+        )}
         options={OVERLAPS}
         required
       />
@@ -44,21 +48,23 @@ export function SecretSection({ url, overlapEnd }: { url: string; overlapEnd?: s
   };
   return (
     <Section
-      title="Signing secret"
-      description="Your receiver verifies each request with this secret and a Standard Webhooks library."
+      title={t("Signing secret")}
+      description={t("Your receiver verifies each request with this secret and a Standard Webhooks library.")}
       actions={
         <>
           <Button variant="default" loading={reveal.isPending} onClick={() => (secret ? setSecret("") : reveal.run())}>
-            {secret ? "Hide" : "Reveal"}
+            {secret ? t("Hide") : t("Reveal")}
           </Button>
           <Button variant="default" onClick={() => setRotating(true)}>
-            Rotate
+            {t("Rotate")}
           </Button>
         </>
       }
     >
-      {secret && <CopyField label="Secret" value={secret} />}
-      {overlapEnd && <Text size="sm">The previous secret also signs until {formatDateTime(overlapEnd)}.</Text>}
+      {secret && <CopyField label={t("Secret")} value={secret} />}
+      {overlapEnd && (
+        <Text size="sm">{t("The previous secret also signs until {time}.", { time: formatDateTime(overlapEnd) })}</Text>
+      )}
       {isRotating && <RotateDialog url={`${url}/secret`} onDone={rotated} />}
     </Section>
   );

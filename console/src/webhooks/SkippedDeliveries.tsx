@@ -3,6 +3,7 @@
 import { Button, Code, Group, Text } from "@mantine/core";
 import { CircleCheck } from "lucide-react";
 import { type Schemas, errorText, fetchAll, request, useIsFrozen } from "../api";
+import { t } from "../i18n";
 import { type Column, ConfirmButton, Page, StatusBadge, UrlTable, formatDateTime, useAction } from "../kit";
 import { useOwnedList } from "./owner";
 
@@ -10,9 +11,9 @@ type Item = Schemas["SkippedDeliveryView"];
 
 /** The most IDs in one request. */
 const IDS_MAX = 1000;
-const KINDS: Record<Item["kind"], string> = { webhook: "Webhook", crm: "CRM", cdr_feed: "CDR feed" };
+const KINDS: Record<Item["kind"], string> = { webhook: t("Webhook"), crm: "CRM", cdr_feed: t("CDR feed") };
 
-const nameOf = ({ kind, event }: Item) => event ?? (kind === "crm" ? "Call" : "CDR");
+const nameOf = ({ kind, event }: Item) => event ?? (kind === "crm" ? t("Call") : "CDR");
 
 async function actOnAll(url: string, action: "retry" | "dismiss") {
   const ids = (await fetchAll<Item>(url)).map(({ id }) => id);
@@ -27,15 +28,15 @@ function ItemActions({ url, item }: { url: string; item: Item }) {
   return (
     <Group gap="xs" justify="flex-end" wrap="nowrap">
       <Button size="xs" variant="default" loading={item.retrying || retry.isPending} onClick={() => retry.run()}>
-        Retry
+        {t("Retry")}
       </Button>
       <ConfirmButton
         size="xs"
-        title="Dismiss this item?"
-        message={`It leaves the list, and ${item.receiver} does not get it.`}
+        title={t("Dismiss this item?")}
+        message={t("It leaves the list, and {receiver} does not get it.", { receiver: item.receiver })}
         onConfirm={() => request("POST", `${url}/dismiss`, body)}
       >
-        Dismiss
+        {t("Dismiss")}
       </ConfirmButton>
     </Group>
   );
@@ -46,19 +47,23 @@ function ListActions({ url }: { url: string }) {
     <>
       <ConfirmButton
         danger={false}
-        title="Retry all skipped items?"
-        message="Each item is sent once more, also those that the search hides. An item that fails stays in the list."
-        success="The retries are queued"
+        title={t("Retry all skipped items?")}
+        message={t(
+          "Each item is sent once more, also those that the search hides. An item that fails stays in the list.",
+        )}
+        success={t("The retries are queued")}
         onConfirm={() => actOnAll(url, "retry")}
       >
-        Retry all
+        {t("Retry all")}
       </ConfirmButton>
       <ConfirmButton
-        title="Dismiss all skipped items?"
-        message="The whole list is emptied, also of the items that the search hides. Their receivers do not get them."
+        title={t("Dismiss all skipped items?")}
+        message={t(
+          "The whole list is emptied, also of the items that the search hides. Their receivers do not get them.",
+        )}
         onConfirm={() => actOnAll(url, "dismiss")}
       >
-        Dismiss all
+        {t("Dismiss all")}
       </ConfirmButton>
     </>
   );
@@ -72,42 +77,42 @@ const itemOf = (item: Item) => (
 
 const lastError = ({ retrying, error }: Item) =>
   retrying ? (
-    <StatusBadge tone="info">Retrying</StatusBadge>
+    <StatusBadge tone="info">{t("Retrying")}</StatusBadge>
   ) : (
     <Text size="xs" style={{ overflowWrap: "anywhere", whiteSpace: "normal" }}>
       {error && errorText(error)}
     </Text>
   );
 
-const OWNER: Column<Item> = { header: "Customer", sort: "tenant", cell: (item) => item.tenant ?? "Provider" };
+const OWNER: Column<Item> = { header: t("Customer"), sort: "tenant", cell: (item) => item.tenant ?? t("Provider") };
 
 export default function SkippedDeliveries() {
   const { tenant, url } = useOwnedList("skipped-deliveries");
   const isFrozen = useIsFrozen();
   return (
     <Page
-      title="Skipped deliveries"
-      description="A receiver has refused these items, and Tandem has gone on with the later ones."
+      title={t("Skipped deliveries")}
+      description={t("A receiver has refused these items, and Tandem has gone on with the later ones.")}
       actions={!isFrozen && <ListActions url={url} />}
     >
       <UrlTable<Item>
         url={url}
-        label="Skipped deliveries"
-        search="Receiver, item or error"
+        label={t("Skipped deliveries")}
+        search={t("Receiver, item or error")}
         every={5000}
         rowKey={({ id }) => String(id)}
         columns={[
-          { header: "Receiver", sort: "receiver", cell: (item) => `${KINDS[item.kind]} ${item.receiver}` },
+          { header: t("Receiver"), sort: "receiver", cell: (item) => `${KINDS[item.kind]} ${item.receiver}` },
           !tenant && OWNER,
-          { header: "Item", cell: itemOf },
-          { header: "Skipped", sort: "at", secondary: true, cell: (item) => formatDateTime(item.at) },
-          { header: "Last error", cell: lastError },
+          { header: t("Item"), cell: itemOf },
+          { header: t("Skipped"), sort: "at", secondary: true, cell: (item) => formatDateTime(item.at) },
+          { header: t("Last error"), cell: lastError },
           !isFrozen && { header: "", cell: (item) => <ItemActions url={url} item={item} /> },
         ]}
         empty={{
           icon: CircleCheck,
-          title: "Nothing was skipped",
-          description: "An event, call or CDR appears here if its receiver keeps refusing it.",
+          title: t("Nothing was skipped"),
+          description: t("An event, call or CDR appears here if its receiver keeps refusing it."),
         }}
       />
     </Page>

@@ -1,6 +1,7 @@
 import { Button } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, request, useUrl } from "../api";
+import { t } from "../i18n";
 import { ConfirmButton, DescriptionList, Loaded, Page, Section, formatNumber, toast } from "../kit";
 import { sentence, useAction, useNavigate, useParam } from "../kit";
 import { Deliveries } from "./Deliveries";
@@ -15,16 +16,18 @@ type Status = Schemas["WebhookStatusView"];
 function Actions({ url, webhook }: { url: string; webhook: Webhook }) {
   const test = useAction(() => request<Schemas["WebhookDeliveryView"]>("POST", `${url}/test`), {
     onSuccess: ({ error }) =>
-      error ? toast.warning(`The test event failed. ${sentence(error)}`) : toast.success("Test event delivered"),
+      error
+        ? toast.warning(t("The test event failed. {error}", { error: sentence(error) }))
+        : toast.success(t("Test event delivered")),
   });
   const pause = useAction((paused: boolean) => request("PUT", url, { ...webhook, paused }));
   return (
     <>
       <Button variant="default" loading={pause.isPending} onClick={() => pause.run(!webhook.paused)}>
-        {webhook.paused ? "Resume" : "Pause"}
+        {webhook.paused ? t("Resume") : t("Pause")}
       </Button>
       <Button loading={test.isPending} onClick={() => test.run()}>
-        Send test event
+        {t("Send test event")}
       </Button>
     </>
   );
@@ -36,26 +39,26 @@ function Settings({ url, webhook, status }: { url: string; webhook: Webhook; sta
   const actions = (
     <>
       <Button variant="default" onClick={() => setEditing(true)}>
-        Edit
+        {t("Edit")}
       </Button>
       <ConfirmButton
-        title={`Delete webhook ${webhook.name}?`}
-        message="Its pending events and delivery log are lost. You can restore it and its secret from the trash."
-        success="Webhook deleted"
+        title={t("Delete webhook {name}?", { name: webhook.name })}
+        message={t("Its pending events and delivery log are lost. You can restore it and its secret from the trash.")}
+        success={t("Webhook deleted")}
         onConfirm={() => request("DELETE", url).then(() => navigate(page))}
       >
-        Delete
+        {t("Delete")}
       </ConfirmButton>
     </>
   );
   return (
-    <Section title="Endpoint" actions={actions}>
+    <Section title={t("Endpoint")} actions={actions}>
       <DescriptionList
         items={[
           { label: "URL", value: <Url url={webhook.url} /> },
-          { label: "Events", value: <EventNames events={webhook.events} /> },
-          { label: "Pending events", value: status && formatNumber(status.pending_events) },
-          !!status?.pending_replays && { label: "Pending replays", value: formatNumber(status.pending_replays) },
+          { label: t("Events"), value: <EventNames events={webhook.events} /> },
+          { label: t("Pending events"), value: status && formatNumber(status.pending_events) },
+          !!status?.pending_replays && { label: t("Pending replays"), value: formatNumber(status.pending_replays) },
         ]}
       />
       {isEditing && (
@@ -74,7 +77,7 @@ export default function WebhookPage() {
   return (
     <Page
       title={name}
-      breadcrumbs={[{ label: "Webhooks", href: page }]}
+      breadcrumbs={[{ label: t("Webhooks"), href: page }]}
       badge={query.data && <WebhookBadge webhook={query.data} />}
       actions={query.data && <Actions url={url} webhook={query.data} />}
     >

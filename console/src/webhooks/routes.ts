@@ -1,4 +1,5 @@
 import { SkipForward, Webhook } from "lucide-react";
+import { t } from "../i18n";
 import type { PageRoute } from "../shell/route";
 
 const OWNERS = [
@@ -11,13 +12,13 @@ export const routes = OWNERS.flatMap(([prefix, needs, skipped]): PageRoute[] => 
     path: `${prefix}/webhooks`,
     needs,
     load: () => import("./WebhookList"),
-    nav: { group: "integrations", label: "Webhooks", icon: Webhook, order: 10 },
+    nav: { group: "integrations", label: t("Webhooks"), icon: Webhook, order: 10 },
   },
   { path: `${prefix}/webhooks/:name`, needs, load: () => import("./WebhookPage") },
   {
     path: `${prefix}/skipped-deliveries`,
     needs: skipped,
     load: () => import("./SkippedDeliveries"),
-    nav: { group: "integrations", label: "Skipped deliveries", icon: SkipForward, order: 12 },
+    nav: { group: "integrations", label: t("Skipped deliveries"), icon: SkipForward, order: 12 },
   },
 ]);

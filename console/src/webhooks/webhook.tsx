@@ -4,17 +4,18 @@ import { MultiSelect } from "@mantine/core";
 import { type Schemas, useGet } from "../api";
 import { NameField } from "../commerce/fields";
 import { nameError } from "../customers/account";
+import { t } from "../i18n";
 import { FormDialog, StatusBadge, TextField, saveResource, useField, useForm } from "../kit";
 import { useOwnedList } from "./owner";
 
 export type Webhook = Schemas["Webhook"];
 
 export function WebhookBadge({ webhook }: { webhook: Webhook }) {
-  if (webhook.paused) return <StatusBadge>Paused</StatusBadge>;
+  if (webhook.paused) return <StatusBadge>{t("Paused")}</StatusBadge>;
   return webhook.last_error ? (
-    <StatusBadge tone="bad">Failing</StatusBadge>
+    <StatusBadge tone="bad">{t("Failing")}</StatusBadge>
   ) : (
-    <StatusBadge tone="good">Active</StatusBadge>
+    <StatusBadge tone="good">{t("Active")}</StatusBadge>
   );
 }
 
@@ -27,19 +28,19 @@ function eventOptions(names: string[], chosen: string[]) {
   }));
   const others = [...new Set(chosen)].filter((pattern) => !groups.some(({ items }) => items.includes(pattern)));
   const calls = groups.filter(({ group }) => group === "Call");
-  return [...calls, ...groups.filter((group) => !calls.includes(group)), { group: "Other patterns", items: others }];
+  return [...calls, ...groups.filter((group) => !calls.includes(group)), { group: t("Other patterns"), items: others }];
 }
 
 function EventsField() {
-  const { value = [], ...field } = useField<string[]>("events", { label: "Events" });
+  const { value = [], ...field } = useField<string[]>("events", { label: t("Events") });
   const names = useGet("/v1/event-types", { live: false }).data?.names ?? [];
   return (
     <MultiSelect
-      label="Events"
-      description="A name that ends in * stands for all events of its group. Choose none to get all events."
-      placeholder={value.length === 0 ? "All events" : undefined}
+      label={t("Events")}
+      description={t("A name that ends in * stands for all events of its group. Choose none to get all events.")}
+      placeholder={value.length === 0 ? t("All events") : undefined}
       searchable
-      nothingFoundMessage="No event has this name"
+      nothingFoundMessage={t("No event has this name")}
       data={eventOptions(names, value)}
       value={value}
       {...field}
@@ -60,16 +61,16 @@ export function WebhookDialog({ webhook, onSaved, onClose }: DialogProps) {
     initial: webhook ?? {},
     validate: ({ name, url = "" }) => ({
       name: !webhook && nameError(name),
-      url: !/^https?:\/\/\S+$/.test(url) && "Enter a URL that starts with https:// or http://.",
+      url: !/^https?:\/\/\S+$/.test(url) && t("Enter a URL that starts with https:// or http://."),
     }),
     onSubmit: (body) => saveResource(urlOf(body.name), body, !webhook),
-    success: "Webhook saved",
+    success: t("Webhook saved"),
     onSuccess: (_, { name = "" }) => onSaved(name),
   });
   return (
     <FormDialog
       form={form}
-      title={webhook ? `Edit webhook ${webhook.name}` : "Add webhook"}
+      title={webhook ? t("Edit webhook {name}", { name: webhook.name }) : t("Add webhook")}
       size="lg"
       onClose={onClose}
     >
@@ -79,7 +80,7 @@ export function WebhookDialog({ webhook, onSaved, onClose }: DialogProps) {
         label="URL"
         required
         placeholder="https://crm.example.com/events"
-        description="Tandem posts each event to this URL, and retries until the response has a 2xx status."
+        description={t("Tandem posts each event to this URL, and retries until the response has a 2xx status.")}
       />
       <EventsField />
     </FormDialog>

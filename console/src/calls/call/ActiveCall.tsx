@@ -1,6 +1,7 @@
 // A call that has not ended: its parties with their controls, and its legs.
 
 import { Group, SimpleGrid } from "@mantine/core";
+import { rich, t } from "../../i18n";
 import { Section, SimpleTable, formatTime } from "../../kit";
 import { PartyCard } from "../control/PartyCard";
 import { RecordButton } from "../control/RecordButton";
@@ -13,18 +14,20 @@ function roleOf(call: LiveCall, leg: Leg): string {
   const isIncoming = leg.direction === "in";
   const callsItself = call.from === call.to && call.legs.some((other) => other.direction === "in");
   const isCaller = callsItself ? isIncoming : leg.party === call.from || (isIncoming && leg.party !== call.to);
-  return isCaller ? "Caller" : "Callee";
+  return isCaller ? t("Caller") : t("Callee");
 }
 
 function holdOf(leg: Leg): string {
-  return [leg.on_hold && "On hold", leg.held && "Holding at the phone"].filter(Boolean).join(", ") || "No";
+  return [leg.on_hold && t("On hold"), leg.held && t("Holding at the phone")].filter(Boolean).join(", ") || t("No");
 }
 
 export function ActiveCall({ call }: { call: LiveCall }) {
   const description = (
     <>
-      {call.answer ? "Connected" : "Unanswered"} for <Elapsed call={call} />. The call started at{" "}
-      {formatTime(call.start)} and runs on node {call.node}.
+      {call.answer
+        ? rich("Connected for {elapsed}.", { elapsed: <Elapsed call={call} /> })
+        : rich("Unanswered for {elapsed}.", { elapsed: <Elapsed call={call} /> })}{" "}
+      {t("The call started at {time} and runs on node {node}.", { time: formatTime(call.start), node: call.node })}
     </>
   );
   const parties = call.legs
@@ -37,7 +40,7 @@ export function ActiveCall({ call }: { call: LiveCall }) {
     </Group>
   );
   return (
-    <Section title="This call is active" description={description} actions={actions}>
+    <Section title={t("This call is active")} description={description} actions={actions}>
       {parties.length > 0 && (
         <SimpleGrid cols={{ base: 1, md: parties.length }}>
           {parties.map((leg) => (
@@ -46,16 +49,19 @@ export function ActiveCall({ call }: { call: LiveCall }) {
         </SimpleGrid>
       )}
       <SimpleTable
-        label="Call legs"
+        label={t("Call legs")}
         rows={call.legs}
         rowKey={(leg) => leg.id}
         columns={[
-          { header: "Party", cell: (leg) => <Party number={leg.party} name={leg.party === call.from ? call.from_name : undefined} /> },
-          { header: "Role", cell: (leg) => roleOf(call, leg) },
-          { header: "Address", cell: (leg) => leg.remote },
-          { header: "Transport", cell: (leg) => leg.transport.toUpperCase() },
-          { header: "Codec", cell: (leg) => leg.codec },
-          { header: "Hold", cell: holdOf },
+          {
+            header: t("Party"),
+            cell: (leg) => <Party number={leg.party} name={leg.party === call.from ? call.from_name : undefined} />,
+          },
+          { header: t("Role"), cell: (leg) => roleOf(call, leg) },
+          { header: t("Address"), cell: (leg) => leg.remote },
+          { header: t("Transport"), cell: (leg) => leg.transport.toUpperCase() },
+          { header: t("Codec"), cell: (leg) => leg.codec },
+          { header: t("Hold|noun"), cell: holdOf },
         ]}
       />
     </Section>

@@ -3,6 +3,7 @@
 import { Code, SimpleGrid } from "@mantine/core";
 import { SearchX } from "lucide-react";
 import { ApiError, useAll, useGet, useMay, useSession } from "../../api";
+import { t } from "../../i18n";
 import { DescriptionList, EmptyState, Loaded, Loading, Page, Section, TextLink, useParam } from "../../kit";
 import { formatBytes, formatDateTime, formatDuration, humanize, tenantPath } from "../../kit";
 import PhoneQuality from "../../quality-reports/PhoneQuality";
@@ -25,24 +26,31 @@ function Details({ cdr, start }: { cdr: Cdr; start: string }) {
   const isOperator = useMay()("GET /v1/cluster");
   const tenant = useScope();
   return (
-    <Section title="Details">
+    <Section title={t("Details")}>
       <DescriptionList
         items={[
-          !tenant && { label: "Customer", value: <CustomerLink tenant={cdr.tenant} /> },
-          { label: "Started", value: formatDateTime(start) },
-          { label: "Direction", value: humanize(cdr.direction) },
-          { label: "Talk time", value: cdr.answer && formatDuration(cdr.billed_s) },
-          { label: "SIP code", value: cdr.sip_code ? sipStatus(cdr.sip_code) : undefined },
-          cdr.direction === "outbound" && { label: "Post-dial delay", value: formatDelay(cdr.pdd_ms) },
-          isOperator && { label: "Trunk", value: cdr.trunk },
-          isOperator && { label: "Node", value: cdr.epoch > 1 ? `${cdr.node}, after a takeover` : cdr.node },
-          !!cdr.media_bytes && { label: "Media", value: formatBytes(cdr.media_bytes) },
+          !tenant && { label: t("Customer"), value: <CustomerLink tenant={cdr.tenant} /> },
+          { label: t("Started"), value: formatDateTime(start) },
+          { label: t("Direction"), value: humanize(cdr.direction) },
+          { label: t("Talk time"), value: cdr.answer && formatDuration(cdr.billed_s) },
+          { label: t("SIP code"), value: cdr.sip_code ? sipStatus(cdr.sip_code) : undefined },
+          cdr.direction === "outbound" && { label: t("Post-dial delay"), value: formatDelay(cdr.pdd_ms) },
+          isOperator && { label: t("Trunk"), value: cdr.trunk },
+          isOperator && {
+            label: t("Node"),
+            value: cdr.epoch > 1 ? t("{node}, after a takeover", { node: cdr.node }) : cdr.node,
+          },
+          !!cdr.media_bytes && { label: t("Media"), value: formatBytes(cdr.media_bytes) },
           // The name of a deleted customer starts with "#".
           !cdr.tenant.startsWith("#") && {
-            label: "Whole call",
-            value: <TextLink href={tenantPath(cdr.tenant, "history", cdr.interaction)}>Outcome and decisions</TextLink>,
+            label: t("Whole call"),
+            value: (
+              <TextLink href={tenantPath(cdr.tenant, "history", cdr.interaction)}>
+                {t("Outcome and decisions")}
+              </TextLink>
+            ),
           },
-          { label: "Call ID", value: <Code style={{ overflowWrap: "anywhere" }}>{cdr.call}</Code> },
+          { label: t("Call ID"), value: <Code style={{ overflowWrap: "anywhere" }}>{cdr.call}</Code> },
         ]}
       />
     </Section>
@@ -65,7 +73,11 @@ function useCall(tenant: string | undefined, id: string) {
   return { cdrs, attempts, active: calls.data?.items.find((call) => call.id === id), isLoading: calls.isLoading };
 }
 
-const UNKNOWN = { icon: SearchX, title: "Call not found", description: "There is no record of a call with this ID." };
+const UNKNOWN = {
+  icon: SearchX,
+  title: t("Call not found"),
+  description: t("There is no record of a call with this ID."),
+};
 
 export default function CallPage() {
   const [tenant, id, may, { role }] = [useScope(), useParam("id"), useMay(), useSession()];
@@ -79,11 +91,15 @@ export default function CallPage() {
   // The navigation offers no live calls to a user.
   const list =
     active && role !== "user"
-      ? { label: "Live calls", href: scopedPath(tenant, "live-calls") }
-      : { label: "Call records", href: scopedPath(tenant, "cdrs") };
+      ? { label: t("Live calls"), href: scopedPath(tenant, "live-calls") }
+      : { label: t("Call records"), href: scopedPath(tenant, "cdrs") };
   return (
     <Page
-      title={parties ? `Call from ${partyText(parties.from)} to ${partyText(parties.to)}` : "Call"}
+      title={
+        parties
+          ? t("Call from {from} to {to}", { from: partyText(parties.from), to: partyText(parties.to) })
+          : t("Call")
+      }
       breadcrumbs={[list]}
       badge={active ? <CallState call={active} /> : decisive && <Outcome cdr={decisive} />}
     >

@@ -1,6 +1,7 @@
 // The recordings of one call, if it has any.
 
 import { type Schemas, useAll } from "../../api";
+import { t } from "../../i18n";
 import { Section, SimpleTable } from "../../kit";
 import { recordingColumns } from "../recordingColumns";
 
@@ -15,8 +16,8 @@ export function Recordings({ tenant, recordings }: { tenant: string; recordings?
   const columns = recordingColumns(tenant);
   if (!recordings?.length) return null;
   return (
-    <Section title="Recording">
-      <SimpleTable label="Recordings" rows={recordings} rowKey={(one) => one.id} columns={columns} />
+    <Section title={t("Recording")}>
+      <SimpleTable label={t("Recordings")} rows={recordings} rowKey={(one) => one.id} columns={columns} />
     </Section>
   );
 }

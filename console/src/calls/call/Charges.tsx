@@ -5,6 +5,7 @@ import { useState } from "react";
 import { useAll, useGet } from "../../api";
 import { useManages } from "../../customers/account";
 import { EntryDialog } from "../../customers/page/EntryDialog";
+import { t } from "../../i18n";
 import { DescriptionList, Section, formatDuration, formatMoney, formatPhone } from "../../kit";
 import type { Cdr } from "../display";
 
@@ -16,11 +17,12 @@ function Margin({ cdr }: { cdr: Cdr }) {
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant: cdr.tenant }, live: false }).data;
   const rates = useAll("/v1/exchange-rates", { enabled: isForeign, live: false }).data;
   if (!customer || (isForeign && !rates)) return formatMoney(null, null);
-  if (customer.reseller) return `See the ledger of the reseller ${customer.reseller}, which pays for this call`;
+  if (customer.reseller)
+    return t("See the ledger of the reseller {reseller}, which pays for this call", { reseller: customer.reseller });
   const rateOf = (name: string) => Number(rates?.find((one) => one.name === name)?.rate);
   const [ours, theirs] = [cdr.currency, cdr.carrier_currency];
   const rate = isForeign ? rateOf(`${theirs}-${ours}`) || 1 / rateOf(`${ours}-${theirs}`) : 1;
-  if (!rate) return `Needs an exchange rate from ${theirs} to ${ours}`;
+  if (!rate) return t("Needs an exchange rate from {theirs} to {ours}", { theirs, ours });
   return formatMoney(Number(cdr.cost ?? 0) - Number(cdr.carrier_cost) * rate, ours, EXACT);
 }
 
@@ -31,32 +33,39 @@ export function Charges({ cdr }: { cdr: Cdr }) {
   const money = (amount?: string | null) => formatMoney(amount, currency, EXACT);
   const refund = (
     <Button variant="default" onClick={() => setRefunding(true)}>
-      Refund call
+      {t("Refund call")}
     </Button>
   );
   return (
-    <Section title="Cost" description={`For the call to ${formatPhone(cdr.to)}.`} actions={mayRefund && refund}>
+    <Section
+      title={t("Cost")}
+      description={t("For the call to {number}.", { number: formatPhone(cdr.to) })}
+      actions={mayRefund && refund}
+    >
       <DescriptionList
         items={[
-          { label: "Charged", value: money(cdr.cost ?? "0") },
-          !!tariff && { label: "Rate", value: `${money(tariff.per_minute)} per minute for ${tariff.prefix}` },
-          !!tariff && { label: "Rate deck", value: tariff.rate_deck },
-          !!tariff && { label: "Billing increments", value: tariff.increments },
-          Number(tariff?.connect) > 0 && { label: "Connection fee", value: money(tariff?.connect) },
-          Number(tariff?.minimum) > 0 && { label: "Minimum charge", value: money(tariff?.minimum) },
-          !!tariff?.free_s && { label: "Covered by free minutes", value: formatDuration(tariff.free_s) },
+          { label: t("Charged"), value: money(cdr.cost ?? "0") },
+          !!tariff && {
+            label: t("Rate"),
+            value: t("{amount} per minute for {prefix}", { amount: money(tariff.per_minute), prefix: tariff.prefix }),
+          },
+          !!tariff && { label: t("Rate deck"), value: tariff.rate_deck },
+          !!tariff && { label: t("Billing increments"), value: tariff.increments },
+          Number(tariff?.connect) > 0 && { label: t("Connection fee"), value: money(tariff?.connect) },
+          Number(tariff?.minimum) > 0 && { label: t("Minimum charge"), value: money(tariff?.minimum) },
+          !!tariff?.free_s && { label: t("Covered by free minutes"), value: formatDuration(tariff.free_s) },
           !!cdr.carrier_cost && {
-            label: "Carrier cost",
+            label: t("Carrier cost"),
             value: formatMoney(cdr.carrier_cost, cdr.carrier_currency, EXACT),
           },
-          !!cdr.carrier_cost && { label: "Margin", value: <Margin cdr={cdr} /> },
+          !!cdr.carrier_cost && { label: t("Margin"), value: <Margin cdr={cdr} /> },
         ]}
       />
       {isRefunding && (
         <EntryDialog
           tenant={cdr.tenant}
           currency={currency}
-          entry={{ kind: "refund", cdr: cdr.id, amount: cdr.cost ?? "", reason: `Call to ${cdr.to}` }}
+          entry={{ kind: "refund", cdr: cdr.id, amount: cdr.cost ?? "", reason: t("Call to {to}", { to: cdr.to }) }}
           onClose={() => setRefunding(false)}
         />
       )}

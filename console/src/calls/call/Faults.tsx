@@ -1,18 +1,21 @@
 // The media faults of a call's legs, each with its evidence and what to check.
 
 import { Group, Stack, Text } from "@mantine/core";
+import { t } from "../../i18n";
 import { Section, StatusBadge } from "../../kit";
 import { type Cdr, partyText } from "../display";
 import { faultLabel, faultTone } from "../faults";
 
 const partyOf = (cdr: Cdr, leg: string) =>
-  leg === "caller" ? `Caller: ${partyText(cdr.from, cdr.from_name)}` : `Callee: ${partyText(cdr.to, cdr.to_name)}`;
+  leg === "caller"
+    ? t("Caller: {from}", { from: partyText(cdr.from, cdr.from_name) })
+    : t("Callee: {to}", { to: partyText(cdr.to, cdr.to_name) });
 
 export function Faults({ attempts }: { attempts: Cdr[] }) {
   const faults = attempts.flatMap((cdr) => (cdr.faults ?? []).map((fault) => ({ cdr, fault })));
   if (faults.length === 0) return null;
   return (
-    <Section title={faults.length === 1 ? "Media fault" : "Media faults"}>
+    <Section title={faults.length === 1 ? t("Media fault") : t("Media faults")}>
       <Stack gap="lg">
         {faults.map(({ cdr, fault }) => (
           <Stack key={`${cdr.id} ${fault.leg} ${fault.code}`} gap={4}>

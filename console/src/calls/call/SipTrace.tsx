@@ -4,11 +4,12 @@ import { Button, Text } from "@mantine/core";
 import { Download } from "lucide-react";
 import { useEffect } from "react";
 import { saveFile, useGet } from "../../api";
+import { t } from "../../i18n";
 import { Loaded, Section } from "../../kit";
 import { Ladder } from "../ladder/Ladder";
 import type { SipMessage } from "../ladder/layout";
 
-const RETENTION = "Nodes keep SIP messages only in memory, and a busy node overwrites them within minutes.";
+const RETENTION = t("Nodes keep SIP messages only in memory, and a busy node overwrites them within minutes.");
 
 const asText = (messages: SipMessage[]) =>
   messages.map((m) => `${m.at} ${m.node} ${m.direction === "in" ? "from" : "to"} ${m.remote}\n${m.text}`).join("\n");
@@ -26,20 +27,25 @@ export function SipTrace({ call, carriers, isLive }: { call: string; carriers?: 
       leftSection={<Download size={15} />}
       onClick={() => saveFile(new Blob([asText(messages)], { type: "text/plain" }), `sip-${call}.txt`)}
     >
-      Download
+      {t("Download")}
     </Button>
   );
   if (trace.data && messages.length === 0) {
-    const refused = "A call that the server refused at once has no ladder.";
-    return <Section title="SIP ladder" description={`No node has messages for this call. ${refused} ${RETENTION}`} />;
+    const refused = t("A call that the server refused at once has no ladder.");
+    return (
+      <Section
+        title={t("SIP ladder")}
+        description={t("No node has messages for this call. {refused} {retention}", { refused, retention: RETENTION })}
+      />
+    );
   }
   return (
-    <Section title="SIP ladder" description="Select a message to read it." actions={trace.data && save}>
+    <Section title={t("SIP ladder")} description={t("Select a message to read it.")} actions={trace.data && save}>
       <Loaded query={trace}>
         {({ items }) => (
           <>
             {!items.some(({ text }) => text.startsWith("INVITE ")) && (
-              <Text size="sm">The first messages have expired. {RETENTION}</Text>
+              <Text size="sm">{t("The first messages have expired. {retention}", { retention: RETENTION })}</Text>
             )}
             <Ladder messages={items} carriers={carriers} />
           </>

@@ -4,6 +4,7 @@ import { Button, Group, Text, ThemeIcon } from "@mantine/core";
 import { PhoneCall, PhoneMissed, PhoneOff } from "lucide-react";
 import { Link } from "wouter";
 import { type Operation, useMay } from "../../api";
+import { t } from "../../i18n";
 import { Section, tenantPath } from "../../kit";
 import type { Remedy } from "../causes";
 import { type Cdr, toneOf } from "../display";
@@ -14,16 +15,16 @@ const ICONS = { good: PhoneCall, neutral: PhoneMissed, warning: PhoneOff, bad: P
 function linkTo(remedy: Remedy, { tenant, from, to, trunk }: Cdr): [label: string, href: string, needs: Operation] {
   const tester = `${tenantPath(tenant, "route-tester")}?${new URLSearchParams({ from, to })}`;
   const links: Record<Remedy, [string, string, Operation]> = {
-    account: ["Open the account", tenantPath(tenant), "GET /v1/tenants/{tenant}/account"],
-    settings: ["Open the settings", tenantPath(tenant, "settings"), "GET /v1/tenants/{tenant}/account"],
+    account: [t("Open the account"), tenantPath(tenant), "GET /v1/tenants/{tenant}/account"],
+    settings: [t("Open the settings"), tenantPath(tenant, "settings"), "GET /v1/tenants/{tenant}/account"],
     registrations: [
-      "Show registrations",
+      t("Show registrations"),
       tenantPath(tenant, "registrations"),
       "GET /v1/tenants/{tenant}/registrations",
     ],
-    route: ["Test this route", tester, "GET /v1/tenants/{tenant}/explain"],
-    trunks: [`Open trunk ${trunk}`, `/trunks/${trunk}`, "GET /v1/trunks"],
-    cluster: ["Open the cluster", "/cluster", "GET /v1/cluster"],
+    route: [t("Test this route"), tester, "GET /v1/tenants/{tenant}/explain"],
+    trunks: [t("Open trunk {trunk}", { trunk }), `/trunks/${trunk}`, "GET /v1/trunks"],
+    cluster: [t("Open the cluster"), "/cluster", "GET /v1/cluster"],
   };
   return links[remedy];
 }

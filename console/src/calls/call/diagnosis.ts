@@ -1,5 +1,6 @@
 // Explains in words how a call ended.
 
+import { t } from "../../i18n";
 import { type Cause, causeOf } from "../causes";
 import type { Cdr } from "../display";
 import { carrierAdvice, sipStatus } from "../sipCodes";
@@ -25,25 +26,33 @@ const CARRIER_CAUSES = ["unreachable", "failed", "forbidden", "unknown_number"];
 
 function carrierRefusal({ carriers = [], sip_code: code = 0 }: Cdr): Omit<Diagnosis, "heading"> {
   const last = carriers.at(-1);
-  const subject = last ? `The carrier ${last.trunk}` : "The carrier";
+  const carrier = last ? t("The carrier {trunk}", { trunk: last.trunk }) : t("The carrier");
   // The CDR also has 408 for a carrier that sent no response.
-  const response = code === 408 ? "did not respond in time" : `refused the call with ${sipStatus(code)}`;
+  const refusal =
+    code === 408
+      ? t("{carrier} did not respond in time.", { carrier })
+      : t("{carrier} refused the call with {code}.", { carrier, code: sipStatus(code) });
   if (!last) {
-    const advice = "Check the number and call again. If the fault persists, give the call ID to your provider.";
-    return { meaning: `${subject} ${response}.`, advice };
+    const advice = t("Check the number and call again. If the fault persists, give the call ID to your provider.");
+    return { meaning: refusal, advice };
   }
-  const earlier = carriers.length > 1 ? `${carriers.length} carriers were tried. ` : "";
-  return { meaning: `${earlier}${subject} ${response}.`, advice: carrierAdvice(code), remedy: "trunks" };
+  const earlier = carriers.length > 1 ? `${t("{count} carriers were tried.", { count: carriers.length })} ` : "";
+  return { meaning: earlier + refusal, advice: carrierAdvice(code), remedy: "trunks" };
 }
 
 export function diagnose(cdr: Cdr): Diagnosis {
   const cause = causeOf(cdr.cause);
-  if (cdr.answer) return { ...cause, heading: isFailure(cdr) ? "Why was this call cut off?" : "This call connected" };
+  if (cdr.answer)
+    return { ...cause, heading: isFailure(cdr) ? t("Why was this call cut off?") : t("This call connected") };
   if (cdr.stir_shaken?.rejected) {
-    const meaning = "The provider rejects calls whose caller ID cannot be verified, and this one could not be.";
-    return { meaning, advice: "See the reason under “Caller ID authentication”.", heading: "Why did this call fail?" };
+    const meaning = t("The provider rejects calls whose caller ID cannot be verified, and this one could not be.");
+    return {
+      meaning,
+      advice: t("See the reason under “Caller ID authentication”."),
+      heading: t("Why did this call fail?"),
+    };
   }
-  if (!isFailure(cdr)) return { ...cause, heading: "Why was this call not answered?" };
+  if (!isFailure(cdr)) return { ...cause, heading: t("Why was this call not answered?") };
   const isFromCarrier = cdr.direction === "outbound" && cdr.trunk && CARRIER_CAUSES.includes(cdr.cause);
-  return { ...(isFromCarrier ? carrierRefusal(cdr) : cause), heading: "Why did this call fail?" };
+  return { ...(isFromCarrier ? carrierRefusal(cdr) : cause), heading: t("Why did this call fail?") };
 }

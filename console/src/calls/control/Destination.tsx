@@ -1,16 +1,17 @@
 // The destination of a transfer or of a new call: a number, or one of the tenant's resources.
 
 import { useMay } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, PickerField, SelectField, TextField, useField } from "../../kit";
 import { normalizeNumber } from "../../phone/state";
 
 const KINDS = {
-  extension: { label: "Extension", picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
-  number: { label: "Phone number", picker: undefined, needs: "GET /v1/tenants/{tenant}/calls" },
-  queue: { label: "Queue", picker: "queue", needs: "GET /v1/tenants/{tenant}/queues" },
-  flow: { label: "Call flow", picker: "flow", needs: "GET /v1/tenants/{tenant}/flows" },
-  room: { label: "Conference room", picker: "conference", needs: "GET /v1/tenants/{tenant}/rooms" },
-  voicemail: { label: "Voicemail", picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
+  extension: { label: t("Extension"), picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
+  number: { label: t("Phone number"), picker: undefined, needs: "GET /v1/tenants/{tenant}/calls" },
+  queue: { label: t("Queue"), picker: "queue", needs: "GET /v1/tenants/{tenant}/queues" },
+  flow: { label: t("Call flow"), picker: "flow", needs: "GET /v1/tenants/{tenant}/flows" },
+  room: { label: t("Conference room"), picker: "conference", needs: "GET /v1/tenants/{tenant}/rooms" },
+  voicemail: { label: t("Voicemail"), picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
 } as const;
 
 type Kind = keyof typeof KINDS;
@@ -32,14 +33,14 @@ export function DestinationFields({ tenant, hasVoicemail }: { tenant: string; ha
     .map(([value, option]) => ({ value, label: option.label }));
   return (
     <FieldRow>
-      <SelectField name="kind" label="Destination" options={options} required />
+      <SelectField name="kind" label={t("Destination")} options={options} required />
       {picker ? (
         <PickerField
           key={kind}
           name={kind}
           kind={picker}
           tenant={tenant}
-          label={kind === "voicemail" ? "Mailbox" : label}
+          label={kind === "voicemail" ? t("Mailbox") : label}
           required
         />
       ) : (

@@ -6,6 +6,7 @@ import { Square, Volume2 } from "lucide-react";
 import { type ComponentType, useState } from "react";
 import { useMay } from "../../api";
 import { refreshed } from "../../api/cache";
+import { t } from "../../i18n";
 import { StatusBadge, useAction } from "../../kit";
 import { partyText } from "../display";
 import { type Leg, type PartyProps, failureOf, handOver, isMoving, toggle, usePartyRights } from "./actions";
@@ -58,14 +59,14 @@ function States({ leg }: { leg: Leg }) {
   const ringing = leg.last_move?.state === "ringing" && leg.last_move.kind;
   return (
     <Group gap={6} role="status">
-      {leg.on_hold && <StatusBadge tone="warning">On hold</StatusBadge>}
-      {leg.held && <StatusBadge tone="warning">Holding at the phone</StatusBadge>}
-      {leg.muted && <StatusBadge tone="warning">Muted</StatusBadge>}
-      {leg.playing && <StatusBadge tone="info">Hearing a prompt</StatusBadge>}
-      {leg.at_mobile && <StatusBadge tone="info">On the mobile</StatusBadge>}
-      {ringing === "transfer" && <StatusBadge tone="info">Being transferred</StatusBadge>}
+      {leg.on_hold && <StatusBadge tone="warning">{t("On hold")}</StatusBadge>}
+      {leg.held && <StatusBadge tone="warning">{t("Holding at the phone")}</StatusBadge>}
+      {leg.muted && <StatusBadge tone="warning">{t("Muted")}</StatusBadge>}
+      {leg.playing && <StatusBadge tone="info">{t("Hearing a prompt")}</StatusBadge>}
+      {leg.at_mobile && <StatusBadge tone="info">{t("On the mobile")}</StatusBadge>}
+      {ringing === "transfer" && <StatusBadge tone="info">{t("Being transferred")}</StatusBadge>}
       {ringing === "handover" && (
-        <StatusBadge tone="info">{leg.at_mobile ? "Phones ringing" : "Mobile ringing"}</StatusBadge>
+        <StatusBadge tone="info">{leg.at_mobile ? t("Phones ringing") : t("Mobile ringing")}</StatusBadge>
       )}
     </Group>
   );
@@ -80,14 +81,14 @@ function Actions(party: PartyProps) {
       {mayHold && (
         <ActionButton
           icon={leg.on_hold ? Play : Pause}
-          label={leg.on_hold ? "Resume" : "Hold"}
+          label={leg.on_hold ? t("Resume") : t("Hold")}
           run={() => toggle(party, leg.on_hold ? "resume" : "hold")}
         />
       )}
       {mayMute && (
         <ActionButton
           icon={leg.muted ? Mic : MicOff}
-          label={leg.muted ? "Unmute" : "Mute"}
+          label={leg.muted ? t("Unmute") : t("Mute")}
           run={() => toggle(party, leg.muted ? "unmute" : "mute")}
         />
       )}
@@ -95,20 +96,20 @@ function Actions(party: PartyProps) {
         <DialogButton
           {...party}
           icon={PhoneForwarded}
-          label="Transfer"
+          label={t("Transfer")}
           disabled={isMoving(call)}
           dialog={TransferDialog}
         />
       )}
-      {mayHold && <DialogButton {...party} icon={Grid3x3} label="Send DTMF" dialog={DtmfDialog} />}
-      {mayPlay && <DialogButton {...party} icon={Volume2} label="Play a prompt" dialog={PlayDialog} />}
+      {mayHold && <DialogButton {...party} icon={Grid3x3} label={t("Send DTMF")} dialog={DtmfDialog} />}
+      {mayPlay && <DialogButton {...party} icon={Volume2} label={t("Play a prompt")} dialog={PlayDialog} />}
       {mayPlay && leg.playing && (
-        <ActionButton icon={Square} label="Stop the prompt" run={() => toggle(party, "stop")} />
+        <ActionButton icon={Square} label={t("Stop the prompt")} run={() => toggle(party, "stop")} />
       )}
       {mayHandOver && (
         <ActionButton
           icon={leg.at_mobile ? Phone : Smartphone}
-          label={leg.at_mobile ? "Move to the desk" : "Move to mobile"}
+          label={leg.at_mobile ? t("Move to the desk") : t("Move to mobile")}
           disabled={isMoving(call)}
           run={() => handOver(party)}
         />
@@ -120,7 +121,7 @@ function Actions(party: PartyProps) {
 export function PartyCard({ call, leg }: PartyProps) {
   const [name, failure] = [partyText(leg.party), failureOf(leg)];
   return (
-    <Paper withBorder p="md" radius="md" role="group" aria-label={`Party ${name}`}>
+    <Paper withBorder p="md" radius="md" role="group" aria-label={t("Party {name}", { name })}>
       <Stack gap="sm">
         <Group justify="space-between" mih={26}>
           <Text fw={600}>{name}</Text>

@@ -1,6 +1,7 @@
 import { Button } from "@mantine/core";
 import { Circle, Pause } from "lucide-react";
 import { ApiError, api, useMay } from "../../api";
+import { t } from "../../i18n";
 import { useAction } from "../../kit";
 import { CALL, type LiveCall, pathOf } from "./actions";
 
@@ -10,7 +11,7 @@ export function RecordButton({ call }: { call: LiveCall }) {
   const record = useAction(async (recording: boolean) => {
     const after = await api.put(`${CALL}/recording`, { path: pathOf(call), body: { recording } });
     if (recording && !after.recording)
-      throw new ApiError(409, "The recording did not start, because a quota is used up.");
+      throw new ApiError(409, t("The recording did not start, because a quota is used up."));
   });
   if (!call.recording_available && !call.recording) return null;
   if (!may(`PUT ${CALL}/recording`) || call.legs.filter((leg) => leg.connected).length < 2) return null;
@@ -22,7 +23,7 @@ export function RecordButton({ call }: { call: LiveCall }) {
       aria-busy={record.isPending}
       onClick={() => record.run(!call.recording)}
     >
-      {call.recording ? "Pause recording" : "Record"}
+      {call.recording ? t("Pause recording") : t("Record")}
     </Button>
   );
 }

@@ -1,6 +1,8 @@
 // The requests of call control, and the parties that a role may apply them to.
 
 import { type Schemas, api, useSession } from "../../api";
+import { t } from "../../i18n";
+import { apiWord } from "../../i18n/apiWords";
 import { causeOf } from "../causes";
 
 export type LiveCall = Schemas["CallView"];
@@ -32,8 +34,8 @@ export const isMoving = ({ legs }: LiveCall) => legs.some((leg) => leg.last_move
 export function failureOf({ last_move: move }: Leg): string | undefined {
   if (!move?.cause) return undefined;
   const reason =
-    move.cause === "no_answer" && move.kind === "handover" ? "Nobody took the call." : causeOf(move.cause).meaning;
-  return `The last ${move.kind} failed. ${reason}`;
+    move.cause === "no_answer" && move.kind === "handover" ? t("Nobody took the call.") : causeOf(move.cause).meaning;
+  return t("The last {kind} failed. {reason}", { kind: apiWord(move.kind), reason });
 }
 
 /** A user mutes and moves only its own side, and holds and transfers only the other one. */

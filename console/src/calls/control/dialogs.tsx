@@ -3,6 +3,7 @@
 import { Text } from "@mantine/core";
 import { useLocation } from "wouter";
 import { api, useSession } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, PickerField, SwitchField, TextField, tenantPath, toast, useForm } from "../../kit";
 import { partyText } from "../display";
 import { CALL, type PartyProps, pathOf } from "./actions";
@@ -15,23 +16,28 @@ export function TransferDialog({ call, leg, onClose }: PartyDialogProps) {
     initial: { kind: "extension" },
     onSubmit: (values) =>
       api.post(`${CALL}/transfer`, { path: pathOf(call), body: { ...destinationOf(values), party: leg.id } }),
-    success: "Transfer started",
+    success: t("Transfer started"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Transfer ${partyText(leg.party)}`} submitLabel="Transfer" onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={t("Transfer {party}", { party: partyText(leg.party) })}
+      submitLabel={t("Transfer")}
+      onClose={onClose}
+    >
       <DestinationFields tenant={call.tenant} hasVoicemail />
       <Text size="sm" c="dimmed">
-        If nobody answers, the call continues as it is now.
+        {t("If nobody answers, the call continues as it is now.")}
       </Text>
     </FormDialog>
   );
 }
 
 const BUILT_IN_PROMPTS = [
-  { value: "please-hold", label: "“Please hold” (built in)" },
-  { value: "call-recorded", label: "Recording notice (built in)" },
-  { value: "beep", label: "Beep (built in)" },
+  { value: "please-hold", label: t("“Please hold” (built in)") },
+  { value: "call-recorded", label: t("Recording notice (built in)") },
+  { value: "beep", label: t("Beep (built in)") },
 ];
 
 export function PlayDialog({ call, leg, onClose }: PartyDialogProps) {
@@ -42,10 +48,22 @@ export function PlayDialog({ call, leg, onClose }: PartyDialogProps) {
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Play a prompt to ${partyText(leg.party)}`} submitLabel="Play" onClose={onClose}>
-      <PickerField name="prompt" kind="prompt" tenant={call.tenant} extra={BUILT_IN_PROMPTS} label="Prompt" required />
-      <SwitchField name="isForAll" label="Play it to all parties" />
-      <SwitchField name="loop" label="Repeat until stopped" />
+    <FormDialog
+      form={form}
+      title={t("Play a prompt to {party}", { party: partyText(leg.party) })}
+      submitLabel={t("Play")}
+      onClose={onClose}
+    >
+      <PickerField
+        name="prompt"
+        kind="prompt"
+        tenant={call.tenant}
+        extra={BUILT_IN_PROMPTS}
+        label={t("Prompt")}
+        required
+      />
+      <SwitchField name="isForAll" label={t("Play it to all parties")} />
+      <SwitchField name="loop" label={t("Repeat until stopped")} />
     </FormDialog>
   );
 }
@@ -55,12 +73,23 @@ export function DtmfDialog({ call, leg, onClose }: PartyDialogProps) {
     initial: {},
     onSubmit: ({ digits = "" }) =>
       api.post(`${CALL}/dtmf`, { path: pathOf(call), body: { digits: digits.replace(/\s/g, ""), party: leg.id } }),
-    success: "Digits sent",
+    success: t("Digits sent"),
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Send DTMF to ${partyText(leg.party)}`} submitLabel="Send" onClose={onClose}>
-      <TextField name="digits" type="tel" label="Digits" description="Up to 16 of 0 to 9, * and #." required />
+    <FormDialog
+      form={form}
+      title={t("Send DTMF to {party}", { party: partyText(leg.party) })}
+      submitLabel={t("Send")}
+      onClose={onClose}
+    >
+      <TextField
+        name="digits"
+        type="tel"
+        label={t("Digits")}
+        description={t("Up to 16 of 0 to 9, * and #.")}
+        required
+      />
     </FormDialog>
   );
 }
@@ -79,15 +108,17 @@ export function OriginateDialog({ tenant, onClose }: { tenant: string; onClose: 
     onSuccess: ({ call }) => {
       onClose();
       if (call) navigate(tenantPath(tenant, "calls", call));
-      else toast.warning("The extension's phone did not ring. The call records say why.");
+      else toast.warning(t("The extension's phone did not ring. The call records say why."));
     },
   });
   return (
-    <FormDialog form={form} title="Place a call" submitLabel="Call" onClose={onClose}>
+    <FormDialog form={form} title={t("Place a call")} submitLabel={t("Call|verb")} onClose={onClose}>
       <Text size="sm">
-        {isAdmin ? "The extension's" : "Your"} phones ring first. On answer, the destination is called.
+        {isAdmin
+          ? t("The extension's phones ring first. On answer, the destination is called.")
+          : t("Your phones ring first. On answer, the destination is called.")}
       </Text>
-      {isAdmin && <PickerField name="from" kind="extension" tenant={tenant} label="Calling extension" required />}
+      {isAdmin && <PickerField name="from" kind="extension" tenant={tenant} label={t("Calling extension")} required />}
       <DestinationFields tenant={tenant} />
     </FormDialog>
   );

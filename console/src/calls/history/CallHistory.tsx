@@ -3,6 +3,7 @@
 import { Button } from "@mantine/core";
 import { History, SearchX, X } from "lucide-react";
 import { useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { type Column, DataTable, Page, Picker, type TableFilter, setUrlParams, useUrlState } from "../../kit";
 import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "../../kit";
 import { Party, StartTime } from "../display";
@@ -12,40 +13,40 @@ import { type Interaction, Result } from "./display";
 const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
 
 const FILTERS: TableFilter[] = [
-  { field: "direction", label: "Direction", isParameter: true, options: options("inbound", "outbound", "internal") },
+  { field: "direction", label: t("Direction"), isParameter: true, options: options("inbound", "outbound", "internal") },
   {
     field: "outcome",
-    label: "Outcome",
+    label: t("Outcome"),
     isParameter: true,
     options: [
       ...options("answered", "missed", "voicemail", "failed"),
-      { value: "missed,voicemail", label: "Missed or voicemail" },
+      { value: "missed,voicemail", label: t("Missed or voicemail") },
     ],
   },
   {
     field: "called_back",
-    label: "Callback",
+    label: t("Callback"),
     isParameter: true,
     options: [
-      { value: "false", label: "Not called back" },
-      { value: "true", label: "Called back" },
+      { value: "false", label: t("Not called back") },
+      { value: "true", label: t("Called back") },
     ],
   },
 ];
 
 const COLUMNS: Column<Interaction>[] = [
-  { header: "Time", cell: (call) => <StartTime at={call.started_at} /> },
-  { header: "From", cell: (call) => <Party number={call.from} name={call.from_name} /> },
-  { header: "Dialled", cell: (call) => call.dialled && <Party number={call.dialled} name={call.dialled_name} /> },
-  { header: "Direction", secondary: true, cell: (call) => humanize(call.direction) },
-  { header: "Outcome", cell: (call) => <Result call={call} /> },
+  { header: t("Time"), cell: (call) => <StartTime at={call.started_at} /> },
+  { header: t("From"), cell: (call) => <Party number={call.from} name={call.from_name} /> },
+  { header: t("Dialled"), cell: (call) => call.dialled && <Party number={call.dialled} name={call.dialled_name} /> },
+  { header: t("Direction"), secondary: true, cell: (call) => humanize(call.direction) },
+  { header: t("Outcome"), cell: (call) => <Result call={call} /> },
   {
-    header: "Talk time",
+    header: t("Talk time"),
     align: "right",
     secondary: true,
     cell: (call) => (call.talk_s ? formatDuration(call.talk_s) : undefined),
   },
-  { header: "Cost", align: "right", secondary: true, cell: (call) => formatMoney(call.cost, call.currency) },
+  { header: t("Cost"), align: "right", secondary: true, cell: (call) => formatMoney(call.cost, call.currency) },
 ];
 
 const CSV_FIELDS = [
@@ -53,14 +54,18 @@ const CSV_FIELDS = [
   ...["talk_s", "cost", "currency", "called_back", "callback.by", "id"],
 ];
 
-const NO_CALLS = { icon: History, title: "No calls found", description: "A call appears here when it has ended." };
+const NO_CALLS = {
+  icon: History,
+  title: t("No calls found"),
+  description: t("A call appears here when it has ended."),
+};
 
 const NO_MATCHES = {
   icon: SearchX,
-  title: "No calls match these filters",
+  title: t("No calls match these filters"),
   action: (
     <Button variant="default" onClick={() => setUrlParams({ period: null, extension: null, number: null })}>
-      Clear filters
+      {t("Clear filters")}
     </Button>
   ),
 };
@@ -71,7 +76,7 @@ export default function CallHistory() {
   const { since, until, number } = useRecordQuery();
   const [extension, setExtension] = useUrlState("extension");
   const query = { since, until, number, extension: extension || undefined };
-  const input = { label: "", "aria-label": "Extension", placeholder: "Extension", w: 160 };
+  const input = { label: "", "aria-label": t("Extension"), placeholder: t("Extension"), w: 160 };
   const toolbar = (
     <>
       <PeriodFilter />
@@ -81,7 +86,7 @@ export default function CallHistory() {
       {number && (
         <Button
           variant="light"
-          aria-label={`Remove the filter ${formatPhone(number)}`}
+          aria-label={t("Remove the filter {number}", { number: formatPhone(number) })}
           rightSection={<X size={14} />}
           onClick={() => setUrlParams({ number: null })}
         >
@@ -92,13 +97,13 @@ export default function CallHistory() {
   );
   return (
     <Page
-      title="Call history"
-      description={isUser ? "The calls of your extension, newest first." : "One row for each call, newest first."}
+      title={t("Call history")}
+      description={isUser ? t("The calls of your extension, newest first.") : t("One row for each call, newest first.")}
     >
       <DataTable
         list="/v1/tenants/{tenant}/interactions"
-        label="Call history"
-        search="Part of a number or name"
+        label={t("Call history")}
+        search={t("Part of a number or name")}
         query={query}
         filters={FILTERS}
         toolbar={toolbar}

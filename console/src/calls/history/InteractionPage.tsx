@@ -2,6 +2,7 @@
 
 import { Code, SimpleGrid, Text, Timeline } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { type Column, DescriptionList, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
 import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tenantPath } from "../../kit";
 import { Recordings } from "../call/CallRecordings";
@@ -12,12 +13,17 @@ import { describe } from "./timelineText";
 type Detail = Schemas["InteractionDetailView"];
 
 const LEG_COLUMNS: Column<Cdr>[] = [
-  { header: "Time", cell: (cdr) => formatTime(cdr.start) },
-  { header: "From", secondary: true, cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
+  { header: t("Time"), cell: (cdr) => formatTime(cdr.start) },
+  { header: t("From"), secondary: true, cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
   { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
-  { header: "Result", cell: (cdr) => <Outcome cdr={cdr} /> },
-  { header: "Connected", align: "right", secondary: true, cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s) },
-  { header: "Cost", align: "right", secondary: true, cell: (cdr) => formatMoney(cdr.cost, cdr.currency) },
+  { header: t("Result"), cell: (cdr) => <Outcome cdr={cdr} /> },
+  {
+    header: t("Connected"),
+    align: "right",
+    secondary: true,
+    cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s),
+  },
+  { header: t("Cost"), align: "right", secondary: true, cell: (cdr) => formatMoney(cdr.cost, cdr.currency) },
 ];
 
 function Decisions({ call }: { call: Detail }) {
@@ -25,7 +31,10 @@ function Decisions({ call }: { call: Detail }) {
   for (const cdr of call.cdrs) if (cdr.to_name) names.set(cdr.to, cdr.to_name);
   const party = (number?: string | null) => partyText(number ?? "", names.get(number ?? ""));
   return (
-    <Section title="Timeline" description={call.timeline_truncated && "The middle of this long timeline is left out."}>
+    <Section
+      title={t("Timeline")}
+      description={call.timeline_truncated && t("The middle of this long timeline is left out.")}
+    >
       <Timeline bulletSize={12} lineWidth={2}>
         {call.timeline.map((entry, index) => {
           const { text, tone } = describe(entry, party);
@@ -47,17 +56,17 @@ function Details({ call }: { call: Detail }) {
   const { answered_by: answeredBy, mailbox, callback } = call;
   const calledBack = callback ? `${callbackText(call)}, ${formatDateTime(callback.at)}` : callbackText(call);
   return (
-    <Section title="Details">
+    <Section title={t("Details")}>
       <DescriptionList
         items={[
-          { label: "Started", value: formatDateTime(call.started_at) },
-          { label: "Direction", value: humanize(call.direction) },
-          !!answeredBy && { label: "Answered by", value: partyText(answeredBy, call.answered_by_name) },
-          !!mailbox && { label: "Mailbox", value: mailbox },
-          !!calledBack && { label: "Callback", value: calledBack },
-          { label: "Talk time", value: call.talk_s ? formatDuration(call.talk_s) : undefined },
-          { label: "Cost", value: formatMoney(call.cost, call.currency) },
-          { label: "Interaction ID", value: <Code style={{ overflowWrap: "anywhere" }}>{call.id}</Code> },
+          { label: t("Started"), value: formatDateTime(call.started_at) },
+          { label: t("Direction"), value: humanize(call.direction) },
+          !!answeredBy && { label: t("Answered by"), value: partyText(answeredBy, call.answered_by_name) },
+          !!mailbox && { label: t("Mailbox"), value: mailbox },
+          !!calledBack && { label: t("Callback"), value: calledBack },
+          { label: t("Talk time"), value: call.talk_s ? formatDuration(call.talk_s) : undefined },
+          { label: t("Cost"), value: formatMoney(call.cost, call.currency) },
+          { label: t("Interaction ID"), value: <Code style={{ overflowWrap: "anywhere" }}>{call.id}</Code> },
         ]}
       />
     </Section>
@@ -71,8 +80,12 @@ export default function InteractionPage() {
   const call = query.data;
   return (
     <Page
-      title={call ? `Call from ${partyText(call.from)} to ${partyText(call.dialled)}` : "Call"}
-      breadcrumbs={[{ label: "Call history", href: tenantPath(tenant, "history") }]}
+      title={
+        call
+          ? t("Call from {from} to {dialled}", { from: partyText(call.from), dialled: partyText(call.dialled) })
+          : t("Call")
+      }
+      breadcrumbs={[{ label: t("Call history"), href: tenantPath(tenant, "history") }]}
       badge={call && <OutcomeBadge call={call} />}
     >
       <Loaded query={query}>
@@ -83,9 +96,12 @@ export default function InteractionPage() {
               <Details call={loaded} />
             </SimpleGrid>
             {loaded.cdrs.length > 0 && (
-              <Section title="Legs" description="Open a leg to see why it ended, its audio quality and its rate.">
+              <Section
+                title={t("Legs")}
+                description={t("Open a leg to see why it ended, its audio quality and its rate.")}
+              >
                 <SimpleTable
-                  label="Legs"
+                  label={t("Legs")}
                   rows={loaded.cdrs}
                   columns={LEG_COLUMNS}
                   rowKey={(cdr) => cdr.id}

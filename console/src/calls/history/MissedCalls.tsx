@@ -5,6 +5,7 @@ import { PhoneMissed } from "lucide-react";
 import { useSearch } from "wouter";
 import { type Schemas, useAll, useTenant } from "../../api";
 import { PeriodPicker, usePeriod } from "../../dashboard/period";
+import { t, uncapitalize } from "../../i18n";
 import { type Column, EmptyState, Loaded, Page, Section, SimpleTable, useUrlState } from "../../kit";
 import { formatNumber, formatPhone, tenantPath } from "../../kit";
 
@@ -30,19 +31,21 @@ function sumBy(rows: Row[], keyOf: (row: Row) => string): Sum[] {
   return [...sums.values()].sort((a, b) => a.key.localeCompare(b.key));
 }
 
-function SumTable({ by, sums, href }: { by: "Number" | "Hour"; sums: Sum[]; href?: (sum: Sum) => string }) {
+function SumTable({ by, sums, href }: { by: string; sums: Sum[]; href?: (sum: Sum) => string }) {
   const largest = Math.max(...sums.map(total));
   const columns: Column<Sum>[] = [
     { header: by, cell: (sum) => formatPhone(sum.key) },
-    { header: "Missed", align: "right", cell: (sum) => formatNumber(sum.missed) },
-    { header: "Voicemail", align: "right", cell: (sum) => formatNumber(sum.voicemail) },
+    { header: t("Missed"), align: "right", cell: (sum) => formatNumber(sum.missed) },
+    { header: t("Voicemail"), align: "right", cell: (sum) => formatNumber(sum.voicemail) },
     {
-      header: "Both",
+      header: t("Both"),
       secondary: true,
-      cell: (sum) => <Progress miw={80} value={(100 * total(sum)) / largest} aria-label={`${total(sum)} in all`} />,
+      cell: (sum) => (
+        <Progress miw={80} value={(100 * total(sum)) / largest} aria-label={t("{sum} in all", { sum: total(sum) })} />
+      ),
     },
   ];
-  const label = `By ${by.toLowerCase()}`;
+  const label = t("By {by}", { by: uncapitalize(by) });
   return (
     <Section title={label}>
       <SimpleTable label={label} rows={sums} columns={columns} rowKey={(sum) => sum.key} rowHref={href} />
@@ -71,19 +74,29 @@ export default function MissedCalls() {
     return `${tenantPath(tenant, "history")}?${filters}`;
   };
   return (
-    <Page title="Missed calls" description="Inbound calls that nobody answered. Open a number to see its calls.">
+    <Page
+      title={t("Missed calls")}
+      description={t("Inbound calls that nobody answered. Open a number to see its calls.")}
+    >
       <Group gap="sm" align="flex-start">
         <PeriodPicker />
-        <Select label="Number" placeholder="All" clearable data={numbers} value={number || null} onChange={setNumber} />
+        <Select
+          label={t("Number")}
+          placeholder={t("All")}
+          clearable
+          data={numbers}
+          value={number || null}
+          onChange={setNumber}
+        />
       </Group>
       <Loaded query={report}>
         {() =>
           rows.length === 0 ? (
-            <EmptyState icon={PhoneMissed} title="No missed calls in this period" />
+            <EmptyState icon={PhoneMissed} title={t("No missed calls in this period")} />
           ) : (
             <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
-              <SumTable by="Number" sums={sumBy(rows, (row) => row.number ?? "")} href={callsOf} />
-              <SumTable by="Hour" sums={sumBy(rows, (row) => hourText(row.hour ?? 0))} />
+              <SumTable by={t("Number")} sums={sumBy(rows, (row) => row.number ?? "")} href={callsOf} />
+              <SumTable by={t("Hour")} sums={sumBy(rows, (row) => hourText(row.hour ?? 0))} />
             </SimpleGrid>
           )
         }

@@ -2,6 +2,7 @@
 
 import { Stack, Text } from "@mantine/core";
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { StatusBadge, type Tone } from "../../kit";
 import { partyText } from "../display";
 
@@ -16,20 +17,22 @@ const TONES: Record<Interaction["outcome"], Tone> = {
 
 export function OutcomeBadge({ call }: { call: Interaction }) {
   // "Missed" would suggest that the tenant has to call back.
-  if (call.outcome === "missed" && call.direction === "outbound") return <StatusBadge>Not answered</StatusBadge>;
-  const labels = { answered: "Answered", voicemail: "Voicemail", missed: "Missed", failed: "Failed" };
+  if (call.outcome === "missed" && call.direction === "outbound") return <StatusBadge>{t("Not answered")}</StatusBadge>;
+  const labels = { answered: t("Answered"), voicemail: t("Voicemail"), missed: t("Missed"), failed: t("Failed") };
   return <StatusBadge tone={TONES[call.outcome]}>{labels[call.outcome]}</StatusBadge>;
 }
 
 export function callbackText({ called_back: isCalledBack, callback }: Interaction): string | undefined {
-  if (!callback) return isCalledBack === false ? "Not called back" : undefined;
-  return `Called back by ${partyText(callback.by, callback.by_name)}${callback.answered ? "" : ", no answer"}`;
+  if (!callback) return isCalledBack === false ? t("Not called back") : undefined;
+  return callback.answered
+    ? t("Called back by {by}", { by: partyText(callback.by, callback.by_name) })
+    : t("Called back by {by}, no answer", { by: partyText(callback.by, callback.by_name) });
 }
 
 /** The outcome, above the party that answered or the callback. */
 export function Result({ call }: { call: Interaction }) {
   const party = call.direction !== "outbound" || call.answered_by !== call.dialled ? call.answered_by : undefined;
-  const detail = party ? `by ${partyText(party, call.answered_by_name)}` : callbackText(call);
+  const detail = party ? t("by {party}", { party: partyText(party, call.answered_by_name) }) : callbackText(call);
   return (
     <Stack gap={2} align="flex-start">
       <OutcomeBadge call={call} />{" "}

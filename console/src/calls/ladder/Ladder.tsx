@@ -2,6 +2,7 @@
 
 import { Code, Text, VisuallyHidden } from "@mantine/core";
 import { type CSSProperties, useState } from "react";
+import { t } from "../../i18n";
 import classes from "./ladder.module.css";
 import { type Arrow, type Lane, layOut, type SipMessage } from "./layout";
 
@@ -26,14 +27,23 @@ function Row({ arrow, lanes }: { arrow: Arrow; lanes: Lane[] }) {
           </span>
         </span>
         <VisuallyHidden>
-          from {lanes[from]?.title} to {lanes[to]?.title}
+          {t("from {title} to {title2}", { title: lanes[from]?.title, title2: lanes[to]?.title })}
         </VisuallyHidden>
       </button>
       {isOpen && (
         <div className={classes.message}>
           <Text size="xs" c="dimmed" mb={4}>
-            {message.direction === "in" ? "Received from" : "Sent to"} {message.remote} over{" "}
-            {message.transport.toUpperCase()} at {message.at.slice(11, 23)} UTC
+            {message.direction === "in"
+              ? t("Received from {remote} over {transport} at {at} UTC", {
+                  remote: message.remote,
+                  transport: message.transport.toUpperCase(),
+                  at: message.at.slice(11, 23),
+                })
+              : t("Sent to {remote} over {transport} at {at} UTC", {
+                  remote: message.remote,
+                  transport: message.transport.toUpperCase(),
+                  at: message.at.slice(11, 23),
+                })}
           </Text>
           <Code block>{message.text.trimEnd()}</Code>
         </div>

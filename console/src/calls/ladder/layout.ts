@@ -1,6 +1,7 @@
 // Arranges the SIP messages of a call as a ladder: one lane for each party, one arrow for each message.
 
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 
 export type SipMessage = Schemas["SipMessageView"];
 
@@ -52,17 +53,17 @@ function lanesOf(messages: SipMessage[], carriers?: string[]): Lane[] {
   const others = new Map<string, Lane>();
   for (const message of messages) {
     const { node, local, remote, direction } = message;
-    if (!nodes.has(node)) nodes.set(node, { key: `node ${node}`, title: `Node ${node}`, address: local });
+    if (!nodes.has(node)) nodes.set(node, { key: `node ${node}`, title: t("Node {node}", { node }), address: local });
     if (callers.has(remote) || others.has(remote)) continue;
     const isInvite = startLine(message).startsWith("INVITE ");
     const lane = (title: string) => ({ key: remote, title, address: remote });
-    if (isInvite && direction === "in") callers.set(remote, lane("Caller"));
-    else others.set(remote, lane(isInvite ? (carriers ? "Carrier" : "Callee") : "Party"));
+    if (isInvite && direction === "in") callers.set(remote, lane(t("Caller")));
+    else others.set(remote, lane(isInvite ? (carriers ? t("Carrier") : t("Callee")) : t("Party")));
   }
   // The lanes match the trunks only if each trunk was tried at one address of its own.
   const isNamed = carriers?.length === others.size;
   const callees = [...others.values()].map((lane, index) =>
-    isNamed ? { ...lane, title: `Carrier ${carriers[index]}` } : lane,
+    isNamed ? { ...lane, title: t("Carrier {index}", { index: carriers[index] }) } : lane,
   );
   return [...callers.values(), ...nodes.values(), ...callees];
 }
@@ -87,7 +88,7 @@ export function layOut(trace: SipMessage[], carriers?: string[]): { lanes: Lane[
   const indexOf = (key: string) => lanes.findIndex((lane) => lane.key === key);
   const start = Date.parse(messages[0]?.at ?? "");
   const arrows = messages.map((message) => {
-    const [node, peer] = [indexOf(`node ${message.node}`), indexOf(message.remote)];
+    const [node, peer] = [indexOf(t("node {node}", { node: message.node })), indexOf(message.remote)];
     const isIncoming = message.direction === "in";
     return {
       message,

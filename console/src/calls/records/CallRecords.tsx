@@ -3,6 +3,7 @@
 import { Button, Stack } from "@mantine/core";
 import { History, SearchX } from "lucide-react";
 import { useSession } from "../../api";
+import { t } from "../../i18n";
 import { type Column, DataTable, Page, type TableFilter, setUrlParams } from "../../kit";
 import { StatusBadge, formatDuration, formatMoney, humanize } from "../../kit";
 import { CAUSE_OPTIONS } from "../causes";
@@ -15,24 +16,24 @@ import { RecordFilters, useRecordQuery } from "./RecordFilters";
 const options = (...values: string[]) => values.map((value) => ({ value, label: humanize(value) }));
 
 const FILTERS: TableFilter[] = [
-  { field: "direction", label: "Direction", isParameter: true, options: options("inbound", "outbound", "internal") },
-  { field: "status", label: "Status", isParameter: true, options: options("answered", "not_answered") },
-  { field: "cause", label: "Result", isParameter: true, options: CAUSE_OPTIONS },
-  { field: "fault", label: "Media fault", isParameter: true, options: FAULT_OPTIONS },
+  { field: "direction", label: t("Direction"), isParameter: true, options: options("inbound", "outbound", "internal") },
+  { field: "status", label: t("Status"), isParameter: true, options: options("answered", "not_answered") },
+  { field: "cause", label: t("Result"), isParameter: true, options: CAUSE_OPTIONS },
+  { field: "fault", label: t("Media fault"), isParameter: true, options: FAULT_OPTIONS },
 ];
 
 const NO_CALLS = {
   icon: History,
-  title: "No calls found",
-  description: "A call appears here as soon as it has ended.",
+  title: t("No calls found"),
+  description: t("A call appears here as soon as it has ended."),
 };
 
 const NO_MATCHES = {
   icon: SearchX,
-  title: "No calls match these filters",
+  title: t("No calls match these filters"),
   action: (
     <Button variant="default" onClick={() => setUrlParams({ period: null, number: null, trunk: null })}>
-      Clear filters
+      {t("Clear filters")}
     </Button>
   ),
 };
@@ -50,22 +51,22 @@ function Result({ cdr }: { cdr: Cdr }) {
 
 function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> | false)[] {
   return [
-    { header: "Time", cell: (cdr) => <StartTime at={cdr.start} /> },
-    isProviderWide && { header: "Customer", cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
-    { header: "From", cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
+    { header: t("Time"), cell: (cdr) => <StartTime at={cdr.start} /> },
+    isProviderWide && { header: t("Customer"), cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
+    { header: t("From"), cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
     { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
-    { header: "Direction", secondary: true, cell: (cdr) => humanize(cdr.direction) },
-    { header: "Result", cell: (cdr) => <Result cdr={cdr} /> },
-    isOperator && { header: "SIP code", secondary: true, cell: (cdr) => cdr.sip_code || undefined },
-    isOperator && { header: "Trunk", secondary: true, cell: (cdr) => cdr.trunk },
+    { header: t("Direction"), secondary: true, cell: (cdr) => humanize(cdr.direction) },
+    { header: t("Result"), cell: (cdr) => <Result cdr={cdr} /> },
+    isOperator && { header: t("SIP code"), secondary: true, cell: (cdr) => cdr.sip_code || undefined },
+    isOperator && { header: t("Trunk"), secondary: true, cell: (cdr) => cdr.trunk },
     {
-      header: "Talk time",
+      header: t("Talk time"),
       sort: "billed_s",
       align: "right",
       cell: (cdr) => cdr.answer && formatDuration(cdr.billed_s),
     },
     {
-      header: "Cost",
+      header: t("Cost"),
       sort: "cost",
       align: "right",
       secondary: true,
@@ -80,14 +81,14 @@ export default function CallRecords() {
   const query = useRecordQuery();
   const description =
     role === "user"
-      ? "The calls of your extension, newest first."
-      : "One record for each destination that a call tried, newest first. Open a call to see why it ended.";
+      ? t("The calls of your extension, newest first.")
+      : t("One record for each destination that a call tried, newest first. Open a call to see why it ended.");
   return (
-    <Page title="Call records" description={description}>
+    <Page title={t("Call records")} description={description}>
       <DataTable
         list={tenant ? "/v1/tenants/{tenant}/cdrs" : "/v1/cdrs"}
-        label="Call records"
-        search="Part of a number or name"
+        label={t("Call records")}
+        search={t("Part of a number or name")}
         query={query}
         filters={FILTERS}
         toolbar={<RecordFilters />}

@@ -3,6 +3,7 @@
 import { Select, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { useMay, useSession } from "../../api";
+import { t } from "../../i18n";
 import { Picker, useNow, useUrlState } from "../../kit";
 import { useScope } from "../scope";
 import { PERIODS, boundsOf } from "./period";
@@ -26,15 +27,17 @@ function NumberFilter() {
   const tenant = useScope();
   if (useSession().role === "user") return null;
   if (tenant) {
-    const input = { label: "", "aria-label": "Extension", placeholder: "Extension", w: 160 };
+    const input = { label: "", "aria-label": t("Extension"), placeholder: t("Extension"), w: 160 };
     return <Picker kind="extension" {...input} value={number} onChange={(next) => setNumber(next ?? null)} />;
   }
   return (
     <TextInput
       w={240}
-      aria-label="Exact number"
-      placeholder="Exact number, with country code"
-      description={/^(0|\d{7})/.test(number.replace(/[\s().-]/g, "")) && "A phone number needs + and its country code."}
+      aria-label={t("Exact number")}
+      placeholder={t("Exact number, with country code")}
+      description={
+        /^(0|\d{7})/.test(number.replace(/[\s().-]/g, "")) && t("A phone number needs + and its country code.")
+      }
       inputWrapperOrder={["input", "description"]}
       value={number}
       onChange={(event) => setNumber(event.currentTarget.value)}
@@ -49,14 +52,14 @@ export function PeriodFilter() {
       <Select
         w={160}
         clearable
-        aria-label="Period"
-        placeholder="Period"
+        aria-label={t("Period")}
+        placeholder={t("Period")}
         data={PERIODS}
         value={period || null}
         onChange={setPeriod}
       />
-      {period === "custom" && <DateInput name="first" label="First day" />}
-      {period === "custom" && <DateInput name="last" label="Last day" />}
+      {period === "custom" && <DateInput name="first" label={t("First day")} />}
+      {period === "custom" && <DateInput name="last" label={t("Last day")} />}
     </>
   );
 }
@@ -64,7 +67,7 @@ export function PeriodFilter() {
 export function RecordFilters() {
   const [trunk, setTrunk] = useUrlState("trunk");
   const may = useMay();
-  const trunkInput = { label: "", "aria-label": "Trunk", placeholder: "Trunk", w: 160 };
+  const trunkInput = { label: "", "aria-label": t("Trunk"), placeholder: t("Trunk"), w: 160 };
   return (
     <>
       <PeriodFilter />

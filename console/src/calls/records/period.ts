@@ -1,14 +1,16 @@
 // The periods by which call records are filtered. Days start in the browser's time zone, as the table's times do.
 
+import { t } from "../../i18n";
+
 export const PERIODS = [
-  { value: "today", label: "Today" },
-  { value: "yesterday", label: "Yesterday" },
-  { value: "7d", label: "Last 7 days" },
-  { value: "last-week", label: "Last calendar week" },
-  { value: "30d", label: "Last 30 days" },
-  { value: "month", label: "This month" },
-  { value: "last-month", label: "Last month" },
-  { value: "custom", label: "Custom dates" },
+  { value: "today", label: t("Today") },
+  { value: "yesterday", label: t("Yesterday") },
+  { value: "7d", label: t("Last 7 days") },
+  { value: "last-week", label: t("Last calendar week") },
+  { value: "30d", label: t("Last 30 days") },
+  { value: "month", label: t("This month") },
+  { value: "last-month", label: t("Last month") },
+  { value: "custom", label: t("Custom dates") },
 ];
 
 export interface Bounds {

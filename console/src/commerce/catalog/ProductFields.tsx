@@ -2,7 +2,7 @@
 
 import { Divider, Switch } from "@mantine/core";
 import type { Schemas } from "../../api";
-import { FEATURES } from "../../customers/plans/PlanDialog";
+import { FEATURES } from "../../customers/planFeatures";
 import { DurationField, FieldRow, type FormState, MoneyField, MultiSelectField, NumberField } from "../../kit";
 import { PickerField, SwitchField, TextField } from "../../kit";
 import { ModelFields } from "../../pbx/phones/ModelFields";

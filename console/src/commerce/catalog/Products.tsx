@@ -1,7 +1,7 @@
 import { ShoppingBag } from "lucide-react";
 import { api } from "../../api";
 import { amountErrors, nameError } from "../../customers/account";
-import { FEATURES } from "../../customers/plans/PlanDialog";
+import { FEATURES } from "../../customers/planFeatures";
 import { StatusBadge, formatMoney, formatNumber } from "../../kit";
 import { modelKey, modelLabel } from "../../pbx/phones/models";
 import { ResourceTable } from "../../system/ResourceTable";

@@ -5,6 +5,7 @@ import { useMutation } from "@tanstack/react-query";
 import { Headset, Phone, PhoneOff } from "lucide-react";
 import { useSearch } from "wouter";
 import { api, useSession } from "../../api";
+import { t } from "../../i18n";
 import { EmptyState, ErrorAlert, Page, Section, formatPhone } from "../../kit";
 import { usePhone } from "../../phone";
 import { numberIn } from "./links";
@@ -15,13 +16,17 @@ function Choice({ tenant, from, to }: { tenant: string; from: string; to: string
     mutationFn: () => api.post("/v1/tenants/{tenant}/calls", { path: { tenant }, body: { from, to } }),
   });
   return (
-    <Section title={`Call ${formatPhone(to)}?`}>
+    <Section title={t("Call {number}?", { number: formatPhone(to) })}>
       <Text size="sm" c="dimmed">
-        With “Ring my phone”, the phones of extension {from} ring first. Tandem dials the number when you answer.
+        {t(
+          "With “Ring my phone”, the phones of extension {from} ring first. Tandem dials the number when " +
+            "you answer.",
+          { from },
+        )}
       </Text>
       <Group gap="xs">
         <Button leftSection={<Phone size={16} />} loading={call.isPending} onClick={() => call.mutate()}>
-          Ring my phone
+          {t("Ring my phone")}
         </Button>
         <Button
           variant="default"
@@ -29,11 +34,11 @@ function Choice({ tenant, from, to }: { tenant: string; from: string; to: string
           disabled={phone.phase !== "ready"}
           onClick={() => phone.dial(to)}
         >
-          Call in this browser
+          {t("Call in this browser")}
         </Button>
       </Group>
       <ErrorAlert error={call.error} />
-      {call.isSuccess && <Alert role="status">Answer your phone to start the call.</Alert>}
+      {call.isSuccess && <Alert role="status">{t("Answer your phone to start the call.")}</Alert>}
     </Section>
   );
 }
@@ -43,10 +48,10 @@ export default function DialPage() {
   useSearch();
   const to = numberIn(location.search);
   const obstacle = phone
-    ? { title: "The link has no phone number", description: "Check the number in the page that you came from." }
-    : { title: "You have no extension", description: "Ask your administrator to give your user one." };
+    ? { title: t("The link has no phone number"), description: t("Check the number in the page that you came from.") }
+    : { title: t("You have no extension"), description: t("Ask your administrator to give your user one.") };
   return (
-    <Page title="Make a call" width="narrow">
+    <Page title={t("Make a call")} width="narrow">
       {tenant && phone && to ? (
         <Choice key={to} tenant={tenant} from={phone.extension} to={to} />
       ) : (

@@ -5,6 +5,7 @@ import { useQuery } from "@tanstack/react-query";
 import { ExternalLink } from "lucide-react";
 import { useEffect, useState } from "react";
 import { type Schemas, api } from "../../api";
+import { t } from "../../i18n";
 import { formatPhone } from "../../kit/format";
 import { toast } from "../../kit/toast";
 import { usePhone } from "../../phone";
@@ -35,17 +36,25 @@ function PopCard({ pop, onClose }: { pop: Pop; onClose: () => void }) {
   useEffect(() => {
     const isDue = opening() === "ringing" || (opening() === "answered" && is_answered);
     if (link && is_inbound && isDue && !openOnce(call, link)) {
-      toast.info("The browser blocked the record's tab. Allow pop-ups for this site.", "pop-blocked");
+      toast.info(t("The browser blocked the record's tab. Allow pop-ups for this site."), "pop-blocked");
     }
   }, [call, link, is_inbound, is_answered]);
-  const state = is_answered ? "On the call" : is_inbound ? "Incoming call" : "Calling";
+  const state = is_answered ? t("On the call") : is_inbound ? t("Incoming call") : t("Calling");
   return (
-    <Paper withBorder shadow="lg" p="sm" radius="md" className={classes.pop} role="status" aria-label="Caller's record">
+    <Paper
+      withBorder
+      shadow="lg"
+      p="sm"
+      radius="md"
+      className={classes.pop}
+      role="status"
+      aria-label={t("Caller's record")}
+    >
       <Group justify="space-between" wrap="nowrap">
         <Text size="xs" c="dimmed">
           {state} · {record?.source}
         </Text>
-        <CloseButton size="sm" aria-label="Close the record" onClick={onClose} />
+        <CloseButton size="sm" aria-label={t("Close the record")} onClick={onClose} />
       </Group>
       <Text fw={600}>{record?.name}</Text>
       <Text size="sm">{[record?.company, formatPhone(number)].filter(Boolean).join(" · ")}</Text>
@@ -59,7 +68,7 @@ function PopCard({ pop, onClose }: { pop: Pop; onClose: () => void }) {
           mt="xs"
           rightSection={<ExternalLink size={14} />}
         >
-          Open in {record.source}
+          {t("Open in {source}", { source: record.source })}
         </Button>
       )}
     </Paper>

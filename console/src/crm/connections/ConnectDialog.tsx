@@ -1,4 +1,5 @@
 import { api } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, tenantPath, useForm, useNavigate } from "../../kit";
 import { AccessFields, CRM, type Crm, type Offer, UseFields, crmErrors } from "./crm";
 
@@ -21,11 +22,17 @@ export function ConnectDialog(props: { tenant: string; offer: Offer; existing: C
       );
       return api.create(CRM, { path: { tenant, key }, body });
     },
-    success: `${offer.title} added`,
+    success: t("{title} added", { title: offer.title }),
     onSuccess: ({ name }) => navigate(tenantPath(tenant, "crms", name)),
   });
   return (
-    <FormDialog form={form} title={`Connect ${offer.title}`} size="lg" submitLabel="Connect" onClose={onClose}>
+    <FormDialog
+      form={form}
+      title={t("Connect {title}", { title: offer.title })}
+      size="lg"
+      submitLabel={t("Connect")}
+      onClose={onClose}
+    >
       <AccessFields offer={offer} needsSecrets />
       <UseFields offer={offer} />
     </FormDialog>

@@ -2,12 +2,13 @@ import { Button, SimpleGrid, Text } from "@mantine/core";
 import { Contact, Plus } from "lucide-react";
 import { useState } from "react";
 import { useAll, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { Loaded, NO_VALUE, Page, Section, SimpleTable, TextLink, tenantPath } from "../../kit";
 import { ConnectDialog } from "./ConnectDialog";
 import { type Crm, CrmStatus, type Offer, sentence, useOffers } from "./crm";
 
 const usesOf = ({ lookup, log_calls }: Crm) =>
-  [lookup && "Caller lookup", log_calls && "Call logging"].filter(Boolean).join(", ") || NO_VALUE;
+  [lookup && t("Caller lookup"), log_calls && t("Call logging")].filter(Boolean).join(", ") || NO_VALUE;
 
 function Connections({ tenant, crms, offers }: { tenant: string; crms: Crm[]; offers: Offer[] }) {
   const offerOf = (crm: Crm) => offers.find(({ name }) => name === crm.template);
@@ -22,19 +23,19 @@ function Connections({ tenant, crms, offers }: { tenant: string; crms: Crm[]; of
   return (
     <SimpleTable<Crm>
       rows={crms}
-      label="Connected CRMs"
+      label={t("Connected CRMs")}
       rowKey={(crm) => crm.name}
       columns={[
         { header: "CRM", cell: link },
-        { header: "Used for", secondary: true, cell: usesOf },
-        { header: "Status", cell: (crm) => <CrmStatus crm={crm} /> },
+        { header: t("Used for"), secondary: true, cell: usesOf },
+        { header: t("Status"), cell: (crm) => <CrmStatus crm={crm} /> },
         {
-          header: "Last error",
+          header: t("Last error"),
           secondary: true,
           cell: ({ last_error }) => (last_error ? sentence(String(last_error)) : NO_VALUE),
         },
       ]}
-      empty={{ icon: Contact, title: "No CRM is connected yet", description: "Choose yours below." }}
+      empty={{ icon: Contact, title: t("No CRM is connected yet"), description: t("Choose yours below.") }}
     />
   );
 }
@@ -47,10 +48,16 @@ export default function CrmList() {
   return (
     <Page
       title="CRMs"
-      description="A connected CRM names your callers, pops up their records and logs each call. Only a call or a test shows whether its key works."
+      description={t(
+        "A connected CRM names your callers, pops up their records and logs each call. Only a call or a " +
+          "test shows whether its key works.",
+      )}
     >
       <Loaded query={crms}>{(rows) => <Connections tenant={tenant} crms={rows} offers={offers.data ?? []} />}</Loaded>
-      <Section title="Connect a CRM" description="If yours is missing, ask your provider to add a template for it.">
+      <Section
+        title={t("Connect a CRM")}
+        description={t("If yours is missing, ask your provider to add a template for it.")}
+      >
         <Loaded query={offers}>
           {(all) => (
             <SimpleGrid cols={{ base: 2, sm: 4 }}>
@@ -61,7 +68,7 @@ export default function CrmList() {
                   size="md"
                   fz="sm"
                   leftSection={<Plus size={16} />}
-                  aria-label={`Connect ${offer.title}`}
+                  aria-label={t("Connect {title}", { title: offer.title })}
                   onClick={() => setChosen(offer)}
                 >
                   {offer.title}

@@ -1,6 +1,7 @@
 import { Alert } from "@mantine/core";
 import { CircleAlert } from "lucide-react";
 import { api, useGet, useTenant } from "../../api";
+import { t } from "../../i18n";
 import {
   ConfirmButton,
   CopyField,
@@ -24,14 +25,14 @@ function Settings({ tenant, crm, offer }: { tenant: string; crm: Crm; offer: Off
     draft: `crm/${tenant}/${key}`,
     validate: crmErrors,
     onSubmit: (body) => api.put(CRM, { path: { tenant, key }, body }),
-    success: "Settings saved",
+    success: t("Settings saved"),
   });
   return (
     <Form form={form}>
-      <Section title="Access">
+      <Section title={t("Access")}>
         <AccessFields offer={offer} needsSecrets={(form.values.url ?? "") !== (crm.url ?? "")} />
       </Section>
-      <Section title="Use">
+      <Section title={t("Use")}>
         <UseFields offer={offer} />
       </Section>
     </Form>
@@ -45,12 +46,12 @@ export default function CrmPage() {
   const title = offer?.title ?? "CRM";
   const disconnect = (
     <ConfirmButton
-      title={`Disconnect ${title}?`}
-      message="Tandem forgets the credentials, and the calls that still wait to be logged. The CRM keeps its data."
-      success={`${title} disconnected`}
+      title={t("Disconnect {title}?", { title })}
+      message={t("Tandem forgets the credentials, and the calls that still wait to be logged. The CRM keeps its data.")}
+      success={t("{title} disconnected", { title })}
       onConfirm={() => api.delete(CRM, { path: { tenant, key } }).then(() => navigate(tenantPath(tenant, "crms")))}
     >
-      Disconnect
+      {t("Disconnect")}
     </ConfirmButton>
   );
   return (
@@ -65,17 +66,17 @@ export default function CrmPage() {
         {(saved) => (
           <>
             {saved.last_error && (
-              <Alert color="red" icon={<CircleAlert size={18} />} title="The last exchange failed">
-                {sentence(String(saved.last_error))} Calls ring as usual.
+              <Alert color="red" icon={<CircleAlert size={18} />} title={t("The last exchange failed")}>
+                {t("{lastError} Calls ring as usual.", { lastError: sentence(String(saved.last_error)) })}
               </Alert>
             )}
             {offer?.has_lookup && <TestLookup tenant={tenant} name={key} />}
             {offer && <Settings tenant={tenant} crm={saved} offer={offer} />}
             <Section
-              title="Click to call"
-              description="Use this address in a link field, with the CRM's placeholder for the number."
+              title={t("Click to call")}
+              description={t("Use this address in a link field, with the CRM's placeholder for the number.")}
             >
-              <CopyField label="Link" value={dialLink("NUMBER")} />
+              <CopyField label={t("Link")} value={dialLink("NUMBER")} />
             </Section>
           </>
         )}

@@ -2,6 +2,7 @@ import { Alert, Anchor, Button, Group, Text } from "@mantine/core";
 import { CircleAlert, CircleCheck, SearchX } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api } from "../../api";
+import { t } from "../../i18n";
 import { Form, Section, TextField, formatPhone, useForm } from "../../kit";
 import { sentence } from "./crm";
 
@@ -13,17 +14,25 @@ const HOLD_MS = 400;
 function Outcome({ result: { number, record, error, duration_ms } }: { result: Result }) {
   if (error) {
     return (
-      <Alert color="red" icon={<CircleAlert size={18} />} title="The lookup failed">
+      <Alert color="red" icon={<CircleAlert size={18} />} title={t("The lookup failed")}>
         {sentence(error)}
       </Alert>
     );
   }
   const isSlow = duration_ms > HOLD_MS;
-  const time = `The CRM responded in ${duration_ms} ms.${isSlow ? " At that speed, phones may ring before the name is known." : ""}`;
+  const time = isSlow
+    ? t("The CRM responded in {durationMs} ms. At that speed, phones may ring before the name is known.", {
+        durationMs: duration_ms,
+      })
+    : t("The CRM responded in {durationMs} ms.", { durationMs: duration_ms });
   if (!record) {
     return (
-      <Alert role="status" icon={<SearchX size={18} />} title={`No record has ${formatPhone(number)}`}>
-        The connection works. {time}
+      <Alert
+        role="status"
+        icon={<SearchX size={18} />}
+        title={t("No record has {number}", { number: formatPhone(number) })}
+      >
+        {t("The connection works. {time}", { time })}
       </Alert>
     );
   }
@@ -35,7 +44,7 @@ function Outcome({ result: { number, record, error, duration_ms } }: { result: R
       {time}{" "}
       {record.link && (
         <Anchor href={record.link} target="_blank" rel="noreferrer" size="sm" underline="always" c="inherit">
-          Open the record
+          {t("Open the record")}
         </Anchor>
       )}
     </Alert>
@@ -57,12 +66,22 @@ export function TestLookup({ tenant, name }: { tenant: string; name: string }) {
     },
   });
   return (
-    <Section title="Test a lookup" description="Enter a number that the CRM knows. The test uses the saved settings.">
+    <Section
+      title={t("Test a lookup")}
+      description={t("Enter a number that the CRM knows. The test uses the saved settings.")}
+    >
       <Form form={form} submitLabel={false}>
         <Group align="flex-start" gap="xs">
-          <TextField name="number" label="Phone number" type="tel" placeholder="+44 20 7946 0321" required flex={1} />
+          <TextField
+            name="number"
+            label={t("Phone number")}
+            type="tel"
+            placeholder="+44 20 7946 0321"
+            required
+            flex={1}
+          />
           <Button type="submit" variant="default" mt={25} loading={form.isSubmitting}>
-            Look up
+            {t("Look up")}
           </Button>
         </Group>
       </Form>

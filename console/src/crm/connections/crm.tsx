@@ -3,6 +3,7 @@
 import { Alert, Text } from "@mantine/core";
 import { Info } from "lucide-react";
 import { type Schemas, useAll } from "../../api";
+import { t } from "../../i18n";
 import { type FormErrors, SecretField, StatusBadge, SwitchField, TextField } from "../../kit";
 
 export type Crm = Schemas["Crm"];
@@ -17,14 +18,16 @@ export const sentence = (text: string) => `${text.charAt(0).toUpperCase()}${text
 
 export const crmErrors = ({ url }: Crm): FormErrors => ({
   url:
-    Boolean(url) && !/^https?:\/\/[^\s/?#@]+[^\s?#]*$/.test(url ?? "") && "Enter an address that starts with https://.",
+    Boolean(url) &&
+    !/^https?:\/\/[^\s/?#@]+[^\s?#]*$/.test(url ?? "") &&
+    t("Enter an address that starts with https://."),
 });
 
 export function CrmStatus({ crm }: { crm: Crm }) {
-  if (!crm.lookup && !crm.log_calls) return <StatusBadge tone="neutral">Off</StatusBadge>;
-  if (crm.last_error) return <StatusBadge tone="bad">Failing</StatusBadge>;
+  if (!crm.lookup && !crm.log_calls) return <StatusBadge tone="neutral">{t("Off")}</StatusBadge>;
+  if (crm.last_error) return <StatusBadge tone="bad">{t("Failing")}</StatusBadge>;
   // A CRM without an error may not have had a request yet.
-  return <StatusBadge tone="neutral">No failure reported</StatusBadge>;
+  return <StatusBadge tone="neutral">{t("No failure reported")}</StatusBadge>;
 }
 
 /** The address and the credentials that a template asks for. The server drops stored secrets when the URL changes. */
@@ -41,7 +44,7 @@ export function AccessFields({ offer, needsSecrets }: { offer: Offer; needsSecre
         label="URL"
         required={!offer.url}
         placeholder={offer.url || "https://crm.example.com"}
-        description={offer.url ? "Set it only for another server." : "The address at which you open the CRM."}
+        description={offer.url ? t("Set it only for another server.") : t("The address at which you open the CRM.")}
       />
       {offer.parameters.map(({ name, label = "", help, secret, optional }) =>
         secret ? (
@@ -51,7 +54,7 @@ export function AccessFields({ offer, needsSecrets }: { offer: Offer; needsSecre
             label={label}
             description={help}
             required={needsSecrets && !optional}
-            placeholder={needsSecrets ? undefined : "Unchanged"}
+            placeholder={needsSecrets ? undefined : t("Unchanged")}
           />
         ) : (
           <TextField key={name} name={`parameters.${name}`} label={label} description={help} required={!optional} />
@@ -67,15 +70,17 @@ export function UseFields({ offer }: { offer: Offer }) {
       {offer.has_lookup && (
         <SwitchField
           name="lookup"
-          label="Look up callers"
-          description="Phones show the caller's name, and the console pops up the record."
+          label={t("Look up callers")}
+          description={t("Phones show the caller's name, and the console pops up the record.")}
         />
       )}
       {offer.has_log && (
         <SwitchField
           name="log_calls"
-          label="Log calls"
-          description="Each inbound and outbound call goes to the CRM. Switching this off drops the calls that still wait."
+          label={t("Log calls")}
+          description={t(
+            "Each inbound and outbound call goes to the CRM. Switching this off drops the calls that still wait.",
+          )}
         />
       )}
     </>

@@ -2,11 +2,12 @@ import { ActionIcon, Box, Button, Group } from "@mantine/core";
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import { api, randomHex, useCurrent } from "../../api";
+import { t, verbatim } from "../../i18n";
 import { ConfirmButton, FieldRow, FormDialog, type FormErrors, SelectField, TextField, useForm } from "../../kit";
 import { CONTACT, type Contact, LABELS, nameOf } from "./contact";
 
 const NUMBERS_MAX = 10;
-const BLANK: Contact = { numbers: [{ label: "work" }] };
+const BLANK: Contact = { numbers: [{ label: verbatim("work") }] };
 const OPTIONS = Object.entries(LABELS).map(([value, label]) => ({ value, label }));
 
 function errorsOf(contact: Contact): FormErrors {
@@ -14,9 +15,9 @@ function errorsOf(contact: Contact): FormErrors {
     `numbers.${index}.number`,
     Boolean(number) &&
       !/^\+?[\d*#]+$/.test(number?.replace(/[\s()./\p{Cf}\p{Pd}]/gu, "") ?? "") &&
-      "Enter a phone number.",
+      t("Enter a phone number."),
   ]);
-  return { name: !nameOf(contact).trim() && "Enter a name or a company.", ...Object.fromEntries(numbers) };
+  return { name: !nameOf(contact).trim() && t("Enter a name or a company."), ...Object.fromEntries(numbers) };
 }
 
 export function ContactDialog(props: { tenant: string; contact?: Contact; onClose: () => void }) {
@@ -26,36 +27,36 @@ export function ContactDialog(props: { tenant: string; contact?: Contact; onClos
     initial: useCurrent(CONTACT, { tenant, key }, contact) ?? BLANK,
     validate: errorsOf,
     onSubmit: (body) => api.put(CONTACT, { path: { tenant, key }, body }),
-    success: "Contact saved",
+    success: t("Contact saved"),
     onSuccess: onClose,
   });
   const { numbers = [] } = form.values;
   const without = (index: number) => numbers.filter((_, other) => other !== index);
   return (
-    <FormDialog form={form} title={contact ? nameOf(contact) : "Add contact"} size="lg" onClose={onClose}>
+    <FormDialog form={form} title={contact ? nameOf(contact) : t("Add contact")} size="lg" onClose={onClose}>
       <FieldRow>
-        <TextField name="name" label="Name" data-autofocus />
-        <TextField name="company" label="Company" />
+        <TextField name="name" label={t("Name")} data-autofocus />
+        <TextField name="company" label={t("Company")} />
       </FieldRow>
       {numbers.map((_, index) => (
         <Group key={index} align="flex-start" gap="xs" wrap="nowrap">
           <TextField
             name={`numbers.${index}.number`}
-            label={index === 0 ? "Phone number" : `Phone number ${index + 1}`}
+            label={index === 0 ? t("Phone number") : t("Phone number {index}", { index: index + 1 })}
             type="tel"
             placeholder="+44 20 7946 0321"
             required
             flex={1}
           />
           <Box w={110}>
-            <SelectField name={`numbers.${index}.label`} label="Kind" options={OPTIONS} />
+            <SelectField name={`numbers.${index}.label`} label={t("Kind")} options={OPTIONS} />
           </Box>
           {numbers.length > 1 && (
             <ActionIcon
               variant="subtle"
               color="gray"
               mt={29}
-              aria-label={`Remove number ${index + 1}`}
+              aria-label={t("Remove number {index}", { index: index + 1 })}
               onClick={() => form.set("numbers", without(index))}
             >
               <X size={16} />
@@ -69,22 +70,22 @@ export function ContactDialog(props: { tenant: string; contact?: Contact; onClos
           size="xs"
           leftSection={<Plus size={14} />}
           disabled={numbers.length >= NUMBERS_MAX}
-          onClick={() => form.set("numbers", [...numbers, { label: "mobile" }])}
+          onClick={() => form.set("numbers", [...numbers, { label: verbatim("mobile") }])}
         >
-          Add a number
+          {t("Add a number")}
         </Button>
       </Group>
-      <TextField name="email" label="E-mail address" type="email" />
+      <TextField name="email" label={t("E-mail address")} type="email" />
       {contact && (
         <Group>
           <ConfirmButton
             size="xs"
-            title={`Delete ${nameOf(contact)}?`}
-            message="The contact disappears from all phones."
-            success="Contact deleted"
+            title={t("Delete {contact}?", { contact: nameOf(contact) })}
+            message={t("The contact disappears from all phones.")}
+            success={t("Contact deleted")}
             onConfirm={() => api.delete(CONTACT, { path: { tenant, key } }).then(onClose)}
           >
-            Delete contact
+            {t("Delete contact")}
           </ConfirmButton>
         </Group>
       )}

@@ -3,7 +3,8 @@ import { useMutation } from "@tanstack/react-query";
 import { TriangleAlert, Upload } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, errorText } from "../../api";
-import { ErrorAlert, Loading, SimpleTable, formatPhone, plural, toast } from "../../kit";
+import { t } from "../../i18n";
+import { ErrorAlert, Loading, SimpleTable, formatPhone, toast } from "../../kit";
 import { sentence } from "../connections/crm";
 import { type Contact, nameOf } from "./contact";
 
@@ -18,7 +19,12 @@ function send(tenant: string, file: File, isPreview: boolean): Promise<Report> {
 
 function Preview({ report }: { report: Report }) {
   const { added, updated, unchanged, skipped, contacts, notes } = report;
-  const counts = Object.entries({ new: added, updated, "already known or merged with another entry": unchanged, skipped });
+  const counts = Object.entries({
+    new: added,
+    updated,
+    "already known or merged with another entry": unchanged,
+    skipped,
+  });
   const numbersOf = ({ numbers = [] }: Contact) => numbers.map(({ number = "" }) => formatPhone(number)).join(", ");
   return (
     <>
@@ -28,11 +34,11 @@ function Preview({ report }: { report: Report }) {
       {contacts.length > 0 && (
         <SimpleTable<Contact>
           rows={contacts.slice(0, ROWS_SHOWN)}
-          label="First contacts of the file"
+          label={t("First contacts of the file")}
           rowKey={(contact) => contact.id}
           columns={[
-            { header: "Name", cell: nameOf },
-            { header: "Numbers", cell: numbersOf },
+            { header: t("Name"), cell: nameOf },
+            { header: t("Numbers"), cell: numbersOf },
           ]}
         />
       )}
@@ -55,7 +61,7 @@ export function ImportDialog({ tenant, onClose }: { tenant: string; onClose: () 
   const store = useMutation({
     mutationFn: (chosen: File) => send(tenant, chosen, false),
     onSuccess: ({ added, updated }) => {
-      toast.success(`${plural(added + updated, "contact")} imported`);
+      toast.success(t("{count, plural, one {# contact} other {# contacts}} imported", { count: added + updated }));
       onClose();
     },
   });
@@ -65,12 +71,14 @@ export function ImportDialog({ tenant, onClose }: { tenant: string; onClose: () 
   };
   const count = preview.data ? preview.data.added + preview.data.updated : 0;
   return (
-    <Modal opened title="Import contacts" size="lg" onClose={onClose}>
+    <Modal opened title={t("Import contacts")} size="lg" onClose={onClose}>
       <Stack>
         <FileInput
-          label="File"
-          description="CSV, XLSX or vCard, as Outlook, Google Contacts or a mobile exports it. An import removes nothing."
-          placeholder="Choose a file"
+          label={t("File")}
+          description={t(
+            "CSV, XLSX or vCard, as Outlook, Google Contacts or a mobile exports it. An import removes nothing.",
+          )}
+          placeholder={t("Choose a file")}
           leftSection={<Upload size={15} />}
           accept=".csv,.txt,.xlsx,.vcf,.vcard"
           value={file}
@@ -82,10 +90,10 @@ export function ImportDialog({ tenant, onClose }: { tenant: string; onClose: () 
         <ErrorAlert error={store.error} />
         <Group justify="flex-end" gap="xs">
           <Button variant="default" onClick={onClose}>
-            Cancel
+            {t("Cancel")}
           </Button>
           <Button disabled={count === 0} loading={store.isPending} onClick={() => file && store.mutate(file)}>
-            {count > 0 ? `Import ${plural(count, "contact")}` : "Import"}
+            {count > 0 ? t("Import {count, plural, one {# contact} other {# contacts}}", { count }) : t("Import")}
           </Button>
         </Group>
       </Stack>

@@ -3,6 +3,7 @@ import { BookUser, Download, Plus, Upload } from "lucide-react";
 import { useState } from "react";
 import { apiUrl, download, useMay, useTenant } from "../../api";
 import { useTenantPhone } from "../../desk/useTenantPhone";
+import { t } from "../../i18n";
 import { DataTable, NO_VALUE, Page, TextLink, formatPhone, useAction } from "../../kit";
 import { dialPath } from "../calling/links";
 import { type Contact, LABELS, nameOf } from "./contact";
@@ -40,12 +41,12 @@ function ExportMenu({ tenant }: { tenant: string }) {
     <Menu position="bottom-end">
       <Menu.Target>
         <Button variant="default" leftSection={<Download size={16} />} loading={save.isPending}>
-          Export
+          {t("Export")}
         </Button>
       </Menu.Target>
       <Menu.Dropdown>
-        <Menu.Item onClick={() => save.run("csv")}>CSV, for spreadsheets and Outlook</Menu.Item>
-        <Menu.Item onClick={() => save.run("vcard")}>vCard, for mobiles</Menu.Item>
+        <Menu.Item onClick={() => save.run("csv")}>{t("CSV, for spreadsheets and Outlook")}</Menu.Item>
+        <Menu.Item onClick={() => save.run("vcard")}>{t("vCard, for mobiles")}</Menu.Item>
       </Menu.Dropdown>
     </Menu>
   );
@@ -60,40 +61,40 @@ export default function PhoneBookPage() {
   const actions = (
     <Group gap="xs">
       <Button variant="default" leftSection={<Upload size={16} />} onClick={() => setDialog("import")}>
-        Import
+        {t("Import")}
       </Button>
       <ExportMenu tenant={tenant} />
       <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
-        Add contact
+        {t("Add contact")}
       </Button>
     </Group>
   );
   return (
     <Page
-      title="Phone book"
-      description="Shared by all desk phones and softphones. Incoming calls show these names."
+      title={t("Phone book")}
+      description={t("Shared by all desk phones and softphones. Incoming calls show these names.")}
       actions={mayEdit && actions}
     >
       <DataTable
         list="/v1/tenants/{tenant}/contacts"
-        label="Contacts"
+        label={t("Contacts")}
         rowKey={(contact) => contact.id}
-        search="Name, company or number"
+        search={t("Name, company or number")}
         defaultSort="name"
         csv={false}
         onRowClick={mayEdit ? (contact) => setDialog({ contact }) : undefined}
         columns={[
-          { header: "Name", sort: "name", cell: nameOf },
-          { header: "Company", sort: "company", secondary: true, cell: companyOf },
-          { header: "Numbers", cell: (contact) => <Numbers contact={contact} mayCall={mayCall} /> },
-          { header: "E-mail address", secondary: true, cell: ({ email }) => email || NO_VALUE },
+          { header: t("Name"), sort: "name", cell: nameOf },
+          { header: t("Company"), sort: "company", secondary: true, cell: companyOf },
+          { header: t("Numbers"), cell: (contact) => <Numbers contact={contact} mayCall={mayCall} /> },
+          { header: t("E-mail address"), secondary: true, cell: ({ email }) => email || NO_VALUE },
         ]}
         empty={{
           icon: BookUser,
-          title: "No contacts yet",
+          title: t("No contacts yet"),
           description: mayEdit
-            ? "Add customers and suppliers, or import them from Outlook, Google Contacts or a mobile."
-            : "Your administrator can add customers and suppliers here.",
+            ? t("Add customers and suppliers, or import them from Outlook, Google Contacts or a mobile.")
+            : t("Your administrator can add customers and suppliers here."),
         }}
       />
       {dialog === "import" && <ImportDialog tenant={tenant} onClose={close} />}

@@ -4,6 +4,7 @@ import { Stack, Text, TextInput, UnstyledButton } from "@mantine/core";
 import { Search } from "lucide-react";
 import { useDeferredValue, useState } from "react";
 import { useGet, useSession } from "../../api";
+import { t } from "../../i18n";
 import { ErrorAlert, formatPhone } from "../../kit";
 import classes from "../crm.module.css";
 import { LABELS, nameOf, searchTerm } from "./contact";
@@ -19,7 +20,7 @@ function useMatches(text: string) {
   const extensions = useGet("/v1/tenants/{tenant}/extensions", { ...input, ...options });
   const colleagues = (extensions.data?.items ?? []).filter(({ number }) => number !== phone?.extension);
   const matches = [
-    ...colleagues.map(({ name, number = "" }) => ({ name: name || number, number, label: "Extension" })),
+    ...colleagues.map(({ name, number = "" }) => ({ name: name || number, number, label: t("Extension") })),
     ...(contacts.data?.items ?? []).flatMap((contact) =>
       (contact.numbers ?? [])
         .filter(({ label }) => label !== "fax")
@@ -36,8 +37,8 @@ export default function PhoneBookSearch({ onChoose }: { onChoose: (number: strin
   return (
     <Stack gap={2}>
       <TextInput
-        aria-label="Search contacts"
-        placeholder="Name, company or number"
+        aria-label={t("Search contacts")}
+        placeholder={t("Name, company or number")}
         type="search"
         mb={4}
         leftSection={<Search size={15} />}
@@ -57,7 +58,7 @@ export default function PhoneBookSearch({ onChoose }: { onChoose: (number: strin
       ))}
       {matches.length === 0 && !isPending && !error && (
         <Text size="sm" c="dimmed" ta="center" py="md">
-          No contact found
+          {t("No contact found")}
         </Text>
       )}
     </Stack>

@@ -1,9 +1,10 @@
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 
 export type Contact = Schemas["Contact"];
 
 export const CONTACT = "/v1/tenants/{tenant}/contacts/{key}";
-export const LABELS = { work: "Work", mobile: "Mobile", home: "Home", fax: "Fax", other: "Other" };
+export const LABELS = { work: t("Work"), mobile: t("Mobile"), home: t("Home"), fax: t("Fax"), other: t("Other") };
 
 export const nameOf = ({ name, company }: Contact): string => name || company || "";
 

@@ -3,6 +3,7 @@
 import { Divider, Select, Textarea } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, useAll, useMay } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, type FormErrors, NumberField, SelectField, SwitchField, TextField, useField } from "../../kit";
 import { AddressFields } from "../../kit/form/AddressFields";
 import { vatIdError } from "../account";
@@ -20,20 +21,20 @@ export function useIssuers(): string[] {
 export function invoiceErrors(settings?: Schemas["Billing"] | null): FormErrors {
   const { tax_percent: tax = "0", vat_id: vatId, reverse_charge: isReversed, due_days: days } = settings ?? {};
   return {
-    "account.invoices.tax_percent": !(/^\d+(\.\d{1,6})?$/.test(tax) && Number(tax) <= 100) && "Enter 0 to 100.",
-    "account.invoices.vat_id": vatIdError(vatId) || (isReversed && !vatId && "Reverse charge needs the VAT ID."),
-    "account.invoices.due_days": (days ?? 0) > 365 && "Enter up to 365 days.",
+    "account.invoices.tax_percent": !(/^\d+(\.\d{1,6})?$/.test(tax) && Number(tax) <= 100) && t("Enter 0 to 100."),
+    "account.invoices.vat_id": vatIdError(vatId) || (isReversed && !vatId && t("Reverse charge needs the VAT ID.")),
+    "account.invoices.due_days": (days ?? 0) > 365 && t("Enter up to 365 days."),
   };
 }
 
 function AddressLines() {
-  const { value, error, onChange } = useField<string[]>("account.invoices.address", { label: "Billing address" });
+  const { value, error, onChange } = useField<string[]>("account.invoices.address", { label: t("Billing address") });
   return (
     <Textarea
       autosize
       minRows={3}
-      label="Billing address"
-      description="Invoices show these lines until you fill in the fields below, which e-invoices need."
+      label={t("Billing address")}
+      description={t("Invoices show these lines until you fill in the fields below, which e-invoices need.")}
       error={error}
       value={value?.join("\n") ?? ""}
       onBlur={() => value?.includes("") && onChange(value.filter(Boolean))}
@@ -43,8 +44,8 @@ function AddressLines() {
 }
 
 const PRICING = [
-  { value: "gross", label: "Gross: prices include tax" },
-  { value: "net", label: "Net: invoices add tax" },
+  { value: "gross", label: t("Gross: prices include tax") },
+  { value: "net", label: t("Net: invoices add tax") },
 ];
 
 function Terms({ settings }: { settings: Schemas["Billing"] }) {
@@ -52,15 +53,20 @@ function Terms({ settings }: { settings: Schemas["Billing"] }) {
   const policies = useAll("/v1/dunning-policies", { enabled: mayList, live: false }).data ?? [];
   return (
     <FieldRow>
-      <TextField name="account.invoices.tax_percent" label="Tax rate" placeholder="0" rightSection="%" />
-      <SelectField name="account.invoices.pricing" label="Pricing" placeholder={PRICING[0]?.label} options={PRICING} />
-      <NumberField name="account.invoices.due_days" label="Payment term in days" placeholder="14" />
+      <TextField name="account.invoices.tax_percent" label={t("Tax rate")} placeholder="0" rightSection="%" />
+      <SelectField
+        name="account.invoices.pricing"
+        label={t("Pricing")}
+        placeholder={PRICING[0]?.label}
+        options={PRICING}
+      />
+      <NumberField name="account.invoices.due_days" label={t("Payment term in days")} placeholder="14" />
       {mayList && (
         <SelectField
           clearable
           name="account.invoices.dunning"
-          label="Dunning policy"
-          placeholder={policies.some(({ name }) => name === "default") ? "The default policy" : "No dunning"}
+          label={t("Dunning policy")}
+          placeholder={policies.some(({ name }) => name === "default") ? t("The default policy") : t("No dunning")}
           options={withAssigned(nameOptions(policies), [settings.dunning])}
         />
       )}
@@ -72,18 +78,27 @@ function Recipient({ settings }: { settings: Schemas["Billing"] }) {
   const [hasLines] = useState(Boolean(settings.address?.length) && !settings.postal_address);
   return (
     <>
-      <Divider label="Recipient" labelPosition="left" />
-      <TextField name="account.invoices.email" label="Send invoices to" type="email" placeholder="E-mail address" />
+      <Divider label={t("Recipient")} labelPosition="left" />
+      <TextField
+        name="account.invoices.email"
+        label={t("Send invoices to")}
+        type="email"
+        placeholder={t("E-mail address")}
+      />
       {hasLines && <AddressLines />}
       <AddressFields name="account.invoices.postal_address" />
       <FieldRow>
         <TextField name="account.invoices.vat_id" label="VAT ID" />
-        <TextField name="account.invoices.buyer_reference" label="Buyer reference" placeholder="Cost centre or PO" />
+        <TextField
+          name="account.invoices.buyer_reference"
+          label={t("Buyer reference")}
+          placeholder={t("Cost centre or PO")}
+        />
       </FieldRow>
       <SwitchField
         name="account.invoices.reverse_charge"
-        label="Reverse charge"
-        description="The customer owes the tax, so its invoices have none."
+        label={t("Reverse charge")}
+        description={t("The customer owes the tax, so its invoices have none.")}
       />
     </>
   );
@@ -91,21 +106,21 @@ function Recipient({ settings }: { settings: Schemas["Billing"] }) {
 
 /** A template is for customers that do not exist yet, so it has no recipient. */
 export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
-  const { value, error, onChange } = useField<Schemas["Billing"]>("account.invoices", { label: "Invoice issuer" });
+  const { value, error, onChange } = useField<Schemas["Billing"]>("account.invoices", { label: t("Invoice issuer") });
   const options = withAssigned([], [...new Set([...useIssuers(), value?.issuer])]);
   const missing = useMay()("GET /v1/issuers")
-    ? "you have set up an invoice issuer"
-    : "an operator of your provider has assigned an invoice issuer to one of your customers";
+    ? t("you have set up an invoice issuer")
+    : t("an operator of your provider has assigned an invoice issuer to one of your customers");
   return (
     <>
       <Select
         clearable
-        label="Invoice issuer"
-        placeholder="No invoices"
+        label={t("Invoice issuer")}
+        placeholder={t("No invoices")}
         description={
           options.length > 0
-            ? "The company that sends the monthly invoice. Without an issuer, the customer gets no invoices."
-            : `The customer gets no invoices until ${missing}.`
+            ? t("The company that sends the monthly invoice. Without an issuer, the customer gets no invoices.")
+            : t("The customer gets no invoices until {missing}.", { missing })
         }
         data={options}
         error={error}

@@ -3,7 +3,8 @@
 import { Button, SimpleGrid } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, isProvider, useGet, useSession, useTenant } from "../../api";
-import { Loaded, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, plural, tenantPath } from "../../kit";
+import { rich, t } from "../../i18n";
+import { Loaded, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, tenantPath } from "../../kit";
 import { InvoiceTable } from "../InvoiceTable";
 import { type Customer, balanceTone, useManages } from "../account";
 import { StandingBadge, useStanding } from "../standing/StandingBadge";
@@ -39,24 +40,31 @@ function Figures({ customer, account }: { customer: Customer; account?: Account 
   const { name = "", currency, calls, registrations } = customer;
   const money = (amount?: string) => formatAmount(amount, currency);
   const terms = [
-    Number(account?.credit_limit) > 0 && `Credit limit ${money(account?.credit_limit)}`,
-    Number(account?.reserved) > 0 && `${money(account?.reserved)} reserved for live calls`,
+    Number(account?.credit_limit) > 0 && t("Credit limit {amount}", { amount: money(account?.credit_limit) }),
+    Number(account?.reserved) > 0 && t("{amount} reserved for live calls", { amount: money(account?.reserved) }),
   ];
   const tone = account && balanceTone(account, customer);
   return (
     <StatGrid>
       {customer.account && (
         <>
-          <Stat label="Balance" value={money(account?.balance)} tone={tone} hint={terms.filter(Boolean).join(" · ")} />
-          <Stat label="Spent today" value={money(account?.spent_today)} />
-          <Stat label="Spent this month" value={money(account?.spent_this_month)} />
+          <Stat
+            label={t("Balance")}
+            value={money(account?.balance)}
+            tone={tone}
+            hint={terms.filter(Boolean).join(" · ")}
+          />
+          <Stat label={t("Spent today")} value={money(account?.spent_today)} />
+          <Stat label={t("Spent this month")} value={money(account?.spent_this_month)} />
         </>
       )}
       <Stat
-        label="Live calls"
+        label={t("Live calls")}
         value={calls}
         hint={
-          <TextLink href={tenantPath(name, "registrations")}>{plural(registrations ?? 0, "registered phone")}</TextLink>
+          <TextLink href={tenantPath(name, "registrations")}>
+            {t("{count, plural, one {# registered phone} other {# registered phones}}", { count: registrations ?? 0 })}
+          </TextLink>
         }
       />
     </StatGrid>
@@ -67,13 +75,16 @@ function WhyNoInvoice({ customer: { name = "", account, timezone } }: { customer
   const manages = useManages(name);
   if (account?.invoices) {
     const zone = timezone?.replaceAll("_", " ");
-    return `The first invoice is issued when this month has ended (${zone} time), if the month has charges.`;
+    return t("The first invoice is issued when this month has ended ({zone} time), if the month has charges.", {
+      zone,
+    });
   }
-  if (!manages) return "Invoices are turned off for this account. Your provider can turn them on.";
+  if (!manages) return t("Invoices are turned off for this account. Your provider can turn them on.");
   return (
     <>
-      This customer gets no invoices until you{" "}
-      <TextLink href={tenantPath(name, "settings")}>choose an invoice issuer</TextLink>.
+      {rich("This customer gets no invoices until you <link>choose an invoice issuer</link>.", {
+        link: (text) => <TextLink href={tenantPath(name, "settings")}>{text}</TextLink>,
+      })}
     </>
   );
 }
@@ -101,10 +112,10 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
       <Notices customer={customer} account={account} />
       <PageTabs
         tabs={[
-          { value: "overview", label: "Overview", content: overview },
-          !!customer.account && { value: "ledger", label: "Ledger", content: <Ledger {...{ tenant, currency }} /> },
-          { value: "invoices", label: "Invoices", content: invoices },
-          { value: "shares", label: "Shares", content: <Shares tenant={tenant} /> },
+          { value: "overview", label: t("Overview"), content: overview },
+          !!customer.account && { value: "ledger", label: t("Ledger"), content: <Ledger {...{ tenant, currency }} /> },
+          { value: "invoices", label: t("Invoices"), content: invoices },
+          { value: "shares", label: t("Shares"), content: <Shares tenant={tenant} /> },
         ]}
       />
     </>
@@ -122,14 +133,14 @@ export default function CustomerPage() {
   const facts = [
     domain,
     timezone?.replaceAll("_", " "),
-    session.role === "operator" && reseller && `Resold by ${reseller}`,
+    session.role === "operator" && reseller && t("Resold by {reseller}", { reseller }),
   ];
   return (
     <Page
       title={tenant}
       badge={standing !== "active" && <StandingBadge standing={standing} />}
       description={facts.filter(Boolean).join(" · ")}
-      breadcrumbs={isProvider(session) ? [{ label: "Customers", href: "/customers" }] : undefined}
+      breadcrumbs={isProvider(session) ? [{ label: t("Customers"), href: "/customers" }] : undefined}
       actions={manages && account && <EntryButtons tenant={tenant} currency={account.currency} />}
     >
       <Loaded query={customer}>{(data) => <Content customer={data} account={account} />}</Loaded>

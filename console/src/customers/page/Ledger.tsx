@@ -4,24 +4,25 @@ import { Button, Text } from "@mantine/core";
 import { ReceiptText } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, useSession } from "../../api";
+import { t } from "../../i18n";
 import { DataTable, TextLink, formatAmount, formatDateTime, formatMoney, humanize, tenantPath } from "../../kit";
 import { RerateDialog } from "./RerateDialog";
 
 type Entry = Schemas["LedgerEntryView"];
 
 const KINDS = [
-  { value: "top_up", label: "Top-up" },
-  { value: "call", label: "Call" },
+  { value: "top_up", label: t("Top-up") },
+  { value: "call", label: t("Call") },
   { value: "sms", label: "SMS" },
-  { value: "refund", label: "Refund" },
-  { value: "adjustment", label: "Adjustment" },
-  { value: "invoice", label: "Monthly fees" },
-  { value: "order", label: "Order" },
-  { value: "tax", label: "Tax" },
-  { value: "rounding", label: "Rounding" },
-  { value: "credit_note", label: "Credit note" },
-  { value: "payment_reversal", label: "Payment reversal" },
-  { value: "opening", label: "Opening credit" },
+  { value: "refund", label: t("Refund") },
+  { value: "adjustment", label: t("Adjustment") },
+  { value: "invoice", label: t("Monthly fees") },
+  { value: "order", label: t("Order") },
+  { value: "tax", label: t("Tax") },
+  { value: "rounding", label: t("Rounding") },
+  { value: "credit_note", label: t("Credit note") },
+  { value: "payment_reversal", label: t("Payment reversal") },
+  { value: "opening", label: t("Opening credit") },
 ];
 
 /** Calls cost fractions of a cent, and the rounding of an invoice evens those out. */
@@ -31,14 +32,14 @@ const amountOf = ({ kind, amount }: Entry, currency: string) =>
 function authorOf({ author }: Entry): string {
   const [, kind, name = ""] = /^(\w+):(.*)$/.exec(author) ?? [];
   if (kind === "user") return name;
-  return kind === "token" ? `API token ${name}` : "Automatic";
+  return kind === "token" ? t("API token {name}", { name }) : t("Automatic");
 }
 
 function Details({ tenant, entry: { reason, cdr } }: { tenant: string; entry: Entry }) {
   return (
     <>
       {reason && `${reason} `}
-      {cdr && <TextLink href={tenantPath(tenant, "calls", cdr.split("-")[0])}>Show call</TextLink>}
+      {cdr && <TextLink href={tenantPath(tenant, "calls", cdr.split("-")[0])}>{t("Show call")}</TextLink>}
     </>
   );
 }
@@ -48,7 +49,7 @@ function RerateButton(props: { tenant: string; currency: string }) {
   return (
     <>
       <Button variant="default" onClick={() => setOpen(true)}>
-        Re-rate calls
+        {t("Re-rate calls")}
       </Button>
       {isOpen && <RerateDialog {...props} onClose={() => setOpen(false)} />}
     </>
@@ -67,26 +68,26 @@ export function Ledger({ tenant, currency }: { tenant: string; currency: string 
     <DataTable
       id="ledger"
       list="/v1/tenants/{tenant}/ledger"
-      label="Ledger"
-      search="Reason or author"
-      filters={[{ field: "kind", label: "Type", options: KINDS }]}
+      label={t("Ledger")}
+      search={t("Reason or author")}
+      filters={[{ field: "kind", label: t("Type"), options: KINDS }]}
       toolbar={isOperator && <RerateButton tenant={tenant} currency={currency} />}
       rowKey={(entry) => entry.id}
       columns={[
-        { header: "Time", cell: (entry) => formatDateTime(entry.time) },
-        { header: "Type", cell: ({ kind }) => KINDS.find(({ value }) => value === kind)?.label ?? humanize(kind) },
+        { header: t("Time"), cell: (entry) => formatDateTime(entry.time) },
+        { header: t("Type"), cell: ({ kind }) => KINDS.find(({ value }) => value === kind)?.label ?? humanize(kind) },
         {
-          header: "Details",
+          header: t("Details"),
           cell: (entry) => (entry.reason || entry.cdr) && <Details tenant={tenant} entry={entry} />,
         },
         { header: "By", secondary: true, cell: authorOf },
-        { header: "Amount", align: "right", cell: amount },
-        { header: "Balance", align: "right", cell: (entry) => formatAmount(entry.balance, currency) },
+        { header: t("Amount"), align: "right", cell: amount },
+        { header: t("Balance"), align: "right", cell: (entry) => formatAmount(entry.balance, currency) },
       ]}
       empty={{
         icon: ReceiptText,
-        title: "No entries yet",
-        description: "Each charge, top-up and refund appears here.",
+        title: t("No entries yet"),
+        description: t("Each charge, top-up and refund appears here."),
       }}
     />
   );

@@ -5,6 +5,7 @@ import { TriangleAlert } from "lucide-react";
 import { type Schemas, errorText, useAll, useGet } from "../../api";
 import { EmergencyNotices } from "../../emergency/Notices";
 import { useEmergency, useReferenceWarnings } from "../../emergency/queries";
+import { t } from "../../i18n";
 import { Section, SimpleTable, TextLink, tenantPath } from "../../kit";
 import { type Customer, balanceTone, useManages } from "../account";
 import { BLOCK_COLUMNS } from "../blocks";
@@ -15,8 +16,8 @@ const inWords = (warning: string, tenant: string) =>
 
 function TopUpAdvice({ tenant }: { tenant: string }) {
   const settings = useGet("/v1/tenants/{tenant}/payment-settings", { path: { tenant }, live: false }).data;
-  if (!settings?.available) return "Ask your provider for a top-up.";
-  return <TextLink href={tenantPath(tenant, "billing")}>Top up by card</TextLink>;
+  if (!settings?.available) return t("Ask your provider for a top-up.");
+  return <TextLink href={tenantPath(tenant, "billing")}>{t("Top up by card")}</TextLink>;
 }
 
 export function Notices({ customer, account }: { customer: Customer; account?: Schemas["AccountView"] }) {
@@ -31,13 +32,13 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
     <>
       {emergency && <EmergencyNotices view={emergency} isLinked />}
       {tone && (
-        <Alert color="yellow" role="status" icon={icon} title={tone === "bad" ? "No credit" : "Low balance"}>
-          {tone === "bad" ? "Paid calls are refused." : "Paid calls stop when the credit runs out."}{" "}
-          {manages ? "Top up the account." : <TopUpAdvice tenant={tenant} />}
+        <Alert color="yellow" role="status" icon={icon} title={tone === "bad" ? t("No credit") : t("Low balance")}>
+          {tone === "bad" ? t("Paid calls are refused.") : t("Paid calls stop when the credit runs out.")}{" "}
+          {manages ? t("Top up the account.") : <TopUpAdvice tenant={tenant} />}
         </Alert>
       )}
       {warnings.length > 0 && (
-        <Alert color="yellow" role="status" icon={icon} title="Some settings name numbers that do not exist">
+        <Alert color="yellow" role="status" icon={icon} title={t("Some settings name numbers that do not exist")}>
           <List size="sm" mah={160} style={{ overflowY: "auto" }} tabIndex={0}>
             {warnings.map((warning) => (
               <List.Item key={warning}>{inWords(warning, tenant)}</List.Item>
@@ -46,8 +47,16 @@ export function Notices({ customer, account }: { customer: Customer; account?: S
         </Alert>
       )}
       {blocks.length > 0 && (
-        <Section title="Fraud blocks" description="These extensions can call only colleagues and emergency numbers.">
-          <SimpleTable label="Fraud blocks" rows={blocks} rowKey={(block) => block.extension} columns={BLOCK_COLUMNS} />
+        <Section
+          title={t("Fraud blocks")}
+          description={t("These extensions can call only colleagues and emergency numbers.")}
+        >
+          <SimpleTable
+            label={t("Fraud blocks")}
+            rows={blocks}
+            rowKey={(block) => block.extension}
+            columns={BLOCK_COLUMNS}
+          />
         </Section>
       )}
     </>

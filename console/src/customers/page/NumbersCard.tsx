@@ -1,14 +1,15 @@
 import { Button, Text } from "@mantine/core";
 import { Link } from "wouter";
 import { type Schemas, useGet } from "../../api";
-import { Loaded, Section, SimpleTable, formatPhone, plural, tenantPath } from "../../kit";
+import { t } from "../../i18n";
+import { Loaded, Section, SimpleTable, formatPhone, tenantPath } from "../../kit";
 
 const SHOWN = 5;
 const TARGETS: Record<string, string> = {
-  extension: "Extension",
-  flow: "Call flow",
-  queue: "Queue",
-  room: "Conference",
+  extension: t("Extension"),
+  flow: t("Call flow"),
+  queue: t("Queue"),
+  room: t("Conference"),
 };
 
 const targetOf = ({ to }: Schemas["Number"]) =>
@@ -19,27 +20,31 @@ export function NumbersCard({ tenant }: { tenant: string }) {
   const dids = useGet("/v1/tenants/{tenant}/numbers", { path: { tenant }, query: { q: "+", limit: SHOWN } });
   const manage = (
     <Button component={Link} href={tenantPath(tenant, "numbers")} size="xs" variant="default">
-      Manage numbers
+      {t("Manage numbers")}
     </Button>
   );
   const total = dids.data?.total;
   return (
-    <Section title="Phone numbers" description={total ? plural(total, "DID") : undefined} actions={manage}>
+    <Section
+      title={t("Phone numbers")}
+      description={total ? t("{count, plural, one {# DID} other {# DIDs}}", { count: total }) : undefined}
+      actions={manage}
+    >
       <Loaded query={dids}>
         {({ items }) =>
           items.length === 0 ? (
             <Text size="sm" c="dimmed">
-              There is no DID yet. Without one, nobody can call in, and many carriers reject outbound calls.
+              {t("There is no DID yet. Without one, nobody can call in, and many carriers reject outbound calls.")}
             </Text>
           ) : (
             <SimpleTable
-              label="Phone numbers"
+              label={t("Phone numbers")}
               rows={items}
               rowKey={(one) => one.number}
               rowHref={(one) => tenantPath(tenant, "numbers", one.number)}
               columns={[
-                { header: "Number", cell: (one) => formatPhone(one.number) },
-                { header: "Destination", cell: targetOf },
+                { header: t("Number"), cell: (one) => formatPhone(one.number) },
+                { header: t("Destination"), cell: targetOf },
               ]}
             />
           )

@@ -4,6 +4,7 @@ import { SegmentedControl } from "@mantine/core";
 import { ChartColumn } from "lucide-react";
 import { useState } from "react";
 import { type RowOf, useAll } from "../../api";
+import { t } from "../../i18n";
 import { EmptyState, Loaded, Section, TimeChart, formatAmount, formatNumber, useNow } from "../../kit";
 import type { Customer } from "../account";
 
@@ -26,35 +27,42 @@ export function Usage({ customer: { name = "", timezone, currency, account } }: 
   const since = new Date(Date.parse(days[0] ?? "") - DAY_MS).toISOString();
   const query = { by: "day", since, timezone } as const;
   const report = useAll("/v1/tenants/{tenant}/reports/traffic", { path: { tenant: name }, query, live: false });
-  const [shown, show] = useState("Minutes");
+  const [shown, show] = useState(t("Minutes"));
   const measures: Record<string, (row: Row) => number> = {
-    Minutes: (row) => Number(row.minutes),
-    "Answered calls": (row) => row.answered,
-    ...(account && { Charges: (row: Row) => (row.currency === currency ? Number(row.revenue ?? 0) : 0) }),
+    [t("Minutes")]: (row) => Number(row.minutes),
+    [t("Answered calls")]: (row) => row.answered,
+    ...(account && { [t("Charges")]: (row: Row) => (row.currency === currency ? Number(row.revenue ?? 0) : 0) }),
   };
-  const format = (value: number) => (shown === "Charges" ? formatAmount(value, currency) : formatNumber(value));
+  const format = (value: number) => (shown === t("Charges") ? formatAmount(value, currency) : formatNumber(value));
   const sumOf = (day: string) =>
     (report.data ?? []).reduce((sum, row) => sum + (row.key === day ? (measures[shown]?.(row) ?? 0) : 0), 0);
   const values = days.map(sumOf);
   const hasCalls = report.data?.some((row) => row.answered > 0);
   return (
     <Section
-      title="Usage"
-      description={hasCalls && `${shown} in the last ${DAYS} days: ${format(values.reduce((a, b) => a + b))}`}
+      title={t("Usage")}
+      description={
+        hasCalls &&
+        t("{shown} in the last {days} days: {values}", {
+          shown,
+          days: DAYS,
+          values: format(values.reduce((a, b) => a + b)),
+        })
+      }
       actions={hasCalls && <SegmentedControl size="xs" data={Object.keys(measures)} value={shown} onChange={show} />}
     >
       <Loaded query={report}>
         {() =>
           hasCalls ? (
             <TimeChart
-              label={`${shown} per day`}
+              label={t("{shown} per day", { shown })}
               times={days.map((day) => Date.parse(`${day}T00:00`))}
               series={[{ label: shown, values, kind: "bars" }]}
               format={format}
               height={200}
             />
           ) : (
-            <EmptyState icon={ChartColumn} title={`No answered calls in the last ${DAYS} days`} />
+            <EmptyState icon={ChartColumn} title={t("No answered calls in the last {days} days", { days: DAYS })} />
           )
         }
       </Loaded>

@@ -1,34 +1,11 @@
 import { Divider } from "@mantine/core";
 import { api, useCurrent } from "../../api";
-import type { KindKey } from "../../flows/model/kind";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
 import { SwitchField, useForm } from "../../kit";
 import { CLASS_OPTIONS, type Plan, amountErrors, nameError } from "../account";
+import { FEATURES } from "../planFeatures";
 
 export const FREE_CLASSES = [...CLASS_OPTIONS, { value: "stream", label: "Audio streams" }];
-
-/** The kinds of call-flow step. */
-export const FEATURES = Object.entries({
-  voicemail: "Voicemail",
-  mailbox: "Voicemail by phone",
-  menu: "IVR menus",
-  dial: "Ring groups",
-  queue: "Queues",
-  room: "Conferences",
-  follow: "Follow-me",
-  supervise: "Call monitoring",
-  fax: "Fax",
-  schedule: "Business hours",
-  transfer: "Transfer step",
-  http: "Webhook step",
-  stream: "Voice agents and audio streams",
-  collect: "Collect digits step",
-  say: "Say step",
-  play: "Play step",
-  hold: "Hold step",
-  set: "Change setting step",
-  hangup: "Hang up step",
-} satisfies Record<KindKey, string>).map(([value, label]) => ({ value, label }));
 
 export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 

@@ -6,7 +6,8 @@ import { SetupSteps } from "../../commerce/SetupSteps";
 import { type Column, ConfirmButton, DataTable, Loaded, Page, SimpleTable, StatusBadge } from "../../kit";
 import { formatMoney, formatNumber, humanize } from "../../kit";
 import { CLASS_OPTIONS, type Plan } from "../account";
-import { FEATURES, NEW_PLAN, PlanDialog } from "./PlanDialog";
+import { FEATURES } from "../planFeatures";
+import { NEW_PLAN, PlanDialog } from "./PlanDialog";
 
 const labels = (options: { value: string; label: string }[], values: string[] = []) =>
   values.map((value) => options.find((one) => one.value === value)?.label ?? humanize(value)).join(", ");

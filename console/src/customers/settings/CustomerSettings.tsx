@@ -2,6 +2,7 @@
 
 import { Checkbox } from "@mantine/core";
 import { api, useGet, useMay, useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, Form, type FormErrors, Loaded, Page, PickerField, Section, TextField } from "../../kit";
 import { useField, useForm } from "../../kit";
 import { type Customer, amountError, useManages } from "../account";
@@ -15,7 +16,7 @@ type Values = Customer & { isDomainConfirmed?: boolean };
 
 function errorsOf({ account, dial_rules: rules, domain, isDomainConfirmed }: Values, saved: Customer): FormErrors {
   return {
-    isDomainConfirmed: domain !== saved.domain && !isDomainConfirmed && "Confirm this, or restore the domain.",
+    isDomainConfirmed: domain !== saved.domain && !isDomainConfirmed && t("Confirm this, or restore the domain."),
     ...dialRuleErrors(rules),
     ...invoiceErrors(account?.invoices),
     "account.credit_limit": amountError(account?.credit_limit),
@@ -28,7 +29,9 @@ function DomainConfirmation() {
   const { value = false, error, onChange } = useField<boolean>("isDomainConfirmed");
   return (
     <Checkbox
-      label="I understand that a new domain disconnects all phones, and that each extension needs a new SIP password."
+      label={t(
+        "I understand that a new domain disconnects all phones, and that each extension needs a new SIP password.",
+      )}
       error={error}
       aria-invalid={Boolean(error)}
       checked={value}
@@ -48,17 +51,17 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
       const body: Values = { ...values, isDomainConfirmed: undefined };
       return api.put("/v1/tenants/{tenant}", { path: { tenant }, body });
     },
-    success: "Settings saved",
+    success: t("Settings saved"),
   });
   const { domain, account, currency } = form.values;
   return (
     <Form form={form} readOnly={readOnly}>
-      <Section title="General">
-        <TextField name="domain" label="SIP domain" required />
+      <Section title={t("General")}>
+        <TextField name="domain" label={t("SIP domain")} required />
         {domain !== saved.domain && <DomainConfirmation />}
         <FieldRow>
-          <PickerField name="timezone" kind="timeZone" label="Time zone" required />
-          <PickerField name="currency" kind="currency" label="Currency" disabled={!isOperator} required />
+          <PickerField name="timezone" kind="timeZone" label={t("Time zone")} required />
+          <PickerField name="currency" kind="currency" label={t("Currency")} disabled={!isOperator} required />
         </FieldRow>
       </Section>
       <DialRulesSection {...{ form, saved, readOnly }} />
@@ -74,9 +77,9 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
 export default function CustomerSettings() {
   const [tenant, may] = [useTenant(), useMay()];
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
-  const description = useManages(tenant) ? undefined : "Only your provider can change these settings.";
+  const description = useManages(tenant) ? undefined : t("Only your provider can change these settings.");
   return (
-    <Page title="Account settings" description={description} width="narrow">
+    <Page title={t("Account settings")} description={description} width="narrow">
       <Loaded query={customer}>{(saved) => <SettingsForm tenant={tenant} saved={saved} />}</Loaded>
       {customer.data && may("DELETE /v1/tenants/{tenant}") && <DeleteCustomer tenant={tenant} />}
     </Page>

@@ -2,6 +2,7 @@
 
 import { Select, Switch } from "@mantine/core";
 import { useSession } from "../../api";
+import { t } from "../../i18n";
 import { DurationField, FieldRow, type FormState, MoneyField, MultiSelectField, NumberField } from "../../kit";
 import { PickerField, Section, SelectField } from "../../kit";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, amountErrors, useOffers } from "../account";
@@ -15,7 +16,7 @@ export interface SectionProps {
   saved: Customer;
 }
 
-const NO_LIMIT = { placeholder: "No limit" };
+const NO_LIMIT = { placeholder: t("No limit") };
 
 /** Turns an optional group of settings on or off. Turning it on again restores the saved values. */
 function GroupSwitch(
@@ -41,15 +42,15 @@ export function DialRulesSection(props: SectionProps & { readOnly: boolean }) {
   const data = COUNTRIES.map(({ region, name }) => ({ value: region, label: name }));
   return (
     <Section
-      title="Dial rules"
-      description="Without dial rules, users must dial external numbers with + and the country code."
+      title={t("Dial rules")}
+      description={t("Without dial rules, users must dial external numbers with + and the country code.")}
     >
-      <GroupSwitch {...props} name="dial_rules" label="Use dial rules" blank={{ country: "" }} />
+      <GroupSwitch {...props} name="dial_rules" label={t("Use dial rules")} blank={{ country: "" }} />
       {!readOnly && (
         <Select
           searchable
-          label="Fill in the rules of a country"
-          placeholder="Choose a country"
+          label={t("Fill in the rules of a country")}
+          placeholder={t("Choose a country")}
           data={data}
           value={null}
           onChange={fill}
@@ -66,12 +67,15 @@ export function AccountSection(props: SectionProps) {
   const isOperator = useSession().role === "operator";
   const { decks } = useOffers(currency);
   return (
-    <Section title="Account" description="The balance changes only through calls, plan fees and entries in the ledger.">
+    <Section
+      title={t("Account")}
+      description={t("The balance changes only through calls, plan fees and entries in the ledger.")}
+    >
       {(isOperator || !account) && (
         <GroupSwitch
           {...props}
           name="account"
-          label="Charge for calls"
+          label={t("Charge for calls")}
           blank={{ rate_deck: "", allow: DEFAULT_CLASSES }}
         />
       )}
@@ -79,25 +83,32 @@ export function AccountSection(props: SectionProps) {
         <>
           <PricingFields customer={values} />
           <FieldRow>
-            <MoneyField name="account.credit_limit" label="Credit limit (overdraft)" currency={currency} />
-            <MoneyField name="account.warn_below" label="Low-balance warning" currency={currency} placeholder="Off" />
+            <MoneyField name="account.credit_limit" label={t("Credit limit (overdraft)")} currency={currency} />
+            <MoneyField
+              name="account.warn_below"
+              label={t("Low-balance warning")}
+              currency={currency}
+              placeholder={t("Off")}
+            />
           </FieldRow>
           <SelectField
             clearable
             name="account.inbound_rate_deck"
-            label="Rate deck for toll-free numbers"
-            placeholder="Inbound calls are free"
+            label={t("Rate deck for toll-free numbers")}
+            placeholder={t("Inbound calls are free")}
             options={withAssigned(nameOptions(decks), [account.inbound_rate_deck])}
           />
         </>
       )}
-      {isOperator && <PickerField name="reseller" kind="tenant" label="Reseller" placeholder="Direct customer" />}
+      {isOperator && (
+        <PickerField name="reseller" kind="tenant" label={t("Reseller")} placeholder={t("Direct customer")} />
+      )}
     </Section>
   );
 }
 
 export const InvoicesSection = () => (
-  <Section title="Invoices">
+  <Section title={t("Invoices")}>
     <InvoiceFields />
   </Section>
 );
@@ -115,23 +126,32 @@ export function FraudSection({ currency }: { currency?: string }) {
   const limit = { currency, ...NO_LIMIT };
   return (
     <>
-      <Section title="Spend limits" description="Calls are refused while a limit is reached.">
-        <MultiSelectField name="account.allow" label="Allowed destinations" options={CLASS_OPTIONS} />
+      <Section title={t("Spend limits")} description={t("Calls are refused while a limit is reached.")}>
+        <MultiSelectField name="account.allow" label={t("Allowed destinations")} options={CLASS_OPTIONS} />
         <FieldRow columns={3}>
-          <MoneyField name="account.spend_limits.daily" label="Per day" {...limit} />
-          <MoneyField name="account.spend_limits.monthly" label="Per month" {...limit} />
-          <MoneyField name="account.spend_limits.extension_daily" label="Per extension and day" {...limit} />
+          <MoneyField name="account.spend_limits.daily" label={t("Per day")} {...limit} />
+          <MoneyField name="account.spend_limits.monthly" label={t("Per month")} {...limit} />
+          <MoneyField name="account.spend_limits.extension_daily" label={t("Per extension and day")} {...limit} />
         </FieldRow>
       </Section>
       <Section
-        title="Fraud detection"
-        description="An extension that reaches a threshold is blocked from outbound calls."
+        title={t("Fraud detection")}
+        description={t("An extension that reaches a threshold is blocked from outbound calls.")}
       >
         <FieldRow>
-          <NumberField name="account.guard.calls_per_minute" label="Outbound calls per minute" placeholder="30" />
-          <NumberField name="account.guard.new_countries" label="New countries per day" placeholder="10" />
-          <NumberField name="account.guard.calls_at_once" label="Concurrent outbound calls" placeholder="Off" />
-          <MoneyField name="account.guard.cost_per_hour" label="Cost per hour" currency={currency} placeholder="Off" />
+          <NumberField name="account.guard.calls_per_minute" label={t("Outbound calls per minute")} placeholder="30" />
+          <NumberField name="account.guard.new_countries" label={t("New countries per day")} placeholder="10" />
+          <NumberField
+            name="account.guard.calls_at_once"
+            label={t("Concurrent outbound calls")}
+            placeholder={t("Off")}
+          />
+          <MoneyField
+            name="account.guard.cost_per_hour"
+            label={t("Cost per hour")}
+            currency={currency}
+            placeholder={t("Off")}
+          />
         </FieldRow>
       </Section>
     </>
@@ -139,23 +159,23 @@ export function FraudSection({ currency }: { currency?: string }) {
 }
 
 export const LimitsSection = () => (
-  <Section title="Capacity" description="A call or a registration over a limit is refused.">
+  <Section title={t("Capacity")} description={t("A call or a registration over a limit is refused.")}>
     <FieldRow>
-      <NumberField name="limits.calls" label="Concurrent calls" {...NO_LIMIT} />
-      <NumberField name="limits.calls_per_second" label="New calls per second" {...NO_LIMIT} />
-      <NumberField name="limits.registrations" label="Registered phones" {...NO_LIMIT} />
-      <NumberField name="limits.storage_mb" label="Storage in MB" {...NO_LIMIT} />
-      <NumberField name="limits.sms_per_day" label="SMS parts per day" {...NO_LIMIT} />
+      <NumberField name="limits.calls" label={t("Concurrent calls")} {...NO_LIMIT} />
+      <NumberField name="limits.calls_per_second" label={t("New calls per second")} {...NO_LIMIT} />
+      <NumberField name="limits.registrations" label={t("Registered phones")} {...NO_LIMIT} />
+      <NumberField name="limits.storage_mb" label={t("Storage in MB")} {...NO_LIMIT} />
+      <NumberField name="limits.sms_per_day" label={t("SMS parts per day")} {...NO_LIMIT} />
       <NumberField
         name="limits.mails_per_day"
-        label="E-mails a day"
-        placeholder="10,000, or 200 on probation"
+        label={t("E-mails a day")}
+        placeholder={t("10,000, or 200 on probation")}
         disabled={useSession().role !== "operator"}
       />
       <NumberField
         name="limits.speech_per_day"
-        label="Speech requests a day"
-        placeholder="No limit, or 100 on probation"
+        label={t("Speech requests a day")}
+        placeholder={t("No limit, or 100 on probation")}
         disabled={useSession().role !== "operator"}
       />
     </FieldRow>
@@ -164,13 +184,13 @@ export const LimitsSection = () => (
 
 export function RecordingSection(props: SectionProps) {
   return (
-    <Section title="Call recording">
-      <GroupSwitch {...props} name="recording" label="Allow call recording" blank={{}} />
+    <Section title={t("Call recording")}>
+      <GroupSwitch {...props} name="recording" label={t("Allow call recording")} blank={{}} />
       {props.form.values.recording && (
         <FieldRow columns={3}>
-          <NumberField name="recording.at_once" label="Concurrent recordings" {...NO_LIMIT} />
-          <NumberField name="recording.minutes_monthly" label="Minutes per 30 days" {...NO_LIMIT} />
-          <DurationField name="recording.keep" label="Delete after" placeholder="Never" />
+          <NumberField name="recording.at_once" label={t("Concurrent recordings")} {...NO_LIMIT} />
+          <NumberField name="recording.minutes_monthly" label={t("Minutes per 30 days")} {...NO_LIMIT} />
+          <DurationField name="recording.keep" label={t("Delete after")} placeholder={t("Never")} />
         </FieldRow>
       )}
     </Section>

@@ -2,6 +2,8 @@
 
 import { Alert } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
+import { t } from "../../i18n";
+import { apiWord } from "../../i18n/apiWords";
 import { TextLink, formatAmount, formatDate, tenantPath } from "../../kit";
 import { EFFECTS, FROZEN, type StandingView } from "./StandingBadge";
 
@@ -9,14 +11,18 @@ function Cause({ tenant, view: { hold, dunning } }: { tenant: string; view: Stan
   const isDunned = dunning === "restrict" || dunning === "suspend";
   return (
     <>
-      {hold && <div>{hold.reason ? `Reason: ${hold.reason}` : "Only the provider can lift this."}</div>}
-      {isDunned && (
+      {hold && (
         <div>
-          An invoice is overdue. {!hold && "Its payment restores the service at once. "}
-          <TextLink href={tenantPath(tenant, "billing")}>Go to billing</TextLink>
+          {hold.reason ? t("Reason: {reason}", { reason: hold.reason }) : t("Only the provider can lift this.")}
         </div>
       )}
-      {!hold && !isDunned && <div>The cause lies with the provider's own account.</div>}
+      {isDunned && (
+        <div>
+          {t("An invoice is overdue.")} {!hold && `${t("Its payment restores the service at once.")} `}
+          <TextLink href={tenantPath(tenant, "billing")}>{t("Go to billing")}</TextLink>
+        </div>
+      )}
+      {!hold && !isDunned && <div>{t("The cause lies with the provider's own account.")}</div>}
     </>
   );
 }
@@ -26,7 +32,12 @@ export function StandingNotice({ tenant, view }: { tenant: string; view: Standin
   const icon = <TriangleAlert size={18} />;
   if (standing !== "active") {
     return (
-      <Alert color="yellow" role="status" icon={icon} title={`The account is ${standing}`}>
+      <Alert
+        color="yellow"
+        role="status"
+        icon={icon}
+        title={t("The account is {standing}", { standing: apiWord(standing) })}
+      >
         {EFFECTS[standing]} {frozen && FROZEN}
         <Cause tenant={tenant} view={view} />
       </Alert>
@@ -35,21 +46,26 @@ export function StandingNotice({ tenant, view }: { tenant: string; view: Standin
   return (
     <>
       {freeze && (
-        <Alert color="yellow" role="status" icon={icon} title="The account is frozen">
-          {FROZEN} {freeze.reason && `Reason: ${freeze.reason}`}
+        <Alert color="yellow" role="status" icon={icon} title={t("The account is frozen")}>
+          {FROZEN} {freeze.reason && t("Reason: {reason}", { reason: freeze.reason })}
         </Alert>
       )}
       {dunning && (
-        <Alert color="yellow" role="status" icon={icon} title="An invoice is overdue">
-          Calls may be restricted unless it is paid.{" "}
-          <TextLink href={tenantPath(tenant, "billing")}>Go to billing</TextLink>
+        <Alert color="yellow" role="status" icon={icon} title={t("An invoice is overdue")}>
+          {t("Calls may be restricted unless it is paid.")}{" "}
+          <TextLink href={tenantPath(tenant, "billing")}>{t("Go to billing")}</TextLink>
         </Alert>
       )}
       {probation && (
-        <Alert role="status" icon={<Info size={18} />} title="New accounts have limits">
-          Until {probation.until ? formatDate(probation.until) : "the provider lifts the limits"}, this account can make
-          only domestic calls, for up to {formatAmount(probation.daily_spend, probation.currency)} a day. Voicemail
-          and faxes go by e-mail only to users who have accepted an invitation.
+        <Alert role="status" icon={<Info size={18} />} title={t("New accounts have limits")}>
+          {t(
+            "Until {date}, this account can make only domestic calls, for up to {amount} a day. Voicemail " +
+              "and faxes go by e-mail only to users who have accepted an invitation.",
+            {
+              date: probation.until ? formatDate(probation.until) : t("the provider lifts the limits"),
+              amount: formatAmount(probation.daily_spend, probation.currency),
+            },
+          )}
         </Alert>
       )}
     </>

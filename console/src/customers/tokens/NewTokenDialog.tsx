@@ -3,27 +3,32 @@
 import { Button, Code, Modal, Stack, Text } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, type Schemas, activeNode, api } from "../../api";
+import { t, verbatim } from "../../i18n";
 import { CopyField, FormDialog, PickerField, SelectField, TextField, toSlug, useForm } from "../../kit";
 
 const ACCESS = [
-  { value: "tenant_admin", label: "Administrator: change the whole phone system" },
-  { value: "supervisor", label: "Supervisor: see calls and queues" },
-  { value: "user", label: "User: one extension's calls and voicemail" },
+  { value: "tenant_admin", label: t("Administrator: change the whole phone system") },
+  { value: "supervisor", label: t("Supervisor: see calls and queues") },
+  { value: "user", label: t("User: one extension's calls and voicemail") },
 ];
 
 function Secret({ tenant, token, onClose }: { tenant: string; token: string; onClose: () => void }) {
   const url = `${activeNode() || location.origin}/v1/tenants/${tenant}/cdrs`;
   const example = `curl -H "Authorization: Bearer $TOKEN" \\\n  ${url}`;
   return (
-    <Modal opened size="lg" title="Copy your API token" onClose={onClose} closeOnClickOutside={false}>
+    <Modal opened size="lg" title={t("Copy your API token")} onClose={onClose} closeOnClickOutside={false}>
       <Stack>
-        <CopyField label="API token" description="It is shown only now. Store it like a password." value={token} />
-        <Text size="sm">A program sends the token with each request:</Text>
+        <CopyField
+          label={t("API token")}
+          description={t("It is shown only now. Store it like a password.")}
+          value={token}
+        />
+        <Text size="sm">{t("A program sends the token with each request:")}</Text>
         <Code block style={{ whiteSpace: "pre-wrap", overflowWrap: "anywhere" }}>
           {example}
         </Code>
         <Button ml="auto" onClick={onClose}>
-          Done
+          {t("Done")}
         </Button>
       </Stack>
     </Modal>
@@ -45,24 +50,24 @@ export function NewTokenDialog({ tenant, onClose }: { tenant: string; onClose: (
   const form = useForm<Schemas["TokenBody"], Schemas["NewTokenView"]>({
     initial: { role: "tenant_admin" },
     validate: ({ id }) => ({
-      id: !/^[a-z0-9-]+$/.test(toSlug(id)) && "Use letters without accents, digits and hyphens.",
+      id: !/^[a-z0-9-]+$/.test(toSlug(id)) && t("Use letters without accents, digits and hyphens."),
     }),
     onSubmit: (values) => create(tenant, { ...values, id: toSlug(values.id) }),
     onSuccess: (created) => setToken(created.token),
   });
   if (token) return <Secret tenant={tenant} token={token} onClose={onClose} />;
   return (
-    <FormDialog form={form} title="Add API token" submitLabel="Create token" onClose={onClose}>
+    <FormDialog form={form} title={t("Add API token")} submitLabel={t("Create token")} onClose={onClose}>
       <TextField
         name="id"
-        label="Name"
-        description="The audit log shows it."
-        placeholder="crm-sync"
+        label={t("Name")}
+        description={t("The audit log shows it.")}
+        placeholder={verbatim("crm-sync")}
         required
         data-autofocus
       />
-      <SelectField name="role" label="Access" options={ACCESS} required />
-      {form.values.role === "user" && <PickerField name="extension" kind="extension" label="Extension" required />}
+      <SelectField name="role" label={t("Access")} options={ACCESS} required />
+      {form.values.role === "user" && <PickerField name="extension" kind="extension" label={t("Extension")} required />}
     </FormDialog>
   );
 }

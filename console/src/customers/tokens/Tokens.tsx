@@ -4,12 +4,13 @@ import { Button } from "@mantine/core";
 import { KeyRound, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, useIsFrozen, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, DataTable, Page, ROLE_LABELS, formatDate } from "../../kit";
 import { NewTokenDialog } from "./NewTokenDialog";
 
 function accessOf({ provisioning, role, user, extension }: Schemas["TokenView"]): string {
-  if (provisioning) return "Phone provisioning only";
-  const owner = user ?? (extension && `extension ${extension}`);
+  if (provisioning) return t("Phone provisioning only");
+  const owner = user ?? (extension && t("extension {extension}", { extension }));
   return owner ? `${ROLE_LABELS[role]}, ${owner}` : ROLE_LABELS[role];
 }
 
@@ -17,12 +18,12 @@ function Revoke({ tenant, id }: { tenant: string; id: string }) {
   return (
     <ConfirmButton
       size="xs"
-      title={`Revoke the token ${id}?`}
-      message="Programs and phones that use the token lose access at once."
-      success="Token revoked"
+      title={t("Revoke the token {id}?", { id })}
+      message={t("Programs and phones that use the token lose access at once.")}
+      success={t("Token revoked")}
       onConfirm={() => api.delete("/v1/tenants/{tenant}/tokens/{id}", { path: { tenant, id } })}
     >
-      Revoke
+      {t("Revoke")}
     </ConfirmButton>
   );
 }
@@ -34,33 +35,41 @@ export default function Tokens() {
   const actions = (
     <>
       <Button component="a" href="/v1/docs" target="_blank" variant="default">
-        API reference
+        {t("API reference")}
       </Button>
       <Button leftSection={<Plus size={16} />} disabled={isFrozen} onClick={() => setOpen(true)}>
-        Add token
+        {t("Add token")}
       </Button>
     </>
   );
   return (
-    <Page title="API tokens" description={`A token lets a program use the HTTP API for ${tenant}.`} actions={actions}>
+    <Page
+      title={t("API tokens")}
+      description={t("A token lets a program use the HTTP API for {tenant}.", { tenant })}
+      actions={actions}
+    >
       <DataTable
         list="/v1/tenants/{tenant}/tokens"
-        label="API tokens"
-        search="Name"
+        label={t("API tokens")}
+        search={t("Name")}
         defaultSort="-created"
         rowKey={(token) => token.id}
         columns={[
-          { header: "Name", sort: "id", cell: (token) => token.id },
-          { header: "Access", sort: "role", cell: accessOf },
-          { header: "Created", sort: "created", cell: (token) => formatDate(token.created) },
-          { header: "Created by", secondary: true, cell: (token) => token.creator },
-          { header: "Expires", secondary: true, cell: (token) => (token.until ? formatDate(token.until) : "Never") },
+          { header: t("Name"), sort: "id", cell: (token) => token.id },
+          { header: t("Access"), sort: "role", cell: accessOf },
+          { header: t("Created"), sort: "created", cell: (token) => formatDate(token.created) },
+          { header: t("Created by"), secondary: true, cell: (token) => token.creator },
+          {
+            header: t("Expires"),
+            secondary: true,
+            cell: (token) => (token.until ? formatDate(token.until) : t("Never")),
+          },
           { header: "", cell: (token) => <Revoke tenant={tenant} id={token.id} /> },
         ]}
         empty={{
           icon: KeyRound,
-          title: "No API tokens yet",
-          description: "Create one token for each program, such as a CRM, so that you can revoke them separately.",
+          title: t("No API tokens yet"),
+          description: t("Create one token for each program, such as a CRM, so that you can revoke them separately."),
         }}
       />
       {isOpen && <NewTokenDialog tenant={tenant} onClose={() => setOpen(false)} />}

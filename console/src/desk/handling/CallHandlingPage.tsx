@@ -1,6 +1,7 @@
 import { PhoneForwarded } from "lucide-react";
 import type { ReactElement } from "react";
 import { useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { EmptyState, Page, Picker, Section, useUrlState } from "../../kit";
 import { CallHandlingForm } from "../CallHandlingForm";
 import { useTenantPhone } from "../useTenantPhone";
@@ -11,11 +12,17 @@ export default function CallHandlingPage(): ReactElement {
   const isAdmin = useMay()("PUT /v1/tenants/{tenant}/extensions/{key}");
   const [chosen, choose] = useUrlState("extension", own);
   const extension = isAdmin ? chosen : own;
-  const picker = <Picker kind="extension" label="Extension" value={chosen} onChange={(next) => choose(next ?? null)} />;
+  const picker = (
+    <Picker kind="extension" label={t("Extension")} value={chosen} onChange={(next) => choose(next ?? null)} />
+  );
   return (
     <Page
-      title="Call handling"
-      description={`What happens to calls for ${extension ? `extension ${extension}` : "an extension"}.`}
+      title={t("Call handling")}
+      description={
+        extension
+          ? t("What happens to calls for extension {extension}.", { extension })
+          : t("What happens to calls for an extension.")
+      }
       width="narrow"
       actions={isAdmin && picker}
     >
@@ -25,8 +32,8 @@ export default function CallHandlingPage(): ReactElement {
         <Section>
           <EmptyState
             icon={PhoneForwarded}
-            title="Choose an extension"
-            description="Its forwarding, do not disturb and blocked callers appear here."
+            title={t("Choose an extension")}
+            description={t("Its forwarding, do not disturb and blocked callers appear here.")}
           />
         </Section>
       )}

@@ -1,5 +1,6 @@
 import { Autocomplete } from "@mantine/core";
 import type { ReactElement } from "react";
+import { t } from "../../i18n";
 import { useField } from "../../kit";
 import { usePickerOptions } from "../../kit/form/pickerSources";
 import type { ExtensionRef } from "./save";
@@ -13,16 +14,20 @@ export function ForwardField(props: ExtensionRef & { name: string; label: string
   const { options } = usePickerOptions("extension", value, tenant);
   const colleagues = options.filter((option) => option.value !== extension).map((option) => option.label);
   const change = (text: string): void =>
-    onChange(text.toLowerCase() === VOICEMAIL ? VOICEMAIL : text.split(" – ")[0] || undefined);
+    onChange(
+      [VOICEMAIL, t("Voicemail").toLowerCase()].includes(text.toLowerCase())
+        ? VOICEMAIL
+        : text.split(" – ")[0] || undefined,
+    );
   return (
     <Autocomplete
       label={label}
-      placeholder="Not forwarded"
-      data={["Voicemail", ...new Set(colleagues)]}
+      placeholder={t("Not forwarded")}
+      data={[t("Voicemail"), ...new Set(colleagues)]}
       limit={20}
       clearable
-      clearButtonProps={{ "aria-label": "Stop forwarding" }}
-      value={value === VOICEMAIL ? "Voicemail" : value}
+      clearButtonProps={{ "aria-label": t("Stop forwarding") }}
+      value={value === VOICEMAIL ? t("Voicemail") : value}
       error={error}
       onChange={change}
     />

@@ -1,6 +1,7 @@
 import { ActionIcon, Button, Group } from "@mantine/core";
 import { Plus, Trash2 } from "lucide-react";
 import type { ReactElement } from "react";
+import { t } from "../../i18n";
 import { type FormErrors, Section, TextField, useField } from "../../kit";
 import type { Values } from "./save";
 
@@ -9,8 +10,8 @@ type Rows = Values["speed_dials"];
 export function speedDialErrors(rows: Rows): FormErrors {
   const errorOf = (key = "", index: number): string | false =>
     /^\d{1,2}$/.test(key)
-      ? rows.findIndex((row) => row.key === key) < index && "This key is already in use."
-      : "Use one or two digits.";
+      ? rows.findIndex((row) => row.key === key) < index && t("This key is already in use.")
+      : t("Use one or two digits.");
   return Object.fromEntries(rows.map(({ key }, index) => [`speed_dials.${index}.key`, errorOf(key, index)]));
 }
 
@@ -29,20 +30,20 @@ export function SpeedDials(): ReactElement {
       leftSection={<Plus size={15} />}
       onClick={() => onChange([...rows, { key: firstFreeKey(rows) }])}
     >
-      Add speed dial
+      {t("Add speed dial")}
     </Button>
   );
   return (
-    <Section title="Speed dials" description="Dial *7 and the key, such as *71 for key 1." actions={add}>
+    <Section title={t("Speed dials")} description={t("Dial *7 and the key, such as *71 for key 1.")} actions={add}>
       {rows.map((row, index) => (
         <Group key={index} gap="xs" align="flex-start" wrap="nowrap">
-          <TextField name={`speed_dials.${index}.key`} label="Key" inputMode="numeric" required w={90} />
-          <TextField name={`speed_dials.${index}.number`} label="Number to dial" type="tel" required flex={1} />
+          <TextField name={`speed_dials.${index}.key`} label={t("Key")} inputMode="numeric" required w={90} />
+          <TextField name={`speed_dials.${index}.number`} label={t("Number to dial")} type="tel" required flex={1} />
           <ActionIcon
             variant="default"
             size="input-sm"
             mt={25}
-            aria-label={`Remove speed dial ${row.key ?? ""}`}
+            aria-label={t("Remove speed dial {key}", { key: row.key ?? "" })}
             onClick={() => onChange(rows.filter((other) => other !== row))}
           >
             <Trash2 size={15} />

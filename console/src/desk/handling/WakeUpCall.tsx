@@ -1,6 +1,7 @@
 import { Button, Group, Text, TextInput } from "@mantine/core";
 import { type ReactElement, useState } from "react";
 import { api, useAll, useIsFrozen } from "../../api";
+import { t } from "../../i18n";
 import { Section, formatDateTime, useAction } from "../../kit";
 import type { ExtensionRef } from "./save";
 
@@ -22,23 +23,31 @@ export function WakeUpCall({ tenant, extension }: ExtensionRef): ReactElement {
   const scheduled = useAll("/v1/tenants/{tenant}/appointments", { path: { tenant } });
   const current = scheduled.data?.find(({ id }) => id === path.id);
   const set = useAction(() => api.put(SCHEDULED_CALL, { path, body: { calls: extension, at: nextOccurrence(time) } }));
-  const cancel = useAction(() => api.delete(SCHEDULED_CALL, { path }), { success: "Wake-up call cancelled" });
+  const cancel = useAction(() => api.delete(SCHEDULED_CALL, { path }), { success: t("Wake-up call cancelled") });
   return (
-    <Section title="Wake-up call" description="The call rings up to three times, five minutes apart, even during DND.">
+    <Section
+      title={t("Wake-up call")}
+      description={t("The call rings up to three times, five minutes apart, even during DND.")}
+    >
       <Group gap="xs" align="flex-end">
-        <TextInput type="time" label="Time" value={time} onChange={(event) => setTime(event.currentTarget.value)} />
+        <TextInput
+          type="time"
+          label={t("Time")}
+          value={time}
+          onChange={(event) => setTime(event.currentTarget.value)}
+        />
         <Button variant="default" disabled={!time || isFrozen} loading={set.isPending} onClick={() => set.run()}>
-          Set wake-up call
+          {t("Set wake-up call")}
         </Button>
         {current && !isFrozen && (
           <Button variant="default" loading={cancel.isPending} onClick={() => cancel.run()}>
-            Cancel wake-up call
+            {t("Cancel wake-up call")}
           </Button>
         )}
       </Group>
       {current && (
         <Text size="sm" role="status">
-          The wake-up call is set for {formatDateTime(current.at)}.
+          {t("The wake-up call is set for {time}.", { time: formatDateTime(current.at) })}
         </Text>
       )}
     </Section>

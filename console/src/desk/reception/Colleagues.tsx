@@ -3,6 +3,7 @@ import { useDebouncedValue } from "@mantine/hooks";
 import { Search, SearchX, Users } from "lucide-react";
 import { type ReactElement, useState } from "react";
 import { type Schemas, useAll, useGet } from "../../api";
+import { t } from "../../i18n";
 import { EmptyState, Loaded, Section, type Tone, formatNumber, useUrlState } from "../../kit";
 import classes from "../desk.module.css";
 import { useTenantPhone } from "../useTenantPhone";
@@ -19,27 +20,32 @@ const VOICEMAIL_CODE = "*99";
 
 /** `talks` is true on a call, false while ringing, and undefined when idle. */
 function statusOf(extension: Extension, talks?: boolean): { label: string; tone: Tone } {
-  if (talks !== undefined) return talks ? { label: "On a call", tone: "bad" } : { label: "Ringing", tone: "warning" };
-  if (extension.do_not_disturb || extension.busy_until) return { label: "Do not disturb", tone: "bad" };
-  if (extension.forward?.always) return { label: "Forwarded", tone: "info" };
-  return extension.registrations ? { label: "Available", tone: "good" } : { label: "Offline", tone: "neutral" };
+  if (talks !== undefined)
+    return talks ? { label: t("On a call"), tone: "bad" } : { label: t("Ringing"), tone: "warning" };
+  if (extension.do_not_disturb || extension.busy_until) return { label: t("Do not disturb"), tone: "bad" };
+  if (extension.forward?.always) return { label: t("Forwarded"), tone: "info" };
+  return extension.registrations ? { label: t("Available"), tone: "good" } : { label: t("Offline"), tone: "neutral" };
 }
 
 function Colleague(props: { tenant: string; extension: Extension; talks?: boolean }): ReactElement {
   const { tenant, extension, talks } = props;
   const { number = "", name } = extension;
   const phone = useTenantPhone(tenant);
-  const tile = { title: name || `Extension ${number}`, subtitle: number, status: statusOf(extension, talks) };
+  const tile = {
+    title: name || t("Extension {number}", { number }),
+    subtitle: number,
+    status: statusOf(extension, talks),
+  };
   if (!phone) return <Tile {...tile} />;
-  if (phone.extension === number) return <Tile {...tile} subtitle={`${number} (you)`} />;
+  if (phone.extension === number) return <Tile {...tile} subtitle={t("{number} (you)", { number })} />;
   if (phone.phase === "connected") {
     return (
       <Tile {...tile} onDropCall={() => phone.transfer(number)}>
         <Button size="xs" px={8} variant="light" onClick={() => phone.transfer(number)}>
-          Transfer
+          {t("Transfer")}
         </Button>
         <Button size="xs" px={8} variant="default" onClick={() => phone.transfer(VOICEMAIL_CODE + number)}>
-          To voicemail
+          {t("To voicemail")}
         </Button>
       </Tile>
     );
@@ -48,11 +54,11 @@ function Colleague(props: { tenant: string; extension: Extension; talks?: boolea
   return (
     <Tile {...tile}>
       <Button size="xs" variant="default" disabled={isBusy} onClick={() => phone.dial(number)}>
-        Call
+        {t("Call|verb")}
       </Button>
       {talks === false && !isBusy && (
         <Button size="xs" variant="light" onClick={() => phone.dial(PICKUP_CODE + number)}>
-          Pick up
+          {t("Pick up")}
         </Button>
       )}
     </Tile>
@@ -70,18 +76,18 @@ export function Colleagues({ tenant }: { tenant: string }): ReactElement {
   const searchBox = (
     <TextInput
       type="search"
-      aria-label="Search colleagues"
-      placeholder="Name or extension"
+      aria-label={t("Search colleagues")}
+      placeholder={t("Name or extension")}
       leftSection={<Search size={15} />}
       value={search}
       onChange={(event) => setSearch(event.currentTarget.value)}
     />
   );
   const empty = q
-    ? { icon: SearchX, title: "No matches", description: "Try another name or extension." }
-    : { icon: Users, title: "No extensions yet", description: "Each extension appears here with its status." };
+    ? { icon: SearchX, title: t("No matches"), description: t("Try another name or extension.") }
+    : { icon: Users, title: t("No extensions yet"), description: t("Each extension appears here with its status.") };
   return (
-    <Section title="Colleagues" actions={searchBox}>
+    <Section title={t("Colleagues")} actions={searchBox}>
       <Loaded query={extensions}>
         {({ items, total, next_cursor }) => (
           <>
@@ -94,11 +100,14 @@ export function Colleagues({ tenant }: { tenant: string }): ReactElement {
             {next_cursor && (
               <Group justify="space-between">
                 <Text size="sm" c="dimmed">
-                  {formatNumber(items.length)} of {formatNumber(total)} extensions. The search covers all of them.
+                  {t("{count} of {total} extensions. The search covers all of them.", {
+                    count: formatNumber(items.length),
+                    total: formatNumber(total),
+                  })}
                 </Text>
                 {limit < LIMIT_MAX && (
                   <Button size="xs" variant="default" onClick={() => setLimit(Math.min(limit * 2, LIMIT_MAX))}>
-                    Show more
+                    {t("Show more")}
                   </Button>
                 )}
               </Group>

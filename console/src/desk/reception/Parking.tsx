@@ -1,6 +1,7 @@
 import { Button } from "@mantine/core";
 import type { ReactElement } from "react";
 import { type RowOf, useAll } from "../../api";
+import { t } from "../../i18n";
 import { ErrorAlert, Section } from "../../kit";
 import { Timer } from "../../phone/Timer";
 import classes from "../desk.module.css";
@@ -15,7 +16,7 @@ const USUAL_SLOTS = ["*51", "*52", "*53"];
 
 function Slot({ tenant, slot, parked }: { tenant: string; slot: string; parked?: ParkedCall }): ReactElement {
   const phone = useTenantPhone(tenant);
-  const title = `Slot ${slot}`;
+  const title = t("Slot {slot}", { slot });
   if (parked) {
     const subtitle = (
       <>
@@ -23,10 +24,10 @@ function Slot({ tenant, slot, parked }: { tenant: string; slot: string; parked?:
       </>
     );
     return (
-      <Tile title={title} subtitle={subtitle} status={{ label: "Parked", tone: "warning" }}>
+      <Tile title={title} subtitle={subtitle} status={{ label: t("Parked"), tone: "warning" }}>
         {phone && (
           <Button size="xs" variant="light" disabled={phone.phase !== "ready"} onClick={() => phone.dial(slot)}>
-            Retrieve
+            {t("Retrieve")}
           </Button>
         )}
       </Tile>
@@ -34,10 +35,10 @@ function Slot({ tenant, slot, parked }: { tenant: string; slot: string; parked?:
   }
   const park = phone?.phase === "connected" ? () => phone.transfer(slot) : undefined;
   return (
-    <Tile title={title} subtitle="No call" status={{ label: "Free", tone: "neutral" }} onDropCall={park}>
+    <Tile title={title} subtitle={t("No call")} status={{ label: t("Free|vacant"), tone: "neutral" }} onDropCall={park}>
       {phone && (
         <Button size="xs" variant={park ? "light" : "default"} disabled={!park} onClick={park}>
-          Park here
+          {t("Park here")}
         </Button>
       )}
     </Tile>
@@ -53,7 +54,7 @@ export function Parking({ tenant }: { tenant: string }): ReactElement {
     if (!slots.includes(`*5${next}`)) slots.push(`*5${next}`);
   }
   return (
-    <Section title="Parking" description="Any phone retrieves a parked call by dialling its slot.">
+    <Section title={t("Parking")} description={t("Any phone retrieves a parked call by dialling its slot.")}>
       {!data && <ErrorAlert error={error} />}
       <div className={classes.grid}>
         {slots.map((slot) => (

@@ -1,6 +1,7 @@
 import { Badge } from "@mantine/core";
 import type { ReactElement } from "react";
 import { useGet, useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 
 /** The number of new messages in the user's own mailbox. */
 export default function UnreadBadge(): ReactElement | null {
@@ -12,7 +13,7 @@ export default function UnreadBadge(): ReactElement | null {
   if (!extension || !data?.total) return null;
   return (
     <Badge size="sm" variant="filled" tt="none">
-      {data.total} new
+      {t("{total} new", { total: data.total })}
     </Badge>
   );
 }

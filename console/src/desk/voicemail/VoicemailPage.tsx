@@ -2,20 +2,21 @@ import { Button, Group, SegmentedControl, Text } from "@mantine/core";
 import { FileText, Voicemail } from "lucide-react";
 import type { ReactElement } from "react";
 import { useSession, useTenant } from "../../api";
+import { rich, t } from "../../i18n";
 import { AudioPlayer, DataTable, Page, StatusBadge, TextLink, tenantPath, useAction, useUrlState } from "../../kit";
-import { formatDateTime, formatDuration, formatPhone, plural } from "../../kit";
+import { formatDateTime, formatDuration, formatPhone } from "../../kit";
 import { Transcript } from "../../speech/Transcript";
 import { useTenantPhone } from "../useTenantPhone";
 import { type Message, contentUrl, describe, downloadMessage, isFax, markHeard, senderOf } from "./message";
 import { MessageActions } from "./MessageActions";
 
 const STATUS_OPTIONS = [
-  { value: "false", label: "New" },
-  { value: "true", label: "Heard" },
+  { value: "false", label: t("New") },
+  { value: "true", label: t("Heard") },
 ];
 const MAILBOXES = [
-  { value: "own", label: "My mailbox" },
-  { value: "all", label: "All mailboxes" },
+  { value: "own", label: t("My mailbox") },
+  { value: "all", label: t("All mailboxes") },
 ];
 
 function Sender({ message }: { message: Message }): ReactElement {
@@ -26,8 +27,8 @@ function Sender({ message }: { message: Message }): ReactElement {
         <Text inherit fw={message.heard ? 400 : 700}>
           {senderOf(message)}
         </Text>
-        {!message.heard && <StatusBadge tone="info">New</StatusBadge>}
-        {isFax(message) && message.gaps > 0 && <StatusBadge tone="warning">Incomplete</StatusBadge>}
+        {!message.heard && <StatusBadge tone="info">{t("New")}</StatusBadge>}
+        {isFax(message) && message.gaps > 0 && <StatusBadge tone="warning">{t("Incomplete")}</StatusBadge>}
       </Group>
       {message.name && message.from && (
         <Text size="xs" c="dimmed">
@@ -49,13 +50,15 @@ function Content({ message, isOwn }: { message: Message; isOwn: boolean }): Reac
   }
   return (
     <Button variant="default" size="xs" leftSection={<FileText size={14} />} onClick={() => open.run()}>
-      Download fax
+      {t("Download fax")}
     </Button>
   );
 }
 
 const lengthOf = (message: Message): string =>
-  isFax(message) ? plural(message.pages, "page") : formatDuration(message.seconds);
+  isFax(message)
+    ? t("{count, plural, one {# page} other {# pages}}", { count: message.pages })
+    : formatDuration(message.seconds);
 
 export default function VoicemailPage(): ReactElement {
   const tenant = useTenant();
@@ -66,36 +69,41 @@ export default function VoicemailPage(): ReactElement {
   const showsOwn = extension !== undefined && (mailbox === "own" || !canChoose);
   const description = showsOwn ? (
     <>
-      Callers reach your voicemail when you forward calls to it under{" "}
-      <TextLink href={tenantPath(tenant, "call-handling")}>Call handling</TextLink>.
+      {rich("Callers reach your voicemail when you forward calls to it under <link>Call handling</link>.", {
+        link: (text) => <TextLink href={tenantPath(tenant, "call-handling")}>{text}</TextLink>,
+      })}
     </>
   ) : (
-    "Voicemail and faxes for all extensions appear here."
+    t("Voicemail and faxes for all extensions appear here.")
   );
   return (
     <Page
-      title="Voicemail"
+      title={t("Voicemail")}
       description={
-        showsOwn ? `Voicemail and faxes for extension ${extension}.` : "Voicemail and faxes for all extensions."
+        showsOwn
+          ? t("Voicemail and faxes for extension {extension}.", { extension })
+          : t("Voicemail and faxes for all extensions.")
       }
       actions={
-        canChoose && <SegmentedControl aria-label="Mailbox" data={MAILBOXES} value={mailbox} onChange={setMailbox} />
+        canChoose && (
+          <SegmentedControl aria-label={t("Mailbox")} data={MAILBOXES} value={mailbox} onChange={setMailbox} />
+        )
       }
     >
       <DataTable
         list="/v1/tenants/{tenant}/messages"
-        label="Messages"
+        label={t("Messages")}
         rowKey={({ id }) => id}
-        search="Name, number or text"
+        search={t("Name, number or text")}
         defaultSort="-time"
         query={showsOwn ? { filter: `extension:${extension}` } : undefined}
-        filters={[{ field: "heard", label: "Status", options: STATUS_OPTIONS }]}
+        filters={[{ field: "heard", label: t("Status"), options: STATUS_OPTIONS }]}
         csv={["time", "extension", "from", "name", "seconds", "pages", "heard"]}
         columns={[
-          { header: "From", sort: "from", cell: (message) => <Sender message={message} /> },
-          !showsOwn && { header: "Mailbox", sort: "extension", cell: (message) => message.extension },
-          { header: "Received", sort: "time", secondary: true, cell: ({ time }) => formatDateTime(time) },
-          { header: "Length", sort: "seconds", secondary: true, cell: lengthOf },
+          { header: t("From"), sort: "from", cell: (message) => <Sender message={message} /> },
+          !showsOwn && { header: t("Mailbox"), sort: "extension", cell: (message) => message.extension },
+          { header: t("Received"), sort: "time", secondary: true, cell: ({ time }) => formatDateTime(time) },
+          { header: t("Length"), sort: "seconds", secondary: true, cell: lengthOf },
           {
             header: "",
             cell: (message) => (
@@ -106,7 +114,7 @@ export default function VoicemailPage(): ReactElement {
             ),
           },
         ]}
-        empty={{ icon: Voicemail, title: "No messages", description }}
+        empty={{ icon: Voicemail, title: t("No messages"), description }}
       />
     </Page>
   );

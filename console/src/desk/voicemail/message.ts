@@ -1,14 +1,17 @@
 // A mailbox holds voicemail messages and received faxes.
 
 import { type Schemas, api, apiUrl, download } from "../../api";
+import { t } from "../../i18n";
 import { formatPhone } from "../../kit";
 
 export type Message = Schemas["MessageView"];
 
 export const isFax = (message: Message): boolean => message.pages > 0;
-export const senderOf = ({ name, from }: Message): string => name || (from ? formatPhone(from) : "Anonymous");
+export const senderOf = ({ name, from }: Message): string => name || (from ? formatPhone(from) : t("Anonymous"));
 export const describe = (message: Message): string =>
-  `${isFax(message) ? "fax" : "voicemail"} from ${senderOf(message)}`;
+  isFax(message)
+    ? t("fax from {message}", { message: senderOf(message) })
+    : t("voicemail from {message}", { message: senderOf(message) });
 
 export const contentUrl = (tenant: string, { id }: Message): string =>
   apiUrl("/v1/tenants/{tenant}/messages/{id}/sound", { path: { tenant, id } });

@@ -2,6 +2,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { Headphones } from "lucide-react";
 import type { ReactElement } from "react";
 import { type Schemas, api, useSession } from "../../api";
+import { t } from "../../i18n";
 import { SimpleTable, StatusBadge, type Tone, formatDuration, formatPercent, humanize, useAction } from "../../kit";
 import { Timer } from "../../phone/Timer";
 import { useTenantPhone } from "../useTenantPhone";
@@ -10,12 +11,12 @@ import { MONITOR_CODE } from "./monitoring";
 type Agent = Schemas["AgentView"];
 
 const STATES: Record<string, { label: string; tone: Tone }> = {
-  idle: { label: "Available", tone: "good" },
-  offered: { label: "Ringing", tone: "warning" },
-  talking: { label: "On a call", tone: "bad" },
-  wrap_up: { label: "Wrap-up", tone: "info" },
-  paused: { label: "Paused", tone: "warning" },
-  away: { label: "Offline", tone: "neutral" },
+  idle: { label: t("Available"), tone: "good" },
+  offered: { label: t("Ringing"), tone: "warning" },
+  talking: { label: t("On a call"), tone: "bad" },
+  wrap_up: { label: t("Wrap-up"), tone: "info" },
+  paused: { label: t("Paused"), tone: "warning" },
+  away: { label: t("Offline"), tone: "neutral" },
 };
 
 function TwoLines({
@@ -71,12 +72,12 @@ function Actions({ tenant, agent: { extension, state } }: { tenant: string; agen
           disabled={phone.phase !== "ready"}
           onClick={() => phone.dial(MONITOR_CODE + extension)}
         >
-          Monitor
+          {t("Monitor")}
         </Button>
       )}
-      {state === "away" && button("Log in", "idle")}
-      {state !== "away" && (state === "paused" ? button("Unpause", "idle") : button("Pause", "paused"))}
-      {state !== "away" && button("Log out", "away")}
+      {state === "away" && button(t("Log in"), "idle")}
+      {state !== "away" && (state === "paused" ? button(t("Unpause"), "idle") : button(t("Pause"), "paused"))}
+      {state !== "away" && button(t("Log out"), "away")}
     </Group>
   );
 }
@@ -95,15 +96,19 @@ export function Agents({ tenant, agents, today = {} }: Props): ReactElement {
   );
   return (
     <SimpleTable
-      label="Agents"
+      label={t("Agents")}
       rows={agents}
       rowKey={({ extension }) => extension}
       columns={[
-        { header: "Agent", cell: name },
-        { header: "State", cell: (agent) => <State agent={agent} /> },
-        { header: "Answered", ...figure, cell: ({ extension }) => today[extension]?.answered },
-        { header: "Talk time", ...figure, cell: ({ extension }) => formatDuration(today[extension]?.talk_s) },
-        { header: "Occupancy", ...figure, cell: ({ extension }) => formatPercent(today[extension]?.occupancy_percent) },
+        { header: t("Agent"), cell: name },
+        { header: t("State"), cell: (agent) => <State agent={agent} /> },
+        { header: t("Answered"), ...figure, cell: ({ extension }) => today[extension]?.answered },
+        { header: t("Talk time"), ...figure, cell: ({ extension }) => formatDuration(today[extension]?.talk_s) },
+        {
+          header: t("Occupancy"),
+          ...figure,
+          cell: ({ extension }) => formatPercent(today[extension]?.occupancy_percent),
+        },
         { header: "", cell: (agent) => <Actions tenant={tenant} agent={agent} /> },
       ]}
     />

@@ -1,6 +1,7 @@
 import { Button, Group, SegmentedControl } from "@mantine/core";
 import type { ReactElement } from "react";
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, Section } from "../../kit";
 import { partyLabel } from "../../phone";
 import { useTenantPhone } from "../useTenantPhone";
@@ -20,24 +21,24 @@ export function MonitorBar({
   const name = agents.find(({ extension }) => extension === monitoring.agent)?.name ?? "";
   const agent = partyLabel({ name, number: monitoring.agent });
   return (
-    <Section title={`Monitoring ${agent}`} description={<span role="status">{monitoring.mode.hint}</span>}>
+    <Section title={t("Monitoring {agent}", { agent })} description={<span role="status">{monitoring.mode.hint}</span>}>
       <Group gap="xs">
         <SegmentedControl
-          aria-label="Monitoring mode"
+          aria-label={t("Monitoring mode")}
           data={MODES.map(({ value, label }) => ({ value, label }))}
           value={monitoring.mode.value}
           onChange={phone.sendDtmf}
         />
         <ConfirmButton
           danger={false}
-          title={`Take over the call of ${agent}?`}
-          message="The agent is disconnected, and you talk to the caller."
+          title={t("Take over the call of {agent}?", { agent })}
+          message={t("The agent is disconnected, and you talk to the caller.")}
           onConfirm={() => phone.sendDtmf(TAKE_OVER_KEY)}
         >
-          Take over
+          {t("Take over")}
         </ConfirmButton>
         <Button variant="default" onClick={phone.hangUp}>
-          Stop monitoring
+          {t("Stop monitoring")}
         </Button>
       </Group>
     </Section>

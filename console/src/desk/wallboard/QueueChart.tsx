@@ -1,15 +1,16 @@
 import { Text } from "@mantine/core";
 import type { ReactElement } from "react";
 import { type Schemas, useGet } from "../../api";
+import { t } from "../../i18n";
 import { Loaded, TimeChart, useNow } from "../../kit";
 
 const HOUR_MS = 3_600_000;
 const POLL_MS = 30_000;
 
 export const PERIODS = [
-  { value: "1", label: "24 hours" },
-  { value: "7", label: "7 days" },
-  { value: "30", label: "30 days" },
+  { value: "1", label: t("24 hours") },
+  { value: "7", label: t("7 days") },
+  { value: "30", label: t("30 days") },
 ];
 
 /** The start of each bar: the last 24 hours, or the local midnights of the last days. */
@@ -48,17 +49,21 @@ export function QueueChart({ tenant, queue, days }: { tenant: string; queue: str
       {({ hours, offered }) =>
         offered === 0 ? (
           <Text size="sm" c="dimmed">
-            No calls have entered this queue in this period.
+            {t("No calls have entered this queue in this period.")}
           </Text>
         ) : (
           <TimeChart
-            label={`Calls of the queue ${queue} per ${days === 1 ? "hour" : "day"}`}
+            label={
+              days === 1
+                ? t("Calls of the queue {queue} per hour", { queue })
+                : t("Calls of the queue {queue} per day", { queue })
+            }
             height={170}
             times={buckets}
             series={[
-              { label: "Offered", kind: "bars", color: "gray", values: totals(hours, buckets, "offered") },
-              { label: "Answered", kind: "bars", color: "teal", values: totals(hours, buckets, "answered") },
-              { label: "Abandoned", kind: "line", color: "red", values: totals(hours, buckets, "abandoned") },
+              { label: t("Offered"), kind: "bars", color: "gray", values: totals(hours, buckets, "offered") },
+              { label: t("Answered"), kind: "bars", color: "teal", values: totals(hours, buckets, "answered") },
+              { label: t("Abandoned"), kind: "line", color: "red", values: totals(hours, buckets, "abandoned") },
             ]}
           />
         )

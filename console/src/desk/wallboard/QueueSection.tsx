@@ -1,7 +1,8 @@
 import { Group, Text } from "@mantine/core";
 import type { ReactElement } from "react";
 import { type Schemas, useGet } from "../../api";
-import { Section, Stat, StatGrid, StatusBadge, formatDuration, formatPercent, plural } from "../../kit";
+import { t } from "../../i18n";
+import { Section, Stat, StatGrid, StatusBadge, formatDuration, formatPercent } from "../../kit";
 import { partyLabel } from "../../phone";
 import { Timer } from "../../phone/Timer";
 import { type Caller, callbacksOf, waitingOf } from "../liveFields";
@@ -19,10 +20,12 @@ function Callers({ title, callers }: { title: string; callers: Caller[] }): Reac
       </Text>
       {callers.slice(0, CALLERS_SHOWN).map(({ from, from_name, since }, index) => (
         <StatusBadge key={index} tone="warning">
-          {partyLabel({ name: from_name, number: from }) || "Anonymous"} · <Timer since={since} />
+          {partyLabel({ name: from_name, number: from }) || t("Anonymous")} · <Timer since={since} />
         </StatusBadge>
       ))}
-      {callers.length > CALLERS_SHOWN && <Text size="sm">and {callers.length - CALLERS_SHOWN} more</Text>}
+      {callers.length > CALLERS_SHOWN && (
+        <Text size="sm">{t("and {count} more", { count: callers.length - CALLERS_SHOWN })}</Text>
+      )}
     </Group>
   );
 }
@@ -42,18 +45,26 @@ export function QueueSection({ tenant, name, agents, today, days }: Props): Reac
   const waiting = waitingOf(queue);
   const members = agents.filter(({ queues }) => queues.includes(name));
   const available = members.filter(({ state }) => state === "idle").length;
-  const averageWait = today?.answered ? `Average wait ${formatDuration(today.answer_speed_s)}` : undefined;
+  const averageWait = today?.answered
+    ? t("Average wait {duration}", { duration: formatDuration(today.answer_speed_s) })
+    : undefined;
   return (
-    <Section title={name} description={`${available} of ${plural(members.length, "agent")} available`}>
+    <Section
+      title={name}
+      description={t("{available} of {count, plural, one {# agent} other {# agents}} available", {
+        available,
+        count: members.length,
+      })}
+    >
       <StatGrid>
-        <Stat label="Waiting" value={queue && waiting.length} tone={waiting.length > 0 ? "warning" : undefined} />
-        <Stat label="Longest wait" value={waiting[0] && <Timer since={waiting[0].since} />} />
-        <Stat label="Answered today" value={today?.answered ?? 0} hint={averageWait} />
-        <Stat label="Abandoned today" value={today?.abandoned ?? 0} />
-        <Stat label="Service level" value={formatPercent(today?.service_level_percent)} />
+        <Stat label={t("Waiting")} value={queue && waiting.length} tone={waiting.length > 0 ? "warning" : undefined} />
+        <Stat label={t("Longest wait")} value={waiting[0] && <Timer since={waiting[0].since} />} />
+        <Stat label={t("Answered today")} value={today?.answered ?? 0} hint={averageWait} />
+        <Stat label={t("Abandoned today")} value={today?.abandoned ?? 0} />
+        <Stat label={t("Service level")} value={formatPercent(today?.service_level_percent)} />
       </StatGrid>
-      <Callers title="Waiting callers" callers={waiting} />
-      <Callers title="Pending callbacks" callers={callbacksOf(queue)} />
+      <Callers title={t("Waiting callers")} callers={waiting} />
+      <Callers title={t("Pending callbacks")} callers={callbacksOf(queue)} />
       <QueueChart tenant={tenant} queue={name} days={days} />
     </Section>
   );

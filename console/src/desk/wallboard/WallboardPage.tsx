@@ -3,6 +3,7 @@ import { Headset } from "lucide-react";
 import type { ReactElement } from "react";
 import { Link } from "wouter";
 import { useAll, useGet, useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { EmptyState, Loaded, Page, Section, tenantPath, useUrlState } from "../../kit";
 import { Agents } from "./Agents";
 import { MonitorBar } from "./MonitorBar";
@@ -15,15 +16,19 @@ function NoAgents({ tenant, seesQueues }: { tenant: string; seesQueues: boolean 
   const mayCreate = useMay()("PUT /v1/tenants/{tenant}/queues/{key}");
   const action = (
     <Button component={Link} href={tenantPath(tenant, "queues")}>
-      Go to queues
+      {t("Go to queues")}
     </Button>
   );
   return (
     <Section>
       <EmptyState
         icon={Headset}
-        title={seesQueues ? "No queue has agents yet" : "You are not an agent of any queue"}
-        description={`${mayCreate ? "Add" : "An administrator adds"} agents to a queue. Their states then appear here.`}
+        title={seesQueues ? t("No queue has agents yet") : t("You are not an agent of any queue")}
+        description={
+          mayCreate
+            ? t("Add agents to a queue. Their states then appear here.")
+            : t("An administrator adds agents to a queue. Their states then appear here.")
+        }
         action={mayCreate && action}
       />
     </Section>
@@ -39,12 +44,16 @@ export default function WallboardPage(): ReactElement {
   const agents = useAll("/v1/tenants/{tenant}/agents", { path, every: POLL_MS });
   const queues = useAll("/v1/tenants/{tenant}/queues", { path, enabled: seesQueues }).data ?? [];
   const today = useGet("/v1/tenants/{tenant}/agents/figures", { path }).data;
-  const periods = <SegmentedControl aria-label="Chart period" data={PERIODS} value={period} onChange={setPeriod} />;
+  const periods = (
+    <SegmentedControl aria-label={t("Chart period")} data={PERIODS} value={period} onChange={setPeriod} />
+  );
   return (
     <Page
-      title="Wallboard"
+      title={t("Wallboard")}
       description={
-        seesQueues ? "The live state of your queues and agents." : "Your state as a queue agent, and your calls today."
+        seesQueues
+          ? t("The live state of your queues and agents.")
+          : t("Your state as a queue agent, and your calls today.")
       }
       actions={queues.length > 0 && periods}
     >
@@ -63,7 +72,7 @@ export default function WallboardPage(): ReactElement {
             {agents.length === 0 ? (
               <NoAgents tenant={tenant} seesQueues={seesQueues} />
             ) : (
-              <Section title="Agents" description="Today's figures, since midnight.">
+              <Section title={t("Agents")} description={t("Today's figures, since midnight.")}>
                 <Agents tenant={tenant} agents={agents} today={today?.agents} />
               </Section>
             )}

@@ -1,13 +1,14 @@
 // A supervisor dials `*3` and an agent's extension, and then selects the mode by DTMF.
 
+import { t } from "../../i18n";
 import type { CallState } from "../../phone";
 
 export const MONITOR_CODE = "*3";
 export const TAKE_OVER_KEY = "4";
 export const MODES = [
-  { value: "1", label: "Monitor", hint: "Nobody hears you." },
-  { value: "2", label: "Whisper", hint: "Only the agent hears you." },
-  { value: "3", label: "Barge", hint: "The agent and the caller hear you." },
+  { value: "1", label: t("Monitor"), hint: t("Nobody hears you.") },
+  { value: "2", label: t("Whisper"), hint: t("Only the agent hears you.") },
+  { value: "3", label: t("Barge"), hint: t("The agent and the caller hear you.") },
 ] as const;
 
 /** The agent and the mode of a monitoring call. Undefined for other calls, and once the supervisor has taken over. */

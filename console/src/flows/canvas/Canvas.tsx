@@ -2,10 +2,11 @@
 
 import "@xyflow/react/style.css";
 import { Menu, Text, useComputedColorScheme } from "@mantine/core";
-import { Background, ControlButton, Controls, Panel, ReactFlow, useReactFlow } from "@xyflow/react";
+import { Background, ControlButton, Controls, Panel, ReactFlow, ReactFlowProvider, useReactFlow } from "@xyflow/react";
 import type { OnConnectEnd, OnNodesChange } from "@xyflow/react";
 import { Expand, type LucideIcon, Scan, Shrink, WandSparkles } from "lucide-react";
 import { type DragEvent, type KeyboardEvent, useRef, useState } from "react";
+import { t } from "../../i18n";
 import type { Origin } from "../editor/actions";
 import { DRAGGED_KIND, PaletteDropdown } from "../editor/Palette";
 import { useEditor } from "../editor/useEditor";
@@ -38,7 +39,7 @@ interface CanvasProps {
   onExpand: () => void;
 }
 
-export function Canvas({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
+function Graph({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
   const { flow, selected, actions, isReadOnly } = useEditor();
   const { screenToFlowPosition } = useReactFlow();
   const frame = useRef<HTMLDivElement>(null);
@@ -95,7 +96,7 @@ export function Canvas({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
   return (
     <div ref={frame} className={classes.canvas}>
       <ReactFlow<CardNode, RoutedEdge>
-        aria-label="Call flow canvas"
+        aria-label={t("Call flow canvas")}
         tabIndex={-1}
         nodes={nodes}
         edges={edges}
@@ -121,13 +122,17 @@ export function Canvas({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
       >
         <Background gap={20} />
         <Controls showInteractive={false} showFitView={false}>
-          <Control label="Fit to view" icon={Scan} onClick={fit} />
-          <Control label="Tidy up" icon={WandSparkles} onClick={actions.tidy} />
-          <Control label={isExpanded ? "Collapse" : "Expand"} icon={isExpanded ? Shrink : Expand} onClick={onExpand} />
+          <Control label={t("Fit to view")} icon={Scan} onClick={fit} />
+          <Control label={t("Tidy up")} icon={WandSparkles} onClick={actions.tidy} />
+          <Control
+            label={isExpanded ? t("Collapse") : t("Expand")}
+            icon={isExpanded ? Shrink : Expand}
+            onClick={onExpand}
+          />
         </Controls>
         {Object.keys(flow.steps).length === 0 && (
           <Panel position="center-left" className={classes.hint}>
-            <Text size="sm">Drag a step here from the palette, or click it.</Text>
+            <Text size="sm">{t("Drag a step here from the palette, or click it.")}</Text>
           </Panel>
         )}
       </ReactFlow>
@@ -135,7 +140,7 @@ export function Canvas({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
         <Menu opened onClose={() => setLoose(undefined)} position="bottom-start">
           <Menu.Target>
             <button
-              aria-label="New step"
+              aria-label={t("New step")}
               className={classes.anchor}
               style={{ left: loose.pointer.x, top: loose.pointer.y }}
             />
@@ -146,3 +151,9 @@ export function Canvas({ numbers, visits, isExpanded, onExpand }: CanvasProps) {
     </div>
   );
 }
+
+export const Canvas = (props: CanvasProps) => (
+  <ReactFlowProvider>
+    <Graph {...props} />
+  </ReactFlowProvider>
+);

@@ -4,6 +4,7 @@ import { Text, ThemeIcon } from "@mantine/core";
 import { Handle, type Node, type NodeProps, Position } from "@xyflow/react";
 import { PhoneIncoming } from "lucide-react";
 import { memo } from "react";
+import { t } from "../../i18n";
 import { KindIcon } from "../editor/KindIcon";
 import { ProblemIcon } from "../editor/ProblemList";
 import { kindOf, summaryOf } from "../model/catalogue";
@@ -21,7 +22,7 @@ export type EntryNode = Node<{ numbers: string[] }, "entry">;
 function StepCardView({ id, data, selected, isConnectable }: NodeProps<StepNode>) {
   const { step, ports, problem, trace } = data;
   const kind = kindOf(step);
-  const summary = summaryOf(step) || "Not set up yet";
+  const summary = summaryOf(step) || t("Not set up yet");
   const isNamedByKind = id.replaceAll("-", " ") === kind.label.toLowerCase().replaceAll("-", " ");
   return (
     <div
@@ -79,10 +80,10 @@ export function EntryCard({ data, isConnectable }: NodeProps<EntryNode>) {
         </ThemeIcon>
         <div className={classes.words}>
           <Text size="sm" fw={600}>
-            Incoming call
+            {t("Incoming call")}
           </Text>
           <Text size="xs" c="dimmed" truncate>
-            {data.numbers.join(", ") || "No number yet"}
+            {data.numbers.join(", ") || t("No number yet")}
           </Text>
         </div>
       </div>

@@ -3,6 +3,7 @@
 import { ActionIcon } from "@mantine/core";
 import { BaseEdge, type Edge, EdgeLabelRenderer, type EdgeProps } from "@xyflow/react";
 import { X } from "lucide-react";
+import { t } from "../../i18n";
 import { useEditor } from "../editor/useEditor";
 import classes from "./canvas.module.css";
 import type { Trace } from "./Cards";
@@ -27,7 +28,7 @@ export function LinkEdge({ data, selected }: EdgeProps<RoutedEdge>) {
             size={22}
             radius="xl"
             color="red"
-            aria-label="Remove connection"
+            aria-label={t("Remove connection")}
             onClick={() => actions.connect({ step: link.source, outcome: link.outcome }, "")}
           >
             <X size={14} />

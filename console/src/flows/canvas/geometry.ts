@@ -1,5 +1,6 @@
 // The size of each card and the place of its handles. They are computed, so layout never waits for the DOM.
 
+import { t } from "../../i18n";
 import { type Flow, orderedSteps } from "../model/flow";
 import { outcomesOf } from "../model/outcomes";
 
@@ -51,7 +52,7 @@ function card(id: string, outcomes: Pick<Port, "key" | "label" | "next">[]): Car
 }
 
 export function cardsOf(flow: Flow): Card[] {
-  const entry = card(ENTRY, [{ key: ENTRY_PORT, label: "First step", next: flow.start }]);
+  const entry = card(ENTRY, [{ key: ENTRY_PORT, label: t("First step"), next: flow.start }]);
   return [entry, ...orderedSteps(flow).map(([name, step]) => card(name, outcomesOf(step)))];
 }
 

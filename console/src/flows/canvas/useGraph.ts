@@ -2,6 +2,7 @@
 
 import { type NodeHandle, Position } from "@xyflow/react";
 import { useMemo } from "react";
+import { t } from "../../i18n";
 import { useEditor } from "../editor/useEditor";
 import { kindOf } from "../model/catalogue";
 import { own } from "../model/flow";
@@ -54,16 +55,22 @@ export function useGraph({ numbers, visits, dragged, selectedLink }: GraphOption
       const { id, x, y, width, height, ports } = box;
       const node = { id, position: { x, y }, width, height, measured: { width, height }, handles: handlesOf(box) };
       const step = own(flow.steps, id);
-      if (!step) return { ...node, type: "entry", data: { numbers }, ariaLabel: "Incoming call", selectable: false };
+      if (!step) return { ...node, type: "entry", data: { numbers }, ariaLabel: t("Incoming call"), selectable: false };
       const here = problems.filter((problem) => problem.step === id);
       const data = { step, ports, problem: errorsOf(here)[0] ?? here[0], trace: traceOf(id) };
-      const ariaLabel = `Step ${id}: ${kindOf(step).label}${data.trace === "on" ? ", on the simulated path" : ""}`;
+      const ariaLabel =
+        data.trace === "on"
+          ? t("Step {id}: {label}, on the simulated path", { id, label: kindOf(step).label })
+          : t("Step {id}: {label}", { id, label: kindOf(step).label });
       return { ...node, type: "step", data, selected: id === selected, ariaLabel };
     });
     const edges = links.map((link): RoutedEdge => {
       const { id, source, target, outcome } = link;
       const data = { link, trace: traceOf(id), isHighlighted: source === selected };
-      const ariaLabel = `Connection from ${source === ENTRY ? "the incoming call" : source} to ${target}`;
+      const ariaLabel = t("Connection from {value} to {target}", {
+        value: source === ENTRY ? t("the incoming call") : source,
+        target,
+      });
       const ends = { source, target, sourceHandle: outcome };
       return { id, type: "link", ...ends, data, selected: id === selectedLink, ariaLabel };
     });

@@ -3,6 +3,7 @@
 import { ActionIcon, Button, Group, Select, Stack, TextInput } from "@mantine/core";
 import { X } from "lucide-react";
 import { type FormEvent, useState } from "react";
+import { t } from "../../i18n";
 import { GROUPS, kindOf } from "../model/catalogue";
 import { orderedSteps, type Step } from "../model/flow";
 import type { CustomOutcomes } from "../model/kind";
@@ -15,8 +16,10 @@ const NEW_STEPS = GROUPS.flatMap(({ kinds }) => kinds).map((kind) => ({ value: `
 
 /** What happens while the outcome has no next step. */
 function unconnectedLabel(step: Step, { fallback, isCustom }: Outcome): string {
-  if (isCustom) return "Not connected";
-  return fallback && step.then?.[fallback] ? `Same as ${outcomeLabel(step, fallback)}` : "End the call";
+  if (isCustom) return t("Not connected");
+  return fallback && step.then?.[fallback]
+    ? t("Same as {step}", { step: outcomeLabel(step, fallback) })
+    : t("End the call");
 }
 
 function NextStep({ name, step, outcome }: { name: string; step: Step; outcome: Outcome }) {
@@ -31,11 +34,14 @@ function NextStep({ name, step, outcome }: { name: string; step: Step; outcome: 
     <Group gap={4} wrap="nowrap" align="start">
       <Select
         flex={1}
-        label={`Next step for ${outcome.label}`}
+        label={t("Next step for {label}", { label: outcome.label })}
         data={[
           { value: NONE, label: unconnectedLabel(step, outcome) },
-          { group: "Steps", items: orderedSteps(flow).map(([other]) => other) },
-          { group: "Add a step", items: NEW_STEPS.map(({ value, kind }) => ({ value, label: `New: ${kind.label}` })) },
+          { group: t("Steps"), items: orderedSteps(flow).map(([other]) => other) },
+          {
+            group: t("Add a step"),
+            items: NEW_STEPS.map(({ value, kind }) => ({ value, label: t("New: {label}", { label: kind.label }) })),
+          },
         ]}
         value={outcome.next || NONE}
         onChange={choose}
@@ -48,7 +54,7 @@ function NextStep({ name, step, outcome }: { name: string; step: Step; outcome: 
           variant="subtle"
           color="gray"
           mt={29}
-          aria-label={`Remove ${outcome.label}`}
+          aria-label={t("Remove {label}", { label: outcome.label })}
           onClick={() => actions.removeOutcome(origin)}
         >
           <X size={16} />
@@ -66,7 +72,7 @@ function NewOutcome({ name, step, custom }: { name: string; step: Step; custom: 
     event.preventDefault();
     const outcome = typed.trim();
     if (!custom.pattern.test(outcome)) return setError(custom.hint);
-    if (outcomesOf(step).some(({ key }) => key === outcome)) return setError("The step already has this outcome.");
+    if (outcomesOf(step).some(({ key }) => key === outcome)) return setError(t("The step already has this outcome."));
     actions.connect({ step: name, outcome }, "");
     setTyped("");
   };
@@ -85,7 +91,7 @@ function NewOutcome({ name, step, custom }: { name: string; step: Step; custom: 
           }}
         />
         <Button type="submit" variant="default" mt={25}>
-          Add
+          {t("Add")}
         </Button>
       </Group>
     </form>

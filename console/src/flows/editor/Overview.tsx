@@ -2,6 +2,7 @@
 
 import { Alert, Divider, Group, Select, Text } from "@mantine/core";
 import { useGet, useMay } from "../../api";
+import { t } from "../../i18n";
 import { StatusBadge, tenantPath, TextLink } from "../../kit";
 import { orderedSteps } from "../model/flow";
 import { sentence } from "../model/refusal";
@@ -16,20 +17,22 @@ export function Overview({ numbers }: { numbers: string[] }) {
   const saved = useGet(FLOW, { path: { tenant, key: flow.name }, enabled: Boolean(base) });
   const lastError = saved.data?.last_error;
   return (
-    <Panel title="Overview">
+    <Panel title={t("Overview")}>
       {typeof lastError === "string" && (
-        <Alert color="red" p="xs" role="status" title="The last stream failed">
+        <Alert color="red" p="xs" role="status" title={t("The last stream failed")}>
           {sentence(lastError)}
         </Alert>
       )}
       <Text size="sm" c="dimmed">
         {isReadOnly
-          ? "Select a step to see its settings. Only an administrator can change the call flow."
-          : "Select a step to edit it, and connect each outcome to its next step. " +
-            "An outcome without a next step ends the call."}
+          ? t("Select a step to see its settings. Only an administrator can change the call flow.")
+          : t(
+              "Select a step to edit it, and connect each outcome to its next step. An outcome without a next " +
+                "step ends the call.",
+            )}
       </Text>
       <Select
-        label="First step"
+        label={t("First step")}
         data={orderedSteps(flow).map(([name]) => name)}
         value={flow.start || null}
         allowDeselect={false}
@@ -37,18 +40,19 @@ export function Overview({ numbers }: { numbers: string[] }) {
         error={problems.find(({ step, field }) => !step && field === "start")?.message}
         onChange={(start) => start && actions.setStart(start)}
       />
-      <Divider label="Numbers" labelPosition="left" />
+      <Divider label={t("Numbers")} labelPosition="left" />
       <Group gap="xs" fz="sm">
         {numbers.map((number) => (
           <StatusBadge key={number} tone="neutral">
             {number}
           </StatusBadge>
         ))}
-        {numbers.length === 0 && (base ? "No number routes here yet." : "Save the flow, then route a number to it.")}
-        {base && mayRoute && <TextLink href={tenantPath(tenant, "numbers")}>Route a number</TextLink>}
+        {numbers.length === 0 &&
+          (base ? t("No number routes here yet.") : t("Save the flow, then route a number to it."))}
+        {base && mayRoute && <TextLink href={tenantPath(tenant, "numbers")}>{t("Route a number")}</TextLink>}
       </Group>
-      <Divider label="Problems" labelPosition="left" />
-      {problems.length === 0 && <Text size="sm">No problems found.</Text>}
+      <Divider label={t("Problems")} labelPosition="left" />
+      {problems.length === 0 && <Text size="sm">{t("No problems found.")}</Text>}
       {problems.length > 0 && <ProblemList problems={problems} onOpen={actions.select} />}
     </Panel>
   );

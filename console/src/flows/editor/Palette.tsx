@@ -2,6 +2,7 @@
 
 import { Menu, Text, UnstyledButton } from "@mantine/core";
 import { Fragment } from "react";
+import { t } from "../../i18n";
 import { GROUPS } from "../model/catalogue";
 import type { Kind } from "../model/kind";
 import classes from "./editor.module.css";
@@ -12,7 +13,7 @@ export const DRAGGED_KIND = "application/x-tandem-step";
 
 export function Palette({ onPick }: { onPick: (kind: Kind) => void }) {
   return (
-    <section className={classes.palette} aria-label="Step palette">
+    <section className={classes.palette} aria-label={t("Step palette")}>
       {GROUPS.map(({ label, kinds }) => (
         <div key={label} role="group" aria-label={label}>
           <Text size="xs" fw={600} c="dimmed" px={8} pt={10} pb={2}>

@@ -1,5 +1,6 @@
 import { CloseButton, Group, Stack, Title } from "@mantine/core";
 import type { ReactNode } from "react";
+import { t } from "../../i18n";
 import classes from "./editor.module.css";
 
 interface PanelProps {
@@ -25,7 +26,7 @@ export function Panel({ title, icon, onClose, children }: PanelProps) {
         <Title order={2} size="h5" flex={1}>
           {title}
         </Title>
-        {onClose && <CloseButton aria-label="Close panel" onClick={onClose} />}
+        {onClose && <CloseButton aria-label={t("Close panel")} onClick={onClose} />}
       </Group>
       {children}
     </Stack>

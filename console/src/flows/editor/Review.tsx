@@ -3,6 +3,7 @@
 import { Alert, Button, Group, Modal, Paper, Stack, Table, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, apiUrl, request, unchangedSinceNow } from "../../api";
+import { t } from "../../i18n";
 import { ErrorAlert, Loaded, NO_VALUE, StatusBadge, toast } from "../../kit";
 import { kindOf } from "../model/catalogue";
 import { type Difference, type StepChange, stepChanges } from "../model/changes";
@@ -14,7 +15,8 @@ import { KindIcon } from "./KindIcon";
 import { ProblemList } from "./ProblemList";
 import { useEditor } from "./useEditor";
 
-const TONES = { Added: "good", Changed: "info", Removed: "bad" } as const;
+const STATUS_LABELS = { added: t("Added"), changed: t("Changed"), removed: t("Removed") };
+const TONES = { added: "good", changed: "info", removed: "bad" } as const;
 
 function Differences({ rows, isNew }: { rows: Difference[]; isNew: boolean }) {
   return (
@@ -36,15 +38,15 @@ function Differences({ rows, isNew }: { rows: Difference[]; isNew: boolean }) {
 
 function ChangedStep({ name, step, status, differences }: StepChange) {
   return (
-    <Paper withBorder p="sm" role="group" aria-label={`${status}: ${name}`}>
+    <Paper withBorder p="sm" role="group" aria-label={`${STATUS_LABELS[status]}: ${name}`}>
       <Group gap="xs" mb={differences.length > 0 ? 6 : 0}>
         <KindIcon kind={kindOf(step)} size={24} />
         <Text size="sm" flex={1}>
           <b>{name}</b> · {kindOf(step).label}
         </Text>
-        <StatusBadge tone={TONES[status]}>{status}</StatusBadge>
+        <StatusBadge tone={TONES[status]}>{STATUS_LABELS[status]}</StatusBadge>
       </Group>
-      {differences.length > 0 && <Differences rows={differences} isNew={status === "Added"} />}
+      {differences.length > 0 && <Differences rows={differences} isNew={status === "added"} />}
     </Paper>
   );
 }
@@ -56,15 +58,17 @@ function Changes({ saved }: { saved?: Flow }) {
   return (
     <Stack gap="xs">
       {!isSame(saved, base) && (
-        <Alert color="yellow" title="This call flow changed while you edited it">
+        <Alert color="yellow" title={t("This call flow changed while you edited it")}>
           {saved
-            ? "Saving replaces the other version. The list below compares your draft with that version."
-            : "Somebody deleted it. Saving creates it again."}
+            ? t("Saving replaces the other version. The list below compares your draft with that version.")
+            : t("Somebody deleted it. Saving creates it again.")}
         </Alert>
       )}
-      {changes.length === 0 && !isStartChanged && <Text size="sm">Nothing differs from the saved call flow.</Text>}
+      {changes.length === 0 && !isStartChanged && (
+        <Text size="sm">{t("Nothing differs from the saved call flow.")}</Text>
+      )}
       {isStartChanged && flow.start && (
-        <Differences rows={[{ label: "First step", before: saved?.start, after: flow.start }]} isNew={!saved} />
+        <Differences rows={[{ label: t("First step"), before: saved?.start, after: flow.start }]} isNew={!saved} />
       )}
       {changes.map((change) => (
         <ChangedStep key={change.name} {...change} />
@@ -88,10 +92,10 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
       const condition = await unchangedSinceNow(url);
       if (!isSame(await fetchFlow(tenant, flow.name), saved.data)) {
         await saved.refetch();
-        throw new Error("Nothing was saved. Review the changes again.");
+        throw new Error(t("Nothing was saved. Review the changes again."));
       }
       markSaved(fromStored(await request<Schemas["Callflow"]>("PUT", url, flow, condition)));
-      toast.success("Call flow saved");
+      toast.success(t("Call flow saved"));
       onClose();
     } catch (failure) {
       if (!showRefusal(failure)) setError(failure);
@@ -99,23 +103,26 @@ export function Review({ onOpenStep, onClose }: { onOpenStep: (step?: string) =>
     setSaving(false);
   };
   return (
-    <Modal opened onClose={onClose} title="Review changes" size="lg">
+    <Modal opened onClose={onClose} title={t("Review changes")} size="lg">
       <Stack>
-        <section className={classes.changes} tabIndex={0} aria-label="Changes">
+        <section className={classes.changes} tabIndex={0} aria-label={t("Changes")}>
           <Loaded query={saved}>{(stored) => <Changes saved={stored ?? undefined} />}</Loaded>
         </section>
         {problems.length > 0 && (
-          <Alert color={isBlocked ? "red" : "yellow"} title={isBlocked ? "Fix these problems to save" : "Warnings"}>
+          <Alert
+            color={isBlocked ? "red" : "yellow"}
+            title={isBlocked ? t("Fix these problems to save") : t("Warnings")}
+          >
             <ProblemList problems={problems} onOpen={onOpenStep} />
           </Alert>
         )}
         <ErrorAlert error={error} />
         <Group justify="flex-end" gap="xs">
           <Button variant="default" onClick={onClose}>
-            Keep editing
+            {t("Keep editing")}
           </Button>
           <Button loading={isSaving} disabled={!isSendable || saved.data === undefined} onClick={save}>
-            Save call flow
+            {t("Save call flow")}
           </Button>
         </Group>
       </Stack>

@@ -4,6 +4,7 @@ import { Alert, Button, Group, Select, Stack, Text, TextInput, Timeline } from "
 import { Play } from "lucide-react";
 import { type FormEvent, useState } from "react";
 import { api, type Schemas } from "../../api";
+import { t } from "../../i18n";
 import { ErrorAlert, StatusBadge } from "../../kit";
 import { kindOf } from "../model/catalogue";
 import { type Flow, own } from "../model/flow";
@@ -19,16 +20,16 @@ export type Script = Omit<Schemas["RehearsalBody"], "flow">;
 
 const ANSWERED = "answered";
 const PHONES: { value: Schemas["Unanswered"] | typeof ANSWERED; label: string }[] = [
-  { value: ANSWERED, label: "Somebody answers" },
-  { value: "no_answer", label: "Nobody answers" },
-  { value: "busy", label: "All are busy" },
-  { value: "unreachable", label: "All are offline" },
+  { value: ANSWERED, label: t("Somebody answers") },
+  { value: "no_answer", label: t("Nobody answers") },
+  { value: "busy", label: t("All are busy") },
+  { value: "unreachable", label: t("All are offline") },
 ];
 
 function Transcript({ visits }: { visits: Visit[] }) {
   const { flow } = useEditor();
   return (
-    <Timeline bulletSize={26} lineWidth={2} role="log" aria-label="Simulated call">
+    <Timeline bulletSize={26} lineWidth={2} role="log" aria-label={t("Simulated call")}>
       {visits.map(({ step: name, lines, outcome }, index) => {
         const step = own(flow.steps, name);
         const title = (
@@ -68,7 +69,7 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
   const [isRunning, setRunning] = useState(false);
   const [errors, replies] = [errorsOf(problems), webhookOutcomes(flow)];
   const hasBot = Object.values(flow.steps).some((step) => step.stream);
-  const keysError = /[^0-9*#A-D]/.test(script.keys ?? "") ? "Use digits, * and #." : undefined;
+  const keysError = /[^0-9*#A-D]/.test(script.keys ?? "") ? t("Use digits, * and #.") : undefined;
   const change = (changed: Script) => onScript({ ...script, ...changed });
   const run = async (event: FormEvent) => {
     event.preventDefault();
@@ -86,24 +87,24 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
     setRunning(false);
   };
   return (
-    <Panel title="Simulate a call" onClose={onClose}>
+    <Panel title={t("Simulate a call")} onClose={onClose}>
       <Stack component="form" gap="sm" onSubmit={run}>
         <TextInput
           type="datetime-local"
-          label="Time of the call"
-          description="In the account's time zone. Leave it empty for the current time."
+          label={t("Time of the call")}
+          description={t("In the account's time zone. Leave it empty for the current time.")}
           value={script.at ?? ""}
           onChange={(event) => change({ at: event.currentTarget.value || undefined })}
         />
         <TextInput
-          label="Keys that the caller presses"
-          placeholder="Such as 1 or 1234#"
+          label={t("Keys that the caller presses")}
+          placeholder={t("Such as 1 or 1234#")}
           error={keysError}
           value={script.keys ?? ""}
           onChange={(event) => change({ keys: event.currentTarget.value.replace(/[\s,]/g, "") })}
         />
         <Select
-          label="When phones ring"
+          label={t("When phones ring")}
           data={PHONES}
           allowDeselect={false}
           value={script.unanswered ?? ANSWERED}
@@ -111,20 +112,20 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
         />
         {replies.length > 0 && (
           <Select
-            label={hasBot ? "Bots and webhooks end with" : "Webhooks reply"}
-            description="The simulation sends no request."
-            placeholder={hasBot ? "Success" : "First connected outcome"}
+            label={hasBot ? t("Bots and webhooks end with") : t("Webhooks reply")}
+            description={t("The simulation sends no request.")}
+            placeholder={hasBot ? t("Success") : t("First connected outcome")}
             data={replies}
             value={script.server ?? null}
             onChange={(server) => change({ server })}
           />
         )}
         <Button type="submit" leftSection={<Play size={15} />} loading={isRunning} disabled={!isSendable}>
-          Run simulation
+          {t("Run simulation")}
         </Button>
       </Stack>
       {errors.length > 0 && (
-        <Alert color="red" p="xs" title="Fix these problems first">
+        <Alert color="red" p="xs" title={t("Fix these problems first")}>
           <ProblemList problems={errors} onOpen={(step) => (step ? actions.select(step) : onClose())} />
         </Alert>
       )}

@@ -2,6 +2,7 @@
 
 import { Button, Group, Menu, Paper, Stack, Text } from "@mantine/core";
 import { Plus } from "lucide-react";
+import { t } from "../../i18n";
 import { StatusBadge } from "../../kit";
 import { kindOf, summaryOf } from "../model/catalogue";
 import { orderedSteps } from "../model/flow";
@@ -15,7 +16,7 @@ import { useEditor } from "./useEditor";
 export function StepList() {
   const { flow, problems, actions, isReadOnly } = useEditor();
   return (
-    <Stack gap="xs" component="section" aria-label="Steps">
+    <Stack gap="xs" component="section" aria-label={t("Steps")}>
       {orderedSteps(flow).map(([name, step]) => {
         const here = problems.filter((problem) => problem.step === name);
         const connected = outcomesOf(step).filter(({ next }) => next);
@@ -31,7 +32,7 @@ export function StepList() {
                   {[kindOf(step).label, summaryOf(step)].filter(Boolean).join(" · ")}
                 </Text>
               </Stack>
-              {name === flow.start && <StatusBadge tone="info">First step</StatusBadge>}
+              {name === flow.start && <StatusBadge tone="info">{t("First step")}</StatusBadge>}
               {here.length > 0 && <ProblemIcon isWarning={errorsOf(here).length === 0} />}
             </Group>
             {connected.map(({ key, label, next }) => (
@@ -46,7 +47,7 @@ export function StepList() {
         <Menu>
           <Menu.Target>
             <Button variant="default" leftSection={<Plus size={16} />}>
-              Add a step
+              {t("Add a step")}
             </Button>
           </Menu.Target>
           <PaletteDropdown onPick={(kind) => actions.add(kind)} />

@@ -3,6 +3,7 @@
 import { Alert, Button, Divider, Group, Text, TextInput } from "@mantine/core";
 import { Copy, Flag, Trash2 } from "lucide-react";
 import { useState } from "react";
+import { t } from "../../i18n";
 import { NO_VALUE } from "../../kit";
 import { StepField } from "../fields/StepField";
 import { describeValue } from "../model/changes";
@@ -22,7 +23,7 @@ function StepName({ name }: { name: string }) {
   const commit = () => typed !== name && !error && actions.rename(name, typed);
   return (
     <TextInput
-      label="Step name"
+      label={t("Step name")}
       value={typed}
       error={error}
       readOnly={isReadOnly}
@@ -40,14 +41,14 @@ function StepActions({ name, step }: { name: string; step: Step }) {
     <Group gap="xs">
       {flow.start !== name && (
         <Button {...look} leftSection={<Flag size={14} />} onClick={() => actions.setStart(name)}>
-          Start here
+          {t("Start here")}
         </Button>
       )}
       <Button {...look} leftSection={<Copy size={14} />} onClick={() => actions.duplicate(name, step)}>
-        Duplicate
+        {t("Duplicate")}
       </Button>
       <Button {...look} leftSection={<Trash2 size={14} />} onClick={() => actions.remove(name)}>
-        Delete step
+        {t("Delete step")}
       </Button>
     </Group>
   );
@@ -87,7 +88,7 @@ export function StepPanel({ name, step }: { name: string; step: Step }) {
           />
         ),
       )}
-      {outcomesOf(step).length > 0 && <Divider label="Outcomes" labelPosition="left" />}
+      {outcomesOf(step).length > 0 && <Divider label={t("Outcomes")} labelPosition="left" />}
       <Outcomes name={name} step={step} />
       {!isReadOnly && <Divider />}
       {!isReadOnly && <StepActions name={name} step={step} />}

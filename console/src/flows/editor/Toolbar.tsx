@@ -5,7 +5,8 @@ import { useHotkeys } from "@mantine/hooks";
 import { CircleAlert, Copy, Ellipsis, Play, Redo2, RotateCcw, Trash2, Undo2 } from "lucide-react";
 import { Suspense, useState } from "react";
 import { api } from "../../api";
-import { ConfirmDialog, RESTORABLE, plural, tenantPath, useNavigate } from "../../kit";
+import { t } from "../../i18n";
+import { ConfirmDialog, RESTORABLE, tenantPath, useNavigate } from "../../kit";
 import { errorsOf } from "../model/problems";
 import { fetchFlow, FLOW } from "../queries";
 import { NewFlowDialog } from "./onDemand";
@@ -30,20 +31,20 @@ function MoreMenu({ numbers }: { numbers: string[] }) {
     <>
       <Menu position="bottom-end">
         <Menu.Target>
-          <ActionIcon variant="default" size="input-sm" aria-label="More actions">
+          <ActionIcon variant="default" size="input-sm" aria-label={t("More actions")}>
             <Ellipsis size={16} />
           </ActionIcon>
         </Menu.Target>
         <Menu.Dropdown>
           <Menu.Item leftSection={<Copy size={15} />} onClick={() => setDialog("copy")}>
-            Duplicate call flow
+            {t("Duplicate call flow")}
           </Menu.Item>
           <Menu.Item leftSection={<RotateCcw size={15} />} disabled={!isDirty} onClick={() => setDialog("discard")}>
-            Discard draft
+            {t("Discard draft")}
           </Menu.Item>
           {base && (
             <Menu.Item c="var(--tone-bad)" leftSection={<Trash2 size={15} />} onClick={() => setDialog("delete")}>
-              Delete call flow
+              {t("Delete call flow")}
             </Menu.Item>
           )}
         </Menu.Dropdown>
@@ -51,17 +52,21 @@ function MoreMenu({ numbers }: { numbers: string[] }) {
       <Suspense>{dialog === "copy" && <NewFlowDialog original={flow} onClose={onClose} />}</Suspense>
       <ConfirmDialog
         opened={dialog === "discard"}
-        title="Discard the draft?"
-        message={base ? "The editor returns to the saved call flow." : "This call flow has never been saved."}
-        confirmLabel="Discard draft"
+        title={t("Discard the draft?")}
+        message={base ? t("The editor returns to the saved call flow.") : t("This call flow has never been saved.")}
+        confirmLabel={t("Discard draft")}
         onConfirm={discard}
         onClose={onClose}
       />
       <ConfirmDialog
         opened={dialog === "delete"}
-        title={`Delete call flow ${flow.name}?`}
-        message={numbers.length > 0 ? `First route these numbers elsewhere: ${numbers.join(", ")}.` : RESTORABLE}
-        success="Call flow deleted"
+        title={t("Delete call flow {name}?", { name: flow.name })}
+        message={
+          numbers.length > 0
+            ? t("First route these numbers elsewhere: {numbers}.", { numbers: numbers.join(", ") })
+            : RESTORABLE
+        }
+        success={t("Call flow deleted")}
         onConfirm={remove}
         onClose={onClose}
       />
@@ -89,22 +94,22 @@ export function Toolbar({ numbers, onProblems, onSimulate, onReview }: ToolbarPr
     <>
       {problems.length > 0 && (
         <Button variant="subtle" c={tone} leftSection={<CircleAlert size={15} />} onClick={onProblems}>
-          {plural(problems.length, "problem")}
+          {t("{count, plural, one {# problem} other {# problems}}", { count: problems.length })}
         </Button>
       )}
       <ActionIcon.Group>
-        <ActionIcon {...icon} aria-label="Undo" title="Undo" disabled={!canUndo} onClick={actions.undo}>
+        <ActionIcon {...icon} aria-label={t("Undo")} title={t("Undo")} disabled={!canUndo} onClick={actions.undo}>
           <Undo2 size={16} />
         </ActionIcon>
-        <ActionIcon {...icon} aria-label="Redo" title="Redo" disabled={!canRedo} onClick={actions.redo}>
+        <ActionIcon {...icon} aria-label={t("Redo")} title={t("Redo")} disabled={!canRedo} onClick={actions.redo}>
           <Redo2 size={16} />
         </ActionIcon>
       </ActionIcon.Group>
       <MoreMenu numbers={numbers} />
       <Button variant="default" leftSection={<Play size={15} />} onClick={onSimulate}>
-        Simulate
+        {t("Simulate")}
       </Button>
-      <Button onClick={onReview}>Review and save</Button>
+      <Button onClick={onReview}>{t("Review and save")}</Button>
     </>
   );
 }

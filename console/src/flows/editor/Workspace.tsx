@@ -2,15 +2,14 @@
 
 import { Card } from "@mantine/core";
 import { useMediaQuery } from "@mantine/hooks";
-import { ReactFlowProvider } from "@xyflow/react";
 import { Suspense, useEffect, useMemo, useState } from "react";
-import { Page, StatusBadge, tenantPath } from "../../kit";
-import { Canvas } from "../canvas/Canvas";
+import { t } from "../../i18n";
+import { Loading, Page, StatusBadge, tenantPath } from "../../kit";
 import { type Flow, own } from "../model/flow";
 import type { Visit } from "../model/transcript";
 import { useNumbersByFlow } from "../queries";
 import classes from "./editor.module.css";
-import { preload, Review, Simulation, StepPanel } from "./onDemand";
+import { Canvas, preload, Review, Simulation, StepPanel } from "./onDemand";
 import { Overview } from "./Overview";
 import { Palette } from "./Palette";
 import type { Script } from "./Simulation";
@@ -20,9 +19,9 @@ import { useEditor } from "./useEditor";
 
 function SaveState() {
   const { isDirty, isReadOnly, base } = useEditor();
-  if (isReadOnly) return <StatusBadge tone="neutral">Read-only</StatusBadge>;
-  if (!isDirty) return <StatusBadge tone="good">Saved</StatusBadge>;
-  return <StatusBadge tone="warning">{base ? "Unsaved changes" : "Draft"}</StatusBadge>;
+  if (isReadOnly) return <StatusBadge tone="neutral">{t("Read-only")}</StatusBadge>;
+  if (!isDirty) return <StatusBadge tone="good">{t("Saved")}</StatusBadge>;
+  return <StatusBadge tone="warning">{base ? t("Unsaved changes") : t("Draft")}</StatusBadge>;
 }
 
 export function Workspace() {
@@ -63,15 +62,15 @@ export function Workspace() {
       onReview={() => setReviewing(true)}
     />
   );
-  const breadcrumbs = [{ label: "Call flows", href: tenantPath(tenant, "flows") }];
+  const breadcrumbs = [{ label: t("Call flows"), href: tenantPath(tenant, "flows") }];
   const page = (
     <Page title={flow.name} width="full" breadcrumbs={breadcrumbs} badge={<SaveState />} actions={toolbar}>
       {isWide ? (
         <div className={classes.workspace}>
           {!isReadOnly && <Palette onPick={(kind) => actions.add(kind)} />}
-          <ReactFlowProvider>
+          <Suspense fallback={<Loading />}>
             <Canvas {...{ numbers, visits, isExpanded }} onExpand={() => setExpanded(!isExpanded)} />
-          </ReactFlowProvider>
+          </Suspense>
           <div key={opened} className={classes.side}>
             {panel}
           </div>

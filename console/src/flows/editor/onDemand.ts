@@ -1,14 +1,16 @@
-// The parts of the editor that the first view does not need. They load later, to keep the first script small.
+// The parts of the editor that not every first view needs. They load later, to keep the first script small.
 
 import { lazy } from "react";
 
 const loaders = {
+  canvas: () => import("../canvas/Canvas").then((module) => ({ default: module.Canvas })),
   step: () => import("./StepPanel").then((module) => ({ default: module.StepPanel })),
   simulation: () => import("./Simulation").then((module) => ({ default: module.Simulation })),
   review: () => import("./Review").then((module) => ({ default: module.Review })),
   copy: () => import("../list/NewFlowDialog").then((module) => ({ default: module.NewFlowDialog })),
 };
 
+export const Canvas = lazy(loaders.canvas);
 export const StepPanel = lazy(loaders.step);
 export const Simulation = lazy(loaders.simulation);
 export const Review = lazy(loaders.review);

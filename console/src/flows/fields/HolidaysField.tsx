@@ -1,5 +1,6 @@
 import { Checkbox, Group, Text, TextInput } from "@mantine/core";
 import { useState } from "react";
+import { t } from "../../i18n";
 import { describeHoliday } from "../model/hours";
 import type { FieldProps } from "./props";
 import { AddButton, Row, Rows } from "./Rows";
@@ -24,14 +25,14 @@ export function HolidaysField({ label, error, value, onChange }: FieldProps<stri
           size="xs"
           type="date"
           max="9999-12-31"
-          aria-label="Date of the holiday"
+          aria-label={t("Date of the holiday")}
           value={date}
           onChange={(event) => setDate(event.currentTarget.value)}
         />
-        <Checkbox size="xs" label="Every year" checked={isYearly} onChange={() => setYearly(!isYearly)} />
+        <Checkbox size="xs" label={t("Every year")} checked={isYearly} onChange={() => setYearly(!isYearly)} />
       </Group>
       <AddButton onClick={add} disabled={!date}>
-        Add holiday
+        {t("Add holiday")}
       </AddButton>
     </Rows>
   );

@@ -1,5 +1,6 @@
 import { Group, Text, TextInput } from "@mantine/core";
 import { useState } from "react";
+import { t } from "../../i18n";
 import { without } from "../model/flow";
 import type { Pairs } from "../model/kind";
 import type { FieldProps } from "./props";
@@ -21,14 +22,18 @@ export function ParametersField({ label, error, value, onChange }: Props) {
   return (
     <Rows label={label} error={error}>
       <Text size="xs" c="dimmed">
-        The bot also gets the caller's number and the called number.
+        {t("The bot also gets the caller's number and the called number.")}
       </Text>
       {Object.entries(value).map(([key, text]) => (
-        <Row key={key} name={`parameter ${key}`} onRemove={() => onChange(count > 1 ? without(value, key) : undefined)}>
+        <Row
+          key={key}
+          name={t("parameter {key}", { key })}
+          onRemove={() => onChange(count > 1 ? without(value, key) : undefined)}
+        >
           <TextInput
             size="xs"
             label={key}
-            placeholder="Value"
+            placeholder={t("Value")}
             value={text}
             onChange={(event) => onChange({ ...value, [key]: event.currentTarget.value })}
           />
@@ -38,14 +43,14 @@ export function ParametersField({ label, error, value, onChange }: Props) {
         <TextInput
           flex={1}
           size="xs"
-          aria-label="Name of a new parameter"
-          placeholder="Name, such as language"
+          aria-label={t("Name of a new parameter")}
+          placeholder={t("Name, such as language")}
           value={typed}
           onChange={(event) => setTyped(event.currentTarget.value)}
           onKeyDown={(event) => event.key === "Enter" && isAddable && add()}
         />
         <AddButton onClick={add} disabled={!isAddable}>
-          Add
+          {t("Add")}
         </AddButton>
       </Group>
     </Rows>

@@ -1,6 +1,7 @@
 import { ActionIcon, Button, Group, Input, Paper, Stack } from "@mantine/core";
 import { Plus, X } from "lucide-react";
 import { type ReactNode, useId } from "react";
+import { t } from "../../i18n";
 
 /** A labelled group of inputs with one error. */
 export function Rows({ label, error, children }: { label: string; error?: string; children: ReactNode }) {
@@ -23,7 +24,13 @@ export function Row({ name, onRemove, children }: { name: string; onRemove: () =
         <Stack gap={6} flex={1} miw={0}>
           {children}
         </Stack>
-        <ActionIcon variant="subtle" color="gray" size="sm" aria-label={`Remove ${name}`} onClick={onRemove}>
+        <ActionIcon
+          variant="subtle"
+          color="gray"
+          size="sm"
+          aria-label={t("Remove {name}", { name })}
+          onClick={onRemove}
+        >
           <X size={14} />
         </ActionIcon>
       </Group>

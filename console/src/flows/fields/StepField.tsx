@@ -1,6 +1,7 @@
 // The input for one setting of a step.
 
 import { MultiSelect, NumberInput, Select, Switch, TagsInput, TextInput } from "@mantine/core";
+import { t } from "../../i18n";
 import { DurationInput, HoursInput, MultiPicker, Picker } from "../../kit";
 import { GreetingField } from "../../pbx/greetings/GreetingField";
 import { SentenceField } from "../../speech/SentenceField";
@@ -34,9 +35,9 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
     case "extension":
     case "queue":
     case "conference":
-      return <Picker {...single} kind={field.type} placeholder="Choose…" />;
+      return <Picker {...single} kind={field.type} placeholder={t("Choose…")} />;
     case "extensions":
-      return <MultiPicker {...multiple} kind="extension" placeholder="Add an extension" />;
+      return <MultiPicker {...multiple} kind="extension" placeholder={t("Add an extension")} />;
     case "duration":
       return <DurationInput {...single} placeholder={placeholder} />;
     case "hours":
@@ -49,7 +50,7 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
       return <SpeechField {...single} tenant={tenant} variables={variablesOf(flow)} />;
     case "variables": {
       const data = [...new Set([...variablesOf(flow), ...list(value)])];
-      return <MultiSelect {...multiple} data={data} nothingFoundMessage="No step sets a variable yet" />;
+      return <MultiSelect {...multiple} data={data} nothingFoundMessage={t("No step sets a variable yet")} />;
     }
     case "parameters":
       return <ParametersField {...shared} value={pairs(value)} onChange={onChange} />;

@@ -2,6 +2,7 @@
 
 import { Group, Radio, SimpleGrid, Text } from "@mantine/core";
 import { ApiError, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, tenantPath, TextField, useForm, useNavigate } from "../../kit";
 import { NAME_HELP, nameError, toName } from "../../pbx/names";
 import { forgetFlow, readDraft, writeDraft } from "../editor/storage";
@@ -11,7 +12,7 @@ import { fetchFlow } from "../queries";
 
 function Templates({ value, onChange }: { value: string; onChange: (label: string) => void }) {
   return (
-    <Radio.Group label="Template" value={value} onChange={onChange}>
+    <Radio.Group label={t("Template")} value={value} onChange={onChange}>
       <SimpleGrid cols={{ base: 1, xs: 2 }} spacing="xs" mt={4}>
         {TEMPLATES.map(({ label, help }) => (
           <Radio.Card key={label} value={label} p="sm">
@@ -42,18 +43,18 @@ export function NewFlowDialog({ original, onClose }: { original?: Flow; onClose:
     onSubmit: async ({ name: typed, template }) => {
       const name = toName(typed);
       const isTaken = readDraft(tenant, name) ?? (await fetchFlow(tenant, name));
-      if (isTaken) throw new ApiError(409, "A call flow or a draft already has this name.", "name");
+      if (isTaken) throw new ApiError(409, t("A call flow or a draft already has this name."), "name");
       const { start = "", steps = {} } = original ?? TEMPLATES.find(({ label }) => label === template) ?? {};
       forgetFlow(tenant, name);
       const isKept = writeDraft(tenant, name, { flow: { name, start, steps } });
-      if (!isKept) throw new Error("The browser cannot store the draft. Allow this site to store data.");
+      if (!isKept) throw new Error(t("The browser cannot store the draft. Allow this site to store data."));
     },
     onSuccess: (_, { name }) => navigate(tenantPath(tenant, "flows", toName(name))),
   });
-  const title = original ? "Duplicate call flow" : "Add call flow";
+  const title = original ? t("Duplicate call flow") : t("Add call flow");
   return (
-    <FormDialog form={form} title={title} size="lg" submitLabel="Open editor" onClose={onClose}>
-      <TextField name="name" label="Name" description={NAME_HELP} required data-autofocus />
+    <FormDialog form={form} title={title} size="lg" submitLabel={t("Open editor")} onClose={onClose}>
+      <TextField name="name" label={t("Name")} description={NAME_HELP} required data-autofocus />
       {!original && <Templates value={form.values.template} onChange={(label) => form.set("template", label)} />}
     </FormDialog>
   );

@@ -1,6 +1,7 @@
 // All kinds of step, and access to a step's settings through its kind.
 
 import { CircleHelp } from "lucide-react";
+import { t } from "../../i18n";
 import type { Flow, Step } from "./flow";
 import { type Field, type Kind, type KindKey, list, text, type Value, type Values } from "./kind";
 import { dial, follow, queue, room, transfer } from "./kinds/connect";
@@ -16,20 +17,20 @@ export const KINDS: Record<KindKey, Kind> = {
 };
 
 export const GROUPS = [
-  { label: "Routing", color: "orange", kinds: [schedule, menu, http, hangup] },
-  { label: "Connect", color: "teal", kinds: [dial, queue, transfer, follow, room, stream] },
-  { label: "Audio and input", color: "blue", kinds: [play, hold, collect, say] },
-  { label: "Messages", color: "grape", kinds: [voicemail, fax] },
-  { label: "Feature codes", color: "gray", kinds: [mailbox, set, supervise] },
+  { label: t("Routing"), color: "orange", kinds: [schedule, menu, http, hangup] },
+  { label: t("Connect"), color: "teal", kinds: [dial, queue, transfer, follow, room, stream] },
+  { label: t("Audio and input"), color: "blue", kinds: [play, hold, collect, say] },
+  { label: t("Messages"), color: "grape", kinds: [voicemail, fax] },
+  { label: t("Feature codes"), color: "gray", kinds: [mailbox, set, supervise] },
 ];
 
 /** Stands for a kind that a newer node knows. The editor keeps such a step's settings as they are. */
 const UNKNOWN: Kind = {
   ...hangup,
-  label: "Other step",
-  help: "This version of the console cannot edit this step's settings. Saving keeps them.",
+  label: t("Other step"),
+  help: t("This version of the console cannot edit this step's settings. Saving keeps them."),
   icon: CircleHelp,
-  summary: () => "Settings are kept",
+  summary: () => t("Settings are kept"),
 };
 
 export function kindOf(step: Step): Kind {

@@ -1,5 +1,6 @@
 // Compares the edited flow with the saved one, in the words of the forms.
 
+import { t } from "../../i18n";
 import { fieldsOf, kindOf, valuesOf } from "./catalogue";
 import { describeDuration } from "./duration";
 import { type Flow, isSame, orderedSteps, own, type Step } from "./flow";
@@ -17,13 +18,13 @@ export interface Difference {
 export interface StepChange {
   name: string;
   step: Step;
-  status: "Added" | "Changed" | "Removed";
+  status: "added" | "changed" | "removed";
   differences: Difference[];
 }
 
 export function describeValue(field: Field, given: Value): string | undefined {
   const value = isEmpty(given) ? field.fallback : given;
-  if (field.type === "switch") return value ? "On" : "Off";
+  if (field.type === "switch") return value ? t("On") : t("Off");
   if (value === undefined) return undefined;
   if (field.type === "duration") return describeDuration(text(value));
   if (field.type === "choice") return own(field.options, text(value));
@@ -42,13 +43,13 @@ function factsOf(step?: Step): Map<string, string | undefined> {
   const values = valuesOf(step);
   return new Map([
     ...fieldsOf(step).map((field) => [field.label, describeValue(field, values[field.key])] as const),
-    ...outcomesOf(step).map(({ label, next }) => [`Next step for ${label}`, next || undefined] as const),
+    ...outcomesOf(step).map(({ label, next }) => [t("Next step for {label}", { label }), next || undefined] as const),
   ]);
 }
 
 function differences(old: Step | undefined, step: Step): Difference[] {
   const [before, after] = [factsOf(old), factsOf(step)];
-  const kind = old ? [{ label: "Kind of step", before: kindOf(old).label, after: kindOf(step).label }] : [];
+  const kind = old ? [{ label: t("Kind of step"), before: kindOf(old).label, after: kindOf(step).label }] : [];
   const labels = [...new Set([...after.keys(), ...before.keys()])];
   const all = [...kind, ...labels.map((label) => ({ label, before: before.get(label), after: after.get(label) }))];
   return all.filter((row) => row.before !== row.after);
@@ -58,10 +59,10 @@ export function stepChanges(saved: Flow | undefined, flow: Flow): StepChange[] {
   const present = orderedSteps(flow).flatMap(([name, step]): StepChange[] => {
     const old = own(saved?.steps, name);
     const found = isSame(old, step) ? [] : differences(old, step);
-    return old && found.length === 0 ? [] : [{ name, step, status: old ? "Changed" : "Added", differences: found }];
+    return old && found.length === 0 ? [] : [{ name, step, status: old ? "changed" : "added", differences: found }];
   });
   const removed = Object.entries(saved?.steps ?? {})
     .filter(([name]) => !own(flow.steps, name))
-    .map(([name, step]): StepChange => ({ name, step, status: "Removed", differences: [] }));
+    .map(([name, step]): StepChange => ({ name, step, status: "removed", differences: [] }));
   return [...present, ...removed];
 }

@@ -1,4 +1,4 @@
-import { plural } from "../../kit";
+import { language } from "../../i18n";
 
 const UNITS: Record<string, string> = { ms: "millisecond", s: "second", m: "minute", h: "hour", d: "day" };
 
@@ -6,5 +6,5 @@ const UNITS: Record<string, string> = { ms: "millisecond", s: "second", m: "minu
 export function describeDuration(duration: string): string {
   const [, count, unit = ""] = /^(\d+)(ms|s|m|h|d)$/.exec(duration) ?? [];
   const name = UNITS[unit];
-  return name ? plural(Number(count), name) : duration;
+  return name ? Number(count).toLocaleString(language, { style: "unit", unit: name, unitDisplay: "long" }) : duration;
 }

@@ -1,6 +1,7 @@
 // A call flow as the editor holds it, and the edits to its graph. Every edit returns a new flow.
 
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 
 export type StoredFlow = Schemas["Callflow"];
 export type Step = Schemas["Step"];
@@ -65,8 +66,8 @@ export function freeName(base: string, taken: string[]): string {
 }
 
 export function stepNameError(name: string, others: string[]): string | undefined {
-  if (!/^[\w-]{1,63}$/.test(name)) return "Use 1 to 63 letters, digits, hyphens and underscores, without spaces.";
-  return others.includes(name) ? "Another step has this name." : undefined;
+  if (!/^[\w-]{1,63}$/.test(name)) return t("Use 1 to 63 letters, digits, hyphens and underscores, without spaces.");
+  return others.includes(name) ? t("Another step has this name.") : undefined;
 }
 
 /** The steps that a call can reach, each after the steps that lead to it. */
@@ -76,7 +77,9 @@ export function reachable(flow: Flow): string[] {
     const step = own(flow.steps, name);
     if (!step || seen.has(name)) return;
     seen.add(name);
-    Object.values(step.then ?? {}).reverse().forEach(visit);
+    Object.values(step.then ?? {})
+      .reverse()
+      .forEach(visit);
     finished.push(name);
   };
   visit(flow.start);

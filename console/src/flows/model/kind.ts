@@ -1,6 +1,7 @@
 // Describes a kind of step. The palette, the form, validation and the review are all driven by these descriptions.
 
 import type { LucideIcon } from "lucide-react";
+import { t } from "../../i18n";
 import type { Step } from "./flow";
 
 export type KindKey = Exclude<keyof Step, "then">;
@@ -71,5 +72,5 @@ export const pairs = (value: Value): Pairs =>
 export const isEmpty = (value: Value): boolean =>
   value && typeof value === "object" ? Object.keys(value).length === 0 : (value ?? "") === "";
 
-export const DONE = { done: "Done" };
-export const DONE_OR_FAILED = { done: "Done", failed: "Failed" };
+export const DONE = { done: t("Done") };
+export const DONE_OR_FAILED = { done: t("Done"), failed: t("Failed") };

@@ -1,5 +1,6 @@
 // A step's outcomes, and the edits that connect them to next steps.
 
+import { t } from "../../i18n";
 import { kindOf, valuesOf } from "./catalogue";
 import { type Flow, mapSteps, own, putStep, type Step, without, withThen } from "./flow";
 
@@ -16,7 +17,7 @@ export interface Outcome {
 
 export function outcomeLabel(step: Step, key: string): string {
   const kind = kindOf(step);
-  return own(kind.outcomes, key) ?? (kind.custom?.isDtmf ? `Press ${key}` : key);
+  return own(kind.outcomes, key) ?? (kind.custom?.isDtmf ? t("Press {key}", { key }) : key);
 }
 
 const isSymbol = (key: string) => Number(/^[*#]/.test(key));

@@ -1,5 +1,6 @@
 // Finds what is wrong with a flow while it is edited. The server has the last word: see refusal.ts.
 
+import { t } from "../../i18n";
 import { durationMs } from "../../kit";
 import { fieldsOf, kindOf, valuesOf, variablesOf } from "./catalogue";
 import { describeDuration } from "./duration";
@@ -20,23 +21,31 @@ export interface FlowProblem {
 
 function unsetVariable(used: string[], variables: string[]): string | undefined {
   const missing = used.find((name) => !variables.includes(name));
-  return missing && `No step sets the variable “${missing}”.`;
+  return missing && t("No step sets the variable “{missing}”.", { missing });
 }
 
 function fieldError(field: Field, value: Value, variables: string[]): string | undefined {
   if (isEmpty(value)) return field.required;
-  if (field.most && list(value).length > field.most) return `${field.label} can have at most ${field.most} entries.`;
+  if (field.most && list(value).length > field.most)
+    return t("{label} can have at most {most} entries.", { label: field.label, most: field.most });
   switch (field.type) {
     case "text":
     case "tags":
       return [value].flat().every((entry) => field.pattern?.test(text(entry)) ?? true) ? undefined : field.hint;
     case "integer":
-      if (Number(value) < field.min) return `${field.label} must be at least ${field.min}.`;
-      return Number(value) > field.max ? `${field.label} must be at most ${field.max}.` : undefined;
+      if (Number(value) < field.min)
+        return t("{label} must be at least {min}.", { label: field.label, min: field.min });
+      return Number(value) > field.max
+        ? t("{label} must be at most {max}.", { label: field.label, max: field.max })
+        : undefined;
     case "duration": {
       const length = durationMs(text(value));
       if (length >= durationMs(field.min) && length <= durationMs(field.max)) return undefined;
-      return `${field.label} must be ${describeDuration(field.min)} to ${describeDuration(field.max)}.`;
+      return t("{label} must be {min} to {max}.", {
+        label: field.label,
+        min: describeDuration(field.min),
+        max: describeDuration(field.max),
+      });
     }
     case "hours":
       return list(value).map(hoursError).find(Boolean);
@@ -56,21 +65,21 @@ function fieldError(field: Field, value: Value, variables: string[]): string | u
 /** The rules that involve more than one field. */
 function combinedProblems(step: Step): FlowProblem[] {
   if (step.say && !step.say.text && !step.say.speak?.trim()) {
-    return [{ field: "text", message: "Add a prompt or a variable." }];
+    return [{ field: "text", message: t("Add a prompt or a variable.") }];
   }
   if (step.collect && (step.collect.least ?? 1) > (step.collect.most ?? 20)) {
-    return [{ field: "least", message: "The minimum must not exceed the maximum." }];
+    return [{ field: "least", message: t("The minimum must not exceed the maximum.") }];
   }
   const impossible = kindOf(step).impossible?.(valuesOf(step)) ?? [];
   const stale = impossible.filter((outcome) => own(step.then, outcome));
   if (stale.length > 0)
-    return stale.map((outcome) => ({ outcome, message: "Disconnect this outcome: it cannot occur." }));
+    return stale.map((outcome) => ({ outcome, message: t("Disconnect this outcome: it cannot occur.") }));
   if (!step.menu) return [];
   const lengths = outcomesOf(step).flatMap(({ isCustom, key }) => (isCustom ? [key.length] : []));
-  if (lengths.length === 0) return [{ message: "Add at least one choice to the menu." }];
+  if (lengths.length === 0) return [{ message: t("Add at least one choice to the menu.") }];
   const longest = Math.max(...lengths);
   const isTooShort = (step.menu.digits ?? longest) < longest;
-  return isTooShort ? [{ field: "digits", message: `The longest choice has ${longest} digits.` }] : [];
+  return isTooShort ? [{ field: "digits", message: t("The longest choice has {longest} digits.", { longest }) }] : [];
 }
 
 function stepProblems(step: Step, variables: string[]): FlowProblem[] {
@@ -81,22 +90,24 @@ function stepProblems(step: Step, variables: string[]): FlowProblem[] {
   });
   const loose = outcomesOf(step)
     .filter(({ isCustom, next }) => isCustom && !next && kindOf(step).custom)
-    .map(({ key, label }) => ({ outcome: key, message: `Connect “${label}” to a step, or remove it.` }));
+    .map(({ key, label }) => ({ outcome: key, message: t("Connect “{label}” to a step, or remove it.", { label }) }));
   return [...fields, ...loose, ...combinedProblems(step)];
 }
 
 export function findProblems(flow: Flow): FlowProblem[] {
   const steps = orderedSteps(flow);
-  if (steps.length === 0) return [{ message: "Add a step to the call flow." }];
+  if (steps.length === 0) return [{ message: t("Add a step to the call flow.") }];
   const [variables, reached] = [variablesOf(flow), new Set(reachable(flow))];
   const problems = steps.flatMap(([name, step]) => {
     const found = stepProblems(step, variables);
-    if (reached.size > 0 && !reached.has(name)) found.push({ message: "No call reaches this step.", isWarning: true });
+    if (reached.size > 0 && !reached.has(name))
+      found.push({ message: t("No call reaches this step."), isWarning: true });
     return found.map((problem) => ({ ...problem, step: name }));
   });
   const general: FlowProblem[] = [];
-  if (!own(flow.steps, flow.start)) general.push({ field: "start", message: "Choose the first step." });
-  if (steps.length > STEPS_MAX) general.push({ message: `A call flow can have at most ${STEPS_MAX} steps.` });
+  if (!own(flow.steps, flow.start)) general.push({ field: "start", message: t("Choose the first step.") });
+  if (steps.length > STEPS_MAX)
+    general.push({ message: t("A call flow can have at most {stepsMax} steps.", { stepsMax: STEPS_MAX }) });
   return [...general, ...problems];
 }
 

@@ -1,5 +1,6 @@
 // Attaches the server's refusal of a flow to the steps and fields that caused it.
 
+import { t } from "../../i18n";
 import { fieldsOf, valuesOf } from "./catalogue";
 import { type Flow, own } from "./flow";
 import { type Field, text } from "./kind";
@@ -7,10 +8,10 @@ import type { FlowProblem } from "./problems";
 
 /** For the server's name of a resource: the console's name, and the fields that refer to one. */
 const RESOURCES: Record<string, { noun: string; types: Field["type"][] }> = {
-  prompt: { noun: "greeting", types: ["greeting", "speech"] },
-  extension: { noun: "extension", types: ["extension", "extensions"] },
-  queue: { noun: "queue", types: ["queue"] },
-  room: { noun: "conference", types: ["conference"] },
+  prompt: { noun: t("greeting"), types: ["greeting", "speech"] },
+  extension: { noun: t("extension"), types: ["extension", "extensions"] },
+  queue: { noun: t("queue"), types: ["queue"] },
+  room: { noun: t("conference"), types: ["conference"] },
 };
 
 export function sentence(words: string): string {
@@ -22,7 +23,7 @@ function missingResource(flow: Flow, detail: string): FlowProblem[] {
   const [, kind = "", key = ""] = /^no (\w+) [^/\s]+\/(\S+), which/.exec(detail) ?? [];
   const resource = own(RESOURCES, kind);
   if (!resource) return [];
-  const message = `The ${resource.noun} “${key}” does not exist.`;
+  const message = t("The {noun} “{key}” does not exist.", { noun: resource.noun, key });
   return Object.entries(flow.steps).flatMap(([name, step]) => {
     const names = (field: Field) => [valuesOf(step)[field.key]].flat().flatMap((value) => text(value).split(" "));
     const fields = fieldsOf(step).filter((field) => resource.types.includes(field.type) && names(field).includes(key));
@@ -33,7 +34,9 @@ function missingResource(flow: Flow, detail: string): FlowProblem[] {
 /** "form a loop that takes no time: a -> b -> a" */
 function busyLoop(detail: string): FlowProblem[] {
   const names = /takes no time: (.+)$/.exec(detail)?.[1]?.split(" -> ") ?? [];
-  const message = `The loop ${names.join(" → ")} can repeat without a pause. Add a greeting or music to it.`;
+  const message = t("The loop {names} can repeat without a pause. Add a greeting or music to it.", {
+    names: names.join(" → "),
+  });
   return [...new Set(names)].map((step) => ({ step, message }));
 }
 

@@ -1,14 +1,16 @@
 // The text of a `say` step: prompt names and `{variable:format}`, separated by spaces.
 
+import { t } from "../../i18n";
+
 export type Part = { prompt: string } | { variable: string; format: string };
 
 export const PARTS_MAX = 50;
 export const FORMATS = {
-  characters: "Spelled out",
-  number: "Number",
-  date: "Date",
-  time: "Time",
-  amount: "Amount",
+  characters: t("Spelled out"),
+  number: t("Number"),
+  date: t("Date"),
+  time: t("Time"),
+  amount: t("Amount"),
 };
 
 export function parseSpeech(text: string): Part[] {
@@ -23,6 +25,9 @@ export function formatSpeech(parts: Part[]): string {
 }
 
 export function describeSpeech(text: string): string {
-  const describe = (part: Part) => ("prompt" in part ? part.prompt : `variable ${part.variable} as ${part.format}`);
+  const describe = (part: Part) =>
+    "prompt" in part
+      ? part.prompt
+      : t("variable {variable} as {format}", { variable: part.variable, format: part.format });
   return parseSpeech(text).map(describe).join(", ");
 }

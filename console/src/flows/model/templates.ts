@@ -1,5 +1,6 @@
 // Starting points for a new call flow. Values such as extensions are left for the forms to ask.
 
+import { t } from "../../i18n";
 import type { Flow } from "./flow";
 
 export interface Template extends Omit<Flow, "name"> {
@@ -9,8 +10,8 @@ export interface Template extends Omit<Flow, "name"> {
 
 export const TEMPLATES: Template[] = [
   {
-    label: "IVR with business hours",
-    help: "A menu and a ring group while you are open, and voicemail otherwise.",
+    label: t("IVR with business hours"),
+    help: t("A menu and a ring group while you are open, and voicemail otherwise."),
     start: "hours",
     steps: {
       hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] }, then: { open: "menu", closed: "voicemail" } },
@@ -23,8 +24,8 @@ export const TEMPLATES: Template[] = [
     },
   },
   {
-    label: "Ring group with voicemail",
-    help: "Rings a team, and takes a message if nobody answers.",
+    label: t("Ring group with voicemail"),
+    help: t("Rings a team, and takes a message if nobody answers."),
     start: "ring-group",
     steps: {
       "ring-group": { dial: { ring: "20s" }, then: { no_answer: "voicemail" } },
@@ -32,8 +33,8 @@ export const TEMPLATES: Template[] = [
     },
   },
   {
-    label: "Support queue",
-    help: "A queue during business hours, with voicemail for overflow.",
+    label: t("Support queue"),
+    help: t("A queue during business hours, with voicemail for overflow."),
     start: "hours",
     steps: {
       hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] }, then: { open: "queue", closed: "voicemail" } },
@@ -42,8 +43,8 @@ export const TEMPLATES: Template[] = [
     },
   },
   {
-    label: "Self-service lookup",
-    help: "Asks for a number, looks it up by webhook, and reads out the answer.",
+    label: t("Self-service lookup"),
+    help: t("Asks for a number, looks it up by webhook, and reads out the answer."),
     start: "ask",
     steps: {
       ask: { collect: { prompt: "enter-number", as: "number" }, then: { done: "lookup", timeout: "sorry" } },
@@ -53,13 +54,13 @@ export const TEMPLATES: Template[] = [
     },
   },
   {
-    label: "Voice agent",
-    help: "A bot answers, and a ring group takes the call if the bot fails.",
+    label: t("Voice agent"),
+    help: t("A bot answers, and a ring group takes the call if the bot fails."),
     start: "agent",
     steps: {
       agent: { stream: {}, then: { failed: "ring-group" } },
       "ring-group": { dial: { ring: "20s" } },
     },
   },
-  { label: "Blank", help: "An empty canvas.", start: "", steps: {} },
+  { label: t("Blank"), help: t("An empty canvas."), start: "", steps: {} },
 ];

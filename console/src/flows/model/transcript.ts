@@ -1,6 +1,7 @@
 // Turns the server's transcript of a simulated call into visits to steps, and the path through the graph.
 
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { type Flow, own } from "./flow";
 import { outcomeLabel, outcomesOf } from "./outcomes";
 import { sentence } from "./refusal";
@@ -26,7 +27,7 @@ export function visitsOf(flow: Flow, transcript: Schemas["StepView"][]): Visit[]
       continue;
     }
     if (!step.hangup) visit.outcome = outcomeLabel(step, outcome);
-    if (end) visit.lines.push("The call ends.");
+    if (end) visit.lines.push(t("The call ends."));
     const taken = outcomesOf(step).find(({ key }) => key === outcome);
     // A webhook's outcome that the step does not list counts as a failure.
     if (!end) visit.followed = taken?.next ? outcome : (taken?.fallback ?? "failed");

@@ -1,5 +1,6 @@
 import { NumberInput } from "@mantine/core";
 import { type ReactNode, useState } from "react";
+import { t } from "../../i18n";
 
 /** The props that all inputs of the kit share. */
 export interface InputProps<Value> {
@@ -15,10 +16,10 @@ export interface InputProps<Value> {
 
 const UNITS = [
   { value: "ms", label: "ms", ms: 1 },
-  { value: "s", label: "seconds", ms: 1_000 },
-  { value: "m", label: "minutes", ms: 60_000 },
-  { value: "h", label: "hours", ms: 3_600_000 },
-  { value: "d", label: "days", ms: 86_400_000 },
+  { value: "s", label: t("seconds"), ms: 1_000 },
+  { value: "m", label: t("minutes"), ms: 60_000 },
+  { value: "h", label: t("hours"), ms: 3_600_000 },
+  { value: "d", label: t("days"), ms: 86_400_000 },
 ];
 
 const unitMs = (unit?: string) => UNITS.find(({ value }) => value === unit)?.ms ?? 1;
@@ -49,7 +50,7 @@ export function DurationInput({ value, onChange, ...props }: InputProps<string>)
       rightSection={
         <select
           className="unit-select"
-          aria-label="Unit"
+          aria-label={t("Unit")}
           disabled={props.disabled}
           value={unit}
           onChange={(event) => change(count, event.currentTarget.value)}

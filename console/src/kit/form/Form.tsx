@@ -2,6 +2,7 @@ import { Alert, Button, Group, Modal, SimpleGrid, Stack, Text } from "@mantine/c
 import { type FormEvent, type ReactNode, createContext, useContext, useEffect, useRef } from "react";
 import { EditConflict, errorText } from "../../api/error";
 import { useIsFrozen } from "../../api/session";
+import { t, verbatim } from "../../i18n";
 import { ErrorAlert } from "../states";
 import { getPath } from "./paths";
 import type { FieldInfo, FormState } from "./useForm";
@@ -10,7 +11,7 @@ const FormContext = createContext<FormState | undefined>(undefined);
 
 export function useFormContext(): FormState {
   const form = useContext(FormContext);
-  if (!form) throw new Error("A field needs a Form around it");
+  if (!form) throw new Error(verbatim("A field needs a Form around it"));
   return form;
 }
 
@@ -35,7 +36,7 @@ function FormError({ error, reload }: Pick<FormState, "error" | "reload">) {
         <Alert color="yellow" data-error>
           {errorText(error)}
           <Button display="block" mt="xs" size="xs" variant="default" onClick={() => void reload()}>
-            Reload and keep my entries
+            {t("Reload and keep my entries")}
           </Button>
         </Alert>
       ) : (
@@ -60,7 +61,7 @@ interface FormProps {
 }
 
 export function Form(props: FormProps) {
-  const { form, submitLabel = "Save", danger, onCancel, worksWhenFrozen, children } = props;
+  const { form, submitLabel = t("Save"), danger, onCancel, worksWhenFrozen, children } = props;
   const isFrozen = useIsFrozen() && !worksWhenFrozen;
   const readOnly = isFrozen || props.readOnly;
   const onSubmit = (event: FormEvent) => {
@@ -81,22 +82,22 @@ export function Form(props: FormProps) {
           {form.isRestored && (
             <Alert role="status" py="xs">
               <Group justify="space-between" gap="xs">
-                Your unsaved changes were restored.
+                {t("Your unsaved changes were restored.")}
                 <Button size="compact-sm" variant="default" onClick={form.reset}>
-                  Discard changes
+                  {t("Discard changes")}
                 </Button>
               </Group>
             </Alert>
           )}
           {children}
-          {isFrozen && <Text size="sm">Changes are not possible while this account is frozen.</Text>}
+          {isFrozen && <Text size="sm">{t("Changes are not possible while this account is frozen.")}</Text>}
           {Boolean(form.error) && <FormError error={form.error} reload={form.reload} />}
           {submitLabel !== false && !readOnly && (
             <Group className="form-actions" justify="flex-end" gap="xs" data-dirty={form.isDirty || undefined}>
-              {form.isDirty && <Text className="unsaved-note">Unsaved changes</Text>}
+              {form.isDirty && <Text className="unsaved-note">{t("Unsaved changes")}</Text>}
               {onCancel && (
                 <Button variant="default" onClick={cancel}>
-                  Cancel
+                  {t("Cancel")}
                 </Button>
               )}
               <Button type="submit" color={danger ? "red.9" : undefined} loading={form.isSubmitting}>

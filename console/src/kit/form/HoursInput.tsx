@@ -1,9 +1,14 @@
 import { ActionIcon, Button, Chip, Group, Input, Paper, Stack, Text, TextInput } from "@mantine/core";
 import { Plus, Trash2 } from "lucide-react";
 import { useState } from "react";
+import { language, t, verbatim } from "../../i18n";
 import type { InputProps } from "./DurationInput";
 
-const DAYS = ["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"];
+const DAYS: readonly string[] = verbatim(["Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun"]);
+
+/** 1 January 2024 was a Monday. */
+const dayLabel = (day: string) =>
+  new Date(2024, 0, 1 + DAYS.indexOf(day)).toLocaleDateString(language, { weekday: "short" });
 
 interface Period {
   days: string[];
@@ -58,16 +63,16 @@ function PeriodRow({ period, onChange }: { period: Period; onChange: (period?: P
           <Group gap={4}>
             {DAYS.map((day) => (
               <Chip key={day} value={day} size="xs" radius="sm" icon={null} className="day-chip">
-                {day}
+                {dayLabel(day)}
               </Chip>
             ))}
           </Group>
         </Chip.Group>
         <Group gap={6} wrap="nowrap">
-          {time("from", "Opens at")}
-          <Text size="sm">to</Text>
-          {time("to", "Closes at")}
-          <ActionIcon variant="subtle" color="gray" aria-label="Remove these hours" onClick={() => onChange()}>
+          {time("from", t("Opens at"))}
+          <Text size="sm">{t("to")}</Text>
+          {time("to", t("Closes at"))}
+          <ActionIcon variant="subtle" color="gray" aria-label={t("Remove these hours")} onClick={() => onChange()}>
             <Trash2 size={16} />
           </ActionIcon>
         </Group>
@@ -87,7 +92,7 @@ export function HoursInput({ value, onChange, label, description, error, require
     onChange(next.flatMap(toEntries));
   };
   const add = () =>
-    change([...periods, { days: periods.length ? ["Sat"] : DAYS.slice(0, 5), from: "09:00", to: "17:00" }]);
+    change([...periods, { days: periods.length ? DAYS.slice(5, 6) : DAYS.slice(0, 5), from: "09:00", to: "17:00" }]);
   return (
     <Input.Wrapper {...{ label, description, error, required }} labelElement="div" role="group" aria-label={label}>
       <Stack gap="xs" my={4}>
@@ -99,7 +104,7 @@ export function HoursInput({ value, onChange, label, description, error, require
           />
         ))}
         <Button variant="default" size="xs" w="fit-content" leftSection={<Plus size={14} />} onClick={add}>
-          Add hours
+          {t("Add hours")}
         </Button>
       </Stack>
     </Input.Wrapper>

@@ -1,5 +1,6 @@
 import { MultiSelect, Select } from "@mantine/core";
 import { useState } from "react";
+import { t } from "../../i18n";
 import type { InputProps } from "./DurationInput";
 import { type Option, type PickerKind, usePickerOptions } from "./pickerSources";
 
@@ -16,7 +17,7 @@ function useChoices({ kind, tenant, extra = [] }: PickerSource, chosen: string[]
   const { options, isLoading } = usePickerOptions(kind, search, tenant);
   const byValue = new Map([...extra, ...options].map((option) => [option.value, option]));
   for (const value of chosen) if (!byValue.has(value)) byValue.set(value, { value, label: value });
-  const nothingFoundMessage = isLoading ? "Searching…" : search ? "No matches" : "There are none yet";
+  const nothingFoundMessage = isLoading ? t("Searching…") : search ? t("No matches") : t("There are none yet");
   return { data: [...byValue.values()], searchable: true, onSearchChange, nothingFoundMessage };
 }
 

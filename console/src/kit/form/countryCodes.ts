@@ -1,3 +1,5 @@
+import { language } from "../../i18n";
+
 /** Country calling codes (ITU-T E.164), each followed by the ISO 3166 codes of its main regions. */
 const TABLE = `1USCA 7RUKZ 20EG 27ZA 30GR 31NL 32BE 33FR 34ES 36HU 39IT 40RO 41CH 43AT 44GB 45DK 46SE 47NO 48PL 49DE
   51PE 52MX 53CU 54AR 55BR 56CL 57CO 58VE 60MY 61AU 62ID 63PH 64NZ 65SG 66TH 81JP 82KR 84VN 86CN 90TR 91IN 92PK 93AF
@@ -17,6 +19,6 @@ export const COUNTRY_CODES: Record<string, string[]> = Object.fromEntries(
 
 /** "+44" as "United Kingdom". An unknown code is returned as it is. */
 export function countryName(code: string | number): string {
-  const names = new Intl.DisplayNames("en", { type: "region" });
+  const names = new Intl.DisplayNames(language, { type: "region" });
   return COUNTRY_CODES[Number(code)]?.map((region) => names.of(region)).join(", ") ?? String(code);
 }

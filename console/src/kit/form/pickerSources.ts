@@ -2,6 +2,7 @@
 
 import { useDebouncedValue } from "@mantine/hooks";
 import { type ListPage, apiUrl, useGet, useSession, useTenant, useUrl } from "../../api";
+import { language } from "../../i18n";
 import { COUNTRY_CODES } from "./countryCodes";
 
 export interface Option {
@@ -23,7 +24,7 @@ const LISTS = {
   plan: "/v1/plans",
 };
 
-const displayName = (type: Intl.DisplayNamesType) => new Intl.DisplayNames("en", { type });
+const displayName = (type: Intl.DisplayNamesType) => new Intl.DisplayNames(language, { type });
 
 function currencies(): Option[] {
   const names = displayName("currency");

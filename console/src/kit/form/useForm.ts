@@ -1,6 +1,7 @@
 import { useEffect, useRef, useState } from "react";
 import { refresh, refreshed } from "../../api/cache";
 import { EditConflict, errorText } from "../../api/error";
+import { t } from "../../i18n";
 import { toast } from "../toast";
 import { EditedFields } from "./conflicts";
 import { type Edit, loadDraft, saveDraft } from "./drafts";
@@ -112,7 +113,7 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
 
   const describeChange = (path: string) => {
     const [label, value] = [fields.get(path)?.label ?? path.replaceAll(/[._]/g, " "), getPath(initial, path)];
-    return typeof value === "string" || typeof value === "number" ? `${label} to "${value}"` : label;
+    return typeof value === "string" || typeof value === "number" ? t('{label} to "{value}"', { label, value }) : label;
   };
 
   const check = (further: FormErrors = {}) => {
@@ -120,7 +121,10 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
       .flatMap((one) => Object.entries(one))
       .filter(([, message]) => message);
     const missing = [...fields].filter(([path, { required }]) => required && isBlank(getPath(values, path)));
-    const all = [...found, ...missing.map(([path, { label }]) => [path, `${label ?? "A value"} is required.`])];
+    const all = [
+      ...found,
+      ...missing.map(([path, { label }]) => [path, t("{label} is required.", { label: label ?? t("A value") })]),
+    ];
     setErrors(Object.fromEntries(all));
     setError(found.find(([path]) => !fields.has(path))?.[1]);
     if (all.length > 0) focusFirstError();
@@ -138,8 +142,10 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
     if (isSubmitting || !check()) return;
     const changes = edited.takeOverwritten(initial, values).map(describeChange).join(", ");
     if (changes) {
-      const advice = "Nothing was saved. Save again to replace that with your entry";
-      return setError(new EditConflict(`Somebody else has changed ${changes} in the meantime. ${advice}`));
+      const advice = t("Nothing was saved. Save again to replace that with your entry");
+      return setError(
+        new EditConflict(t("Somebody else has changed {changes} in the meantime. {advice}", { changes, advice })),
+      );
     }
     setSubmitting(true);
     submitted.current = edits;

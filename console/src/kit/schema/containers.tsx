@@ -3,6 +3,7 @@
 import { ActionIcon, Box, Button, Fieldset, Group, Input, Select, Stack, Switch, TextInput } from "@mantine/core";
 import { Plus, Trash2 } from "lucide-react";
 import { type ReactNode, useState } from "react";
+import { t } from "../../i18n";
 import { isObject } from "../form/paths";
 import { humanize } from "../format";
 import { type JsonSchema, plainText, resolve, typeOf } from "./openapi";
@@ -29,7 +30,7 @@ function Removable({ onRemove, children }: { onRemove: () => void; children: Rea
       <Box flex={1} miw={0}>
         {children}
       </Box>
-      <ActionIcon mt={28} variant="subtle" color="gray" aria-label="Remove entry" onClick={onRemove}>
+      <ActionIcon mt={28} variant="subtle" color="gray" aria-label={t("Remove entry")} onClick={onRemove}>
         <Trash2 size={16} />
       </ActionIcon>
     </Group>
@@ -38,7 +39,7 @@ function Removable({ onRemove, children }: { onRemove: () => void; children: Rea
 
 const AddButton = ({ onClick }: { onClick: () => void }) => (
   <Button variant="default" size="xs" w="fit-content" leftSection={<Plus size={14} />} onClick={onClick}>
-    Add entry
+    {t("Add entry")}
   </Button>
 );
 
@@ -63,7 +64,9 @@ export function ObjectInput(props: SchemaInputProps) {
   const isOn = !isOptional || isObject(props.value);
   return (
     <Frame {...props}>
-      {isOptional && <Switch label="Enabled" checked={isOn} onChange={() => props.onChange(isOn ? undefined : {})} />}
+      {isOptional && (
+        <Switch label={t("Enabled")} checked={isOn} onChange={() => props.onChange(isOn ? undefined : {})} />
+      )}
       {isOn && <Properties {...props} />}
     </Frame>
   );
@@ -80,7 +83,7 @@ export function ListInput(props: SchemaInputProps) {
           <SchemaInput
             document={document}
             schema={{ ...schema, description: undefined }}
-            label={`Entry ${index + 1}`}
+            label={t("Entry {index}", { index: index + 1 })}
             value={item}
             onChange={(next) => onChange(items.with(index, next))}
           />
@@ -114,14 +117,14 @@ export function MapInput(props: SchemaInputProps) {
         <Removable key={index} onRemove={() => change(entries.toSpliced(index, 1))}>
           <Group grow align="flex-start" gap="xs">
             <TextInput
-              label="Name"
+              label={t("Name")}
               value={key}
               onChange={(event) => change(entries.with(index, [event.currentTarget.value, value]))}
             />
             <SchemaInput
               document={document}
               schema={{ ...schema, description: undefined }}
-              label="Value"
+              label={t("Value")}
               value={value}
               onChange={(next) => change(entries.with(index, [key, next ?? emptyValue(schema)]))}
             />
@@ -140,11 +143,16 @@ function matches(variant: JsonSchema, value: unknown): boolean {
   return typeOf(variant)?.replace("integer", "number") === typeof value;
 }
 
-const TYPE_LABELS: Record<string, string> = { string: "Text", integer: "Number", boolean: "On or off", array: "List" };
+const TYPE_LABELS: Record<string, string> = {
+  string: t("Text"),
+  integer: t("Number"),
+  boolean: t("On or off"),
+  array: t("List"),
+};
 
 const variantLabel = (variant: JsonSchema) =>
   variant.title ??
-  humanize(String(variant.enum?.[0] ?? variant.required?.[0] ?? TYPE_LABELS[typeOf(variant) ?? ""] ?? "Custom"));
+  humanize(String(variant.enum?.[0] ?? variant.required?.[0] ?? TYPE_LABELS[typeOf(variant) ?? ""] ?? t("Custom")));
 
 export function VariantInput(props: SchemaInputProps) {
   const { document, value, onChange } = props;
@@ -158,13 +166,13 @@ export function VariantInput(props: SchemaInputProps) {
   return (
     <Frame {...props}>
       <Select
-        label="Type"
+        label={t("Type")}
         clearable
         data={variants.map((variant, index) => ({ value: String(index), label: variantLabel(variant) }))}
         value={chosen ? String(variants.indexOf(chosen)) : null}
         onChange={(index) => choose(index === null ? undefined : variants[Number(index)])}
       />
-      {inner && (inner.schema.properties ? <Properties {...inner} /> : <SchemaInput {...inner} label="Value" />)}
+      {inner && (inner.schema.properties ? <Properties {...inner} /> : <SchemaInput {...inner} label={t("Value")} />)}
     </Frame>
   );
 }

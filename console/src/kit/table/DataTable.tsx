@@ -4,7 +4,7 @@ import { Download, Search, SearchX } from "lucide-react";
 import type { ReactNode } from "react";
 import { useSearch } from "wouter";
 import { type ListPath, type Query, type ReadOptions, type RowOf, apiUrl, download, useTenant } from "../../api";
-import { plural } from "../format";
+import { t, uncapitalize } from "../../i18n";
 import { setUrlParams, useAction } from "../hooks";
 import { EmptyState, type EmptyStateProps, ErrorAlert, Loading } from "../states";
 import { Rows, type RowsProps } from "./Rows";
@@ -71,7 +71,7 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   const clear = () => setUrlParams(Object.fromEntries([...narrowing, "page"].map((name) => [key(name), null])));
   const clearButton = (
     <Button variant="default" onClick={clear}>
-      Clear search
+      {t("Clear search")}
     </Button>
   );
   return (
@@ -84,8 +84,8 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
                 type="search"
                 flex="1 1 200px"
                 maw={340}
-                aria-label={`Search ${label.replace(/^[A-Z][a-z]/, (start) => start.toLowerCase())}`}
-                placeholder={search ?? "Search"}
+                aria-label={t("Search {label}", { label: uncapitalize(label) })}
+                placeholder={search ?? t("Search")}
                 leftSection={<Search size={15} />}
                 value={chosen("q")}
                 onChange={(event) => choose("q", event.currentTarget.value)}
@@ -113,12 +113,12 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
               loading={exporting.isPending}
               onClick={() => exporting.run()}
             >
-              Export CSV
+              {t("Export CSV")}
             </Button>
           )}
           {fullCsv && (
             <Button variant="default" loading={exportingAll.isPending} onClick={() => exportingAll.run()}>
-              Export all fields
+              {t("Export all fields")}
             </Button>
           )}
         </Group>
@@ -128,7 +128,11 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
       )}
       {rows?.length === 0 && !isNarrowed && <EmptyState {...empty} />}
       {rows?.length === 0 && isNarrowed && (
-        <EmptyState icon={SearchX} title={onNext ? "No matches on this page" : "No matches"} action={clearButton} />
+        <EmptyState
+          icon={SearchX}
+          title={onNext ? t("No matches on this page") : t("No matches")}
+          action={clearButton}
+        />
       )}
       {!!rows?.length && <Rows {...props} rows={rows} sort={sort} onSort={(next) => choose("sort", next)} />}
       {rows && (rows.length > 0 || onPrevious || onNext) && (
@@ -147,19 +151,21 @@ interface PagerProps {
 
 function Pager({ shown, total, onPrevious, onNext }: PagerProps) {
   const isPaged = Boolean(onPrevious ?? onNext);
-  const partial = total ? `${shown} of ${plural(total, "result")}` : `${plural(shown, "result")} on this page`;
+  const partial = total
+    ? t("{shown} of {count, plural, one {# result} other {# results}}", { shown, count: total })
+    : t("{count, plural, one {# result} other {# results}} on this page", { count: shown });
   return (
     <Group className="table-footer" justify="space-between">
       <Text size="xs" c="dimmed" role="status">
-        {isPaged ? partial : plural(shown, "result")}
+        {isPaged ? partial : t("{count, plural, one {# result} other {# results}}", { count: shown })}
       </Text>
       {isPaged && (
         <Group gap="xs">
           <Button size="xs" variant="default" disabled={!onPrevious} onClick={onPrevious}>
-            Previous
+            {t("Previous")}
           </Button>
           <Button size="xs" variant="default" disabled={!onNext} onClick={onNext}>
-            Next
+            {t("Next")}
           </Button>
         </Group>
       )}

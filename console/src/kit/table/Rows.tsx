@@ -2,6 +2,7 @@ import { Anchor, Table, UnstyledButton, VisuallyHidden } from "@mantine/core";
 import { ArrowDown, ArrowUp, ChevronsUpDown } from "lucide-react";
 import type { MouseEvent, ReactNode } from "react";
 import { Link } from "wouter";
+import { t } from "../../i18n";
 import { orDash } from "../display";
 import { NO_VALUE } from "../format";
 import { useNavigate } from "../hooks";
@@ -45,7 +46,7 @@ function Header<Row>({ column, sort, onSort }: { column: Column<Row> } & Sorting
           <Icon size={13} opacity={order ? 1 : 0.5} />
         </UnstyledButton>
       ) : (
-        header || <VisuallyHidden>Actions</VisuallyHidden>
+        header || <VisuallyHidden>{t("Actions")}</VisuallyHidden>
       )}
     </Table.Th>
   );
@@ -109,7 +110,7 @@ export function Rows<Row>({ rows, sort, onSort, ...props }: RowsProps<Row> & Sor
   const { label, rowKey, rowHref, onRowClick } = props;
   const columns = props.columns.filter((column) => column !== false);
   return (
-    <div className="table-scroll" tabIndex={0} role="group" aria-label={`${label} table`}>
+    <div className="table-scroll" tabIndex={0} role="group" aria-label={t("{label} table", { label })}>
       <Table className="data-table" aria-label={label}>
         <Table.Thead>
           <Table.Tr>

@@ -1,5 +1,6 @@
 import { Presentation } from "lucide-react";
 import { useTenant } from "../../api";
+import { t } from "../../i18n";
 import { DataTable, Page, tenantPath } from "../../kit";
 import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
@@ -11,29 +12,29 @@ export default function ConferenceList() {
   const numbers = useNumbers().data;
   return (
     <Page
-      title="Conferences"
-      description="Conference rooms and paging groups."
+      title={t("Conferences")}
+      description={t("Conference rooms and paging groups.")}
       actions={<AddButton type={CONFERENCE} />}
     >
-      <FeatureHint feature="room" subject="Conferences" />
+      <FeatureHint feature="room" subject={t("Conferences")} />
       <DataTable
         list="/v1/tenants/{tenant}/rooms"
-        label="Conferences"
+        label={t("Conferences")}
         rowKey={({ name }) => name}
         rowHref={({ name }) => tenantPath(tenant, "conferences", name)}
-        search="Name"
+        search={t("Name")}
         csv={["name", "moderators", "members", "pages"]}
         columns={[
-          { header: "Name", sort: "name", cell: ({ name }) => name },
-          { header: "Numbers", cell: ({ name = "" }) => numbersOf(numbers, { room: name }).join(", ") },
-          { header: "Type", cell: ({ pages }) => (pages ? "Paging group" : "Conference") },
-          { header: "Moderators", secondary: true, cell: ({ moderators }) => moderators?.join(", ") },
-          { header: "Capacity", sort: "members", align: "right", secondary: true, cell: ({ members }) => members },
+          { header: t("Name"), sort: "name", cell: ({ name }) => name },
+          { header: t("Numbers"), cell: ({ name = "" }) => numbersOf(numbers, { room: name }).join(", ") },
+          { header: t("Type"), cell: ({ pages }) => (pages ? t("Paging group") : t("Conference")) },
+          { header: t("Moderators"), secondary: true, cell: ({ moderators }) => moderators?.join(", ") },
+          { header: t("Capacity"), sort: "members", align: "right", secondary: true, cell: ({ members }) => members },
         ]}
         empty={{
           icon: Presentation,
-          title: "No conferences yet",
-          description: "A conference has a number that participants dial, and can ask for a PIN.",
+          title: t("No conferences yet"),
+          description: t("A conference has a number that participants dial, and can ask for a PIN."),
         }}
       />
     </Page>

@@ -1,6 +1,7 @@
 import { Alert } from "@mantine/core";
 import { type Schemas, useGet, useTenant } from "../../api";
 import { ConferencePanel } from "../../desk/ConferencePanel";
+import { t } from "../../i18n";
 import {
   FieldRow,
   Loaded,
@@ -25,47 +26,47 @@ function ConferenceForm({ room }: { room: Room }) {
   const form = useRoutedForm(CONFERENCE, {
     initial: { ...BLANK, ...room },
     validate: ({ pin, moderator_pin, members = 0 }) => ({
-      members: (members < 2 || members > 500) && "Choose from 2 to 500.",
-      pin: pinError(pin) || (Boolean(moderator_pin) && !pin && "A moderator PIN needs a participant PIN."),
+      members: (members < 2 || members > 500) && t("Choose from 2 to 500."),
+      pin: pinError(pin) || (Boolean(moderator_pin) && !pin && t("A moderator PIN needs a participant PIN.")),
       moderator_pin: pinError(moderator_pin),
     }),
     toBody: (values) => ({ ...values, calls: values.calls?.map(toNumber) }),
   });
   return (
     <RoutedForm type={CONFERENCE} form={form}>
-      <Section title="Access">
+      <Section title={t("Access")}>
         <FieldRow>
-          <SecretField name="pin" label="Participant PIN" placeholder="No PIN" inputMode="numeric" />
-          <SecretField name="moderator_pin" label="Moderator PIN" placeholder="No PIN" inputMode="numeric" />
+          <SecretField name="pin" label={t("Participant PIN")} placeholder="No PIN" inputMode="numeric" />
+          <SecretField name="moderator_pin" label={t("Moderator PIN")} placeholder="No PIN" inputMode="numeric" />
           <MultiPickerField
             name="moderators"
             kind="extension"
-            label="Moderators"
-            description="These extensions need no PIN."
+            label={t("Moderators")}
+            description={t("These extensions need no PIN.")}
           />
-          <NumberField name="members" label="Maximum participants" description="From 2 to 500." required />
+          <NumberField name="members" label={t("Maximum participants")} description={t("From 2 to 500.")} required />
         </FieldRow>
       </Section>
-      <Section title="Audio">
-        <SwitchField name="chimes" label="Play a tone when someone joins or leaves" />
+      <Section title={t("Audio")}>
+        <SwitchField name="chimes" label={t("Play a tone when someone joins or leaves")} />
         <SwitchField
           name="names"
-          label="Announce names"
-          description="Each participant records a name before joining."
+          label={t("Announce names")}
+          description={t("Each participant records a name before joining.")}
         />
-        <RecordSwitch label="Record the conference" />
+        <RecordSwitch label={t("Record the conference")} />
       </Section>
-      <Section title="Dial-out and paging">
+      <Section title={t("Dial-out and paging")}>
         <TagsField
           name="calls"
-          label="Dial-out list"
-          description="These extensions and phone numbers are called when the first participant joins."
-          placeholder="Add a number"
+          label={t("Dial-out list")}
+          description={t("These extensions and phone numbers are called when the first participant joins.")}
+          placeholder={t("Add a number")}
         />
         <SwitchField
           name="pages"
-          label="Paging group"
-          description="The phones on the dial-out list answer automatically, and hear only the caller."
+          label={t("Paging group")}
+          description={t("The phones on the dial-out list answer automatically, and hear only the caller.")}
         />
       </Section>
     </RoutedForm>
@@ -81,8 +82,8 @@ export default function ConferencePage() {
   const saved = (room: Room) => (
     <>
       {Array.isArray(room.pins_refused) && room.pins_refused.length > 0 && (
-        <Alert color="yellow" title="Locked after too many wrong PINs">
-          Callers cannot join with a PIN for up to 30 minutes. A new PIN ends the lockout.
+        <Alert color="yellow" title={t("Locked after too many wrong PINs")}>
+          {t("Callers cannot join with a PIN for up to 30 minutes. A new PIN ends the lockout.")}
         </Alert>
       )}
       <ConferencePanel tenant={tenant} room={room.name ?? ""} />

@@ -2,15 +2,16 @@ import { Button } from "@mantine/core";
 import { Phone, Plus } from "lucide-react";
 import { useState } from "react";
 import { useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { EXTENSION, type Extension, RegistrationBadge } from "./extension";
 import { NewExtension } from "./NewExtension";
 
 function handling({ do_not_disturb, forward }: Extension): string | undefined {
-  if (forward?.always) return `All calls to ${forward.always}`;
-  if (do_not_disturb) return "Do not disturb";
-  return forward?.no_answer && `Unanswered to ${forward.no_answer}`;
+  if (forward?.always) return t("All calls to {always}", { always: forward.always });
+  if (do_not_disturb) return t("Do not disturb");
+  return forward?.no_answer && t("Unanswered to {noAnswer}", { noAnswer: forward.no_answer });
 }
 
 export default function ExtensionList() {
@@ -19,35 +20,39 @@ export default function ExtensionList() {
   const [isAdding, setAdding] = useState(false);
   const add = useMay()(`PUT ${EXTENSION}`) && (
     <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-      Add extension
+      {t("Add extension")}
     </Button>
   );
   return (
-    <Page title="Extensions" description="The SIP accounts of your people and phones." actions={add}>
+    <Page title={t("Extensions")} description={t("The SIP accounts of your people and phones.")} actions={add}>
       <DataTable
         list="/v1/tenants/{tenant}/extensions"
-        label="Extensions"
+        label={t("Extensions")}
         rowKey={({ number }) => number}
         rowHref={({ number }) => tenantPath(tenant, "extensions", number)}
-        search="Name, number or e-mail"
+        search={t("Name, number or e-mail")}
         defaultSort="number"
         csv={["number", "name", "email", "caller_id", "group", "registrations"]}
         columns={[
-          { header: "Extension", sort: "number", cell: ({ number }) => number },
-          { header: "Name", sort: "name", cell: ({ name }) => name },
-          { header: "Status", sort: "registrations", cell: (extension) => <RegistrationBadge extension={extension} /> },
+          { header: t("Extension"), sort: "number", cell: ({ number }) => number },
+          { header: t("Name"), sort: "name", cell: ({ name }) => name },
           {
-            header: "Direct numbers",
+            header: t("Status"),
+            sort: "registrations",
+            cell: (extension) => <RegistrationBadge extension={extension} />,
+          },
+          {
+            header: t("Direct numbers"),
             secondary: true,
             cell: ({ number = "" }) => numbersOf(numbers, { extension: number }).map(formatPhone).join(", "),
           },
-          { header: "Call handling", secondary: true, cell: handling },
-          { header: "E-mail", sort: "email", secondary: true, cell: ({ email }) => email },
+          { header: t("Call handling"), secondary: true, cell: handling },
+          { header: t("E-mail"), sort: "email", secondary: true, cell: ({ email }) => email },
         ]}
         empty={{
           icon: Phone,
-          title: "No extensions yet",
-          description: "Add an extension for each person. It works with a desk phone, a softphone or the browser.",
+          title: t("No extensions yet"),
+          description: t("Add an extension for each person. It works with a desk phone, a softphone or the browser."),
         }}
       />
       {isAdding && <NewExtension onClose={() => setAdding(false)} />}

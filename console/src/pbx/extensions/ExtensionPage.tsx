@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Link } from "wouter";
 import { api, useGet, useMay, useTenant } from "../../api";
 import { CallHandlingForm } from "../../desk/CallHandlingForm";
+import { t } from "../../i18n";
 import { Loaded, Page, PageTabs, tenantPath, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { EXTENSION, RegistrationBadge } from "./extension";
@@ -17,22 +18,22 @@ export default function ExtensionPage() {
     <>
       {mayEdit && (
         <DeleteButton
-          what={`extension ${number}`}
-          message="Its phones stop working. You can restore it from the trash."
+          what={t("extension {number}", { number })}
+          message={t("Its phones stop working. You can restore it from the trash.")}
           page="extensions"
           remove={() => api.delete(EXTENSION, { path })}
         />
       )}
       <Button component={Link} href={`${tenantPath(tenant, "history")}?extension=${number}`} variant="default">
-        View calls
+        {t("View calls")}
       </Button>
     </>
   );
   return (
     <Page
       width="narrow"
-      title={query.data?.name ? `${number} – ${query.data.name}` : `Extension ${number}`}
-      breadcrumbs={[{ label: "Extensions", href: tenantPath(tenant, "extensions") }]}
+      title={query.data?.name ? `${number} – ${query.data.name}` : t("Extension {number}", { number })}
+      breadcrumbs={[{ label: t("Extensions"), href: tenantPath(tenant, "extensions") }]}
       badge={query.data && <RegistrationBadge extension={query.data} />}
       actions={query.data && actions}
     >
@@ -40,13 +41,13 @@ export default function ExtensionPage() {
         {(extension) => (
           <PageTabs
             tabs={[
-              { value: "settings", label: "Settings", content: <ExtensionSettings extension={extension} /> },
+              { value: "settings", label: t("Settings"), content: <ExtensionSettings extension={extension} /> },
               mayEdit && {
                 value: "handling",
-                label: "Call handling",
+                label: t("Call handling"),
                 content: <CallHandlingForm tenant={tenant} extension={number} />,
               },
-              { value: "phones", label: "Phone setup", content: <PhoneSetup extension={extension} /> },
+              { value: "phones", label: t("Phone setup"), content: <PhoneSetup extension={extension} /> },
             ]}
           />
         )}

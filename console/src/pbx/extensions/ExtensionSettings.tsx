@@ -2,6 +2,7 @@ import { Autocomplete, Switch } from "@mantine/core";
 import { api, useMay, useSession, useTenant } from "../../api";
 import { EmergencySection } from "../../emergency/ExtensionSection";
 import { locationOf } from "../../emergency/fields";
+import { t } from "../../i18n";
 import {
   FieldRow,
   Form,
@@ -21,11 +22,13 @@ import { EXTENSION, type Extension } from "./extension";
 import { Permissions } from "./Permissions";
 
 function CallerId() {
-  const label = "Outbound caller ID";
+  const label = t("Outbound caller ID");
   const { value = "", ...field } = useField<string>("caller_id", { label });
   const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid);
-  const description = "Defaults to the extension's own DID, or else to the main number.";
-  return <Autocomplete {...{ label, description, value }} {...field} placeholder="Default" limit={50} data={dids} />;
+  const description = t("Defaults to the extension's own DID, or else to the main number.");
+  return (
+    <Autocomplete {...{ label, description, value }} {...field} placeholder={t("Default")} limit={50} data={dids} />
+  );
 }
 
 const MISSED = ["busy", "no_answer", "unreachable"] as const;
@@ -39,18 +42,18 @@ function Voicemail() {
     onChange({ ...forward, ...Object.fromEntries(changed) });
   };
   return (
-    <Section title="Voicemail">
+    <Section title={t("Voicemail")}>
       <Switch
-        label="Send missed calls to voicemail"
-        description="When the extension is busy, offline or does not answer, unless such calls are forwarded."
+        label={t("Send missed calls to voicemail")}
+        description={t("When the extension is busy, offline or does not answer, unless such calls are forwarded.")}
         checked={MISSED.some((when) => forward?.[when] === "voicemail")}
         onChange={(event) => toggle(event.currentTarget.checked)}
       />
       <TextField
         name="email"
         type="email"
-        label="E-mail address"
-        description="Receives the extension's voicemail and faxes."
+        label={t("E-mail address")}
+        description={t("Receives the extension's voicemail and faxes.")}
       />
     </Section>
   );
@@ -59,24 +62,24 @@ function Voicemail() {
 function Advanced() {
   const auth = useField<Extension["auth"]>("auth");
   return (
-    <Section title="Advanced">
+    <Section title={t("Advanced")}>
       <SwitchField
         name="srtp"
-        label="Offer SRTP"
-        description="Encrypts the audio of calls to this extension. Use it with TLS."
+        label={t("Offer SRTP")}
+        description={t("Encrypts the audio of calls to this extension. Use it with TLS.")}
       />
       <Switch
-        label="Use MD5 authentication only"
-        description="For phones and gateways that fail when SHA-256 is offered."
+        label={t("Use MD5 authentication only")}
+        description={t("For phones and gateways that fail when SHA-256 is offered.")}
         checked={auth.value === "md5"}
         onChange={(event) => auth.onChange(event.currentTarget.checked ? "md5" : undefined)}
       />
       <PickerField
         name="guest"
         kind="extension"
-        label="Hot-desk guest"
-        description="The colleague who is logged in at this extension's phones."
-        placeholder="Nobody"
+        label={t("Hot-desk guest")}
+        description={t("The colleague who is logged in at this extension's phones.")}
+        placeholder={t("Nobody")}
       />
       {useSession().role === "operator" && <SchemaFields schema="Extension" only={["pbx"]} />}
     </Section>
@@ -92,29 +95,29 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
       const numbers = { mobile: toNumber(values.mobile), caller_id: toNumber(values.caller_id) };
       return api.put(EXTENSION, { path, body: { ...values, ...numbers, location: locationOf(values, extension) } });
     },
-    success: "Extension saved",
+    success: t("Extension saved"),
   });
   return (
     <>
-      <NumbersSection to={{ extension: path.key }} empty="No DID routes directly to this extension." />
+      <NumbersSection to={{ extension: path.key }} empty={t("No DID routes directly to this extension.")} />
       <Form form={form} readOnly={!useMay()(`PUT ${EXTENSION}`)}>
-        <Section title="General">
-          <TextField name="name" label="Display name" />
+        <Section title={t("General")}>
+          <TextField name="name" label={t("Display name")} />
           <FieldRow>
             <CallerId />
             <TextField
               name="group"
-              label="Pickup group"
-              description="Members answer each other's calls with *8."
-              placeholder="None"
+              label={t("Pickup group")}
+              description={t("Members answer each other's calls with *8.")}
+              placeholder={t("None")}
             />
           </FieldRow>
           <TextField
             name="mobile"
             type="tel"
-            label="Mobile number"
-            description="The user moves a live call there with *40. The extension pays for that call."
-            placeholder="None"
+            label={t("Mobile number")}
+            description={t("The user moves a live call there with *40. The extension pays for that call.")}
+            placeholder={t("None")}
           />
         </Section>
         <EmergencySection saved={extension} />

@@ -3,6 +3,7 @@ import { useState } from "react";
 import { Link } from "wouter";
 import { api, useTenant } from "../../api";
 import { LocationField } from "../../emergency/fields";
+import { t } from "../../i18n";
 import { FieldRow, FormDialog, SwitchField, TextField, tenantPath, useForm } from "../../kit";
 import { digitsError, toNumber } from "../names";
 import { refuseUsedNumber, useNumbers } from "../routing/numbers";
@@ -46,19 +47,22 @@ function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials)
     onSuccess: onCreated,
   });
   return (
-    <FormDialog form={form} title="Add extension" submitLabel="Create extension" size="lg" onClose={onClose}>
+    <FormDialog form={form} title={t("Add extension")} submitLabel={t("Create extension")} size="lg" onClose={onClose}>
       <FieldRow>
-        <TextField name="number" label="Extension number" inputMode="numeric" required />
-        <TextField name="name" label="Display name" data-autofocus />
+        <TextField name="number" label={t("Extension number")} inputMode="numeric" required />
+        <TextField name="name" label={t("Display name")} data-autofocus />
       </FieldRow>
       <TextField
         name="email"
         type="email"
-        label="E-mail address"
-        description="Receives the extension's voicemail and faxes."
+        label={t("E-mail address")}
+        description={t("Receives the extension's voicemail and faxes.")}
       />
-      <LocationField description="Where its phones are, for emergency calls." placeholder="The default location" />
-      <SwitchField name="voicemail" label="Send missed calls to voicemail" />
+      <LocationField
+        description={t("Where its phones are, for emergency calls.")}
+        placeholder={t("The default location")}
+      />
+      <SwitchField name="voicemail" label={t("Send missed calls to voicemail")} />
     </FormDialog>
   );
 }
@@ -71,7 +75,7 @@ export function NewExtension({ onClose }: { onClose: () => void }) {
     <Modal
       opened
       size="lg"
-      title={`Extension ${created.number} is ready`}
+      title={t("Extension {number} is ready", { number: created.number })}
       closeOnClickOutside={false}
       onClose={onClose}
     >
@@ -79,9 +83,9 @@ export function NewExtension({ onClose }: { onClose: () => void }) {
         <SipSettings {...created} />
         <Group justify="flex-end" gap="xs">
           <Button component={Link} href={tenantPath(tenant, "extensions", created.number)} variant="default">
-            Open extension
+            {t("Open extension")}
           </Button>
-          <Button onClick={onClose}>Done</Button>
+          <Button onClick={onClose}>{t("Done")}</Button>
         </Group>
       </Stack>
     </Modal>

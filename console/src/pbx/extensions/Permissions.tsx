@@ -1,36 +1,37 @@
 import { Checkbox, Group, Switch } from "@mantine/core";
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, NumberField, Section, SelectField, SwitchField, useField } from "../../kit";
 import { toOptions } from "../fields";
 import { useRecordingNote } from "../RecordSwitch";
 
 const CLASSES: Record<Exclude<Schemas["NumberClass"], "stream" | "inbound">, string> = {
-  domestic: "Domestic",
-  mobile: "Mobile",
-  international: "International",
-  premium: "Premium rate",
-  satellite: "Satellite",
-  high_risk: "High-risk countries",
+  domestic: t("Domestic"),
+  mobile: t("Mobile"),
+  international: t("International"),
+  premium: t("Premium rate"),
+  satellite: t("Satellite"),
+  high_risk: t("High-risk countries"),
 };
 
 const RECORDING: Record<Schemas["Recorded"], string> = {
-  on_demand: "On demand, with *1",
-  always: "All calls",
-  never: "Never",
+  on_demand: t("On demand, with *1"),
+  always: t("All calls"),
+  never: t("Never"),
 };
 
 function OutboundCalls() {
-  const { value, error, onChange } = useField<string[] | null>("allow", { label: "Allowed destinations" });
+  const { value, error, onChange } = useField<string[] | null>("allow", { label: t("Allowed destinations") });
   return (
     <>
       <Switch
-        label="Restrict outbound calls"
-        description="Otherwise the account's limits apply. Emergency calls always work."
+        label={t("Restrict outbound calls")}
+        description={t("Otherwise the account's limits apply. Emergency calls always work.")}
         checked={Boolean(value)}
         onChange={(event) => onChange(event.currentTarget.checked ? ["domestic", "mobile"] : undefined)}
       />
       {value && (
-        <Checkbox.Group label="Allowed destinations" {...{ value, error, onChange }}>
+        <Checkbox.Group label={t("Allowed destinations")} {...{ value, error, onChange }}>
           <Group my="xs">
             {toOptions(CLASSES).map((option) => (
               <Checkbox key={option.value} {...option} />
@@ -44,18 +45,18 @@ function OutboundCalls() {
 
 export function Permissions() {
   return (
-    <Section title="Permissions">
+    <Section title={t("Permissions")}>
       <OutboundCalls />
       <SwitchField
         name="asks_pin"
-        label="Ask for the PIN before outbound calls"
-        description="Set the PIN under Call handling."
+        label={t("Ask for the PIN before outbound calls")}
+        description={t("Set the PIN under Call handling.")}
       />
       <FieldRow>
-        <NumberField name="calls" label="Concurrent call limit" placeholder="10" />
+        <NumberField name="calls" label={t("Concurrent call limit")} placeholder="10" />
         <SelectField
           name="record"
-          label="Call recording"
+          label={t("Call recording")}
           placeholder={RECORDING.on_demand}
           description={useRecordingNote()}
           options={toOptions(RECORDING)}

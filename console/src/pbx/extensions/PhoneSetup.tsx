@@ -1,6 +1,7 @@
 import { Button, Group, Text } from "@mantine/core";
 import { useState } from "react";
 import { api, useAll, useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, SecretField, Section, TextLink, formatMac, tenantPath, useForm } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
 import { modelLabel } from "../phones/models";
@@ -25,9 +26,13 @@ function PasswordDialog(props: { extension: Extension; onSet: (password: string)
     },
   });
   return (
-    <FormDialog form={form} title="Reset the SIP password?" submitLabel="Reset password" onClose={onClose}>
-      <Text size="sm">Phones that use the current password stop working until you enter the new one.</Text>
-      <SecretField name="password" label="New password" description="Leave it empty to generate a strong one." />
+    <FormDialog form={form} title={t("Reset the SIP password?")} submitLabel={t("Reset password")} onClose={onClose}>
+      <Text size="sm">{t("Phones that use the current password stop working until you enter the new one.")}</Text>
+      <SecretField
+        name="password"
+        label={t("New password")}
+        description={t("Leave it empty to generate a strong one.")}
+      />
     </FormDialog>
   );
 }
@@ -41,13 +46,13 @@ function DeskPhones({ number }: { number: string }) {
   const [isAdding, setAdding] = useState(false);
   const add = (
     <Button variant="default" size="xs" onClick={() => setAdding(true)}>
-      Add desk phone
+      {t("Add desk phone")}
     </Button>
   );
   return (
     <Section
-      title="Desk phones"
-      description="A provisioned phone fetches its settings, and needs no SIP password."
+      title={t("Desk phones")}
+      description={t("A provisioned phone fetches its settings, and needs no SIP password.")}
       actions={add}
     >
       {phones?.map(({ mac, vendor, model }) => (
@@ -68,28 +73,28 @@ export function PhoneSetup({ extension }: { extension: Extension }) {
   const [isResetting, setResetting] = useState(false);
   const reset = mayEdit && (
     <Button variant="default" size="xs" onClick={() => setResetting(true)}>
-      Reset SIP password
+      {t("Reset SIP password")}
     </Button>
   );
   return (
     <>
       <Section
-        title="SIP settings"
-        description="Enter these in a softphone or a manually configured phone."
+        title={t("SIP settings")}
+        description={t("Enter these in a softphone or a manually configured phone.")}
         actions={reset}
       >
         <SipSettings number={number} password={password} />
       </Section>
       {mayEdit && (
         <Section
-          title="Browser phone"
-          description="A link opens this extension's phone in a browser, without a user account."
+          title={t("Browser phone")}
+          description={t("A link opens this extension's phone in a browser, without a user account.")}
         >
           <LinkCreator
-            label="Login link"
-            action="Create login link"
+            label={t("Login link")}
+            action={t("Create login link")}
             token={{ extension: number, once: true }}
-            description="It works once, within a day."
+            description={t("It works once, within a day.")}
           />
         </Section>
       )}

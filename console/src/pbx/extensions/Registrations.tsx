@@ -1,16 +1,17 @@
 import { PhoneOff } from "lucide-react";
 import { useAll, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { Loaded, Section, SimpleTable, StatusBadge, type Tone } from "../../kit";
 
 const STATES: Record<string, [string, Tone]> = {
-  ok: ["Online", "good"],
-  asleep: ["Asleep, wakes for calls", "info"],
-  unproven: ["Reconnecting", "warning"],
-  unreachable: ["Unreachable", "bad"],
+  ok: [t("Online"), "good"],
+  asleep: [t("Asleep, wakes for calls"), "info"],
+  unproven: [t("Reconnecting"), "warning"],
+  unreachable: [t("Unreachable"), "bad"],
 };
 
 function State({ state }: { state: string }) {
-  const [label, tone] = STATES[state] ?? ["Unknown", "neutral"];
+  const [label, tone] = STATES[state] ?? [t("Unknown"), "neutral"];
   return <StatusBadge tone={tone}>{label}</StatusBadge>;
 }
 
@@ -21,23 +22,23 @@ export function Registrations({ number }: { number: string }) {
     query: { filter: `number:${number}` },
   });
   return (
-    <Section title={`Registered phones of extension ${number}`}>
+    <Section title={t("Registered phones of extension {number}", { number })}>
       <Loaded query={query}>
         {(rows) => (
           <SimpleTable
-            label="Registered phones"
+            label={t("Registered phones")}
             rows={rows}
             rowKey={({ contact, node }) => contact + node}
             columns={[
-              { header: "Phone", cell: ({ user_agent }) => user_agent },
-              { header: "Status", cell: ({ state }) => <State state={state} /> },
-              { header: "Address", secondary: true, cell: ({ received }) => received },
-              { header: "Transport", secondary: true, cell: ({ transport }) => transport.toUpperCase() },
+              { header: t("Phone"), cell: ({ user_agent }) => user_agent },
+              { header: t("Status"), cell: ({ state }) => <State state={state} /> },
+              { header: t("Address"), secondary: true, cell: ({ received }) => received },
+              { header: t("Transport"), secondary: true, cell: ({ transport }) => transport.toUpperCase() },
             ]}
             empty={{
               icon: PhoneOff,
-              title: "No phone is registered",
-              description: "A phone appears here once it has connected.",
+              title: t("No phone is registered"),
+              description: t("A phone appears here once it has connected."),
             }}
           />
         )}

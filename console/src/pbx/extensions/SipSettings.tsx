@@ -1,5 +1,6 @@
 import { Alert } from "@mantine/core";
 import { useGet, useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { CopyField, FieldRow } from "../../kit";
 
 /** What a phone needs to register. `password` is known only right after it was set. */
@@ -8,12 +9,12 @@ export function SipSettings({ number, password }: { number: string; password?: s
   const [proxy = location.hostname] = useSession().sip_proxies ?? [];
   return (
     <>
-      {password && <Alert color="yellow">Copy the SIP password now. It is not shown again.</Alert>}
+      {password && <Alert color="yellow">{t("Copy the SIP password now. It is not shown again.")}</Alert>}
       <FieldRow>
-        <CopyField label="SIP domain" value={domain ?? ""} />
-        <CopyField label="Outbound proxy" value={proxy} />
-        <CopyField label="SIP user name" value={number} />
-        {password && <CopyField label="SIP password" value={password} />}
+        <CopyField label={t("SIP domain")} value={domain ?? ""} />
+        <CopyField label={t("Outbound proxy")} value={proxy} />
+        <CopyField label={t("SIP user name")} value={number} />
+        {password && <CopyField label={t("SIP password")} value={password} />}
       </FieldRow>
     </>
   );

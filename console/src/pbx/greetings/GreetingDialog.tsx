@@ -4,14 +4,15 @@ import { Button, FileInput, Group, Input, SegmentedControl, Text } from "@mantin
 import { Mic, Play, Square, Upload } from "lucide-react";
 import { useCallback, useState } from "react";
 import { ApiError, api, fetchAll, apiUrl, type Schemas } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, TextAreaField, TextField, formatDuration, useAction, useField, useForm } from "../../kit";
 import { previewSpeech, slowRequest, useSpeech } from "../../speech/shared";
 import { NAME_HELP, isDocument, nameError, toName } from "../names";
 import { useRecorder } from "./useRecorder";
 
 const AUDIO_FILES = "audio/*,.wav,.mp3,.m4a,.ogg,.flac";
-const FILE_HELP = "WAV, MP3, M4A, OGG or FLAC, up to 15 minutes.";
-const [UPLOAD, RECORD, TEXT] = ["Upload a file", "Record", "Text to speech"];
+const FILE_HELP = t("WAV, MP3, M4A, OGG or FLAC, up to 15 minutes.");
+const [UPLOAD, RECORD, TEXT] = [t("Upload a file"), t("Record"), t("Text to speech")];
 
 function Preview({ audio, autoPlay }: { audio: Blob; autoPlay?: boolean }) {
   const attach = useCallback(
@@ -22,7 +23,7 @@ function Preview({ audio, autoPlay }: { audio: Blob; autoPlay?: boolean }) {
     },
     [audio],
   );
-  return <audio ref={attach} controls autoPlay={autoPlay} aria-label="Preview" style={{ width: "100%" }} />;
+  return <audio ref={attach} controls autoPlay={autoPlay} aria-label={t("Preview")} style={{ width: "100%" }} />;
 }
 
 function Recorder({ error, onRecorded }: { error?: string; onRecorded: (wav: Blob) => void }) {
@@ -37,7 +38,7 @@ function Recorder({ error, onRecorded }: { error?: string; onRecorded: (wav: Blo
           leftSection={isRecording ? <Square size={14} /> : <Mic size={15} />}
           onClick={isRecording ? stop : start}
         >
-          {isRecording ? "Stop recording" : "Start recording"}
+          {isRecording ? t("Stop recording") : t("Start recording")}
         </Button>
         {isRecording && <Text role="timer">{formatDuration(seconds)}</Text>}
       </Group>
@@ -49,7 +50,7 @@ function SpokenText({ tenant, text = "" }: { tenant: string; text?: string }) {
   const preview = useAction(() => previewSpeech(tenant, text));
   return (
     <>
-      <TextAreaField name="text" label="Text" placeholder="Thank you for calling. Please leave a message." />
+      <TextAreaField name="text" label={t("Text")} placeholder={t("Thank you for calling. Please leave a message.")} />
       <Group>
         <Button
           variant="default"
@@ -58,7 +59,7 @@ function SpokenText({ tenant, text = "" }: { tenant: string; text?: string }) {
           loading={preview.isPending}
           onClick={() => preview.run()}
         >
-          Listen
+          {t("Listen")}
         </Button>
       </Group>
       {preview.data && <Preview audio={preview.data} autoPlay />}
@@ -73,16 +74,16 @@ interface SourceProps {
 }
 
 function Source({ source, allowPdf, onChange }: SourceProps) {
-  const { value: audio, error } = useField<Blob>("body", { label: "The file" });
+  const { value: audio, error } = useField<Blob>("body", { label: t("The file") });
   return (
     <>
       {source === RECORD ? (
         <Recorder error={error} onRecorded={onChange} />
       ) : (
         <FileInput
-          label="File"
-          description={allowPdf ? `${FILE_HELP} A PDF can be sent as a fax.` : FILE_HELP}
-          placeholder="Choose a file"
+          label={t("File")}
+          description={allowPdf ? t("{fileHelp} A PDF can be sent as a fax.", { fileHelp: FILE_HELP }) : FILE_HELP}
+          placeholder={t("Choose a file")}
           leftSection={<Upload size={15} />}
           accept={allowPdf ? `${AUDIO_FILES},.pdf` : AUDIO_FILES}
           error={error}
@@ -129,8 +130,8 @@ export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClo
   const form = useForm<{ name?: string; body?: Blob; text?: string }, Schemas["ObjectView"]>({
     initial: { name: replaces, text },
     validate: (values) => ({
-      body: source !== TEXT && !values.body && "Choose a file or make a recording.",
-      text: source === TEXT && !values.text?.trim() && "Enter the text to speak.",
+      body: source !== TEXT && !values.body && t("Choose a file or make a recording."),
+      text: source === TEXT && !values.text?.trim() && t("Enter the text to speak."),
       name: nameError(values.name),
     }),
     onSubmit: async (values) => {
@@ -143,7 +144,7 @@ export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClo
       const body = new Blob([values.body ?? ""], { type: "application/octet-stream" });
       return api.put("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name }, body });
     },
-    success: "Greeting saved",
+    success: t("Greeting saved"),
     onSuccess: ({ name }) => {
       onSaved?.(name);
       onClose();
@@ -156,17 +157,17 @@ export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClo
   return (
     <FormDialog
       form={form}
-      title={replaces ? `Replace ${replaces}` : "Add greeting"}
-      submitLabel="Save greeting"
+      title={replaces ? t("Replace {replaces}", { replaces }) : t("Add greeting")}
+      submitLabel={t("Save greeting")}
       onClose={onClose}
     >
-      <SegmentedControl aria-label="Source" data={sources} value={source} onChange={setSource} />
+      <SegmentedControl aria-label={t("Source")} data={sources} value={source} onChange={setSource} />
       {source === TEXT ? (
         <SpokenText tenant={tenant} text={form.values.text} />
       ) : (
         <Source source={source} allowPdf={allowPdf} onChange={choose} />
       )}
-      {!replaces && <TextField name="name" label="Name" description={NAME_HELP} required />}
+      {!replaces && <TextField name="name" label={t("Name")} description={NAME_HELP} required />}
     </FormDialog>
   );
 }

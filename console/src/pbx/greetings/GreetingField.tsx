@@ -2,6 +2,7 @@ import { ActionIcon, Group, Select, Tooltip } from "@mantine/core";
 import { Play, Plus, Square } from "lucide-react";
 import { type ReactNode, Suspense, lazy, useEffect, useState } from "react";
 import { apiUrl, fetchBlob, useAll, useMay } from "../../api";
+import { t } from "../../i18n";
 import { useAction } from "../../kit";
 import { isCachedSpeech, promptUrl, useSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
@@ -29,11 +30,11 @@ function PlayButton({ source }: { source?: () => Promise<string> }) {
   const stop = () => setUrl(undefined);
   return (
     <>
-      <Tooltip label={url ? "Stop" : "Play"}>
+      <Tooltip label={url ? t("Stop") : t("Play")}>
         <ActionIcon
           variant="default"
           size="input-sm"
-          aria-label={url ? "Stop" : "Play"}
+          aria-label={url ? t("Stop") : t("Play")}
           disabled={!source}
           loading={load.isPending}
           onClick={url ? stop : () => load.run()}
@@ -53,8 +54,8 @@ function options(uploaded: string[], chosen?: string | null) {
   }));
   const isListed = !chosen || uploaded.includes(chosen) || builtIn.some(({ value }) => value === chosen);
   return [
-    { group: "Your greetings", items: uploaded },
-    { group: "Built in", items: isListed ? builtIn : [{ value: chosen, label: chosen }, ...builtIn] },
+    { group: t("Your greetings"), items: uploaded },
+    { group: t("Built in"), items: isListed ? builtIn : [{ value: chosen, label: chosen }, ...builtIn] },
   ];
 }
 
@@ -77,8 +78,13 @@ export function GreetingField({ tenant, value, onChange, ...input }: Props) {
       <div style={{ flex: 1, minWidth: 0 }}>{select}</div>
       <PlayButton key={name} source={source} />
       {mayAdd && (
-        <Tooltip label="Upload or record">
-          <ActionIcon variant="default" size="input-sm" aria-label="Upload or record" onClick={() => setAdding(true)}>
+        <Tooltip label={t("Upload or record")}>
+          <ActionIcon
+            variant="default"
+            size="input-sm"
+            aria-label={t("Upload or record")}
+            onClick={() => setAdding(true)}
+          >
             <Plus size={16} />
           </ActionIcon>
         </Tooltip>
@@ -88,11 +94,11 @@ export function GreetingField({ tenant, value, onChange, ...input }: Props) {
   return (
     <>
       <Select
-        placeholder="Choose a greeting"
+        placeholder={t("Choose a greeting")}
         {...input}
         searchable
         allowDeselect={false}
-        nothingFoundMessage="No matches"
+        nothingFoundMessage={t("No matches")}
         data={options(uploaded, value)}
         value={value || null}
         onChange={(next) => next && onChange(next)}

@@ -2,6 +2,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { Music, Plus } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, apiUrl, download, useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import {
   AudioPlayer,
   ConfirmButton,
@@ -22,7 +23,7 @@ const FILE = "/v1/tenants/{tenant}/objects/{name}";
 function Name({ file: { name, text } }: { file: Schemas["ObjectView"] }) {
   return (
     <>
-      {isCachedSpeech(name) ? "Spoken by a call flow" : name}
+      {isCachedSpeech(name) ? t("Spoken by a call flow") : name}
       {text && (
         <Text size="xs" c="dimmed" maw={420} lineClamp={2}>
           {text}
@@ -40,23 +41,27 @@ function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) 
     <Group gap="xs" justify="flex-end">
       {!isDocument(name) && <AudioPlayer url={url} label={name} />}
       <Button size="xs" variant="default" loading={saving.isPending} onClick={() => saving.run()}>
-        Download
+        {t("Download")}
       </Button>
       {onReplace && (
         <>
           {!isCachedSpeech(name) && (
             <Button size="xs" variant="default" onClick={onReplace}>
-              Replace
+              {t("Replace")}
             </Button>
           )}
           <ConfirmButton
             size="xs"
-            title={isCachedSpeech(name) ? "Delete this audio? The next call creates it again." : `Delete ${name}?`}
+            title={
+              isCachedSpeech(name)
+                ? t("Delete this audio? The next call creates it again.")
+                : t("Delete {name}?", { name })
+            }
             message={RESTORABLE}
-            success="File deleted"
+            success={t("File deleted")}
             onConfirm={() => api.delete(FILE, { path }).catch(explainInUse)}
           >
-            Delete
+            {t("Delete")}
           </ConfirmButton>
         </>
       )}
@@ -70,25 +75,25 @@ export default function GreetingList() {
   const [dialog, setDialog] = useState<{ replaces?: string; text?: string }>();
   const add = mayEdit && (
     <Button leftSection={<Plus size={16} />} onClick={() => setDialog({})}>
-      Add greeting
+      {t("Add greeting")}
     </Button>
   );
   return (
     <Page
-      title="Greetings and music"
-      description="Audio for IVR menus, voicemail and queues. A file named hold-music replaces the default music."
+      title={t("Greetings and music")}
+      description={t("Audio for IVR menus, voicemail and queues. A file named hold-music replaces the default music.")}
       actions={add}
     >
       <DataTable
         list="/v1/tenants/{tenant}/objects"
-        label="Greetings"
+        label={t("Greetings")}
         rowKey={({ name, hash }) => `${name}/${hash}`}
-        search="Name"
+        search={t("Name")}
         csv={["name", "bytes", "created"]}
         columns={[
-          { header: "Name", sort: "name", cell: (file) => <Name file={file} /> },
-          { header: "Size", sort: "bytes", secondary: true, cell: ({ bytes }) => formatBytes(bytes) },
-          { header: "Uploaded", sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
+          { header: t("Name"), sort: "name", cell: (file) => <Name file={file} /> },
+          { header: t("Size"), sort: "bytes", secondary: true, cell: ({ bytes }) => formatBytes(bytes) },
+          { header: t("Uploaded"), sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
           {
             header: "",
             cell: ({ name, text }) => (
@@ -98,8 +103,8 @@ export default function GreetingList() {
         ]}
         empty={{
           icon: Music,
-          title: "No greetings yet",
-          description: "Callers hear the built-in prompts until you upload a file or record your own greeting.",
+          title: t("No greetings yet"),
+          description: t("Callers hear the built-in prompts until you upload a file or record your own greeting."),
         }}
       />
       {dialog && <GreetingDialog tenant={tenant} {...dialog} allowPdf onClose={() => setDialog(undefined)} />}

@@ -1,6 +1,7 @@
 // Records the microphone.
 
 import { useEffect, useRef, useState } from "react";
+import { t } from "../../i18n";
 import { toWav } from "./wav";
 
 /** The server stores greetings of up to 15 minutes. */
@@ -8,10 +9,10 @@ const LONGEST_S = 15 * 60 - 5;
 
 function explain(error: unknown): string {
   const name = error instanceof DOMException ? error.name : "";
-  if (!window.isSecureContext) return "The browser allows the microphone only over HTTPS. Upload a file instead.";
-  if (name === "NotAllowedError") return "The browser blocks the microphone. Allow it for this site and try again.";
-  if (name === "NotFoundError") return "No microphone is connected.";
-  return "The microphone could not be opened. Another program may be using it.";
+  if (!window.isSecureContext) return t("The browser allows the microphone only over HTTPS. Upload a file instead.");
+  if (name === "NotAllowedError") return t("The browser blocks the microphone. Allow it for this site and try again.");
+  if (name === "NotFoundError") return t("No microphone is connected.");
+  return t("The microphone could not be opened. Another program may be using it.");
 }
 
 export function useRecorder(onRecorded: (wav: Blob) => void) {
@@ -46,7 +47,7 @@ export function useRecorder(onRecorded: (wav: Blob) => void) {
       release();
       recorder.current = null;
       setSeconds(undefined);
-      toWav(new Blob(chunks)).then(onRecorded, () => setError("The recording is too short. Record it again."));
+      toWav(new Blob(chunks)).then(onRecorded, () => setError(t("The recording is too short. Record it again.")));
     };
     media.start(250);
     recorder.current = media;

@@ -1,4 +1,5 @@
 import { Button, Checkbox, Group, Input, Pill, TextInput } from "@mantine/core";
+import { t } from "../../i18n";
 import { useField } from "../../kit";
 import { holidayLabel } from "./hours";
 
@@ -13,7 +14,7 @@ export function withPending(holidays: string[], { date, isYearly }: PendingHolid
 }
 
 export function Holidays() {
-  const { value: holidays = [], onChange, error } = useField<string[]>("holidays", { label: "Holidays" });
+  const { value: holidays = [], onChange, error } = useField<string[]>("holidays", { label: t("Holidays") });
   const { value: pending = {}, onChange: setPending } = useField<PendingHoliday>("pending");
   const add = () => {
     onChange(withPending(holidays, pending));
@@ -24,19 +25,19 @@ export function Holidays() {
       <Group align="flex-end" gap="sm">
         <TextInput
           type="date"
-          label="Holiday"
+          label={t("Holiday")}
           max="9999-12-31"
           value={pending.date ?? ""}
           onChange={(event) => setPending({ ...pending, date: event.currentTarget.value })}
         />
         <Checkbox
-          label="Every year"
+          label={t("Every year")}
           mb={8}
           checked={pending.isYearly ?? false}
           onChange={(event) => setPending({ ...pending, isYearly: event.currentTarget.checked })}
         />
         <Button variant="default" disabled={!pending.date} onClick={add}>
-          Add holiday
+          {t("Add holiday")}
         </Button>
       </Group>
       <Pill.Group mt={holidays.length > 0 ? "sm" : 0}>
@@ -46,7 +47,11 @@ export function Holidays() {
             size="md"
             bd="1px solid var(--border)"
             withRemoveButton
-            removeButtonProps={{ "aria-label": `Remove ${holidayLabel(holiday)}`, "aria-hidden": false, tabIndex: 0 }}
+            removeButtonProps={{
+              "aria-label": t("Remove {holiday}", { holiday: holidayLabel(holiday) }),
+              "aria-hidden": false,
+              tabIndex: 0,
+            }}
             onRemove={() => onChange(holidays.filter((other) => other !== holiday))}
           >
             {holidayLabel(holiday)}

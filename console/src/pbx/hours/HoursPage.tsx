@@ -1,4 +1,5 @@
 import { useGet, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { HoursField, Section } from "../../kit";
 import { branchError } from "../routing/branch";
 import { BranchFields } from "../routing/BranchFields";
@@ -25,19 +26,22 @@ function HoursForm(saved: FlowProps) {
   });
   return (
     <RoutedForm type={HOURS} form={form}>
-      <Section title="Open" description={zone && `Times are in the time zone ${zone.replaceAll("_", " ")}.`}>
-        <HoursField name="periods" label="Opening hours" />
-        <BranchFields name="open" label="During opening hours" saved={before.open} flow={flow} />
+      <Section
+        title={t("Open|state")}
+        description={zone && t("Times are in the time zone {zone}.", { zone: zone.replaceAll("_", " ") })}
+      >
+        <HoursField name="periods" label={t("Opening hours")} />
+        <BranchFields name="open" label={t("During opening hours")} saved={before.open} flow={flow} />
       </Section>
-      <Section title="Closed">
-        <BranchFields name="closed" label="Outside opening hours" saved={before.closed} flow={flow} />
+      <Section title={t("Closed")}>
+        <BranchFields name="closed" label={t("Outside opening hours")} saved={before.closed} flow={flow} />
       </Section>
-      <Section title="Holidays" description="The opening hours do not apply on these days.">
+      <Section title={t("Holidays")} description={t("The opening hours do not apply on these days.")}>
         <Holidays />
         <BranchFields
           name="holiday"
-          label="On holidays"
-          noneLabel="Same as when closed"
+          label={t("On holidays")}
+          noneLabel={t("Same as when closed")}
           saved={before.holiday}
           flow={flow}
         />

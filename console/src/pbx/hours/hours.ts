@@ -1,13 +1,21 @@
 // Business hours are a call flow whose first step is `schedule`.
 
+import { locale, t } from "../../i18n";
 import { type Branch, isChanged, readBranch, withFirstStep, writeBranch } from "../routing/branch";
 import { type Flow, firstStep, isHours } from "../routing/destination";
 import type { FlowProps, FlowType } from "../routing/flowViews";
 
 export const HOURS: FlowType = {
   kind: "flow",
-  noun: "schedule",
-  title: "Business hours",
+  texts: {
+    add: t("Add schedule"),
+    saved: t("Schedule saved"),
+    deleted: t("Schedule deleted"),
+    confirmDelete: (name) => t("Delete schedule {name}?", { name }),
+    create: t("Create schedule"),
+    untitled: t("New schedule"),
+  },
+  title: t("Business hours"),
   page: "hours",
   matches: isHours,
   blank: { start: "hours", steps: { hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] } } } },
@@ -35,8 +43,8 @@ export function writeHours(saved: FlowProps, hours: Hours): Flow {
 
 export function periodsError(periods: string[]): string | false {
   const isInvalid = (period: string) => !/ (\d\d:\d\d)-(?!\1)\d\d:\d\d$/.test(period);
-  if (periods.length === 0) return "Open on at least one day.";
-  return periods.some(isInvalid) && "Each row needs an opening time and a different closing time.";
+  if (periods.length === 0) return t("Open on at least one day.");
+  return periods.some(isInvalid) && t("Each row needs an opening time and a different closing time.");
 }
 
 /** A holiday is a date, or a month and day for every year. */
@@ -44,10 +52,10 @@ export function holidayLabel(holiday: string): string {
   const isYearly = holiday.length === "12-25".length;
   // 2024 is a leap year, so it has every day.
   const date = new Date(`${isYearly ? "2024-" : ""}${holiday}T12:00`);
-  const text = date.toLocaleDateString(undefined, {
+  const text = date.toLocaleDateString(locale, {
     day: "numeric",
     month: "long",
     year: isYearly ? undefined : "numeric",
   });
-  return isYearly ? `${text}, every year` : text;
+  return isYearly ? t("{text}, every year", { text }) : text;
 }

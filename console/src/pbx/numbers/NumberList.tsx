@@ -5,6 +5,7 @@ import { Link } from "wouter";
 import { type Schemas, api, errorText, useGet, useMay, useSession, useTenant } from "../../api";
 import { useReferenceWarnings } from "../../emergency/queries";
 import { RegistrationBadge, useLocationOfDid } from "../../emergency/registration";
+import { t } from "../../i18n";
 import { DataTable, FormDialog, Page, StatusBadge, TextField, formatPhone, tenantPath, useForm } from "../../kit";
 import { formatAmount, toE164 } from "../../kit";
 import { sellsNumbers, useCatalog, useSubscriptions } from "../../shop/catalog";
@@ -22,8 +23,8 @@ function NewNumber({ onClose }: { onClose: () => void }) {
   const tenant = useTenant();
   const mayAddDids = useSession().role === "operator";
   const didAdvice = sellsNumbers(useCatalog().data)
-    ? "Buy or port a number to get a DID."
-    : "Ask your provider for a new DID.";
+    ? t("Buy or port a number to get a DID.")
+    : t("Ask your provider for a new DID.");
   const rules = useGet("/v1/tenants/{tenant}", { path: { tenant } }).data?.dial_rules;
   const form = useForm<Schemas["Number"]>({
     initial: {},
@@ -37,15 +38,15 @@ function NewNumber({ onClose }: { onClose: () => void }) {
       await refuseUsedNumber(tenant, key);
       return api.put(NUMBER, { path: { tenant, key }, body: { to } });
     },
-    success: "Number added",
+    success: t("Number added"),
     onSuccess: onClose,
   });
   const help = mayAddDids
-    ? "A DID such as +442079460000, or an internal number such as 600."
-    : `An internal number such as 600. ${didAdvice}`;
+    ? t("A DID such as +442079460000, or an internal number such as 600.")
+    : t("An internal number such as 600. {didAdvice}", { didAdvice });
   return (
-    <FormDialog form={form} title="Add number" submitLabel="Create number" onClose={onClose}>
-      <TextField name="number" type="tel" label="Number" description={help} required data-autofocus />
+    <FormDialog form={form} title={t("Add number")} submitLabel={t("Create number")} onClose={onClose}>
+      <TextField name="number" type="tel" label={t("Number")} description={help} required data-autofocus />
       <BoundDestination />
     </FormDialog>
   );
@@ -59,14 +60,16 @@ function Warnings() {
   const warnings = useReferenceWarnings().filter((warning) => !warning.startsWith("device "));
   if (warnings.length === 0) return null;
   return (
-    <Alert color="yellow" role="status" title="Some settings name a number that does not exist">
+    <Alert color="yellow" role="status" title={t("Some settings name a number that does not exist")}>
       <List size="sm">
         {warnings.slice(0, SHOWN_WARNINGS).map((warning) => (
           <List.Item key={warning}>
             {errorText(warning.replace(/ [\w-]+\//, " ").replace(/(?<=[a-z])[._](?=[a-z])/g, " "))}
           </List.Item>
         ))}
-        {warnings.length > SHOWN_WARNINGS && <List.Item>{warnings.length - SHOWN_WARNINGS} more</List.Item>}
+        {warnings.length > SHOWN_WARNINGS && (
+          <List.Item>{t("{count} more", { count: warnings.length - SHOWN_WARNINGS })}</List.Item>
+        )}
       </List>
     </Alert>
   );
@@ -76,10 +79,10 @@ function OrderButtons({ tenant }: { tenant: string }) {
   return (
     <>
       <Button component={Link} href={tenantPath(tenant, "port-orders", "new")} variant="default">
-        Port numbers in
+        {t("Port numbers in")}
       </Button>
       <Button component={Link} href={tenantPath(tenant, "numbers", "buy")} leftSection={<ShoppingBag size={16} />}>
-        Buy a number
+        {t("Buy a number")}
       </Button>
     </>
   );
@@ -87,7 +90,7 @@ function OrderButtons({ tenant }: { tenant: string }) {
 
 function emergencyAddress(did: Schemas["Number"], location?: Schemas["Location"]) {
   if (!isDid(did.number)) return null;
-  if (!did.emergency_registration) return <StatusBadge tone="warning">Not set</StatusBadge>;
+  if (!did.emergency_registration) return <StatusBadge tone="warning">{t("Not set")}</StatusBadge>;
   const address = location?.address ?? did.emergency_address;
   return (
     <>
@@ -109,43 +112,47 @@ export default function NumberList() {
   const add = mayEdit && (
     <>
       <Button variant={canBuy ? "default" : "filled"} leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-        Add number
+        {t("Add number")}
       </Button>
       {canBuy && <OrderButtons tenant={tenant} />}
     </>
   );
   return (
-    <Page title="Numbers" description="Your DIDs and internal numbers, and where their calls go." actions={add}>
+    <Page
+      title={t("Numbers")}
+      description={t("Your DIDs and internal numbers, and where their calls go.")}
+      actions={add}
+    >
       {mayEdit && <Warnings />}
       <DataTable
         list="/v1/tenants/{tenant}/numbers"
-        label="Numbers"
+        label={t("Numbers")}
         rowKey={({ number }) => number}
         rowHref={({ number }) => tenantPath(tenant, "numbers", number)}
-        search="Number or destination"
+        search={t("Number or destination")}
         columns={[
-          { header: "Number", sort: "number", cell: ({ number }) => formatPhone(number) },
+          { header: t("Number"), sort: "number", cell: ({ number }) => formatPhone(number) },
           {
-            header: "Type",
+            header: t("Type"),
             cell: ({ number }) =>
-              isDid(number) ? <StatusBadge tone="info">DID</StatusBadge> : <StatusBadge>Internal</StatusBadge>,
+              isDid(number) ? <StatusBadge tone="info">DID</StatusBadge> : <StatusBadge>{t("Internal")}</StatusBadge>,
           },
-          { header: "Destination", cell: ({ to }) => <DestinationLink to={to} /> },
+          { header: t("Destination"), cell: ({ to }) => <DestinationLink to={to} /> },
           {
-            header: "Emergency address",
+            header: t("Emergency address"),
             secondary: true,
             cell: (did) => emergencyAddress(did, locationOf(did.number)),
           },
           fees.size > 0 && {
-            header: "Monthly",
+            header: t("Monthly"),
             align: "right",
             cell: ({ number = "" }) => formatAmount(fees.get(number), currency),
           },
         ]}
         empty={{
           icon: Hash,
-          title: "No numbers yet",
-          description: "A number routes calls to an extension, a ring group, a queue, a conference or a call flow.",
+          title: t("No numbers yet"),
+          description: t("A number routes calls to an extension, a ring group, a queue, a conference or a call flow."),
         }}
       />
       {isAdding && <NewNumber onClose={() => setAdding(false)} />}

@@ -1,6 +1,7 @@
 import { Text } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useSession, useTenant } from "../../api";
 import { AddressSection } from "../../emergency/NumberSection";
+import { rich, t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
@@ -24,15 +25,21 @@ function Price({ saved: { number, product } }: { saved: Schemas["Number"] }) {
   const mayChange = useSession().role === "operator" && options.length > 0;
   if (!subscription && !mayChange) return null;
   return (
-    <Section title="Price">
+    <Section title={t("Price")}>
       {mayChange && (
-        <SelectField name="product" label="Product" placeholder="Free of charge" options={options} clearable />
+        <SelectField
+          name="product"
+          label={t("Product")}
+          placeholder={t("Free of charge")}
+          options={options}
+          clearable
+        />
       )}
       {subscription && (
         <DescriptionList
           items={[
-            !mayChange && { label: "Product", value: subscription.title },
-            { label: "Monthly fee", value: formatAmount(subscription.monthly, currency) },
+            !mayChange && { label: t("Product"), value: subscription.title },
+            { label: t("Monthly fee"), value: formatAmount(subscription.monthly, currency) },
           ]}
         />
       )}
@@ -55,14 +62,14 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
       };
       return api.put(NUMBER, { path, body });
     },
-    success: "Number saved",
+    success: t("Number saved"),
   });
   return (
     <Form form={form} readOnly={!useMay()(`PUT ${NUMBER}`)}>
-      <Section title="Routing">
+      <Section title={t("Routing")}>
         <BoundDestination />
         <Text size="sm" c="dimmed">
-          Calls now go to <DestinationLink to={saved.to} />.
+          {rich("Calls now go to {destinationlink}.", { destinationlink: <DestinationLink to={saved.to} /> })}
         </Text>
       </Section>
       {isDid(saved.number) && (
@@ -83,18 +90,23 @@ function Removal({ saved: { number = "", product } }: { saved: Schemas["Number"]
   if (product && subscription?.can_cancel !== false) {
     return (
       <ConfirmButton
-        title={`Release ${formatPhone(number)}?`}
-        message="Calls to this number fail from now on, and its monthly fee ends. You may not get the number back."
-        success="Number released"
+        title={t("Release {number}?", { number: formatPhone(number) })}
+        message={t("Calls to this number fail from now on, and its monthly fee ends. You may not get the number back.")}
+        success={t("Number released")}
         onConfirm={() => remove().then(() => navigate(tenantPath(tenant, "numbers")), explainInUse)}
       >
-        Release number
+        {t("Release number")}
       </ConfirmButton>
     );
   }
   if (isDid(number) && role !== "operator") return null;
   return (
-    <DeleteButton what={`number ${number}`} message="Calls to this number will fail." page="numbers" remove={remove} />
+    <DeleteButton
+      what={t("number {number}", { number })}
+      message={t("Calls to this number will fail.")}
+      page="numbers"
+      remove={remove}
+    />
   );
 }
 
@@ -108,10 +120,10 @@ export default function NumberPage() {
       title={formatPhone(key)}
       description={
         isDid(key)
-          ? "A DID, which callers reach from the public network."
-          : "An internal number, which only your extensions can dial."
+          ? t("A DID, which callers reach from the public network.")
+          : t("An internal number, which only your extensions can dial.")
       }
-      breadcrumbs={[{ label: "Numbers", href: tenantPath(tenant, "numbers") }]}
+      breadcrumbs={[{ label: t("Numbers"), href: tenantPath(tenant, "numbers") }]}
       actions={mayDelete && query.data && <Removal saved={query.data} />}
     >
       <Loaded query={query}>{(saved) => <NumberForm saved={saved} />}</Loaded>

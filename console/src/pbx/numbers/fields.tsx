@@ -1,11 +1,12 @@
 import { useAll, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { TextLink, useField } from "../../kit";
 import { DestinationField } from "../DestinationField";
 import { type Destination, describe } from "../routing/destination";
 
 /** The `to` of the surrounding form. */
 export function BoundDestination() {
-  const info = { label: "Destination", required: true };
+  const info = { label: t("Destination"), required: true };
   return <DestinationField tenant={useTenant()} {...info} {...useField<Destination>("to", info)} />;
 }
 

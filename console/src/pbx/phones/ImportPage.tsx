@@ -2,8 +2,9 @@ import { FileInput, Text } from "@mantine/core";
 import { Upload } from "lucide-react";
 import { useState } from "react";
 import { useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, Form, Page, Section, SelectField, TextField } from "../../kit";
-import { plural, tenantPath, toast, useField, useForm, useNavigate } from "../../kit";
+import { tenantPath, toast, useField, useForm, useNavigate } from "../../kit";
 import { toOptions } from "../fields";
 import { ColumnMapping, ImportPreview } from "./ImportPreview";
 import { FIELDS, type ImportOptions, type Report, sendList } from "./importing";
@@ -15,9 +16,9 @@ function ListFile({ onChange }: { onChange: (file: File | null) => void }) {
   const { value, error } = useField<File>("file");
   return (
     <FileInput
-      label="Phone list"
-      description="CSV, XLSX or ZIP, with MAC addresses and optionally vendors, models and extensions."
-      placeholder="Choose a file"
+      label={t("Phone list")}
+      description={t("CSV, XLSX or ZIP, with MAC addresses and optionally vendors, models and extensions.")}
+      placeholder={t("Choose a file")}
       leftSection={<Upload size={15} />}
       accept={TABLE_FILES}
       value={value ?? null}
@@ -32,24 +33,29 @@ function ReadingHelp() {
   return (
     <>
       <Section
-        title="Column names"
-        description="Enter a column's header or number if the import does not recognize it."
+        title={t("Column names")}
+        description={t("Enter a column's header or number if the import does not recognize it.")}
       >
         <FieldRow>
           {Object.entries(FIELDS).map(([field, label]) => (
-            <TextField key={field} name={`typed.${field}`} label={`${label} column`} placeholder="Automatic" />
+            <TextField
+              key={field}
+              name={`typed.${field}`}
+              label={t("{label} column", { label })}
+              placeholder={t("Automatic")}
+            />
           ))}
         </FieldRow>
       </Section>
-      <Section title="Reading options">
+      <Section title={t("Reading options")}>
         <FieldRow>
-          <TextField name="reader.sheet" label="Worksheet" placeholder="Automatic" />
-          <TextField name="reader.file" label="File in the ZIP archive" placeholder="Automatic" />
-          <TextField name="reader.encoding" label="Text encoding" placeholder="Automatic" />
+          <TextField name="reader.sheet" label={t("Worksheet")} placeholder={t("Automatic")} />
+          <TextField name="reader.file" label={t("File in the ZIP archive")} placeholder={t("Automatic")} />
+          <TextField name="reader.encoding" label={t("Text encoding")} placeholder={t("Automatic")} />
           <SelectField
             name="reader.struck"
-            label="Struck-out rows"
-            options={toOptions({ skip: "Skip them", read: "Import them" })}
+            label={t("Struck-out rows")}
+            options={toOptions({ skip: t("Skip them"), read: t("Import them") })}
             clearable
           />
         </FieldRow>
@@ -72,12 +78,16 @@ export default function ImportPage() {
     setOptions(values);
   };
   const finish = async (values: ImportOptions) => {
-    toast.success(`Imported ${plural((await sendList(tenant, values, false)).rows, "phone")}`);
+    toast.success(
+      t("Imported {count, plural, one {# phone} other {# phones}}", {
+        count: (await sendList(tenant, values, false)).rows,
+      }),
+    );
     navigate(list);
   };
   const form = useForm<ImportOptions>({
     initial: options,
-    validate: ({ file }) => ({ file: !file && "Choose a file." }),
+    validate: ({ file }) => ({ file: !file && t("Choose a file.") }),
     onSubmit: (values) =>
       (isPreviewed(values) ? finish(values) : preview(values)).catch((error: unknown) => {
         setFailed(true);
@@ -91,16 +101,18 @@ export default function ImportPage() {
   };
   const current = isPreviewed(form.values) ? report : undefined;
   return (
-    <Page width="narrow" title="Import desk phones" breadcrumbs={[{ label: "Desk phones", href: list }]}>
+    <Page width="narrow" title={t("Import desk phones")} breadcrumbs={[{ label: t("Desk phones"), href: list }]}>
       <Form
         form={form}
-        submitLabel={current ? `Import ${plural(current.rows, "phone")}` : "Preview"}
+        submitLabel={
+          current ? t("Import {count, plural, one {# phone} other {# phones}}", { count: current.rows }) : t("Preview")
+        }
         onCancel={() => navigate(list)}
       >
         <Section>
           <ListFile onChange={chooseFile} />
           <Text size="sm" c="dimmed">
-            Rows without a vendor or model get these defaults:
+            {t("Rows without a vendor or model get these defaults:")}
           </Text>
           <ModelFields />
         </Section>

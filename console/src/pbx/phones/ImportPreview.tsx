@@ -1,6 +1,7 @@
 import { List, NativeSelect } from "@mantine/core";
 import { type Schemas, errorText } from "../../api";
-import { Section, SimpleTable, formatMac, plural } from "../../kit";
+import { t } from "../../i18n";
+import { Section, SimpleTable, formatMac } from "../../kit";
 import { toOptions } from "../fields";
 import { FIELDS, IGNORE, type Report, withoutFlags } from "./importing";
 import { modelLabel } from "./models";
@@ -24,22 +25,22 @@ export function ColumnMapping({ columns, chosen = {}, onChange }: MappingProps) 
   };
   const picker = (column: Column) => (
     <NativeSelect
-      aria-label={`Import ${column.header || `column ${column.number}`} as`}
-      data={toOptions({ [IGNORE]: "Skip this column", ...FIELDS })}
+      aria-label={t("Import {header} as", { header: column.header || t("column {number}", { number: column.number }) })}
+      data={toOptions({ [IGNORE]: t("Skip this column"), ...FIELDS })}
       value={fieldOf(column)}
       onChange={(event) => choose(column.number, event.currentTarget.value)}
     />
   );
   return (
-    <Section title="Columns">
+    <Section title={t("Columns")}>
       <SimpleTable
-        label="Columns"
+        label={t("Columns")}
         rows={columns}
         rowKey={({ number }) => number}
         columns={[
-          { header: "Column", cell: ({ number, header }) => header || `Column ${number}` },
-          { header: "First value", cell: ({ first_value }) => first_value },
-          { header: "Import as", cell: picker },
+          { header: t("Column"), cell: ({ number, header }) => header || t("Column {number}", { number }) },
+          { header: t("First value"), cell: ({ first_value }) => first_value },
+          { header: t("Import as"), cell: picker },
         ]}
       />
     </Section>
@@ -47,9 +48,15 @@ export function ColumnMapping({ columns, chosen = {}, onChange }: MappingProps) 
 }
 
 export function ImportPreview({ report: { rows, devices = [], notes = [] } }: { report: Report }) {
-  const shown = rows > SHOWN_ROWS ? ` The first ${SHOWN_ROWS} are shown.` : "";
+  const shown = rows > SHOWN_ROWS ? ` ${t("The first {shownRows} are shown.", { shownRows: SHOWN_ROWS })}` : "";
   return (
-    <Section title="Preview" description={`The import adds or updates ${plural(rows, "phone")}.${shown}`}>
+    <Section
+      title={t("Preview")}
+      description={t("The import adds or updates {count, plural, one {# phone} other {# phones}}.{shown}", {
+        count: rows,
+        shown,
+      })}
+    >
       {notes.length > 0 && (
         <List size="sm">
           {notes.map((note) => (
@@ -58,13 +65,13 @@ export function ImportPreview({ report: { rows, devices = [], notes = [] } }: { 
         </List>
       )}
       <SimpleTable
-        label="Phones to import"
+        label={t("Phones to import")}
         rows={devices.slice(0, SHOWN_ROWS)}
         rowKey={({ mac }) => mac}
         columns={[
-          { header: "MAC address", cell: ({ mac }) => formatMac(mac) },
-          { header: "Model", cell: ({ vendor, model }) => modelLabel(vendor, model) },
-          { header: "Extension", cell: ({ extension }) => extension ?? "In stock" },
+          { header: t("MAC address"), cell: ({ mac }) => formatMac(mac) },
+          { header: t("Model"), cell: ({ vendor, model }) => modelLabel(vendor, model) },
+          { header: t("Extension"), cell: ({ extension }) => extension ?? t("In stock") },
         ]}
       />
     </Section>

@@ -1,4 +1,5 @@
 import { Button, SegmentedControl, Text } from "@mantine/core";
+import { t } from "../../i18n";
 import { FormDialog, NumberField, PickerField, SelectField, TextField, useForm } from "../../kit";
 import { toOptions } from "../fields";
 import { toNumber } from "../names";
@@ -28,16 +29,16 @@ export function KeyDialog({ position, count, type, value, onApply, onRemove, onC
       speed:
         values.type === "speed" &&
         !/^\*?\d{1,15}$/.test(toKey(values)) &&
-        "Use up to 15 digits. Write your international prefix in place of +.",
+        t("Use up to 15 digits. Write your international prefix in place of +."),
     }),
     onSubmit: async (values) => onApply(toKey(values), values.position),
     onSuccess: onClose,
   });
   const chosen = form.values.type;
   return (
-    <FormDialog form={form} title={`Key ${position}`} submitLabel="Apply" onClose={onClose}>
+    <FormDialog form={form} title={t("Key {position}", { position })} submitLabel={t("Apply")} onClose={onClose}>
       <SegmentedControl
-        aria-label="Key type"
+        aria-label={t("Key type")}
         data={Object.entries(KEY_TYPES).map(([value, { label }]) => ({ value, label }))}
         value={chosen}
         onChange={(next) => form.set("type", next)}
@@ -45,16 +46,18 @@ export function KeyDialog({ position, count, type, value, onApply, onRemove, onC
       <Text size="sm" c="dimmed">
         {KEY_TYPES[chosen].help}
       </Text>
-      {chosen === "blf" && <PickerField name="blf" kind="extension" label="Colleague" required />}
-      {chosen === "speed" && <TextField name="speed" type="tel" label="Number to dial" required />}
+      {chosen === "blf" && <PickerField name="blf" kind="extension" label={t("Colleague")} required />}
+      {chosen === "speed" && <TextField name="speed" type="tel" label={t("Number to dial")} required />}
       {chosen === "parking" && (
-        <NumberField name="parking" label="Parking slot" max={99} clampBehavior="strict" required />
+        <NumberField name="parking" label={t("Parking slot")} max={99} clampBehavior="strict" required />
       )}
-      {chosen === "feature" && <SelectField name="feature" label="Function" options={toOptions(FEATURES)} required />}
-      {count > 1 && <NumberField name="position" label="Position" min={1} max={count} required />}
+      {chosen === "feature" && (
+        <SelectField name="feature" label={t("Function")} options={toOptions(FEATURES)} required />
+      )}
+      {count > 1 && <NumberField name="position" label={t("Position")} min={1} max={count} required />}
       {value && (
         <Button variant="default" c="var(--tone-bad)" w="fit-content" onClick={onRemove}>
-          Clear key
+          {t("Clear key")}
         </Button>
       )}
     </FormDialog>

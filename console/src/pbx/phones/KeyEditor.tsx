@@ -3,7 +3,8 @@
 import { Alert, Text, UnstyledButton, VisuallyHidden } from "@mantine/core";
 import { type LucideIcon, Phone, Plus } from "lucide-react";
 import { useState } from "react";
-import { Section, plural, useField } from "../../kit";
+import { t } from "../../i18n";
+import { Section, useField } from "../../kit";
 import { useExtensionNames } from "../useExtensionLabel";
 import { KeyDialog } from "./KeyDialog";
 import { KEYS_MAX, KEY_TYPES, keyLabel, keyType } from "./keys";
@@ -30,7 +31,7 @@ function Face({ icon: Icon, label, detail }: { icon: LucideIcon; label: string; 
 
 /** `capacity` is the number of keys that the model has, if the console knows it. */
 export function KeyEditor({ line, capacity }: { line?: string | null; capacity?: number }) {
-  const { value: keys = [], error, onChange } = useField<string[]>("keys", { label: "Keys" });
+  const { value: keys = [], error, onChange } = useField<string[]>("keys", { label: t("Keys") });
   const names = useExtensionNames();
   const [edited, setEdited] = useState<number>();
   const [dragged, setDragged] = useState<number>();
@@ -55,7 +56,7 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
         onDrop={() => dragged !== undefined && put(dragged, keys[dragged] ?? "", index)}
         onClick={() => setEdited(index)}
       >
-        <VisuallyHidden>Key {index + 1}: </VisuallyHidden>
+        <VisuallyHidden>{t("Key {index}:", { index: index + 1 })} </VisuallyHidden>
         <Face
           icon={KEY_TYPES[type].icon}
           label={label}
@@ -64,24 +65,31 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
       </UnstyledButton>
     );
   };
-  const usage = capacity === undefined ? "" : `${keys.length} of ${plural(capacity, "key")} used. `;
+  const usage =
+    capacity === undefined
+      ? ""
+      : `${t("{count} of {count2, plural, one {# key} other {# keys}} used.", { count: keys.length, count2: capacity })} `;
   return (
     <Section
-      title="Keys"
+      title={t("Keys")}
       description={
         capacity === 0
-          ? "This model has no programmable keys."
-          : `${usage}Select a key to change it, or drag it to another position.`
+          ? t("This model has no programmable keys.")
+          : t("{usage}Select a key to change it, or drag it to another position.", { usage })
       }
     >
       <div className={classes.panel}>
         <div className={classes.key}>
-          <Face icon={Phone} label={line ? keyLabel(line, names) : "No extension"} detail={`Line ${line ?? ""}`} />
+          <Face
+            icon={Phone}
+            label={line ? keyLabel(line, names) : t("No extension")}
+            detail={t("Line {line}", { line: line ?? "" })}
+          />
         </div>
         {keys.map(tile)}
         {keys.length < limit && (
           <UnstyledButton className={classes.key} data-empty="next" onClick={() => setEdited(keys.length)}>
-            <Plus size={16} /> Add key
+            <Plus size={16} /> {t("Add key")}
           </UnstyledButton>
         )}
         {Array.from({ length: Math.min(limit, DRAWN_KEYS) - keys.length - 1 }, (_, index) => (
@@ -89,7 +97,11 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
         ))}
       </div>
       {keys.length > limit && (
-        <Alert color="yellow">The phone has no room for the last {plural(keys.length - limit, "key")}.</Alert>
+        <Alert color="yellow">
+          {t("The phone has no room for the last {count, plural, one {# key} other {# keys}}.", {
+            count: keys.length - limit,
+          })}
+        </Alert>
       )}
       {error && <Alert color="red">{error}</Alert>}
       {edited !== undefined && (

@@ -1,12 +1,13 @@
 import { Autocomplete, Select } from "@mantine/core";
 import { useAll, useMay } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, useField } from "../../kit";
 import { VENDORS, VENDOR_OPTIONS } from "./models";
 
 /** The `vendor` and `model` of the surrounding form. A model that is not suggested can be typed. */
 export function ModelFields({ required }: { required?: boolean }) {
-  const vendor = useField<string>("vendor", { label: "Vendor", required });
-  const model = useField<string>("model", { label: "Model", required });
+  const vendor = useField<string>("vendor", { label: t("Vendor"), required });
+  const model = useField<string>("model", { label: t("Model"), required });
   const inUse = useAll("/v1/phone-models", { enabled: useMay()("GET /v1/phone-models"), live: false }).data ?? [];
   const models = [
     ...Object.keys(VENDORS[vendor.value ?? ""]?.models ?? {}),
@@ -20,8 +21,8 @@ export function ModelFields({ required }: { required?: boolean }) {
   return (
     <FieldRow>
       <Select
-        label="Vendor"
-        placeholder="Choose a vendor"
+        label={t("Vendor")}
+        placeholder={t("Choose a vendor")}
         required={required}
         clearable={!required}
         allowDeselect={false}
@@ -31,8 +32,8 @@ export function ModelFields({ required }: { required?: boolean }) {
         onChange={chooseVendor}
       />
       <Autocomplete
-        label="Model"
-        placeholder="Choose or type a model"
+        label={t("Model")}
+        placeholder={t("Choose or type a model")}
         required={required}
         data={[...new Set(models)].map((name) => name.toUpperCase())}
         error={model.error}

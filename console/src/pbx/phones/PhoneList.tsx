@@ -3,6 +3,7 @@ import { Plus, Router, Upload } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
 import { useMay, useTenant } from "../../api";
+import { rich, t } from "../../i18n";
 import { DataTable, Page, Section, StatusBadge, TextLink, formatMac, tenantPath } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
 import { useExtensionLabel } from "../useExtensionLabel";
@@ -13,20 +14,23 @@ function OfficeLink() {
   const tenant = useTenant();
   return (
     <Section
-      title="Set up a whole office"
+      title={t("Set up a whole office")}
       description={
         <>
-          The office link works once for each new phone, and lasts until you revoke it under{" "}
-          <TextLink href={tenantPath(tenant, "tokens")}>API tokens</TextLink>. Anyone who has it and a new phone's MAC
-          address can fetch that phone's password, so add phones shortly before you connect them.
+          {rich(
+            "The office link works once for each new phone, and lasts until you revoke it under <link>API " +
+              "tokens</link>. Anyone who has it and a new phone's MAC address can fetch that phone's password, " +
+              "so add phones shortly before you connect them.",
+            { link: (text) => <TextLink href={tenantPath(tenant, "tokens")}>{text}</TextLink> },
+          )}
         </>
       }
     >
       <LinkCreator
-        label="Office link"
-        action="Create office link"
+        label={t("Office link")}
+        action={t("Create office link")}
         token={{ provisioning: true }}
-        description="Put it into DHCP option 66 of the office's network. It is not shown again."
+        description={t("Put it into DHCP option 66 of the office's network. It is not shown again.")}
       />
     </Section>
   );
@@ -44,47 +48,49 @@ export default function PhoneList() {
         variant="default"
         leftSection={<Upload size={15} />}
       >
-        Import list
+        {t("Import list")}
       </Button>
       <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-        Add desk phone
+        {t("Add desk phone")}
       </Button>
     </>
   );
   return (
     <Page
-      title="Desk phones"
-      description="Phones that fetch their SIP settings and keys automatically."
+      title={t("Desk phones")}
+      description={t("Phones that fetch their SIP settings and keys automatically.")}
       actions={actions}
     >
       <DataTable
         list="/v1/tenants/{tenant}/devices"
-        label="Desk phones"
+        label={t("Desk phones")}
         rowKey={({ mac }) => mac}
         rowHref={({ mac }) => tenantPath(tenant, "phones", mac)}
-        search="MAC address, model or extension"
-        filters={[{ field: "vendor", label: "Vendor", options: VENDOR_OPTIONS }]}
+        search={t("MAC address, model or extension")}
+        filters={[{ field: "vendor", label: t("Vendor"), options: VENDOR_OPTIONS }]}
         csv={["mac", "vendor", "model", "extension"]}
         columns={[
-          { header: "MAC address", sort: "mac", cell: ({ mac }) => formatMac(mac) },
-          { header: "Model", sort: "model", cell: ({ vendor, model }) => modelLabel(vendor, model) },
+          { header: t("MAC address"), sort: "mac", cell: ({ mac }) => formatMac(mac) },
+          { header: t("Model"), sort: "model", cell: ({ vendor, model }) => modelLabel(vendor, model) },
           {
-            header: "Extension",
+            header: t("Extension"),
             sort: "extension",
-            cell: ({ extension }) => labelOf(extension) || <StatusBadge>In stock</StatusBadge>,
+            cell: ({ extension }) => labelOf(extension) || <StatusBadge>{t("In stock")}</StatusBadge>,
           },
           {
-            header: "Keys",
+            header: t("Keys"),
             align: "right",
             secondary: true,
             cell: ({ keys = [], surplus_keys }) =>
-              surplus_keys ? `${keys.length} (${surplus_keys} too many)` : keys.length,
+              surplus_keys
+                ? t("{count} ({surplusKeys} too many)", { count: keys.length, surplusKeys: surplus_keys })
+                : keys.length,
           },
         ]}
         empty={{
           icon: Router,
-          title: "No desk phones yet",
-          description: "Add a Yealink, Grandstream, Snom, Poly or Cisco phone by its MAC address, or import a list.",
+          title: t("No desk phones yet"),
+          description: t("Add a Yealink, Grandstream, Snom, Poly or Cisco phone by its MAC address, or import a list."),
         }}
       />
       <OfficeLink />

@@ -1,5 +1,6 @@
 import { type Schemas, api, useGet, useMay, useTenant } from "../../api";
 import { PhoneLocationField, locationOf } from "../../emergency/fields";
+import { t } from "../../i18n";
 import { Form, Loaded, Page, PickerField, Section, formatMac, tenantPath, useForm, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { Registrations } from "../extensions/Registrations";
@@ -26,13 +27,18 @@ function PhoneForm({ phone }: { phone: Device }) {
       const body = { ...values, model: modelKey(values.model ?? ""), location: locationOf(values, phone) };
       return api.put(DEVICE, { path, body });
     },
-    success: "Phone saved",
+    success: t("Phone saved"),
   });
   return (
     <Form form={form}>
-      <Section title="Phone">
+      <Section title={t("Phone")}>
         <ModelFields required />
-        <PickerField name="extension" kind="extension" label="Extension" placeholder="None: the phone is in stock" />
+        <PickerField
+          name="extension"
+          kind="extension"
+          label={t("Extension")}
+          placeholder={t("None: the phone is in stock")}
+        />
         <PhoneLocationField />
       </Section>
       <KeyEditor line={form.values.extension} capacity={capacityOf(form.values, phone)} />
@@ -46,8 +52,8 @@ export default function PhonePage() {
   const query = useGet(DEVICE, { path });
   const deletion = useMay()(`DELETE ${DEVICE}`) && query.data && (
     <DeleteButton
-      what={`phone ${formatMac(mac)}`}
-      message="The phone can no longer register or fetch its configuration."
+      what={t("phone {mac}", { mac: formatMac(mac) })}
+      message={t("The phone can no longer register or fetch its configuration.")}
       page="phones"
       remove={() => api.delete(DEVICE, { path })}
     />
@@ -55,9 +61,9 @@ export default function PhonePage() {
   return (
     <Page
       width="narrow"
-      title={modelLabel(query.data?.vendor, query.data?.model) || "Desk phone"}
-      description={`MAC address ${formatMac(mac)}`}
-      breadcrumbs={[{ label: "Desk phones", href: tenantPath(tenant, "phones") }]}
+      title={modelLabel(query.data?.vendor, query.data?.model) || t("Desk phone")}
+      description={t("MAC address {mac}", { mac: formatMac(mac) })}
+      breadcrumbs={[{ label: t("Desk phones"), href: tenantPath(tenant, "phones") }]}
       actions={deletion}
     >
       <Loaded query={query}>

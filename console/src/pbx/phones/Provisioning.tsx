@@ -1,5 +1,6 @@
 import { Alert, Text } from "@mantine/core";
 import { type Schemas, api, randomHex, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, Section, formatRelative } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
 import { DEVICE, VENDORS } from "./models";
@@ -11,39 +12,41 @@ export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
     <ConfirmButton
       size="xs"
       danger={false}
-      title="Renew the phone's credentials?"
-      message="The phone gets a new SIP password at its next fetch. The old one works for a day at most."
-      success="Credentials renewed"
+      title={t("Renew the phone's credentials?")}
+      message={t("The phone gets a new SIP password at its next fetch. The old one works for a day at most.")}
+      success={t("Credentials renewed")}
       onConfirm={() => api.put(DEVICE, { path, body: { ...phone, secret: randomHex(24) } })}
     >
-      Renew credentials
+      {t("Renew credentials")}
     </ConfirmButton>
   );
   return (
     <Section
-      title="Provisioning"
-      description="A new or reset phone needs this URL once. It then fetches changes by itself."
+      title={t("Provisioning")}
+      description={t("A new or reset phone needs this URL once. It then fetches changes by itself.")}
       actions={renew}
     >
       <Text size="sm">
         {typeof phone.provisioned_at === "string"
-          ? `The phone was provisioned ${formatRelative(phone.provisioned_at)}.`
-          : "The phone has not fetched its configuration yet."}
+          ? t("The phone was provisioned {when}.", { when: formatRelative(phone.provisioned_at) })
+          : t("The phone has not fetched its configuration yet.")}
       </Text>
       {!vendor && (
         <Alert color="yellow">
-          Phones of this vendor cannot be provisioned. Enter the extension's SIP settings by hand.
+          {t("Phones of this vendor cannot be provisioned. Enter the extension's SIP settings by hand.")}
         </Alert>
       )}
       {!phone.extension && (
-        <Alert color="yellow">Assign an extension first. A phone in stock gets no configuration.</Alert>
+        <Alert color="yellow">{t("Assign an extension first. A phone in stock gets no configuration.")}</Alert>
       )}
       <LinkCreator
-        label="Provisioning URL"
-        action="Create provisioning URL"
+        label={t("Provisioning URL")}
+        action={t("Create provisioning URL")}
         disabled={!vendor || !phone.extension}
         token={{ device: phone.mac }}
-        description={`Enter it in the phone's web interface, under ${vendor?.setting}. It works once, within a day.`}
+        description={t("Enter it in the phone's web interface, under {setting}. It works once, within a day.", {
+          setting: vendor?.setting,
+        })}
       />
     </Section>
   );

@@ -1,11 +1,12 @@
 // Sends a list of phones to the API, with a column mapping.
 
 import { ApiError, type Schemas, api } from "../../api";
+import { t, verbatim } from "../../i18n";
 import { modelKey } from "./models";
 
 export type Report = Schemas["DeviceImportView"];
 
-export const FIELDS = { mac: "MAC address", vendor: "Vendor", model: "Model", extension: "Extension" };
+export const FIELDS = { mac: t("MAC address"), vendor: t("Vendor"), model: t("Model"), extension: t("Extension") };
 export const IGNORE = "ignore";
 const SHOWN_FAULTS = 5;
 
@@ -33,14 +34,14 @@ function mapping({ columns = {}, typed, reader }: ImportOptions): string {
 export const withoutFlags = (text: string) =>
   text
     .replace(/--map (\w+)=("[^"]*"|[^\s,;]+)/g, (_, name: string) =>
-      name in FIELDS ? "“Column names”" : "“Reading options”",
+      name in FIELDS ? t("“Column names”") : t("“Reading options”"),
     )
     .replace(/(“[^”]+”)(,? (or |and )?\1)+/g, "$1")
     .replace(
       /(vendor|model) is not 1 to 63 of a-z, 0-9 and '-'/g,
-      "the $1 is missing or invalid; choose a default above",
+      t("the $1 is missing or invalid; choose a default above"),
     )
-    .replace("the mac column", "the column of MAC addresses");
+    .replace(verbatim("the mac column"), t("the column of MAC addresses"));
 
 export async function sendList(tenant: string, options: ImportOptions, isPreview: boolean): Promise<Report> {
   const { file = "", vendor, model } = options;
@@ -51,8 +52,8 @@ export async function sendList(tenant: string, options: ImportOptions, isPreview
   } catch (error) {
     if (!(error instanceof ApiError)) throw error;
     const faults = error.errors.length > 0 ? error.errors : [error.message];
-    const more = faults.length > SHOWN_FAULTS ? [`${faults.length - SHOWN_FAULTS} more`] : [];
+    const more = faults.length > SHOWN_FAULTS ? [t("{count} more", { count: faults.length - SHOWN_FAULTS })] : [];
     const text = [...faults.slice(0, SHOWN_FAULTS).map(withoutFlags), ...more].join("; ");
-    throw new ApiError(error.status, `The list cannot be imported: ${text}`, "file");
+    throw new ApiError(error.status, t("The list cannot be imported: {text}", { text }), "file");
   }
 }

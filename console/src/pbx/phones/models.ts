@@ -1,6 +1,8 @@
 // The vendors that have a provisioning template, and their common models.
 // The numbers of BLF keys follow state/src/tenants/key_layout.rs. A saved phone's `surplus_keys` is authoritative.
 
+import { verbatim } from "../../i18n";
+
 interface Vendor {
   label: string;
   /** The number of BLF keys by model. */
@@ -25,27 +27,27 @@ export const VENDORS: Record<string, Vendor> = {
       t54w: 26,
       t57w: 28,
     },
-    setting: "Settings › Auto Provision › Server URL",
+    setting: verbatim("Settings › Auto Provision › Server URL"),
   },
   grandstream: {
     label: "Grandstream",
     models: { grp2601: 0, grp2612: 15, grp2613: 23, grp2614: 22, grp2615: 39, grp2616: 22, gxp2135: 31, gxp2170: 47 },
-    setting: "Maintenance › Upgrade and Provisioning › Config Server Path",
+    setting: verbatim("Maintenance › Upgrade and Provisioning › Config Server Path"),
   },
   snom: {
     label: "Snom",
     models: { d335: 31, d385: 47, d735: 31, d785: 23, d862: 31, d865: 39 },
-    setting: "Advanced › Update › Setting URL",
+    setting: verbatim("Advanced › Update › Setting URL"),
   },
   poly: {
     label: "Poly",
     models: { vvx150: 1, vvx250: 3, vvx350: 5, vvx450: 11, vvx501: 11, vvx601: 15 },
-    setting: "Settings › Provisioning Server",
+    setting: verbatim("Settings › Provisioning Server"),
   },
   cisco: {
     label: "Cisco",
     models: { 6821: 1, 6841: 3, 6851: 3, 6871: 5, 7821: 1, 7841: 3, 8841: 9, 8851: 9, 8861: 9 },
-    setting: "Voice › Provisioning › Profile Rule",
+    setting: verbatim("Voice › Provisioning › Profile Rule"),
   },
 };
 

@@ -1,20 +1,21 @@
 import { NumberInput, TagsInput } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { MultiPicker, Section, SimpleTable, StatusBadge, type Tone, useField } from "../../kit";
 import { useExtensionLabel } from "../useExtensionLabel";
 import type { AgentRow } from "./queue";
 
 const STATES: Record<string, [string, Tone]> = {
-  idle: ["Available", "good"],
-  offered: ["Ringing", "warning"],
-  talking: ["On a call", "bad"],
-  wrap_up: ["Wrap-up", "info"],
-  paused: ["Paused", "warning"],
-  away: ["Offline", "neutral"],
+  idle: [t("Available"), "good"],
+  offered: [t("Ringing"), "warning"],
+  talking: [t("On a call"), "bad"],
+  wrap_up: [t("Wrap-up"), "info"],
+  paused: [t("Paused"), "warning"],
+  away: [t("Offline"), "neutral"],
 };
 
 export function Agents() {
-  const { value: agents = [], error, onChange } = useField<AgentRow[]>("agents", { label: "Agents" });
+  const { value: agents = [], error, onChange } = useField<AgentRow[]>("agents", { label: t("Agents") });
   const states = useAll("/v1/tenants/{tenant}/agents", { path: { tenant: useTenant() } }).data;
   const labelOf = useExtensionLabel();
   const choose = (numbers: string[] = []) =>
@@ -31,7 +32,7 @@ export function Agents() {
   };
   const tier = (agent: AgentRow) => (
     <NumberInput
-      aria-label={`Tier of ${agent.extension}`}
+      aria-label={t("Tier of {extension}", { extension: agent.extension })}
       size="xs"
       w={70}
       allowDecimal={false}
@@ -42,36 +43,39 @@ export function Agents() {
   );
   const skills = (agent: AgentRow) => (
     <TagsInput
-      aria-label={`Skills of ${agent.extension}`}
+      aria-label={t("Skills of {extension}", { extension: agent.extension })}
       size="xs"
-      placeholder={agent.skills.length === 0 ? "For example: german 5" : undefined}
+      placeholder={agent.skills.length === 0 ? t("For example: german 5") : undefined}
       value={agent.skills}
       onChange={(next) => change(agent, { skills: next })}
     />
   );
   return (
     <Section
-      title="Team"
-      description="A higher tier rings only if no agent of a lower one is free. A skill is a word and a level, which a call flow can require."
+      title={t("Team")}
+      description={t(
+        "A higher tier rings only if no agent of a lower one is free. A skill is a word and a level, " +
+          "which a call flow can require.",
+      )}
     >
       <MultiPicker
         kind="extension"
-        label="Agents"
-        placeholder="Add an extension"
+        label={t("Agents")}
+        placeholder={t("Add an extension")}
         error={error}
         value={agents.map(({ extension }) => extension)}
         onChange={choose}
       />
       {agents.length > 0 && (
         <SimpleTable
-          label="Tiers and skills"
+          label={t("Tiers and skills")}
           rows={agents}
           rowKey={({ extension }) => extension}
           columns={[
-            { header: "Agent", cell: ({ extension }) => labelOf(extension) },
-            { header: "Status", cell: status },
-            { header: "Tier", cell: tier },
-            { header: "Skills", cell: skills },
+            { header: t("Agent"), cell: ({ extension }) => labelOf(extension) },
+            { header: t("Status"), cell: status },
+            { header: t("Tier"), cell: tier },
+            { header: t("Skills"), cell: skills },
           ]}
         />
       )}

@@ -1,5 +1,6 @@
 import { Headset } from "lucide-react";
 import { useTenant } from "../../api";
+import { t } from "../../i18n";
 import { DataTable, Page, durationMs, formatDuration, tenantPath } from "../../kit";
 import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
@@ -11,29 +12,29 @@ export default function QueueList() {
   const numbers = useNumbers().data;
   return (
     <Page
-      title="Queues"
-      description="Callers wait in line for the next available agent."
+      title={t("Queues")}
+      description={t("Callers wait in line for the next available agent.")}
       actions={<AddButton type={QUEUE} />}
     >
-      <FeatureHint feature="queue" subject="Queues" />
+      <FeatureHint feature="queue" subject={t("Queues")} />
       <DataTable
         list="/v1/tenants/{tenant}/queues"
-        label="Queues"
+        label={t("Queues")}
         rowKey={({ name }) => name}
         rowHref={({ name }) => tenantPath(tenant, "queues", name)}
-        search="Name"
+        search={t("Name")}
         columns={[
-          { header: "Name", sort: "name", cell: ({ name }) => name },
-          { header: "Numbers", cell: ({ name = "" }) => numbersOf(numbers, { queue: name }).join(", ") },
+          { header: t("Name"), sort: "name", cell: ({ name }) => name },
+          { header: t("Numbers"), cell: ({ name = "" }) => numbersOf(numbers, { queue: name }).join(", ") },
           {
-            header: "Strategy",
+            header: t("Strategy"),
             sort: "strategy",
             secondary: true,
             cell: ({ strategy = "longest_idle" }) => STRATEGIES[strategy],
           },
-          { header: "Agents", align: "right", cell: ({ agents = [] }) => agents.length },
+          { header: t("Agents"), align: "right", cell: ({ agents = [] }) => agents.length },
           {
-            header: "Maximum wait",
+            header: t("Maximum wait"),
             align: "right",
             secondary: true,
             cell: ({ longest_wait }) => longest_wait && formatDuration(durationMs(longest_wait) / 1000),
@@ -41,8 +42,8 @@ export default function QueueList() {
         ]}
         empty={{
           icon: Headset,
-          title: "No queues yet",
-          description: "A queue holds callers with music, and offers each call to an agent who is free.",
+          title: t("No queues yet"),
+          description: t("A queue holds callers with music, and offers each call to an agent who is free."),
         }}
       />
     </Page>

@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Gauge } from "lucide-react";
 import { Link } from "wouter";
 import { useGet, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { DurationField, FieldRow, Loaded, NumberField, Section, SelectField, SwitchField, tenantPath } from "../../kit";
 import { rangeError, toOptions } from "../fields";
 import { RecordSwitch } from "../RecordSwitch";
@@ -35,41 +36,46 @@ function QueueForm({ queue }: { queue: Queue }) {
   return (
     <RoutedForm type={QUEUE} form={form}>
       <Agents />
-      <Section title="Distribution">
+      <Section title={t("Distribution")}>
         <FieldRow>
-          <SelectField name="strategy" label="Strategy" options={toOptions(STRATEGIES)} required />
-          <DurationField name="ring" label="Ring time for each agent" required />
-          <DurationField name="wrap_up" label="Wrap-up time" description="An agent's break after each call." required />
+          <SelectField name="strategy" label={t("Strategy")} options={toOptions(STRATEGIES)} required />
+          <DurationField name="ring" label={t("Ring time for each agent")} required />
+          <DurationField
+            name="wrap_up"
+            label={t("Wrap-up time")}
+            description={t("An agent's break after each call.")}
+            required
+          />
           <DurationField
             name="answer_within"
-            label="Service level target"
-            description="The service level is the share of calls answered within this time."
+            label={t("Service level target")}
+            description={t("The service level is the share of calls answered within this time.")}
             required
           />
         </FieldRow>
       </Section>
       <Section
-        title="Waiting callers"
-        description="For overflow to voicemail or another team, use the queue in a call flow."
+        title={t("Waiting callers")}
+        description={t("For overflow to voicemail or another team, use the queue in a call flow.")}
       >
         <FieldRow>
-          <BoundGreeting name="music" label="Music on hold" />
-          <DurationField name="announce" label="Announce the position every" placeholder="Never" />
-          <DurationField name="longest_wait" label="Maximum wait" required />
-          <NumberField name="places" label="Maximum waiting callers" placeholder="No limit" />
+          <BoundGreeting name="music" label={t("Music on hold")} />
+          <DurationField name="announce" label={t("Announce the position every")} placeholder={t("Never")} />
+          <DurationField name="longest_wait" label={t("Maximum wait")} required />
+          <NumberField name="places" label={t("Maximum waiting callers")} placeholder={t("No limit")} />
         </FieldRow>
         <SwitchField
           name="calls_back"
-          label="Offer callbacks"
-          description="A caller presses 1, hangs up and keeps the position."
+          label={t("Offer callbacks")}
+          description={t("A caller presses 1, hangs up and keeps the position.")}
         />
       </Section>
-      <Section title="Supervision">
-        <RecordSwitch label="Record calls" />
+      <Section title={t("Supervision")}>
+        <RecordSwitch label={t("Record calls")} />
         <SwitchField
           name="tells_agents"
-          label="Monitoring tone"
-          description="The agent hears a tone when a supervisor listens in."
+          label={t("Monitoring tone")}
+          description={t("The agent hears a tone when a supervisor listens in.")}
         />
       </Section>
     </RoutedForm>
@@ -84,7 +90,7 @@ export default function QueuePage() {
   });
   const wallboard = (
     <Button component={Link} href={tenantPath(tenant, "wallboard")} variant="default" leftSection={<Gauge size={15} />}>
-      Open wallboard
+      {t("Open wallboard")}
     </Button>
   );
   return (

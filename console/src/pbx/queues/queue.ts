@@ -1,14 +1,27 @@
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import type { Routed } from "../routing/RoutedPage";
 
 export type Queue = Schemas["Queue"];
 
-export const QUEUE: Routed = { kind: "queue", noun: "queue", title: "Queues", page: "queues" };
+export const QUEUE: Routed = {
+  kind: "queue",
+  texts: {
+    add: t("Add queue"),
+    saved: t("Queue saved"),
+    deleted: t("Queue deleted"),
+    confirmDelete: (name) => t("Delete queue {name}?", { name }),
+    create: t("Create queue"),
+    untitled: t("New queue"),
+  },
+  title: t("Queues"),
+  page: "queues",
+};
 
 export const STRATEGIES: Record<Schemas["QueueStrategy"], string> = {
-  longest_idle: "Longest idle agent",
-  round_robin: "Round robin",
-  ring_all: "Ring all agents",
+  longest_idle: t("Longest idle agent"),
+  round_robin: t("Round robin"),
+  ring_all: t("Ring all agents"),
 };
 
 /** A row of the agents' table. Each skill is a tag such as "german 5". */
@@ -36,5 +49,8 @@ export function fromRow({ extension, tier, skills }: AgentRow) {
 
 export function skillsError(agents: AgentRow[]): string | false {
   const invalid = agents.flatMap(({ skills }) => skills).find((tag) => !SKILL.test(tag.trim()));
-  return invalid !== undefined && `“${invalid}” is not a skill. Write one word and a level, such as “german 5”.`;
+  return (
+    invalid !== undefined &&
+    t("“{invalid}” is not a skill. Write one word and a level, such as “german 5”.", { invalid })
+  );
 }

@@ -1,4 +1,5 @@
 import { UsersRound } from "lucide-react";
+import { t } from "../../i18n";
 import { Page } from "../../kit";
 import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
@@ -9,26 +10,26 @@ import { RING_GROUP, STRATEGIES, readGroup } from "./ringGroup";
 export default function RingGroupList() {
   return (
     <Page
-      title="Ring groups"
-      description="One number rings several extensions."
+      title={t("Ring groups")}
+      description={t("One number rings several extensions.")}
       actions={<AddButton type={RING_GROUP} />}
     >
-      <FeatureHint feature="dial" subject="Ring groups" />
+      <FeatureHint feature="dial" subject={t("Ring groups")} />
       <FlowTable
         type={RING_GROUP}
         columns={[
-          { header: "Members", cell: (row) => readGroup(row).members.join(", ") },
-          { header: "Strategy", secondary: true, cell: (row) => STRATEGIES[readGroup(row).strategy] },
+          { header: t("Members"), cell: (row) => readGroup(row).members.join(", ") },
+          { header: t("Strategy"), secondary: true, cell: (row) => STRATEGIES[readGroup(row).strategy] },
           {
-            header: "If nobody answers",
+            header: t("If nobody answers"),
             secondary: true,
             cell: (row) => branchLabel(readGroup(row).unanswered, row.numbers),
           },
         ]}
         empty={{
           icon: UsersRound,
-          title: "No ring groups yet",
-          description: "Add a group to ring a team's phones together or in turn, with voicemail if nobody answers.",
+          title: t("No ring groups yet"),
+          description: t("Add a group to ring a team's phones together or in turn, with voicemail if nobody answers."),
         }}
       />
     </Page>

@@ -1,5 +1,6 @@
 import { ActionIcon, Group, Paper, Stack, Text } from "@mantine/core";
 import { ArrowDown, ArrowUp } from "lucide-react";
+import { t } from "../../i18n";
 import { DurationField, FieldRow, MultiPickerField, Section, SelectField, SwitchField } from "../../kit";
 import { rangeError, toOptions } from "../fields";
 import { branchError } from "../routing/branch";
@@ -11,10 +12,10 @@ import { MEMBERS_MAX, RING_GROUP, STRATEGIES, readGroup, writeGroup } from "./ri
 
 function Order({ members, onChange }: { members: string[]; onChange: (members: string[]) => void }) {
   const labelOf = useExtensionLabel();
-  const mover = (index: number, to: number, Icon: typeof ArrowUp, word: string) => (
+  const mover = (index: number, to: number, Icon: typeof ArrowUp, label: string) => (
     <ActionIcon
       variant="default"
-      aria-label={`Ring ${members[index]} ${word}`}
+      aria-label={label}
       disabled={to < 0 || to >= members.length}
       onClick={() => onChange(members.toSpliced(index, 1).toSpliced(to, 0, members[index] ?? ""))}
     >
@@ -22,7 +23,7 @@ function Order({ members, onChange }: { members: string[]; onChange: (members: s
     </ActionIcon>
   );
   return (
-    <Stack gap={6} role="list" aria-label="Ring order">
+    <Stack gap={6} role="list" aria-label={t("Ring order")}>
       {members.map((member, index) => (
         <Paper key={member} role="listitem" withBorder px="sm" py={6}>
           <Group gap="xs" wrap="nowrap">
@@ -32,8 +33,8 @@ function Order({ members, onChange }: { members: string[]; onChange: (members: s
             <Text size="sm" flex={1}>
               {labelOf(member)}
             </Text>
-            {mover(index, index - 1, ArrowUp, "earlier")}
-            {mover(index, index + 1, ArrowDown, "later")}
+            {mover(index, index - 1, ArrowUp, t("Ring {member} earlier", { member: members[index] }))}
+            {mover(index, index + 1, ArrowDown, t("Ring {member} later", { member: members[index] }))}
           </Group>
         </Paper>
       ))}
@@ -46,7 +47,9 @@ function RingGroupForm(saved: FlowProps) {
   const form = useRoutedForm(RING_GROUP, {
     initial,
     validate: ({ members, ring, delay, strategy, unanswered }) => ({
-      members: members.length > MEMBERS_MAX && `A group has up to ${MEMBERS_MAX} members. Use a queue for more.`,
+      members:
+        members.length > MEMBERS_MAX &&
+        t("A group has up to {membersMax} members. Use a queue for more.", { membersMax: MEMBERS_MAX }),
       ring: rangeError(ring, "1s", "10m"),
       delay: strategy === "staggered" && rangeError(delay, "1s", "2m"),
       "unanswered.target": branchError(unanswered, initial.unanswered),
@@ -56,17 +59,23 @@ function RingGroupForm(saved: FlowProps) {
   const { members, strategy } = form.values;
   return (
     <RoutedForm type={RING_GROUP} form={form}>
-      <Section title="Ringing">
-        <MultiPickerField name="members" kind="extension" label="Members" placeholder="Add an extension" required />
+      <Section title={t("Ringing")}>
+        <MultiPickerField
+          name="members"
+          kind="extension"
+          label={t("Members")}
+          placeholder={t("Add an extension")}
+          required
+        />
         <FieldRow>
-          <SelectField name="strategy" label="Strategy" options={toOptions(STRATEGIES)} required />
+          <SelectField name="strategy" label={t("Strategy")} options={toOptions(STRATEGIES)} required />
           <DurationField
             name="ring"
-            label={strategy === "in_turn" ? "Ring time for each member" : "Ring time"}
+            label={strategy === "in_turn" ? t("Ring time for each member") : t("Ring time")}
             required
           />
           {strategy === "staggered" && (
-            <DurationField name="delay" label="Delay before the next member joins" required />
+            <DurationField name="delay" label={t("Delay before the next member joins")} required />
           )}
         </FieldRow>
         {strategy !== "together" && members.length > 1 && (
@@ -74,12 +83,17 @@ function RingGroupForm(saved: FlowProps) {
         )}
         <SwitchField
           name="ignoreForwarding"
-          label="Ignore call forwarding"
-          description="The members' own phones always ring."
+          label={t("Ignore call forwarding")}
+          description={t("The members' own phones always ring.")}
         />
       </Section>
-      <Section title="Fallback">
-        <BranchFields name="unanswered" label="If nobody answers" saved={initial.unanswered} flow={saved.flow.name} />
+      <Section title={t("Fallback")}>
+        <BranchFields
+          name="unanswered"
+          label={t("If nobody answers")}
+          saved={initial.unanswered}
+          flow={saved.flow.name}
+        />
       </Section>
     </RoutedForm>
   );

@@ -1,19 +1,27 @@
 // A ring group is a call flow whose first step is `dial`.
 
+import { t } from "../../i18n";
 import { type Branch, isChanged, readBranch, withFirstStep, writeBranch } from "../routing/branch";
 import { type Flow, firstStep, isRingGroup } from "../routing/destination";
 import type { FlowProps, FlowType } from "../routing/flowViews";
 
 export const RING_GROUP: FlowType = {
   kind: "flow",
-  noun: "ring group",
-  title: "Ring groups",
+  texts: {
+    add: t("Add ring group"),
+    saved: t("Ring group saved"),
+    deleted: t("Ring group deleted"),
+    confirmDelete: (name) => t("Delete ring group {name}?", { name }),
+    create: t("Create ring group"),
+    untitled: t("New ring group"),
+  },
+  title: t("Ring groups"),
   page: "ring-groups",
   matches: isRingGroup,
   blank: { start: "ring", steps: { ring: { dial: { to: [], ring: "20s" } } } },
 };
 
-export const STRATEGIES = { together: "All at once", in_turn: "One after another", staggered: "Staggered" };
+export const STRATEGIES = { together: t("All at once"), in_turn: t("One after another"), staggered: t("Staggered") };
 export const MEMBERS_MAX = 10;
 
 export interface RingGroup {

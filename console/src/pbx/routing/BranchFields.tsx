@@ -2,18 +2,19 @@
 
 import { Select, Text } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
+import { rich, t } from "../../i18n";
 import { FieldRow, PickerField, TextField, TextLink, tenantPath, useField } from "../../kit";
 import { GreetingField } from "../greetings/GreetingField";
 import { type Action, type Branch, VOICEMAIL_GREETING, flowNumbers } from "./branch";
 
 const ACTIONS: { value: Action; label: string }[] = [
-  { value: "extension", label: "Ring an extension" },
-  { value: "flow", label: "Send to a ring group or call flow" },
-  { value: "queue", label: "Send to a queue" },
-  { value: "voicemail", label: "Send to voicemail" },
-  { value: "number", label: "Forward to a phone number" },
-  { value: "room", label: "Join a conference" },
-  { value: "play", label: "Play an announcement and hang up" },
+  { value: "extension", label: t("Ring an extension") },
+  { value: "flow", label: t("Send to a ring group or call flow") },
+  { value: "queue", label: t("Send to a queue") },
+  { value: "voicemail", label: t("Send to voicemail") },
+  { value: "number", label: t("Forward to a phone number") },
+  { value: "room", label: t("Join a conference") },
+  { value: "play", label: t("Play an announcement and hang up") },
 ];
 const DEFAULT_GREETINGS: Partial<Record<Action, string>> = { voicemail: VOICEMAIL_GREETING, play: "not-available" };
 
@@ -24,7 +25,7 @@ export function BoundGreeting({ name, label }: { name: string; label: string }) 
 }
 
 function FlowTarget({ name, except }: { name: string; except?: string }) {
-  const label = "Ring group or call flow";
+  const label = t("Ring group or call flow");
   const { value, error, onChange } = useField<string>(name, { label, required: true });
   const numbers = useAll("/v1/tenants/{tenant}/numbers", { path: { tenant: useTenant() } }).data ?? [];
   const choices = [...flowNumbers(numbers)].filter(([number, flow]) => flow !== except || number === value);
@@ -33,8 +34,8 @@ function FlowTarget({ name, except }: { name: string; except?: string }) {
       {...{ label, error }}
       required
       searchable
-      placeholder="Those with an internal number"
-      nothingFoundMessage="Give the ring group or call flow an internal number first"
+      placeholder={t("Those with an internal number")}
+      nothingFoundMessage={t("Give the ring group or call flow an internal number first")}
       data={choices.map(([number, flow]) => ({ value: number, label: `${flow} (${number})` }))}
       value={value ?? null}
       onChange={(next) => onChange(next ?? undefined)}
@@ -45,15 +46,15 @@ function FlowTarget({ name, except }: { name: string; except?: string }) {
 function Target({ name, action, flow }: { name: string; action?: Action; flow?: string }) {
   switch (action) {
     case "extension":
-      return <PickerField name={name} kind="extension" label="Extension" required />;
+      return <PickerField name={name} kind="extension" label={t("Extension")} required />;
     case "voicemail":
-      return <PickerField name={name} kind="extension" label="Mailbox" required />;
+      return <PickerField name={name} kind="extension" label={t("Mailbox")} required />;
     case "queue":
-      return <PickerField name={name} kind="queue" label="Queue" required />;
+      return <PickerField name={name} kind="queue" label={t("Queue")} required />;
     case "room":
-      return <PickerField name={name} kind="conference" label="Conference" required />;
+      return <PickerField name={name} kind="conference" label={t("Conference")} required />;
     case "number":
-      return <TextField name={name} type="tel" label="Phone number" required />;
+      return <TextField name={name} type="tel" label={t("Phone number")} required />;
     case "flow":
       return <FlowTarget name={name} except={flow} />;
     default:
@@ -76,10 +77,10 @@ export function BranchFields({ name, label, saved, flow, noneLabel }: Props) {
   const { value, onChange } = useField<Branch>(name, { label });
   const action = value?.action;
   const options = [
-    ...(saved.action === "steps" ? [{ value: "steps", label: "Continue in the call flow" }] : []),
+    ...(saved.action === "steps" ? [{ value: "steps", label: t("Continue in the call flow") }] : []),
     ...(noneLabel ? [{ value: "none", label: noneLabel }] : []),
     ...ACTIONS,
-    { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: "Hang up" },
+    { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: t("Hang up") },
   ];
   const choose = (next: Action) =>
     onChange(next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] });
@@ -94,12 +95,17 @@ export function BranchFields({ name, label, saved, flow, noneLabel }: Props) {
           onChange={(next) => choose(next as Action)}
         />
         <Target key={action} name={`${name}.target`} action={action} flow={flow} />
-        {action && DEFAULT_GREETINGS[action] && <BoundGreeting name={`${name}.greeting`} label="Greeting" />}
+        {action && DEFAULT_GREETINGS[action] && <BoundGreeting name={`${name}.greeting`} label={t("Greeting")} />}
       </FieldRow>
       {saved.action === "steps" && (
         <Text size="sm" c="dimmed">
-          {action === "steps" ? "Edit these steps" : "Saving removes the steps that follow here. See them"} in the{" "}
-          <TextLink href={tenantPath(tenant, "flows", flow)}>call flow editor</TextLink>.
+          {action === "steps"
+            ? rich("Edit these steps in the <link>call flow editor</link>.", {
+                link: (text) => <TextLink href={tenantPath(tenant, "flows", flow)}>{text}</TextLink>,
+              })
+            : rich("Saving removes the steps that follow here. See them in the <link>call flow editor</link>.", {
+                link: (text) => <TextLink href={tenantPath(tenant, "flows", flow)}>{text}</TextLink>,
+              })}
         </Text>
       )}
     </>

@@ -3,15 +3,16 @@
 import { Autocomplete, Button, Group, Text } from "@mantine/core";
 import { useState } from "react";
 import { api, useMay, useTenant } from "../../api";
+import { t, uncapitalize } from "../../i18n";
 import { FormDialog, Section, TextLink, formatPhone, tenantPath, useField, useForm } from "../../kit";
 import { digitsError, toNumber } from "../names";
 import { type Destination, describe, isDid, isSame } from "./destination";
 import { NUMBER, numbersOf, refuseUsedNumber, useNumbers } from "./numbers";
 
 function NumberChoice({ choices }: { choices: string[] }) {
-  const label = "Number";
+  const label = t("Number");
   const { value = "", ...field } = useField<string>("number", { label, required: true });
-  const description = "Choose one of your numbers, or type a new internal number.";
+  const description = t("Choose one of your numbers, or type a new internal number.");
   return <Autocomplete {...{ label, description, value }} {...field} required limit={50} data={choices} />;
 }
 
@@ -22,36 +23,41 @@ function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void })
   const form = useForm<{ number?: string }>({
     initial: {},
     validate: ({ number }) => ({
-      number: !find(number) && (isDid(number) ? "This DID is not one of your numbers." : digitsError(number)),
+      number: !find(number) && (isDid(number) ? t("This DID is not one of your numbers.") : digitsError(number)),
     }),
     onSubmit: async ({ number }) => {
       const key = toNumber(number);
       if (!find(key)) await refuseUsedNumber(tenant, key);
       await api.put(NUMBER, { path: { tenant, key }, body: { to } });
     },
-    success: "Number assigned",
+    success: t("Number assigned"),
     onSuccess: onClose,
   });
   const taken = find(form.values.number);
   const current = taken && describe(tenant, taken.to);
   return (
-    <FormDialog form={form} title="Assign a number" submitLabel="Assign" onClose={onClose}>
+    <FormDialog form={form} title={t("Assign a number")} submitLabel={t("Assign")} onClose={onClose}>
       <NumberChoice choices={numbers.filter((one) => !isSame(one.to, to)).map(({ number = "" }) => number)} />
       {current && (
-        <Text size="sm">{`Its calls will come here, and not go to ${current.noun.toLowerCase()} ${current.key}.`}</Text>
+        <Text size="sm">
+          {t("Its calls will come here, and not go to {noun} {key}.", {
+            noun: uncapitalize(current.noun),
+            key: current.key,
+          })}
+        </Text>
       )}
     </FormDialog>
   );
 }
 
-export function NumbersSection({ to, empty = "No number routes here yet." }: { to: Destination; empty?: string }) {
+export function NumbersSection({ to, empty = t("No number routes here yet.") }: { to: Destination; empty?: string }) {
   const tenant = useTenant();
   const { data } = useNumbers();
   const [isAssigning, setAssigning] = useState(false);
   const numbers = numbersOf(data, to);
   const assign = useMay()(`PUT ${NUMBER}`) && (
     <Button variant="default" size="xs" onClick={() => setAssigning(true)}>
-      Assign a number
+      {t("Assign a number")}
     </Button>
   );
   const links = (
@@ -64,7 +70,7 @@ export function NumbersSection({ to, empty = "No number routes here yet." }: { t
     </Group>
   );
   return (
-    <Section title="Numbers" description={data && numbers.length === 0 ? empty : links} actions={assign}>
+    <Section title={t("Numbers")} description={data && numbers.length === 0 ? empty : links} actions={assign}>
       {isAssigning && <AssignDialog to={to} onClose={() => setAssigning(false)} />}
     </Section>
   );

@@ -5,6 +5,7 @@ import { Plus } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { api, useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, FieldRow, Form, type FormErrors, type FormState, Page, Section, TextField } from "../../kit";
 import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { NAME_HELP, NEW, toName } from "../names";
@@ -21,14 +22,13 @@ const PATHS = {
 /** A type of named resource that a number can route to. */
 export interface Routed {
   kind: keyof typeof PATHS;
-  /** In lower case, such as "ring group". */
-  noun: string;
+  texts: Record<"add" | "create" | "untitled" | "saved" | "deleted", string> & {
+    confirmDelete: (name: string) => string;
+  };
   title: string;
   /** The list's path below the tenant. */
   page: string;
 }
-
-const capitalize = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** The name in the page's path, or undefined on the page that creates a resource. */
 export function useSavedName(): string | undefined {
@@ -40,7 +40,7 @@ export function AddButton({ type }: { type: Routed }) {
   if (!useMay()(`PUT ${PATHS[type.kind]}`)) return null;
   return (
     <Button component={Link} href={href} leftSection={<Plus size={16} />}>
-      Add {type.noun}
+      {type.texts.add}
     </Button>
   );
 }
@@ -56,18 +56,18 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
   };
   const deletion = useMay()(`DELETE ${PATHS[type.kind]}`) && name && (
     <ConfirmButton
-      title={`Delete ${type.noun} ${name}?`}
-      message="Its internal numbers are deleted too. You can restore both from the trash."
-      success={`${capitalize(type.noun)} deleted`}
+      title={type.texts.confirmDelete(name)}
+      message={t("Its internal numbers are deleted too. You can restore both from the trash.")}
+      success={type.texts.deleted}
       onConfirm={() => remove(name)}
     >
-      Delete
+      {t("Delete")}
     </ConfirmButton>
   );
   return (
     <Page
       width="narrow"
-      title={name ?? `New ${type.noun}`}
+      title={name ?? type.texts.untitled}
       breadcrumbs={[{ label: type.title, href: list }]}
       actions={
         name && (
@@ -105,7 +105,7 @@ export function useRoutedForm<Values extends object>(type: Routed, { initial, va
         : createWithNumber(tenant, join(type.kind, key), number, create));
       return key;
     },
-    success: `${capitalize(type.noun)} saved`,
+    success: type.texts.saved,
     onSuccess: (key) => saved ?? navigate(tenantPath(tenant, type.page, key), { replace: true }),
   });
 }
@@ -125,14 +125,14 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
     );
   }
   return (
-    <Form form={form} submitLabel={`Create ${type.noun}`} onCancel={() => navigate(tenantPath(tenant, type.page))}>
+    <Form form={form} submitLabel={type.texts.create} onCancel={() => navigate(tenantPath(tenant, type.page))}>
       <Section>
         <FieldRow>
-          <TextField name="name" label="Name" description={NAME_HELP} required />
+          <TextField name="name" label={t("Name")} description={NAME_HELP} required />
           <TextField
             name="number"
-            label="Internal number"
-            description="Optional. Colleagues dial it, or transfer calls to it."
+            label={t("Internal number")}
+            description={t("Optional. Colleagues dial it, or transfer calls to it.")}
             inputMode="numeric"
           />
         </FieldRow>

@@ -1,6 +1,7 @@
 // Reads and writes what follows an outcome of a flow's first step. All other parts of the flow stay as they are.
 
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { phoneNumberError, toNumber } from "../names";
 import { type Flow, firstStep, isDid, split } from "./destination";
 
@@ -93,16 +94,16 @@ export const branchError = (branch: Branch, saved: Branch) =>
 
 export function branchLabel({ action, target }: Branch, numbers: Schemas["Number"][]): string {
   const labels: Record<Action, string> = {
-    none: "Hang up",
-    hangup: "Hang up",
-    steps: "Further call flow steps",
-    extension: `Extension ${target}`,
+    none: t("Hang up"),
+    hangup: t("Hang up"),
+    steps: t("Further call flow steps"),
+    extension: t("Extension {target}", { target }),
     flow: `${flowNumbers(numbers).get(target ?? "")} (${target})`,
-    queue: `Queue ${target}`,
-    room: `Conference ${target}`,
-    voicemail: `Voicemail of ${target}`,
-    number: `Forward to ${target}`,
-    play: "Announcement",
+    queue: t("Queue {target}", { target }),
+    room: t("Conference {target}", { target }),
+    voicemail: t("Voicemail of {target}", { target }),
+    number: t("Forward to {target}", { target }),
+    play: t("Announcement"),
   };
   return labels[action];
 }

@@ -1,6 +1,7 @@
 // The destination of a number. Ring groups and business hours are call flows of a certain shape.
 
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { tenantPath } from "../../kit";
 
 export type Flow = Schemas["Callflow"];
@@ -34,12 +35,12 @@ export const isSame = (a?: Destination, b?: Destination) => split(a).join() === 
 export const isDid = (number = "") => number.startsWith("+");
 
 const PAGES = {
-  extension: { noun: "Extension", page: "extensions" },
-  flow: { noun: "Call flow", page: "flows" },
-  queue: { noun: "Queue", page: "queues" },
-  room: { noun: "Conference", page: "conferences" },
-  group: { noun: "Ring group", page: "ring-groups" },
-  hours: { noun: "Business hours", page: "hours" },
+  extension: { noun: t("Extension"), page: "extensions" },
+  flow: { noun: t("Call flow"), page: "flows" },
+  queue: { noun: t("Queue"), page: "queues" },
+  room: { noun: t("Conference"), page: "conferences" },
+  group: { noun: t("Ring group"), page: "ring-groups" },
+  hours: { noun: t("Business hours"), page: "hours" },
 };
 
 /** What the console calls a destination, and its page. */

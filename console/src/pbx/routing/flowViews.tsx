@@ -5,6 +5,7 @@ import { Search, SearchX, Workflow } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { type Schemas, useAll, useGet, useTenant } from "../../api";
+import { t, uncapitalize } from "../../i18n";
 import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable } from "../../kit";
 import { formatPhone, tenantPath, useUrlState } from "../../kit";
 import type { Flow } from "./destination";
@@ -35,8 +36,8 @@ export function FlowPage({ type, children }: { type: FlowType; children: (props:
     ) : (
       <EmptyState
         icon={Workflow}
-        title="This call flow starts with another step"
-        description="Open it as a call flow."
+        title={t("This call flow starts with another step")}
+        description={t("Open it as a call flow.")}
       />
     );
   const editor = (
@@ -46,7 +47,7 @@ export function FlowPage({ type, children }: { type: FlowType; children: (props:
       variant="default"
       leftSection={<Workflow size={15} />}
     >
-      Open as call flow
+      {t("Open as call flow")}
     </Button>
   );
   return (
@@ -78,8 +79,8 @@ export function FlowTable({ type, columns, empty }: TableProps) {
     <TextInput
       type="search"
       maw={340}
-      aria-label={`Search ${type.title.toLowerCase()}`}
-      placeholder="Name or number"
+      aria-label={t("Search {label}", { label: uncapitalize(type.title) })}
+      placeholder={t("Name or number")}
       leftSection={<Search size={15} />}
       value={search}
       onChange={(event) => setSearch(event.currentTarget.value)}
@@ -93,11 +94,11 @@ export function FlowTable({ type, columns, empty }: TableProps) {
       rowKey={({ flow }) => flow.name}
       rowHref={({ flow }) => tenantPath(tenant, type.page, flow.name)}
       columns={[
-        { header: "Name", cell: ({ flow }) => flow.name },
-        { header: "Numbers", cell: ({ flow }) => numbersText(flow) },
+        { header: t("Name"), cell: ({ flow }) => flow.name },
+        { header: t("Numbers"), cell: ({ flow }) => numbersText(flow) },
         ...columns,
       ]}
-      empty={all.length > 0 ? { icon: SearchX, title: "No matches" } : empty}
+      empty={all.length > 0 ? { icon: SearchX, title: t("No matches") } : empty}
     />
   );
   return <Loaded query={flows}>{(all) => table(all.filter(type.matches))}</Loaded>;

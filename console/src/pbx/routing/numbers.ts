@@ -1,6 +1,7 @@
 // Keeps a ring group, queue or conference and its internal numbers together.
 
 import { ApiError, type Schemas, api, apiUrl, errorText, fetchAll, isNotFound, useAll, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { toast } from "../../kit";
 import { digitsError, nameError, toNumber } from "../names";
 import { explainInUse } from "../refusal";
@@ -26,7 +27,7 @@ export async function refuseUsedNumber(tenant: string, key: string) {
     exists(api.get("/v1/tenants/{tenant}/extensions/{key}", { path })),
     exists(api.get(NUMBER, { path })),
   ]);
-  if (isExtension || isNumber) throw new ApiError(409, `${key} is already in use`, "number");
+  if (isExtension || isNumber) throw new ApiError(409, t("{key} is already in use", { key }), "number");
 }
 
 /** The errors of the two fields that only a new resource has. */
@@ -49,7 +50,9 @@ export async function createWithNumber(
   // The resource exists by now, so the form must not be submitted again. Its page can add the number.
   await api
     .create(NUMBER, { path: { tenant, key }, body: { to } }, "number")
-    .catch((error: unknown) => toast.warning(`The number ${key} was not added. ${errorText(error)}`));
+    .catch((error: unknown) =>
+      toast.warning(t("The number {key} was not added. {error}", { key, error: errorText(error) })),
+    );
 }
 
 /** Deletes a resource with its internal numbers. If the resource cannot be deleted, the numbers are restored. */
@@ -57,7 +60,9 @@ export async function deleteWithNumbers(tenant: string, to: Destination, remove:
   const numbers = numbersOf(await fetchAll(apiUrl(NUMBERS, { path: { tenant } })), to);
   const dids = numbers.filter(isDid);
   if (dids.length > 0)
-    throw new Error(`Calls to ${dids.join(", ")} go here. Choose another destination under Numbers first.`);
+    throw new Error(
+      t("Calls to {dids} go here. Choose another destination under Numbers first.", { dids: dids.join(", ") }),
+    );
   try {
     for (const key of numbers) await api.delete(NUMBER, { path: { tenant, key } });
     await remove();

@@ -1,4 +1,5 @@
 import { api, randomHex, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, FormDialog, PickerField, SelectField, TextField, useForm } from "../../kit";
 import { toOptions } from "../fields";
 import { phoneNumberError, toNumber } from "../names";
@@ -7,17 +8,17 @@ import { PURPOSES, SCHEDULED_CALL, type ScheduledCall, fromValues, toValues } fr
 
 const TARGETS = {
   wake_up: null,
-  number: <TextField key="number" name="targets.number" type="tel" label="Number to connect" required />,
-  room: <PickerField key="room" name="targets.room" kind="conference" label="Conference" required />,
-  queue: <PickerField key="queue" name="targets.queue" kind="queue" label="Queue" required />,
-  flow: <PickerField key="flow" name="targets.flow" kind="flow" label="Call flow" required />,
+  number: <TextField key="number" name="targets.number" type="tel" label={t("Number to connect")} required />,
+  room: <PickerField key="room" name="targets.room" kind="conference" label={t("Conference")} required />,
+  queue: <PickerField key="queue" name="targets.queue" kind="queue" label={t("Queue")} required />,
+  flow: <PickerField key="flow" name="targets.flow" kind="flow" label={t("Call flow")} required />,
   fax: (
     <PickerField
       key="fax"
       name="targets.fax"
       kind="prompt"
-      label="Document"
-      placeholder="A PDF from Greetings and music"
+      label={t("Document")}
+      placeholder={t("A PDF from Greetings and music")}
       required
     />
   ),
@@ -32,19 +33,19 @@ export function ScheduleDialog({ call, onClose }: { call: ScheduledCall; onClose
     draft: `scheduled-calls/${tenant}/${call.id ?? "new"}`,
     validate: ({ calls, at, by }) => ({
       calls: phoneNumberError(calls),
-      at: at !== initial.at && new Date(at ?? "").getTime() < Date.now() && "Choose a time in the future.",
-      by: !by && extensions?.has(toNumber(calls)) === false && "Choose the extension that pays for the call.",
+      at: at !== initial.at && new Date(at ?? "").getTime() < Date.now() && t("Choose a time in the future."),
+      by: !by && extensions?.has(toNumber(calls)) === false && t("Choose the extension that pays for the call."),
     }),
     onSubmit: (values) =>
       api.put(SCHEDULED_CALL, { path: { tenant, id: call.id ?? `call-${randomHex(8)}` }, body: fromValues(values) }),
-    success: "Call scheduled",
+    success: t("Call scheduled"),
     onSuccess: onClose,
   });
   return (
     <FormDialog
       form={form}
-      title="Schedule a call"
-      submitLabel={form.values.at ? "Schedule" : "Call now"}
+      title={t("Schedule a call")}
+      submitLabel={form.values.at ? t("Schedule") : t("Call now")}
       size="lg"
       onClose={onClose}
     >
@@ -52,26 +53,26 @@ export function ScheduleDialog({ call, onClose }: { call: ScheduledCall; onClose
         <TextField
           name="calls"
           type="tel"
-          label="Number to call"
-          description="An extension or a phone number."
+          label={t("Number to call")}
+          description={t("An extension or a phone number.")}
           required
           data-autofocus
         />
         <TextField
           name="at"
           type="datetime-local"
-          label="Time"
-          description="Your local time. Leave it empty to call now."
+          label={t("Time")}
+          description={t("Your local time. Leave it empty to call now.")}
         />
-        <SelectField name="purpose" label="On answer" options={toOptions(PURPOSES)} required />
+        <SelectField name="purpose" label={t("On answer")} options={toOptions(PURPOSES)} required />
         {TARGETS[form.values.purpose]}
       </FieldRow>
       <PickerField
         name="by"
         kind="extension"
-        label="Calling extension"
-        description="It places the call and pays for it."
-        placeholder="The called extension"
+        label={t("Calling extension")}
+        description={t("It places the call and pays for it.")}
+        placeholder={t("The called extension")}
       />
     </FormDialog>
   );

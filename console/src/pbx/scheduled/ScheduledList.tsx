@@ -2,6 +2,7 @@ import { Button, Group } from "@mantine/core";
 import { CalendarClock, Plus } from "lucide-react";
 import { useState } from "react";
 import { api, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, DataTable, Page, formatDateTime } from "../../kit";
 import { ScheduleDialog } from "./ScheduleDialog";
 import { SCHEDULED_CALL, type ScheduledCall, isCallback, purposeLabel } from "./scheduledCall";
@@ -11,54 +12,54 @@ export default function ScheduledList() {
   const [edited, setEdited] = useState<ScheduledCall>();
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={() => setEdited({})}>
-      Schedule a call
+      {t("Schedule a call")}
     </Button>
   );
   const buttons = (call: ScheduledCall) => (
     <Group gap="xs" justify="flex-end">
       {!isCallback(call) && (
         <Button size="xs" variant="default" onClick={() => setEdited(call)}>
-          Edit
+          {t("Edit")}
         </Button>
       )}
       <ConfirmButton
         size="xs"
-        title={`Cancel the call to ${call.calls}?`}
-        message="This cannot be undone."
-        success="Call cancelled"
+        title={t("Cancel the call to {calls}?", { calls: call.calls })}
+        message={t("This cannot be undone.")}
+        success={t("Call cancelled")}
         onConfirm={() => api.delete(SCHEDULED_CALL, { path: { tenant, id: call.id ?? "" } })}
       >
-        Cancel call
+        {t("Cancel call")}
       </ConfirmButton>
     </Group>
   );
   return (
     <Page
-      title="Scheduled calls"
-      description="Wake-up calls, callbacks and faxes that are waiting to be placed."
+      title={t("Scheduled calls")}
+      description={t("Wake-up calls, callbacks and faxes that are waiting to be placed.")}
       actions={add}
     >
       <DataTable
         list="/v1/tenants/{tenant}/appointments"
-        label="Scheduled calls"
+        label={t("Scheduled calls")}
         rowKey={({ id }) => id}
-        search="Number"
+        search={t("Number")}
         defaultSort="at"
         columns={[
-          { header: "Number", sort: "calls", cell: ({ calls }) => calls },
+          { header: t("Number"), sort: "calls", cell: ({ calls }) => calls },
           {
-            header: "Time",
+            header: t("Time"),
             sort: "at",
-            cell: (call) => (isCallback(call) ? "When its turn comes" : formatDateTime(call.at)),
+            cell: (call) => (isCallback(call) ? t("When its turn comes") : formatDateTime(call.at)),
           },
-          { header: "On answer", cell: purposeLabel },
-          { header: "Calling extension", secondary: true, cell: ({ by }) => by },
+          { header: t("On answer"), cell: purposeLabel },
+          { header: t("Calling extension"), secondary: true, cell: ({ by }) => by },
           { header: "", cell: buttons },
         ]}
         empty={{
           icon: CalendarClock,
-          title: "No calls are scheduled",
-          description: "A scheduled call rings a number at a set time, and connects it on answer.",
+          title: t("No calls are scheduled"),
+          description: t("A scheduled call rings a number at a set time, and connects it on answer."),
         }}
       />
       {edited && <ScheduleDialog call={edited} onClose={() => setEdited(undefined)} />}

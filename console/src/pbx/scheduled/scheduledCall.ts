@@ -1,16 +1,17 @@
 import type { Schemas } from "../../api";
+import { t } from "../../i18n";
 import { toNumber } from "../names";
 
 export type ScheduledCall = Schemas["Appointment"];
 export const SCHEDULED_CALL = "/v1/tenants/{tenant}/appointments/{id}";
 
 export const PURPOSES = {
-  wake_up: "Play a wake-up announcement",
-  number: "Connect to a number",
-  room: "Join a conference",
-  queue: "Join a queue",
-  flow: "Start a call flow",
-  fax: "Send a fax",
+  wake_up: t("Play a wake-up announcement"),
+  number: t("Connect to a number"),
+  room: t("Join a conference"),
+  queue: t("Join a queue"),
+  flow: t("Start a call flow"),
+  fax: t("Send a fax"),
 };
 type Purpose = keyof typeof PURPOSES;
 
@@ -32,9 +33,15 @@ export const isCallback = ({ id = "" }: ScheduledCall) => id.startsWith("~");
 
 export function purposeLabel(call: ScheduledCall): string {
   const [purpose, target] = splitTarget(call);
-  if (isCallback(call)) return `Callback from queue ${target}`;
-  const nouns = { number: "Connect to", room: "Conference", queue: "Queue", flow: "Call flow", fax: "Fax" };
-  return purpose === "wake_up" ? "Wake-up call" : `${nouns[purpose]} ${target}`;
+  if (isCallback(call)) return t("Callback from queue {target}", { target });
+  const nouns = {
+    number: t("Connect to"),
+    room: t("Conference"),
+    queue: t("Queue"),
+    flow: t("Call flow"),
+    fax: t("Fax"),
+  };
+  return purpose === "wake_up" ? t("Wake-up call") : `${nouns[purpose]} ${target}`;
 }
 
 function toLocal(time: string): string {

@@ -1,6 +1,7 @@
 import { Button, Modal, Stack } from "@mantine/core";
 import { useState } from "react";
 import { api, errorText, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, TextField, toast, useForm } from "../../kit";
 import { type Invitation, InvitationResult, USER, type User, UserFields, invite, toBody } from "./user";
 
@@ -11,7 +12,7 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
     initial: { role: "user" },
     draft: `users/${tenant}/new`,
     validate: ({ email = "" }) => ({
-      email: !/^[^\s@]+@[^\s@]+$/.test(email.trim()) && "Enter an address such as ann@example.com.",
+      email: !/^[^\s@]+@[^\s@]+$/.test(email.trim()) && t("Enter an address such as ann@example.com."),
     }),
     onSubmit: async (user) => {
       const email = (user.email ?? "").trim().toLowerCase();
@@ -20,7 +21,7 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
       await invite(tenant, email).then(
         (invitation) => setSent({ email, invitation }),
         (error: unknown) => {
-          toast.warning(`The user was added, but not invited. ${errorText(error)}`);
+          toast.warning(t("The user was added, but not invited. {error}", { error: errorText(error) }));
           onClose();
         },
       );
@@ -28,19 +29,19 @@ export function InviteDialog({ onClose }: { onClose: () => void }) {
   });
   if (sent) {
     return (
-      <Modal opened size="lg" title="User added" closeOnClickOutside={false} onClose={onClose}>
+      <Modal opened size="lg" title={t("User added")} closeOnClickOutside={false} onClose={onClose}>
         <Stack>
           <InvitationResult {...sent} />
           <Button ml="auto" onClick={onClose}>
-            Done
+            {t("Done")}
           </Button>
         </Stack>
       </Modal>
     );
   }
   return (
-    <FormDialog form={form} title="Invite user" submitLabel="Send invitation" size="lg" onClose={onClose}>
-      <TextField name="email" type="email" label="E-mail address" required data-autofocus />
+    <FormDialog form={form} title={t("Invite user")} submitLabel={t("Send invitation")} size="lg" onClose={onClose}>
+      <TextField name="email" type="email" label={t("E-mail address")} required data-autofocus />
       <UserFields />
     </FormDialog>
   );

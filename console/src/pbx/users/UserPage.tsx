@@ -1,5 +1,6 @@
 import { Alert, Text } from "@mantine/core";
 import { api, useGet, useSession, useTenant } from "../../api";
+import { rich, t } from "../../i18n";
 import { Form, Loaded, Page, Section, TextLink, tenantPath, useForm, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { Access } from "./Access";
@@ -11,16 +12,20 @@ function UserForm({ user, isSelf }: { user: User; isSelf: boolean }) {
     initial: user,
     draft: `users/${path.tenant}/${path.key}`,
     onSubmit: (values) => api.put(USER, { path, body: toBody(values) }),
-    success: "User saved",
+    success: t("User saved"),
   });
   const { role, extension } = form.values;
   return (
     <Form form={form}>
-      <Section title="Profile">
+      <Section title={t("Profile")}>
         <UserFields />
-        {isSelf && role !== user.role && <Alert color="yellow">You will lose your administrator rights at once.</Alert>}
+        {isSelf && role !== user.role && (
+          <Alert color="yellow">{t("You will lose your administrator rights at once.")}</Alert>
+        )}
         {(extension ?? "") !== (user.extension ?? "") && (
-          <Alert color="yellow">Changing the extension logs {isSelf ? "you" : "the user"} out.</Alert>
+          <Alert color="yellow">
+            {isSelf ? t("Changing the extension logs you out.") : t("Changing the extension logs the user out.")}
+          </Alert>
         )}
       </Section>
     </Form>
@@ -34,8 +39,8 @@ export default function UserPage() {
   const isSelf = useSession().email === email;
   const deletion = query.data && !isSelf && (
     <DeleteButton
-      what={`user ${email}`}
-      message="The user can no longer log in. The extension stays."
+      what={t("user {email}", { email })}
+      message={t("The user can no longer log in. The extension stays.")}
       page="users"
       remove={() => api.delete(USER, { path })}
     />
@@ -45,7 +50,7 @@ export default function UserPage() {
       width="narrow"
       title={query.data?.name || email}
       description={query.data?.name && email}
-      breadcrumbs={[{ label: "Users", href: tenantPath(tenant, "users") }]}
+      breadcrumbs={[{ label: t("Users"), href: tenantPath(tenant, "users") }]}
       actions={deletion}
     >
       <Loaded query={query}>
@@ -54,8 +59,9 @@ export default function UserPage() {
             <UserForm user={user} isSelf={isSelf} />
             {isSelf ? (
               <Text size="sm" c="dimmed">
-                Change your own password and two-factor authentication in{" "}
-                <TextLink href="/account">your account</TextLink>.
+                {rich("Change your own password and two-factor authentication in <link>your account</link>.", {
+                  link: (text) => <TextLink href="/account">{text}</TextLink>,
+                })}
               </Text>
             ) : (
               <Access user={user} />

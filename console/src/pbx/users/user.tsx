@@ -1,25 +1,26 @@
 import { Alert, Radio, Stack } from "@mantine/core";
 import { type Role, type Schemas, api, errorText } from "../../api";
+import { t } from "../../i18n";
 import { CopyField, MultiPickerField, PickerField, ROLE_LABELS, TextField, useField } from "../../kit";
 
 export type User = Schemas["User"];
 export const USER = "/v1/tenants/{tenant}/users/{key}";
 
 export const ROLES: [Role, string][] = [
-  ["user", "Uses the browser phone, with call history and voicemail."],
-  ["supervisor", "Also sees all calls and the wallboard, and monitors agents."],
-  ["tenant_admin", "Also manages extensions, numbers, call flows, phones and users."],
+  ["user", t("Uses the browser phone, with call history and voicemail.")],
+  ["supervisor", t("Also sees all calls and the wallboard, and monitors agents.")],
+  ["tenant_admin", t("Also manages extensions, numbers, call flows, phones and users.")],
 ];
 
 /** Only a supervisor can have queues. */
 export const toBody = (user: User): User => ({ ...user, queues: user.role === "supervisor" ? user.queues : undefined });
 
 export function UserFields() {
-  const role = useField<string>("role", { label: "Role" });
+  const role = useField<string>("role", { label: t("Role") });
   return (
     <>
-      <TextField name="name" label="Name" />
-      <Radio.Group label="Role" {...role}>
+      <TextField name="name" label={t("Name")} />
+      <Radio.Group label={t("Role")} {...role}>
         <Stack gap="xs" my={6}>
           {ROLES.map(([value, description]) => (
             <Radio key={value} value={value} label={ROLE_LABELS[value]} description={description} />
@@ -29,16 +30,16 @@ export function UserFields() {
       <PickerField
         name="extension"
         kind="extension"
-        label="Extension"
-        description="Gives the user a browser phone and voicemail."
-        placeholder="None"
+        label={t("Extension")}
+        description={t("Gives the user a browser phone and voicemail.")}
+        placeholder={t("None")}
       />
       {role.value === "supervisor" && (
         <MultiPickerField
           name="queues"
           kind="queue"
-          label="Supervised queues"
-          description="Leave it empty for all queues."
+          label={t("Supervised queues")}
+          description={t("Leave it empty for all queues.")}
         />
       )}
     </>
@@ -54,13 +55,19 @@ export function InvitationResult({ email, invitation }: { email: string; invitat
   return (
     <>
       {mailed ? (
-        <Alert color="green">The invitation was sent to {email}.</Alert>
+        <Alert color="green">{t("The invitation was sent to {email}.", { email })}</Alert>
       ) : (
-        <Alert color="yellow" title="No e-mail was sent">
-          {mail_error && errorText(mail_error)} {link && "Give the link to the user yourself."}
+        <Alert color="yellow" title={t("No e-mail was sent")}>
+          {mail_error && errorText(mail_error)} {link && t("Give the link to the user yourself.")}
         </Alert>
       )}
-      {link && <CopyField label="Invitation link" value={link} description="The user opens it to choose a password." />}
+      {link && (
+        <CopyField
+          label={t("Invitation link")}
+          value={link}
+          description={t("The user opens it to choose a password.")}
+        />
+      )}
     </>
   );
 }

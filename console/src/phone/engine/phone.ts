@@ -4,6 +4,7 @@ import { UA } from "jssip";
 import type { RTCSession } from "jssip/lib/RTCSession";
 import type { IncomingRTCSessionEvent, OutgoingRTCSessionEvent } from "jssip/lib/UA";
 import { type Schemas, leaveNode } from "../../api";
+import { t } from "../../i18n";
 import { closeCallNotifications, pushParameters, renewSubscription } from "../push";
 import { type CallState, type Command, type PhoneState, normalizeNumber } from "../state";
 import { instanceId, lastDialled, savedCalls } from "../storage";
@@ -138,7 +139,7 @@ export class Phone {
   }
 
   private dial(text: string): void {
-    if (this.call) return this.report("Hang up before you place another call.");
+    if (this.call) return this.report(t("Hang up before you place another call."));
     if (!this.state.isRegistered) return this.report(NOT_CONNECTED);
     this.gaps.reset();
     this.call = this.place(text);

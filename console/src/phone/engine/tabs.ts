@@ -1,6 +1,7 @@
 // All tabs of a user share one phone. The tab that holds the lock runs it; the others mirror its state and forward
 // their commands. When that tab closes or reloads, the next one gets the lock and recovers the call.
 
+import { verbatim } from "../../i18n";
 import { type Command, INITIAL_STATE, type PhoneState } from "../state";
 import { attach, publish } from "../store";
 import { NEEDS_HTTPS } from "./errors";
@@ -11,7 +12,7 @@ type TabMessage = { state: PhoneState } | { command: Command } | { wantsState: t
 /** Starts the phone, or joins the one of another tab. Returns the function that stops it. */
 export function startPhone(account: SipAccount, nodes: string[]): () => void {
   if (!isSecureContext) return showUnavailable();
-  const name = `phone ${account.uri}`;
+  const name = verbatim(`phone ${account.uri}`);
   const channel = new BroadcastChannel(name);
   const stopping = new AbortController();
   const { signal } = stopping;

@@ -1,5 +1,6 @@
 import { type Schemas, api, useGet, useTenant } from "../../api";
 import { vatIdError } from "../../customers/account";
+import { t } from "../../i18n";
 import { FieldRow, Form, Loaded, Section, TextField, useForm } from "../../kit";
 import { AddressFields } from "../../kit/form/AddressFields";
 
@@ -14,22 +15,31 @@ function DetailsForm({ saved }: { saved: Details }) {
     draft: `billing-details/${tenant}`,
     onSubmit: (body) => api.put(DETAILS, { path: { tenant }, body }),
     validate: ({ vat_id }) => ({ vat_id: vatIdError(vat_id) }),
-    success: "Billing details saved",
+    success: t("Billing details saved"),
   });
   const lines = !saved.postal_address && saved.address?.join(", ");
   const description = lines
-    ? `Invoices now show “${lines}”. E-invoices need the address in these fields.`
-    : "Changes apply to future invoices. Issued invoices never change.";
+    ? t("Invoices now show “{lines}”. E-invoices need the address in these fields.", { lines })
+    : t("Changes apply to future invoices. Issued invoices never change.");
   return (
     <Form form={form}>
-      <Section title="Billing address" description={description}>
+      <Section title={t("Billing address")} description={description}>
         <AddressFields name="postal_address" />
       </Section>
-      <Section title="Invoices">
+      <Section title={t("Invoices")}>
         <FieldRow>
-          <TextField name="email" type="email" label="E-mail address" description="Invoices and reminders go here." />
-          <TextField name="vat_id" label="VAT ID" description="With its country code, such as GB123456789." />
-          <TextField name="buyer_reference" label="Your reference" description="A purchase order or cost centre." />
+          <TextField
+            name="email"
+            type="email"
+            label={t("E-mail address")}
+            description={t("Invoices and reminders go here.")}
+          />
+          <TextField name="vat_id" label="VAT ID" description={t("With its country code, such as GB123456789.")} />
+          <TextField
+            name="buyer_reference"
+            label={t("Your reference")}
+            description={t("A purchase order or cost centre.")}
+          />
         </FieldRow>
       </Section>
     </Form>

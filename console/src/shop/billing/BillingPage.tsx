@@ -4,8 +4,9 @@ import { Suspense, lazy, useState } from "react";
 import { type Schemas, useAll, useGet, useTenant } from "../../api";
 import { type Customer, balanceTone, useManages } from "../../customers/account";
 import { InvoiceTable } from "../../customers/InvoiceTable";
+import { t } from "../../i18n";
 import { EmptyState, Loaded, Page, PageTabs, Section, Stat, StatGrid, TextLink } from "../../kit";
-import { formatAmount, formatDate, plural, tenantPath } from "../../kit";
+import { formatAmount, formatDate, tenantPath } from "../../kit";
 import { isPositive } from "../money";
 import { Banners, sumOpen } from "./Banners";
 import { BillingDetails } from "./BillingDetails";
@@ -20,7 +21,7 @@ import { Subscriptions } from "./Subscriptions";
 
 const Usage = lazy(async () => ({ default: (await import("../../customers/page/Usage")).Usage }));
 
-const DESCRIPTION = "Your balance, invoices and payments.";
+const DESCRIPTION = t("Your balance, invoices and payments.");
 
 interface FigureProps {
   customer: Customer;
@@ -32,28 +33,39 @@ function Figures({ customer, unpaid, preview }: FigureProps) {
   const { name: tenant = "", currency } = customer;
   const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
   const terms = [
-    isPositive(account?.credit_limit) && `Credit limit ${formatAmount(account?.credit_limit, currency)}`,
-    isPositive(account?.held) && `${formatAmount(account?.held, currency)} reserved for orders`,
+    isPositive(account?.credit_limit) &&
+      t("Credit limit {amount}", { amount: formatAmount(account?.credit_limit, currency) }),
+    isPositive(account?.held) && t("{amount} reserved for orders", { amount: formatAmount(account?.held, currency) }),
   ];
   const [nextDue] = unpaid?.map(({ due }) => due).sort() ?? [];
   return (
     <StatGrid>
       <Stat
-        label="Balance"
+        label={t("Balance")}
         value={formatAmount(account?.balance, currency)}
         tone={account && balanceTone(account, customer)}
         hint={terms.filter(Boolean).join(" · ")}
       />
       <Stat
-        label="Unpaid invoices"
+        label={t("Unpaid invoices")}
         value={unpaid && formatAmount(sumOpen(unpaid), currency)}
         tone={unpaid?.some(({ status }) => status === "overdue") ? "bad" : undefined}
-        hint={nextDue && `${plural(unpaid?.length ?? 0, "invoice")}, due ${formatDate(nextDue)}`}
+        hint={
+          nextDue &&
+          t("{count, plural, one {# invoice} other {# invoices}}, due {date}", {
+            count: unpaid?.length ?? 0,
+            date: formatDate(nextDue),
+          })
+        }
       />
       {preview && (
-        <Stat label="This month so far" value={formatAmount(preview.total, currency)} hint="With monthly fees" />
+        <Stat
+          label={t("This month so far")}
+          value={formatAmount(preview.total, currency)}
+          hint={t("With monthly fees")}
+        />
       )}
-      <Stat label="Calls this month" value={formatAmount(account?.spent_this_month, currency)} />
+      <Stat label={t("Calls this month")} value={formatAmount(account?.spent_this_month, currency)} />
     </StatGrid>
   );
 }
@@ -71,10 +83,10 @@ function Billing({ customer }: { customer: Customer }) {
     <>
       {manages && (
         <Button variant="default" onClick={() => setDialog("transfer")}>
-          Enter bank transfer
+          {t("Enter bank transfer")}
         </Button>
       )}
-      {settings.data?.available && <Button onClick={() => setDialog("top-up")}>Top up</Button>}
+      {settings.data?.available && <Button onClick={() => setDialog("top-up")}>{t("Top up")}</Button>}
     </>
   );
   const overview = (
@@ -87,21 +99,21 @@ function Billing({ customer }: { customer: Customer }) {
     </>
   );
   const whyEmpty = isInvoiced
-    ? "Each month with charges gets an invoice when it has ended."
-    : "Invoices are turned off for this account.";
+    ? t("Each month with charges gets an invoice when it has ended.")
+    : t("Invoices are turned off for this account.");
   const methods = <Loaded query={settings}>{(data) => <PaymentMethods settings={data} />}</Loaded>;
   return (
-    <Page title="Billing" description={DESCRIPTION} actions={actions}>
+    <Page title={t("Billing")} description={DESCRIPTION} actions={actions}>
       <PaymentResult />
       <Banners overdue={overdue} settings={settings.data} onPay={() => setDialog("overdue")} />
       <Figures {...{ customer, unpaid }} preview={preview.data} />
       <PageTabs
         tabs={[
-          { value: "overview", label: "This month", content: overview },
-          { value: "invoices", label: "Invoices", content: <InvoiceTable {...{ tenant, whyEmpty }} /> },
-          { value: "payments", label: "Payments", content: <Payments /> },
-          { value: "methods", label: "Payment methods", content: methods },
-          isInvoiced && { value: "details", label: "Billing details", content: <BillingDetails /> },
+          { value: "overview", label: t("This month"), content: overview },
+          { value: "invoices", label: t("Invoices"), content: <InvoiceTable {...{ tenant, whyEmpty }} /> },
+          { value: "payments", label: t("Payments"), content: <Payments /> },
+          { value: "methods", label: t("Payment methods"), content: methods },
+          isInvoiced && { value: "details", label: t("Billing details"), content: <BillingDetails /> },
         ]}
       />
       {dialog === "top-up" && <PayDialog {...{ tenant, onClose }} />}
@@ -123,16 +135,16 @@ export default function BillingPage() {
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
   if (customer.data?.account) return <Billing customer={customer.data} />;
   const advice = manages ? (
-    <TextLink href={tenantPath(tenant)}>Start charging this customer</TextLink>
+    <TextLink href={tenantPath(tenant)}>{t("Start charging this customer")}</TextLink>
   ) : (
-    "Your provider bills you separately."
+    t("Your provider bills you separately.")
   );
   return (
-    <Page title="Billing" description={DESCRIPTION}>
+    <Page title={t("Billing")} description={DESCRIPTION}>
       <Loaded query={customer}>
         {() => (
           <Section>
-            <EmptyState icon={Wallet} title="This account has no balance" description={advice} />
+            <EmptyState icon={Wallet} title={t("This account has no balance")} description={advice} />
           </Section>
         )}
       </Loaded>

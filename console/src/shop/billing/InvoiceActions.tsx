@@ -4,6 +4,7 @@ import { Suspense, lazy, useState } from "react";
 import { apiUrl, download } from "../../api";
 import { useManages } from "../../customers/account";
 import { DownloadButton } from "../../customers/DownloadButton";
+import { t } from "../../i18n";
 import { useAction } from "../../kit";
 import { isPositive } from "../money";
 import type { InvoiceTask } from "./InvoiceDialog";
@@ -24,32 +25,39 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
   const [task, setTask] = useState<InvoiceTask>();
   const saving = useAction((format: keyof typeof ENDINGS) => save(invoice, format));
   const isInvoice = kind === "invoice";
-  const what = `${isInvoice ? "invoice" : "credit note"} ${number}`;
+  const what = isInvoice ? t("invoice {number}", { number }) : t("credit note {number}", { number });
   const mayCredit = manages && isInvoice && status !== "credited" && isPositive(total);
   return (
     <Group gap="xs" justify="flex-end" wrap="nowrap">
       {canPay && isPositive(open) && (
-        <Button size="xs" aria-label={`Pay ${what}`} onClick={() => setTask("pay")}>
-          Pay
+        <Button size="xs" aria-label={t("Pay {what}", { what })} onClick={() => setTask("pay")}>
+          {t("Pay")}
         </Button>
       )}
       <DownloadButton what={what} onDownload={() => save(invoice, "pdf")}>
-        Download PDF
+        {t("Download PDF")}
       </DownloadButton>
       <Menu position="bottom-end">
         <Menu.Target>
-          <ActionIcon variant="default" size={30} aria-label={`More actions: ${what}`} loading={saving.isPending}>
+          <ActionIcon
+            variant="default"
+            size={30}
+            aria-label={t("More actions: {what}", { what })}
+            loading={saving.isPending}
+          >
             <Ellipsis size={16} />
           </ActionIcon>
         </Menu.Target>
         <Menu.Dropdown>
-          {(due || !isInvoice) && <Menu.Item onClick={() => saving.run("ubl")}>Download e-invoice (UBL)</Menu.Item>}
-          {isInvoice && <Menu.Item onClick={() => saving.run("calls")}>Download itemised calls (CSV)</Menu.Item>}
+          {(due || !isInvoice) && (
+            <Menu.Item onClick={() => saving.run("ubl")}>{t("Download e-invoice (UBL)")}</Menu.Item>
+          )}
+          {isInvoice && <Menu.Item onClick={() => saving.run("calls")}>{t("Download itemised calls (CSV)")}</Menu.Item>}
           {mayCredit && <Menu.Divider />}
           {manages && isPositive(open) && (
-            <Menu.Item onClick={() => setTask("transfer")}>Enter bank transfer</Menu.Item>
+            <Menu.Item onClick={() => setTask("transfer")}>{t("Enter bank transfer")}</Menu.Item>
           )}
-          {mayCredit && <Menu.Item onClick={() => setTask("credit")}>Issue credit note</Menu.Item>}
+          {mayCredit && <Menu.Item onClick={() => setTask("credit")}>{t("Issue credit note")}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
       <Suspense>{task && <InvoiceDialog {...{ task, invoice }} onClose={() => setTask(undefined)} />}</Suspense>

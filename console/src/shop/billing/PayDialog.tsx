@@ -1,5 +1,6 @@
 import { Modal, Radio, Stack, Text } from "@mantine/core";
 import { api, useGet } from "../../api";
+import { t } from "../../i18n";
 import {
   FormDialog,
   Loaded,
@@ -37,9 +38,9 @@ const NEW_CARD = "new";
 
 function CardChoice({ cards }: Pick<Settings, "cards">) {
   const { value, error, onChange } = useField<string>("card");
-  const options = [...cards.map((card) => [card.id, cardLabel(card)]), [NEW_CARD, "Another card"]];
+  const options = [...cards.map((card) => [card.id, cardLabel(card)]), [NEW_CARD, t("Another card")]];
   return (
-    <Radio.Group label="Pay with" {...{ value, error, onChange }}>
+    <Radio.Group label={t("Pay with")} {...{ value, error, onChange }}>
       <Stack gap="xs" mt={4}>
         {options.map(([id, label]) => (
           <Radio.Card key={id} value={id} className={classes.choice}>
@@ -72,19 +73,19 @@ function PayForm(props: Props & { title: string; settings: Settings }) {
     },
   });
   const { amount, card } = form.values;
-  const sum = amount && !amountError(amount, currency) ? ` ${formatAmount(amount, currency)}` : "";
+  const sum = amount && !amountError(amount, currency) ? formatAmount(amount, currency) : "";
   const help = [
     invoice
-      ? `${formatAmount(invoice.open, currency)} is unpaid.`
-      : "Unpaid invoices are settled first, and the rest is credit.",
-    isPositive(minimum) && `The minimum is ${formatAmount(minimum, currency)}.`,
+      ? t("{amount} is unpaid.", { amount: formatAmount(invoice.open, currency) })
+      : t("Unpaid invoices are settled first, and the rest is credit."),
+    isPositive(minimum) && t("The minimum is {amount}.", { amount: formatAmount(minimum, currency) }),
   ];
-  const submitLabel = card === NEW_CARD ? "Continue to payment" : `Pay${sum}`;
+  const submitLabel = card === NEW_CARD ? t("Continue to payment") : sum ? t("Pay {sum}", { sum }) : t("Pay");
   return (
     <FormDialog {...{ form, title, submitLabel, onClose }} worksWhenFrozen>
       <MoneyField
         name="amount"
-        label="Amount"
+        label={t("Amount")}
         currency={currency}
         description={help.filter(Boolean).join(" ")}
         required
@@ -95,11 +96,11 @@ function PayForm(props: Props & { title: string; settings: Settings }) {
         <>
           <SwitchField
             name="save_card"
-            label="Save the card"
-            description={settings.auto_pay && "Unpaid invoices are collected from your default card."}
+            label={t("Save the card")}
+            description={settings.auto_pay && t("Unpaid invoices are collected from your default card.")}
           />
           <Text size="sm" c="dimmed">
-            You enter the card on the payment provider&apos;s secure page, and then return here.
+            {t("You enter the card on the payment provider's secure page, and then return here.")}
           </Text>
         </>
       )}
@@ -110,7 +111,7 @@ function PayForm(props: Props & { title: string; settings: Settings }) {
 /** Pays an invoice or tops the balance up, through Checkout or with a saved card. */
 export function PayDialog(props: Props) {
   const query = useGet(PAYMENT_SETTINGS, { path: { tenant: props.tenant } });
-  const title = props.invoice ? `Pay invoice ${props.invoice.number}` : "Top up the balance";
+  const title = props.invoice ? t("Pay invoice {number}", { number: props.invoice.number }) : t("Top up the balance");
   if (query.data) return <PayForm {...props} title={title} settings={query.data} />;
   return (
     <Modal opened title={title} onClose={props.onClose}>

@@ -1,6 +1,7 @@
 import { Button, Group } from "@mantine/core";
 import { CreditCard, Plus } from "lucide-react";
 import { type Schemas, api, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, EmptyState, FieldRow, Form, MoneyField, Section, SimpleTable, StatusBadge } from "../../kit";
 import { SwitchField, tenantPath, useAction, useForm, useNavigate, useNow } from "../../kit";
 import { amountError } from "../money";
@@ -12,24 +13,26 @@ function CardActions({ card, settings: { cards, auto_top_up } }: { card: Card; s
   const tenant = useTenant();
   const body = { auto_top_up, default_card: card.id };
   const prefer = useAction(() => api.put(PAYMENT_SETTINGS, { path: { tenant }, body }), {
-    success: "Default card changed",
+    success: t("Default card changed"),
   });
   return (
     <Group gap="xs" justify="flex-end">
       {card.id !== cards[0]?.id && (
         <Button size="xs" variant="default" loading={prefer.isPending} onClick={() => prefer.run()}>
-          Make default
+          {t("Make default")}
         </Button>
       )}
       <ConfirmButton
         size="xs"
-        aria-label={`Remove ${cardLabel(card)}`}
-        title={`Remove ${cardLabel(card)}?`}
-        message={cards.length > 1 ? "Automatic payments use your remaining default card." : "Automatic payments stop."}
-        success="Card removed"
+        aria-label={t("Remove {card}", { card: cardLabel(card) })}
+        title={t("Remove {card}?", { card: cardLabel(card) })}
+        message={
+          cards.length > 1 ? t("Automatic payments use your remaining default card.") : t("Automatic payments stop.")
+        }
+        success={t("Card removed")}
         onConfirm={() => api.delete("/v1/tenants/{tenant}/cards/{id}", { path: { tenant, id: card.id } })}
       >
-        Remove
+        {t("Remove")}
       </ConfirmButton>
     </Group>
   );
@@ -44,28 +47,38 @@ function Cards({ settings }: { settings: Settings }) {
   );
   const add = (
     <Button variant="default" leftSection={<Plus size={16} />} loading={adding.isPending} onClick={() => adding.run()}>
-      Add card
+      {t("Add card")}
     </Button>
   );
   const name = (card: Card) => (
     <Group gap="xs">
       {cardLabel(card)}
-      {card.id === settings.cards[0]?.id && <StatusBadge tone="info">Default</StatusBadge>}
-      {new Date(card.expiry_year, card.expiry_month).getTime() < now && <StatusBadge tone="bad">Expired</StatusBadge>}
+      {card.id === settings.cards[0]?.id && <StatusBadge tone="info">{t("Default")}</StatusBadge>}
+      {new Date(card.expiry_year, card.expiry_month).getTime() < now && (
+        <StatusBadge tone="bad">{t("Expired")}</StatusBadge>
+      )}
     </Group>
   );
   return (
-    <Section title="Saved cards" description="Only the payment provider stores the card numbers." actions={add}>
+    <Section
+      title={t("Saved cards")}
+      description={t("Only the payment provider stores the card numbers.")}
+      actions={add}
+    >
       <SimpleTable
-        label="Saved cards"
+        label={t("Saved cards")}
         rows={settings.cards}
         rowKey={({ id }) => id}
         columns={[
-          { header: "Card", cell: name },
-          { header: "Expires", cell: (card) => `${String(card.expiry_month).padStart(2, "0")}/${card.expiry_year}` },
+          { header: t("Card"), cell: name },
+          { header: t("Expires"), cell: (card) => `${String(card.expiry_month).padStart(2, "0")}/${card.expiry_year}` },
           { header: "", cell: (card) => <CardActions card={card} settings={settings} /> },
         ]}
-        empty={{ icon: CreditCard, title: "No saved cards", description: "Automatic payments need a saved card." }}
+        empty={{
+          icon: CreditCard,
+          title: t("No saved cards"),
+          description: t("Automatic payments need a saved card."),
+        }}
       />
     </Section>
   );
@@ -74,7 +87,7 @@ function Cards({ settings }: { settings: Settings }) {
 function topUpErrors({ below, amount, daily_limit }: Partial<Schemas["AutoTopUp"]>, { currency, minimum }: Settings) {
   const amountFault = amountError(amount, currency, { min: minimum });
   return {
-    "auto_top_up.below": !!below && !/^-?\d+(\.\d{1,6})?$/.test(below) && "Enter an amount, such as 5.",
+    "auto_top_up.below": !!below && !/^-?\d+(\.\d{1,6})?$/.test(below) && t("Enter an amount, such as 5."),
     "auto_top_up.amount": amountFault,
     "auto_top_up.daily_limit": amountError(daily_limit, currency, { min: amountFault ? undefined : amount }),
   };
@@ -88,27 +101,33 @@ function AutomaticPayments({ settings }: { settings: Settings }) {
     validate: (values) => (values.topsUp ? topUpErrors(values.auto_top_up ?? {}, settings) : {}),
     onSubmit: ({ topsUp, ...body }) =>
       api.put(PAYMENT_SETTINGS, { path: { tenant }, body: { ...body, auto_top_up: topsUp ? body.auto_top_up : null } }),
-    success: "Automatic payments saved",
+    success: t("Automatic payments saved"),
   });
-  const description = cards[0] ? `They use your ${cardLabel(cards[0])}.` : "They start when you have saved a card.";
+  const description = cards[0]
+    ? t("They use your {cards}.", { cards: cardLabel(cards[0]) })
+    : t("They start when you have saved a card.");
   const amount = (name: string) => ({ name: `auto_top_up.${name}`, currency, required: true });
   return (
     <Form form={form} worksWhenFrozen>
-      <Section title="Automatic payments" description={description}>
+      <Section title={t("Automatic payments")} description={description}>
         <SwitchField
           name="auto_pay"
-          label="Pay invoices automatically"
-          description="The unpaid part of each invoice is collected."
+          label={t("Pay invoices automatically")}
+          description={t("The unpaid part of each invoice is collected.")}
         />
-        <SwitchField name="topsUp" label="Top up automatically" description="Calls do not stop for lack of credit." />
+        <SwitchField
+          name="topsUp"
+          label={t("Top up automatically")}
+          description={t("Calls do not stop for lack of credit.")}
+        />
         {form.values.topsUp && (
           <FieldRow columns={3}>
-            <MoneyField {...amount("below")} label="When the balance is below" />
-            <MoneyField {...amount("amount")} label="Top up by" />
+            <MoneyField {...amount("below")} label={t("When the balance is below")} />
+            <MoneyField {...amount("amount")} label={t("Top up by")} />
             <MoneyField
               {...amount("daily_limit")}
-              label="Daily limit"
-              description="The most that is charged in 24 hours."
+              label={t("Daily limit")}
+              description={t("The most that is charged in 24 hours.")}
             />
           </FieldRow>
         )}
@@ -123,8 +142,8 @@ export function PaymentMethods({ settings }: { settings: Settings }) {
       <Section>
         <EmptyState
           icon={CreditCard}
-          title="Card payments are not available"
-          description="This account is paid by bank transfer, or as agreed with the provider."
+          title={t("Card payments are not available")}
+          description={t("This account is paid by bank transfer, or as agreed with the provider.")}
         />
       </Section>
     );

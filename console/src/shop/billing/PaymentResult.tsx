@@ -4,6 +4,7 @@ import { Button } from "@mantine/core";
 import { useEffect } from "react";
 import { api, errorText, useGet, useTenant } from "../../api";
 import { refresh } from "../../api/cache";
+import { t } from "../../i18n";
 import { ErrorAlert, formatAmount, setUrlParams, useAction, useUrlState } from "../../kit";
 import { Notice } from "../Notice";
 import { type Payment, openCheckout } from "./payment";
@@ -18,10 +19,10 @@ export function CheckoutButtons({ payment: { tenant, id, checkout_url, cancellin
   return (
     <>
       <Button size="xs" variant="default" onClick={() => openCheckout(checkout_url)}>
-        Open payment page
+        {t("Open payment page")}
       </Button>
       <Button size="xs" variant="default" loading={cancel.isPending} onClick={() => cancel.run()}>
-        Cancel payment
+        {t("Cancel payment")}
       </Button>
     </>
   );
@@ -30,24 +31,25 @@ export function CheckoutButtons({ payment: { tenant, id, checkout_url, cancellin
 function Pending({ payment }: { payment: Payment }) {
   const { method, checkout_url, cancelling } = payment;
   const hasLeft = useUrlState("checkout")[0] === "cancelled";
-  if (cancelling) return <Notice tone="info">The payment is being cancelled.</Notice>;
-  if (!checkout_url && method !== "saved_card") return <Notice tone="info">The payment page is being prepared.</Notice>;
+  if (cancelling) return <Notice tone="info">{t("The payment is being cancelled.")}</Notice>;
+  if (!checkout_url && method !== "saved_card")
+    return <Notice tone="info">{t("The payment page is being prepared.")}</Notice>;
   if (checkout_url && hasLeft) {
     return (
-      <Notice tone="warning" title="You left the payment page" actions={<CheckoutButtons payment={payment} />}>
-        Nothing was charged.
+      <Notice tone="warning" title={t("You left the payment page")} actions={<CheckoutButtons payment={payment} />}>
+        {t("Nothing was charged.")}
       </Notice>
     );
   }
   return (
     <Notice
       tone="info"
-      title="Waiting for the confirmation"
+      title={t("Waiting for the confirmation")}
       actions={checkout_url && <CheckoutButtons payment={payment} />}
     >
       {checkout_url
-        ? "If you have finished on the payment page, the result appears here in a moment."
-        : "Your card is being charged. The result appears here in a moment."}
+        ? t("If you have finished on the payment page, the result appears here in a moment.")
+        : t("Your card is being charged. The result appears here in a moment.")}
     </Notice>
   );
 }
@@ -57,17 +59,24 @@ function Result({ payment, onClose }: { payment: Payment; onClose: () => void })
   const isCard = method === "card_setup";
   if (state === "pending") return <Pending payment={payment} />;
   if (state === "succeeded") {
-    const use = invoice ? `was paid towards invoice ${invoice}` : "was added to the balance";
+    const sum = formatAmount(amount, currency);
+    const use = invoice
+      ? t("{sum} was paid towards invoice {invoice}.", { sum, invoice })
+      : t("{sum} was added to the balance.", { sum });
     return (
-      <Notice tone="good" title={isCard ? "Card saved" : "Payment received"} onClose={onClose}>
-        {isCard ? "Nothing was charged." : `${formatAmount(amount, currency)} ${use}.`}
+      <Notice tone="good" title={isCard ? t("Card saved") : t("Payment received")} onClose={onClose}>
+        {isCard ? t("Nothing was charged.") : use}
       </Notice>
     );
   }
-  const title = isCard ? "The card was not saved" : `The payment ${state === "failed" ? "failed" : "was cancelled"}`;
+  const title = isCard
+    ? t("The card was not saved")
+    : state === "failed"
+      ? t("The payment failed")
+      : t("The payment was cancelled");
   return (
     <Notice tone={state === "failed" ? "bad" : "info"} title={title} onClose={onClose}>
-      {failure && errorText(failure)} Nothing was charged.
+      {failure && errorText(failure)} {t("Nothing was charged.")}
     </Notice>
   );
 }
@@ -81,6 +90,6 @@ export function PaymentResult() {
   useEffect(() => {
     if (hasSucceeded) void refresh();
   }, [hasSucceeded]);
-  if (!data) return <ErrorAlert error={error} title="The payment's result could not be loaded" />;
+  if (!data) return <ErrorAlert error={error} title={t("The payment's result could not be loaded")} />;
   return <Result payment={data} onClose={() => setUrlParams({ payment: null, checkout: null })} />;
 }

@@ -3,6 +3,7 @@ import { Banknote } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, errorText, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
+import { t } from "../../i18n";
 import { DataTable, formatAmount, formatDateTime } from "../../kit";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
@@ -12,35 +13,36 @@ import { CheckoutButtons } from "./PaymentResult";
 import { RefundDialog } from "./staffDialogs";
 
 function purpose({ method, invoice, automatic }: Payment): string {
-  if (method === "card_setup") return "Saving a card";
-  if (invoice) return `Invoice ${invoice}${automatic ? " (automatic)" : ""}`;
-  return automatic ? "Automatic top-up" : "Top-up";
+  if (method === "card_setup") return t("Saving a card");
+  if (invoice) return automatic ? t("Invoice {invoice} (automatic)", { invoice }) : t("Invoice {invoice}", { invoice });
+  return automatic ? t("Automatic top-up") : t("Top-up");
 }
 
 function source({ method, card, reference }: Payment): string {
-  if (method === "bank_transfer") return reference ? `Bank transfer ${reference}` : "Bank transfer";
-  return card ? cardLabel(card) : "Card";
+  if (method === "bank_transfer") return reference ? t("Bank transfer {reference}", { reference }) : t("Bank transfer");
+  return card ? cardLabel(card) : t("Card");
 }
 
-const REFUNDS: Record<Schemas["PaymentState"], string> = {
-  pending: "is being refunded",
-  succeeded: "was refunded",
-  failed: "could not be refunded",
-  cancelled: "was not refunded",
-};
+const refundTexts = (amount: string): Record<Schemas["PaymentState"], string> => ({
+  pending: t("{amount} is being refunded", { amount }),
+  succeeded: t("{amount} was refunded", { amount }),
+  failed: t("{amount} could not be refunded", { amount }),
+  cancelled: t("{amount} was not refunded", { amount }),
+});
 
 function Status({ payment }: { payment: Payment }) {
   const { state, failure, error, refunds, disputes, currency, cancelling } = payment;
   const notes = [
-    cancelling && "The payment is being cancelled",
+    cancelling && t("The payment is being cancelled"),
     state === "failed" && failure,
     error,
     ...refunds.map(
-      (one) => `${formatAmount(one.amount, currency)} ${REFUNDS[one.state]}${one.reason && `: ${one.reason}`}`,
+      (one) => `${refundTexts(formatAmount(one.amount, currency))[one.state]}${one.reason && `: ${one.reason}`}`,
     ),
-    ...disputes.map(
-      (one) =>
-        `${formatAmount(one.amount, currency)} was disputed, and ${one.reinstated ? "credited again" : "withdrawn"}`,
+    ...disputes.map((one) =>
+      one.reinstated
+        ? t("{amount} was disputed, and credited again", { amount: formatAmount(one.amount, currency) })
+        : t("{amount} was disputed, and withdrawn", { amount: formatAmount(one.amount, currency) }),
     ),
   ];
   return (
@@ -59,7 +61,7 @@ export function Payments() {
       <CheckoutButtons payment={payment} />
       {manages && isPositive(payment.refundable) && (
         <Button size="xs" variant="default" onClick={() => setRefunding(payment)}>
-          Refund
+          {t("Refund|verb")}
         </Button>
       )}
     </Group>
@@ -69,18 +71,18 @@ export function Payments() {
       <DataTable
         id="payments"
         list="/v1/tenants/{tenant}/payments"
-        label="Payments"
+        label={t("Payments")}
         search={false}
-        filters={[{ field: "state", label: "Status", options: stateOptions(PAYMENT_STATES) }]}
+        filters={[{ field: "state", label: t("Status"), options: stateOptions(PAYMENT_STATES) }]}
         csv={["id", "created", "state", "method", "invoice", "reference", "amount", "refunded", "disputed", "currency"]}
         rowKey={({ id }) => id}
         columns={[
-          { header: "Date", sort: "created", cell: ({ created }) => formatDateTime(created) },
-          { header: "Purpose", cell: purpose },
-          { header: "Method", cell: source },
-          { header: "Status", cell: (payment) => <Status payment={payment} /> },
+          { header: t("Date"), sort: "created", cell: ({ created }) => formatDateTime(created) },
+          { header: t("Purpose"), cell: purpose },
+          { header: t("Method"), cell: source },
+          { header: t("Status"), cell: (payment) => <Status payment={payment} /> },
           {
-            header: "Amount",
+            header: t("Amount"),
             align: "right",
             cell: (one) => (isPositive(one.amount) ? formatAmount(one.amount, one.currency) : null),
           },
@@ -88,8 +90,8 @@ export function Payments() {
         ]}
         empty={{
           icon: Banknote,
-          title: "No payments yet",
-          description: "Card payments and bank transfers are listed here.",
+          title: t("No payments yet"),
+          description: t("Card payments and bank transfers are listed here."),
         }}
       />
       {refunding && <RefundDialog payment={refunding} onClose={() => setRefunding(undefined)} />}

@@ -3,6 +3,7 @@ import { Fragment } from "react";
 import { type Schemas, apiUrl, download, useTenant } from "../../api";
 import { DownloadButton } from "../../customers/DownloadButton";
 import { monthOf } from "../../customers/InvoiceTable";
+import { t } from "../../i18n";
 import { Section, SimpleTable, formatAmount, formatNumber } from "../../kit";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
@@ -12,7 +13,7 @@ type Statement = Schemas["InvoicePreviewView"];
 
 function Totals({ preview }: { preview: Statement }) {
   const { net, tax, tax_percent, total, currency, reverse_charge } = preview;
-  const taxLabel = reverse_charge ? "Tax (reverse charge)" : `Tax (${tax_percent}%)`;
+  const taxLabel = reverse_charge ? t("Tax (reverse charge)") : t("Tax ({taxPercent}%)", { taxPercent: tax_percent });
   const taxed = reverse_charge || isPositive(tax_percent) ? { "Net amount": net, [taxLabel]: tax } : {};
   return (
     <dl className={classes.totals}>
@@ -38,29 +39,33 @@ export function Preview({ preview, isInvoiced }: { preview: Statement; isInvoice
   const { lines, currency } = preview;
   const url = apiUrl("/v1/tenants/{tenant}/invoice-preview/pdf", { path: { tenant: useTenant() } });
   const pdf = (
-    <DownloadButton what="invoice preview" onDownload={() => download(url, "invoice-preview.pdf")}>
-      Download PDF
+    <DownloadButton what={t("invoice preview")} onDownload={() => download(url, "invoice-preview.pdf")}>
+      {t("Download PDF")}
     </DownloadButton>
   );
   return (
     <Section
-      title={`${isInvoiced ? "Invoice preview" : "Charges"} for ${monthOf(preview)}`}
-      description="Calls and one-time fees so far, and monthly fees up to the end of the month."
+      title={
+        isInvoiced
+          ? t("Invoice preview for {preview}", { preview: monthOf(preview) })
+          : t("Charges for {preview}", { preview: monthOf(preview) })
+      }
+      description={t("Calls and one-time fees so far, and monthly fees up to the end of the month.")}
       actions={isInvoiced && lines.length > 0 && pdf}
     >
       <SimpleTable
-        label="Invoice preview"
+        label={t("Invoice preview")}
         rows={lines}
         rowKey={(line) => lines.indexOf(line)}
         columns={[
-          { header: "Item", cell: item },
-          { header: "Quantity", align: "right", secondary: true, cell: ({ quantity }) => formatNumber(quantity, 2) },
-          { header: "Amount", align: "right", cell: ({ amount }) => formatAmount(amount, currency) },
+          { header: t("Item"), cell: item },
+          { header: t("Quantity"), align: "right", secondary: true, cell: ({ quantity }) => formatNumber(quantity, 2) },
+          { header: t("Amount"), align: "right", cell: ({ amount }) => formatAmount(amount, currency) },
         ]}
         empty={{
           icon: ReceiptText,
-          title: "No charges this month",
-          description: "A month without charges has no invoice.",
+          title: t("No charges this month"),
+          description: t("A month without charges has no invoice."),
         }}
       />
       {lines.length > 0 && <Totals preview={preview} />}

@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { Package } from "lucide-react";
 import { Link } from "wouter";
 import { type Schemas, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { Loaded, Section, SimpleTable, TextLink, formatAmount, formatPhone, tenantPath } from "../../kit";
 import { CancelAddon } from "../CancelAddon";
 import { useSubscriptions } from "../catalog";
@@ -9,7 +10,7 @@ import { Detail } from "../Detail";
 
 type Subscription = Schemas["SubscriptionView"];
 
-const KINDS = { plan: "Plan", extensions: "Extensions", number: "Number", addon: "Add-on" };
+const KINDS = { plan: t("Plan"), extensions: t("Extensions"), number: t("Number"), addon: t("Add-on") };
 
 function Item({ item: { title, number, customer } }: { item: Subscription }) {
   const tenant = useTenant();
@@ -20,7 +21,9 @@ function Item({ item: { title, number, customer } }: { item: Subscription }) {
       ) : (
         title
       )}
-      <Detail>{[number && title, customer && `Resold to ${customer}`].filter(Boolean).join(" · ")}</Detail>
+      <Detail>
+        {[number && title, customer && t("Resold to {customer}", { customer })].filter(Boolean).join(" · ")}
+      </Detail>
     </>
   );
 }
@@ -28,30 +31,30 @@ function Item({ item: { title, number, customer } }: { item: Subscription }) {
 export function Subscriptions() {
   const [tenant, query] = [useTenant(), useSubscriptions()];
   const { items, monthly, currency, tax_is_added } = query.data ?? {};
-  const total = `${formatAmount(monthly, currency)} a month${tax_is_added ? ", plus tax" : ""}.`;
+  const total = `${t("{amount} a month", { amount: formatAmount(monthly, currency) })}${tax_is_added ? t(", plus tax") : ""}.`;
   const shop = (
     <Button component={Link} href={tenantPath(tenant, "shop")} size="xs" variant="default">
-      Open the shop
+      {t("Open the shop")}
     </Button>
   );
   const cancel = ({ kind, name, title, can_cancel, customer }: Subscription) =>
     kind === "addon" && can_cancel && !customer && <CancelAddon size="xs" {...{ tenant, name, title }} />;
   return (
-    <Section title="Subscriptions" description={!!items?.length && total} actions={shop}>
+    <Section title={t("Subscriptions")} description={!!items?.length && total} actions={shop}>
       <Loaded query={query}>
         {({ items: rows }) => (
           <SimpleTable
-            label="Subscriptions"
+            label={t("Subscriptions")}
             rows={rows}
             rowKey={(row) => rows.indexOf(row)}
             columns={[
-              { header: "Item", cell: (item) => <Item item={item} /> },
-              { header: "Type", secondary: true, cell: ({ kind }) => KINDS[kind] },
-              { header: "Quantity", align: "right", secondary: true, cell: ({ quantity }) => quantity },
-              { header: "Monthly", align: "right", cell: (item) => formatAmount(item.monthly, currency) },
+              { header: t("Item"), cell: (item) => <Item item={item} /> },
+              { header: t("Type"), secondary: true, cell: ({ kind }) => KINDS[kind] },
+              { header: t("Quantity"), align: "right", secondary: true, cell: ({ quantity }) => quantity },
+              { header: t("Monthly"), align: "right", cell: (item) => formatAmount(item.monthly, currency) },
               rows.some(cancel) && { header: "", cell: cancel },
             ]}
-            empty={{ icon: Package, title: "No monthly fees", description: "You pay only for your calls." }}
+            empty={{ icon: Package, title: t("No monthly fees"), description: t("You pay only for your calls.") }}
           />
         )}
       </Loaded>

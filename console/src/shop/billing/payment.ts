@@ -1,4 +1,5 @@
 import { ApiError, type Schemas } from "../../api";
+import { t } from "../../i18n";
 import { humanize } from "../../kit";
 
 export type Payment = Schemas["PaymentView"];
@@ -8,11 +9,11 @@ export type Settings = Schemas["PaymentSettingsView"];
 export const PAYMENT_SETTINGS = "/v1/tenants/{tenant}/payment-settings";
 
 export const cardLabel = ({ brand, last4 }: Schemas["Card"]) =>
-  `${brand === "amex" ? "American Express" : humanize(brand || "card")} ending in ${last4}`;
+  t("{value} ending in {last4}", { value: brand === "amex" ? "American Express" : humanize(brand || "card"), last4 });
 
 /** Leaves the console for the gateway's page. */
 export function openCheckout(url: string) {
-  if (!/^https?:\/\//i.test(url)) throw new ApiError(502, "The payment page has an invalid address");
+  if (!/^https?:\/\//i.test(url)) throw new ApiError(502, t("The payment page has an invalid address"));
   location.assign(url);
 }
 

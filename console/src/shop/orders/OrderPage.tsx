@@ -1,5 +1,6 @@
 import { type Schemas, api, errorText, useGet, useSession, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
+import { rich, t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Loaded, Page, Section, SimpleTable, TextLink } from "../../kit";
 import { formatAmount, formatDateTime, formatMac, formatPhone, tenantPath, useParam } from "../../kit";
 import { DestinationLink } from "../../pbx/numbers/fields";
@@ -15,35 +16,38 @@ const PENDING_POLL_MS = 2_000;
 function Outcome({ order }: { order: Order }) {
   const { tenant, state, failure, setup, currency, items, awaits_payment_until: deadline } = order;
   const hasNumber = items.some(({ kind }) => kind === "number");
-  if (state === "cancelled") return <Notice tone="info">The order was cancelled, and has no one-time fees.</Notice>;
+  if (state === "cancelled")
+    return <Notice tone="info">{t("The order was cancelled, and has no one-time fees.")}</Notice>;
   if (state === "failed") {
     return (
-      <Notice tone="bad" title="The order failed, and nothing was charged">
+      <Notice tone="bad" title={t("The order failed, and nothing was charged")}>
         {failure && errorText(failure)}{" "}
-        {hasNumber && <TextLink href={tenantPath(tenant, "numbers", "buy")}>Choose another number</TextLink>}
+        {hasNumber && <TextLink href={tenantPath(tenant, "numbers", "buy")}>{t("Choose another number")}</TextLink>}
       </Notice>
     );
   }
   if (state === "completed") {
     return (
-      <Notice tone="good" title="The order is complete">
+      <Notice tone="good" title={t("The order is complete")}>
         {isPositive(setup)
-          ? `${formatAmount(setup, currency)} was charged to your balance.`
-          : "It had no one-time fees."}
+          ? t("{amount} was charged to your balance.", { amount: formatAmount(setup, currency) })
+          : t("It had no one-time fees.")}
       </Notice>
     );
   }
   if (deadline) {
     return (
-      <Notice tone="warning" title="The order waits for your payment">
-        It is cancelled on {formatDateTime(deadline)}, unless you{" "}
-        <TextLink href={tenantPath(tenant, "billing")}>pay</TextLink> before then.
+      <Notice tone="warning" title={t("The order waits for your payment")}>
+        {rich("It is cancelled on {time}, unless you <link>pay</link> before then.", {
+          time: formatDateTime(deadline),
+          link: (text) => <TextLink href={tenantPath(tenant, "billing")}>{text}</TextLink>,
+        })}
       </Notice>
     );
   }
   return (
-    <Notice tone="info" title="The number is being activated">
-      You can leave this page. The one-time fees are reserved, and are charged only when the order completes.
+    <Notice tone="info" title={t("The number is being activated")}>
+      {t("You can leave this page. The one-time fees are reserved, and are charged only when the order completes.")}
     </Notice>
   );
 }
@@ -52,7 +56,7 @@ function Item({ order, item }: { order: Order; item: Schemas["OrderItemView"] })
   const { title, number, mac, note, waiting, supplier } = item;
   const label = number ? formatPhone(number) : title;
   const page = number ? ["numbers", number] : mac && ["phones", mac];
-  const facts = [number && title, mac && formatMac(mac), supplier && `from ${supplier}`];
+  const facts = [number && title, mac && formatMac(mac), supplier && t("from {supplier}", { supplier })];
   return (
     <>
       {page && order.state === "completed" ? (
@@ -61,7 +65,7 @@ function Item({ order, item }: { order: Order; item: Schemas["OrderItemView"] })
         label
       )}
       <Detail>{facts.filter(Boolean).join(" · ")}</Detail>
-      <Detail>{waiting && (note ? errorText(note) : "The activation is in progress.")}</Detail>
+      <Detail>{waiting && (note ? errorText(note) : t("The activation is in progress."))}</Detail>
     </>
   );
 }
@@ -73,27 +77,30 @@ function Content({ order }: { order: Order }) {
     <>
       <Outcome order={order} />
       <SimpleTable
-        label="Items"
+        label={t("Items")}
         rows={items}
         rowKey={(item) => items.indexOf(item)}
         columns={[
-          { header: "Item", cell: (item) => <Item order={order} item={item} /> },
-          items.some(({ to }) => to) && { header: "Destination", cell: ({ to }) => to && <DestinationLink to={to} /> },
-          { header: "One-time", align: "right", cell: ({ setup }) => formatAmount(setup, currency) },
-          { header: "Monthly", align: "right", cell: ({ monthly }) => formatAmount(monthly, currency) },
+          { header: t("Item"), cell: (item) => <Item order={order} item={item} /> },
+          items.some(({ to }) => to) && {
+            header: t("Destination"),
+            cell: ({ to }) => to && <DestinationLink to={to} />,
+          },
+          { header: t("One-time"), align: "right", cell: ({ setup }) => formatAmount(setup, currency) },
+          { header: t("Monthly"), align: "right", cell: ({ monthly }) => formatAmount(monthly, currency) },
         ]}
       />
-      <Section title="Details">
+      <Section title={t("Details")}>
         <DescriptionList
           items={[
-            { label: "Placed", value: formatDateTime(created) },
+            { label: t("Placed"), value: formatDateTime(created) },
             {
-              label: "Placed by",
-              value: origin === "user" ? name : origin === "token" ? "An API token" : "The system",
+              label: t("Placed by"),
+              value: origin === "user" ? name : origin === "token" ? t("An API token") : t("The system"),
             },
             !!finished && { label: ORDER_STATES[state][0], value: formatDateTime(finished) },
-            items.length > 1 && { label: "One-time total", value: formatAmount(order.setup, currency) },
-            items.length > 1 && { label: "Monthly total", value: formatAmount(order.monthly, currency) },
+            items.length > 1 && { label: t("One-time total"), value: formatAmount(order.setup, currency) },
+            items.length > 1 && { label: t("Monthly total"), value: formatAmount(order.monthly, currency) },
           ]}
         />
       </Section>
@@ -109,27 +116,28 @@ function Cancellation({ order: { tenant, id, state, items } }: { order: Order })
   if (state === "pending") {
     return (
       <ConfirmButton
-        title={`Cancel order ${id}?`}
-        message="Its numbers are given up, and nothing is charged."
-        success="Order cancelled"
+        title={t("Cancel order {id}?", { id })}
+        message={t("Its numbers are given up, and nothing is charged.")}
+        success={t("Order cancelled")}
         onConfirm={() => cancel()}
       >
-        Cancel order
+        {t("Cancel order")}
       </ConfirmButton>
     );
   }
   if (state !== "completed" || !mayUndo || items.every(({ kind }) => kind === "plan")) return null;
   return (
     <ConfirmButton
-      title={`Undo order ${id}?`}
-      message={
-        "Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance, unless " +
-        "their invoice is credited in full. A credit note for a part of the invoice is not deducted."
-      }
-      success="Order undone"
+      title={t("Undo order {id}?", { id })}
+      message={t(
+        "Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance, " +
+          "unless their invoice is credited in full. A credit note for a part of the invoice is not " +
+          "deducted.",
+      )}
+      success={t("Order undone")}
       onConfirm={() => cancel(true)}
     >
-      Undo order
+      {t("Undo order")}
     </ConfirmButton>
   );
 }
@@ -142,8 +150,8 @@ export default function OrderPage() {
   return (
     <Page
       width="narrow"
-      title={`Order ${path.id}`}
-      breadcrumbs={[{ label: "Orders", href: tenantPath(path.tenant, "orders") }]}
+      title={t("Order {id}", { id: path.id })}
+      breadcrumbs={[{ label: t("Orders"), href: tenantPath(path.tenant, "orders") }]}
       badge={order && <StateBadge of={ORDER_STATES} state={order.state} />}
       actions={order && <Cancellation order={order} />}
     >

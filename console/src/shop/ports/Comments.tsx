@@ -1,10 +1,11 @@
 import { Text } from "@mantine/core";
 import { api } from "../../api";
+import { t } from "../../i18n";
 import { Form, Section, TextAreaField, formatDateTime, useForm } from "../../kit";
 import classes from "../shop.module.css";
 import { PORT, type Port } from "./portForm";
 
-const PARTIES = { customer: "Customer", staff: "Provider", supplier: "Carrier" };
+const PARTIES = { customer: t("Customer"), staff: t("Provider"), supplier: t("Carrier") };
 
 export function Comments({ port: { tenant, id, comments } }: { port: Port }) {
   const form = useForm({
@@ -13,7 +14,7 @@ export function Comments({ port: { tenant, id, comments } }: { port: Port }) {
     onSubmit: (body) => api.post(`${PORT}/comments`, { path: { tenant, id }, body }),
   });
   return (
-    <Section title="Comments" description="The customer, the provider and its carrier can read them.">
+    <Section title={t("Comments")} description={t("The customer, the provider and its carrier can read them.")}>
       {comments.map(({ party, author, text, time }, index) => (
         <article key={index} className={classes.comment}>
           <Text size="xs" c="dimmed">
@@ -22,8 +23,8 @@ export function Comments({ port: { tenant, id, comments } }: { port: Port }) {
           <Text size="sm">{text}</Text>
         </article>
       ))}
-      <Form form={form} submitLabel="Add comment">
-        <TextAreaField name="text" label="Comment" required />
+      <Form form={form} submitLabel={t("Add comment")}>
+        <TextAreaField name="text" label={t("Comment")} required />
       </Form>
     </Section>
   );

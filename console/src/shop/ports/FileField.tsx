@@ -1,5 +1,6 @@
 import { FileInput } from "@mantine/core";
 import { Paperclip } from "lucide-react";
+import { t } from "../../i18n";
 import { useField } from "../../kit";
 
 interface Props {
@@ -20,7 +21,7 @@ export function FileField({ name, stored, ...props }: Props) {
       {...props}
       error={error}
       accept="application/pdf,image/png,image/jpeg"
-      placeholder={stored ? `Replace ${stored}` : "Choose a file"}
+      placeholder={stored ? t("Replace {stored}", { stored }) : t("Choose a file")}
       leftSection={<Paperclip size={15} />}
       value={value ?? null}
       onChange={(file) => onChange(file ?? undefined)}

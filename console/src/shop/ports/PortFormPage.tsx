@@ -2,6 +2,7 @@ import { Text } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, api, errorText, useGet, useSession, useTenant } from "../../api";
 import type { Customer } from "../../customers/account";
+import { rich, t } from "../../i18n";
 import { Form, Loaded, Page, Section, SwitchField, formatAmount, tenantPath, toast } from "../../kit";
 import { useForm, useNavigate, useParam, useUrlState } from "../../kit";
 import { saveDraft } from "../../kit/form/drafts";
@@ -49,11 +50,14 @@ function Fees({ catalog, numbers, onTopUp }: FeesProps) {
   return (
     <>
       <Text size="sm">
-        Nothing is charged until a number has moved.{" "}
+        {t("Nothing is charged until a number has moved.")}{" "}
         {products.some(Boolean) && (
           <>
-            The port then costs <b>{sum("porting")}</b> once, and <b>{sum("monthly")}</b> a month
-            {catalog.tax_is_added && ", plus tax"}.
+            {rich("The port then costs {once} once, and {monthly} a month", {
+              once: <b>{sum("porting")}</b>,
+              monthly: <b>{sum("monthly")}</b>,
+            })}
+            {catalog.tax_is_added && t(", plus tax")}.
           </>
         )}
       </Text>
@@ -67,7 +71,7 @@ async function uploadAll(path: { tenant: string; id: string }, values: Values) {
     const file = values[kind];
     if (!file) continue;
     await upload(path, kind, file).catch((error: unknown) => {
-      throw new ApiError(422, errorText(error, "The file"), kind);
+      throw new ApiError(422, errorText(error, t("The file")), kind);
     });
   }
 }
@@ -96,14 +100,14 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
     validate: (values) => ({ numbers: numbersError(parseNumbers(values.numbers, rules)) }),
     onSubmit: save,
     onSuccess: (id, { isDraft }) => {
-      toast.success(isDraft ? "Port order saved" : "Port order submitted");
+      toast.success(isDraft ? t("Port order saved") : t("Port order submitted"));
       navigate(tenantPath(tenant, "port-orders", id));
     },
   });
   const { values } = form;
   const numbers = parseNumbers(values.numbers, rules);
   const isFixed = port !== undefined && port.state !== "draft";
-  const submitLabel = values.isDraft ? "Save" : isFixed ? "Submit again" : "Submit port order";
+  const submitLabel = values.isDraft ? t("Save") : isFixed ? t("Submit again") : t("Submit port order");
   const lacksCredit = form.error instanceof ApiError && form.error.status === 402;
   const onTopUp = (missing: number) => {
     // The refused submission has saved the port order with its documents, and the payment returns to it.
@@ -122,12 +126,12 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
           <>
             <HolderSection />
             <DocumentsSection port={port} isDraft={values.isDraft} />
-            <Section title="5. Submission">
+            <Section title={t("5. Submission")}>
               {catalog && <Fees catalog={catalog} numbers={numbers} onTopUp={lacksCredit ? onTopUp : undefined} />}
               <SwitchField
                 name="isDraft"
-                label="Submit later"
-                description="You can add the documents in the meantime."
+                label={t("Submit later")}
+                description={t("You can add the documents in the meantime.")}
               />
             </Section>
           </>
@@ -151,15 +155,17 @@ export default function PortFormPage() {
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
   const port = useGet(PORT, { path: { tenant, id }, enabled: id !== "" });
   const isIn = id ? port.data?.direction !== "out" : !(direction === "out" && role === "operator");
-  const list = { label: "Port orders", href: tenantPath(tenant, "port-orders") };
+  const list = { label: t("Port orders"), href: tenantPath(tenant, "port-orders") };
   const form = (saved?: Port) => (
     <Loaded query={customer}>{(data) => <PortForm customer={data} port={saved} isIn={isIn} />}</Loaded>
   );
   return (
     <Page
       width="narrow"
-      title={id ? `Edit port order ${id}` : isIn ? "Port your numbers" : "Port numbers out"}
-      description={isIn ? "Move numbers here from another carrier." : "Record that another carrier takes over numbers."}
+      title={id ? t("Edit port order {id}", { id }) : isIn ? t("Port your numbers") : t("Port numbers out")}
+      description={
+        isIn ? t("Move numbers here from another carrier.") : t("Record that another carrier takes over numbers.")
+      }
       breadcrumbs={[list]}
     >
       <PaymentResult />

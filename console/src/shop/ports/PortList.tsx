@@ -2,12 +2,13 @@ import { Button } from "@mantine/core";
 import { ArrowRightLeft, Plus } from "lucide-react";
 import { Link } from "wouter";
 import { useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { DataTable, Page, formatDate, formatDateTime, formatPhone, tenantPath } from "../../kit";
 import { PORT_STATES, StateBadge, stateOptions } from "../states";
 import type { Port } from "./portForm";
 
 const summary = ({ numbers: [first, ...others] }: Port) =>
-  `${formatPhone(first?.number)}${others.length > 0 ? ` and ${others.length} more` : ""}`;
+  `${formatPhone(first?.number)}${others.length > 0 ? ` ${t("and {count} more", { count: others.length })}` : ""}`;
 
 export default function PortList() {
   const tenant = useTenant();
@@ -16,37 +17,41 @@ export default function PortList() {
     <>
       {useSession().role === "operator" && (
         <Button component={Link} href={`${form}?direction=out`} variant="default">
-          Port numbers out
+          {t("Port numbers out")}
         </Button>
       )}
       <Button component={Link} href={form} leftSection={<Plus size={16} />}>
-        Port numbers in
+        {t("Port numbers in")}
       </Button>
     </>
   );
   return (
-    <Page title="Port orders" description="Numbers that move from or to another carrier." actions={actions}>
+    <Page title={t("Port orders")} description={t("Numbers that move from or to another carrier.")} actions={actions}>
       <DataTable
         list="/v1/tenants/{tenant}/port-orders"
-        label="Port orders"
+        label={t("Port orders")}
         rowKey={({ id }) => id}
         rowHref={({ id }) => tenantPath(tenant, "port-orders", id)}
-        search="Number or carrier"
-        filters={[{ field: "state", label: "Status", options: stateOptions(PORT_STATES) }]}
+        search={t("Number or carrier")}
+        filters={[{ field: "state", label: t("Status"), options: stateOptions(PORT_STATES) }]}
         csv={false}
         columns={[
-          { header: "Order", cell: ({ id, direction }) => `Port-${direction} ${id}` },
-          { header: "Numbers", cell: summary },
-          { header: "Status", cell: ({ state }) => <StateBadge of={PORT_STATES} state={state} /> },
-          { header: "FOC date", sort: "foc", cell: ({ foc }) => formatDateTime(foc) },
-          { header: "Other carrier", secondary: true, cell: ({ holder }) => holder.carrier },
-          { header: "Created", sort: "created", secondary: true, cell: ({ created }) => formatDate(created) },
+          {
+            header: t("Order"),
+            cell: ({ id, direction }) => (direction === "in" ? t("Port-in {id}", { id }) : t("Port-out {id}", { id })),
+          },
+          { header: t("Numbers"), cell: summary },
+          { header: t("Status"), cell: ({ state }) => <StateBadge of={PORT_STATES} state={state} /> },
+          { header: t("FOC date"), sort: "foc", cell: ({ foc }) => formatDateTime(foc) },
+          { header: t("Other carrier"), secondary: true, cell: ({ holder }) => holder.carrier },
+          { header: t("Created"), sort: "created", secondary: true, cell: ({ created }) => formatDate(created) },
         ]}
         empty={{
           icon: ArrowRightLeft,
-          title: "No port orders yet",
-          description:
+          title: t("No port orders yet"),
+          description: t(
             "To keep your existing numbers, you need a signed letter of authorisation (LOA) and a recent bill.",
+          ),
         }}
       />
     </Page>

@@ -1,8 +1,9 @@
 import { Button } from "@mantine/core";
 import { useState } from "react";
 import { api, errorText, useGet, useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Loaded, Page, Section, SimpleTable, formatAmount } from "../../kit";
-import { formatDate, formatDateTime, formatPhone, plural, tenantPath, useParam } from "../../kit";
+import { formatDate, formatDateTime, formatPhone, tenantPath, useParam } from "../../kit";
 import { addressLine } from "../../kit/form/AddressFields";
 import { DestinationLink } from "../../pbx/numbers/fields";
 import { Detail } from "../Detail";
@@ -25,14 +26,14 @@ function Numbers({ port: { numbers, direction } }: { port: Port }) {
   );
   return (
     <SimpleTable
-      label="Numbers"
+      label={t("Numbers")}
       rows={numbers}
       rowKey={({ number }) => number}
       columns={[
-        { header: "Number", cell: ({ number }) => formatPhone(number) },
-        { header: "Status", cell: status },
-        { header: "FOC date", cell: ({ foc }) => formatDateTime(foc) },
-        direction === "in" && { header: "Destination", cell: ({ to }) => to && <DestinationLink to={to} /> },
+        { header: t("Number"), cell: ({ number }) => formatPhone(number) },
+        { header: t("Status"), cell: status },
+        { header: t("FOC date"), cell: ({ foc }) => formatDateTime(foc) },
+        direction === "in" && { header: t("Destination"), cell: ({ to }) => to && <DestinationLink to={to} /> },
       ]}
     />
   );
@@ -43,21 +44,21 @@ function Details({ port }: { port: Port }) {
   const isIn = port.direction === "in";
   const timeZone = useGet("/v1/tenants/{tenant}", { path: { tenant: port.tenant }, live: false }).data?.timezone;
   return (
-    <Section title="Details">
+    <Section title={t("Details")}>
       <DescriptionList
         items={[
-          { label: isIn ? "Losing carrier" : "Gaining carrier", value: holder.carrier },
-          isIn && { label: "Account number", value: holder.account_number },
-          has_pin && { label: "Port-out PIN", value: "Stored until the port ends" },
-          isIn && { label: "Account holder", value: holder.address && addressLine(holder.address) },
-          isIn && { label: "Authorised person", value: [holder.contact, holder.email].filter(Boolean).join(", ") },
-          { label: "Preferred date", value: requested ? formatDate(requested, timeZone) : "The earliest" },
+          { label: isIn ? t("Losing carrier") : t("Gaining carrier"), value: holder.carrier },
+          isIn && { label: t("Account number"), value: holder.account_number },
+          has_pin && { label: t("Port-out PIN"), value: t("Stored until the port ends") },
+          isIn && { label: t("Account holder"), value: holder.address && addressLine(holder.address) },
+          isIn && { label: t("Authorised person"), value: [holder.contact, holder.email].filter(Boolean).join(", ") },
+          { label: t("Preferred date"), value: requested ? formatDate(requested, timeZone) : t("The earliest") },
           isPositive(fee) && {
-            label: "Porting fee",
-            value: `${formatAmount(fee, currency)}, charged as the numbers move`,
+            label: t("Porting fee"),
+            value: t("{amount}, charged as the numbers move", { amount: formatAmount(fee, currency) }),
           },
-          !!supplier && { label: "Supplier", value: supplier },
-          { label: "Created", value: formatDateTime(created) },
+          !!supplier && { label: t("Supplier"), value: supplier },
+          { label: t("Created"), value: formatDateTime(created) },
         ]}
       />
     </Section>
@@ -71,14 +72,14 @@ function Actions({ port, mayEdit, isOperator }: { port: Port; mayEdit: boolean; 
     <>
       {mayEdit && isOpen(port) && !cancelling && (
         <ConfirmButton
-          title={`Cancel port order ${id}?`}
-          message="The numbers that have not moved stay where they are. A cancelled order cannot be resumed."
+          title={t("Cancel port order {id}?", { id })}
+          message={t("The numbers that have not moved stay where they are. A cancelled order cannot be resumed.")}
           onConfirm={() => api.post(`${PORT}/cancel`, { path: { tenant, id } })}
         >
-          Cancel port order
+          {t("Cancel port order")}
         </ConfirmButton>
       )}
-      {isOperator && isInProgress(port) && <Button onClick={() => setRecording(true)}>Record progress</Button>}
+      {isOperator && isInProgress(port) && <Button onClick={() => setRecording(true)}>{t("Record progress")}</Button>}
       {isRecording && <ProgressDialog port={port} onClose={() => setRecording(false)} />}
     </>
   );
@@ -93,9 +94,16 @@ export default function PortPage() {
   return (
     <Page
       width="narrow"
-      title={`Port order ${path.id}`}
-      description={port && `A port-${port.direction} of ${plural(port.numbers.length, "number")}.`}
-      breadcrumbs={[{ label: "Port orders", href: tenantPath(path.tenant, "port-orders") }]}
+      title={t("Port order {id}", { id: path.id })}
+      description={
+        port &&
+        t(
+          "A {direction, select, in {port-in} other {port-out}} of " +
+            "{count, plural, one {# number} other {# numbers}}.",
+          { direction: port.direction, count: port.numbers.length },
+        )
+      }
+      breadcrumbs={[{ label: t("Port orders"), href: tenantPath(path.tenant, "port-orders") }]}
       badge={port && <StateBadge of={PORT_STATES} state={port.state} />}
       actions={port && <Actions {...{ port, mayEdit, isOperator }} />}
     >

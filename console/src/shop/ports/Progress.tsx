@@ -4,15 +4,16 @@ import { Button } from "@mantine/core";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { errorText } from "../../api";
+import { language, t } from "../../i18n";
 import { formatDateTime, tenantPath, useAction } from "../../kit";
 import { Notice } from "../Notice";
 import { type Port, submit } from "./portForm";
 
 const MISSING: Record<string, string> = {
-  address: "the holder's address",
-  contact: "the authorised person",
-  loa: "the signed LOA",
-  bill: "a recent bill",
+  address: t("the holder's address"),
+  contact: t("the authorised person"),
+  loa: t("the signed LOA"),
+  bill: t("a recent bill"),
 };
 
 export function Objections({ port, actions }: { port: Port; actions?: ReactNode }) {
@@ -20,20 +21,20 @@ export function Objections({ port, actions }: { port: Port; actions?: ReactNode 
   if (objections.length === 0) return null;
   const reasons = new Set(objections.flatMap(({ reason }) => (reason ? [errorText(reason)] : [])));
   return (
-    <Notice tone="warning" title="The other carrier objects" actions={actions}>
-      {[...reasons].join(" ")} Correct the order, and submit it again.
+    <Notice tone="warning" title={t("The other carrier objects")} actions={actions}>
+      {t("{value} Correct the order, and submit it again.", { value: [...reasons].join(" ") })}
     </Notice>
   );
 }
 
 function NextSteps({ port: { tenant, id, state, missing } }: { port: Port }) {
-  const submitting = useAction(() => submit({ tenant, id }), { success: "Port order submitted" });
+  const submitting = useAction(() => submit({ tenant, id }), { success: t("Port order submitted") });
   const isReady = state === "draft" && missing.length === 0;
   return (
     <>
       {isReady && (
         <Button size="xs" loading={submitting.isPending} onClick={() => submitting.run()}>
-          Submit port order
+          {t("Submit port order")}
         </Button>
       )}
       <Button
@@ -42,7 +43,7 @@ function NextSteps({ port: { tenant, id, state, missing } }: { port: Port }) {
         component={Link}
         href={tenantPath(tenant, "port-orders", id, "edit")}
       >
-        {state !== "draft" ? "Correct the order" : isReady ? "Edit" : "Complete the order"}
+        {state !== "draft" ? t("Correct the order") : isReady ? t("Edit") : t("Complete the order")}
       </Button>
     </>
   );
@@ -52,35 +53,39 @@ export function Progress({ port, mayEdit }: { port: Port; mayEdit: boolean }) {
   const { state, direction, foc, missing, cancelling } = port;
   const actions = mayEdit && <NextSteps port={port} />;
   const isIn = direction === "in";
-  if (cancelling) return <Notice tone="info">The cancellation waits for the carrier&apos;s confirmation.</Notice>;
+  if (cancelling) return <Notice tone="info">{t("The cancellation waits for the carrier's confirmation.")}</Notice>;
   switch (state) {
     case "draft":
       return (
-        <Notice tone="info" title="This draft has not been submitted" actions={actions}>
+        <Notice tone="info" title={t("This draft has not been submitted")} actions={actions}>
           {missing.length > 0 &&
-            `It still needs ${new Intl.ListFormat("en").format(missing.map((part) => MISSING[part] ?? part))}.`}
+            t("It still needs {value}.", {
+              value: new Intl.ListFormat(language).format(missing.map((part) => MISSING[part] ?? part)),
+            })}
         </Notice>
       );
     case "action_required":
       return <Objections port={port} actions={actions} />;
     case "submitted":
       return (
-        <Notice tone="info" title="Waiting for the other carrier">
-          The next step is its confirmation of the cut-over date (FOC). The numbers work as before until then.
+        <Notice tone="info" title={t("Waiting for the other carrier")}>
+          {t("The next step is its confirmation of the cut-over date (FOC). The numbers work as before until then.")}
         </Notice>
       );
     case "scheduled":
       return (
-        <Notice tone="info" title={`The cut-over is on ${formatDateTime(foc)}`}>
+        <Notice tone="info" title={t("The cut-over is on {time}", { time: formatDateTime(foc) })}>
           {isIn
-            ? "The routing is ready, so calls arrive here as soon as a number moves."
-            : "The numbers work here until then."}
+            ? t("The routing is ready, so calls arrive here as soon as a number moves.")
+            : t("The numbers work here until then.")}
         </Notice>
       );
     case "completed":
       return (
-        <Notice tone="good" title="The port is complete">
-          {isIn ? "The completed numbers now ring here." : "The completed numbers are now with the other carrier."}
+        <Notice tone="good" title={t("The port is complete")}>
+          {isIn
+            ? t("The completed numbers now ring here.")
+            : t("The completed numbers are now with the other carrier.")}
         </Notice>
       );
     default:

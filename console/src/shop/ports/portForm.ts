@@ -1,7 +1,8 @@
 // The values of the port order form, and their way to the API.
 
 import { type Schemas, api, apiUrl, request } from "../../api";
-import { plural, toE164 } from "../../kit";
+import { t } from "../../i18n";
+import { toE164 } from "../../kit";
 import { type Destination, isSame } from "../../pbx/routing/destination";
 
 export type Port = Schemas["PortOrderView"];
@@ -36,8 +37,10 @@ export function numbersError(numbers: string[]): string | false {
   const [first, ...others] = numbers.filter((number) => !isE164(number));
   if (first === undefined) return false;
   const more =
-    others.length > 0 ? ` The list has ${plural(others.length, "more such entry", "more such entries")}.` : "";
-  return `“${first}” is not a phone number. Write one number per line, such as +442079460000.${more}`;
+    others.length > 0
+      ? ` ${t("The list has {count, plural, one {# more such entry} other {# more such entries}}.", { count: others.length })}`
+      : "";
+  return t("“{first}” is not a phone number. Write one number per line, such as +442079460000.{more}", { first, more });
 }
 
 export function toValues({ numbers, holder, requested, supplier }: Port, timeZone = "UTC"): Values {

@@ -2,8 +2,9 @@
 
 import { Text } from "@mantine/core";
 import { useAll, useSession, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FieldRow, SecretField, Section, SelectField, SwitchField, TextAreaField, TextField } from "../../kit";
-import { formatPhone, plural, useField } from "../../kit";
+import { formatPhone, useField } from "../../kit";
 import { AddressFields } from "../../kit/form/AddressFields";
 import { DestinationField } from "../../pbx/DestinationField";
 import { BoundDestination } from "../../pbx/numbers/fields";
@@ -30,16 +31,22 @@ interface NumbersProps {
 export function NumbersSection({ values, numbers, isIn, isFixed }: NumbersProps) {
   const valid = numbers.filter(isE164);
   const canRouteEach = isIn && valid.length > 1 && valid.length <= ROUTED_SINGLY_MAX;
-  const help = valid.length > 0 ? `${plural(valid.length, "number")} recognised.` : "Type or paste them, one per line.";
+  const help =
+    valid.length > 0
+      ? t("{count, plural, one {# number} other {# numbers}} recognised.", { count: valid.length })
+      : t("Type or paste them, one per line.");
   return (
-    <Section title="1. Numbers" description={isIn && "They keep working at your current carrier until the cut-over."}>
+    <Section
+      title={t("1. Numbers")}
+      description={isIn && t("They keep working at your current carrier until the cut-over.")}
+    >
       {isFixed ? (
         <Text size="sm">{numbers.map(formatPhone).join(", ")}</Text>
       ) : (
-        <TextAreaField name="numbers" label="Numbers to port" description={help} required />
+        <TextAreaField name="numbers" label={t("Numbers to port")} description={help} required />
       )}
       {isIn && <BoundDestination />}
-      {canRouteEach && <SwitchField name="routesEach" label="Choose a destination for each number" />}
+      {canRouteEach && <SwitchField name="routesEach" label={t("Choose a destination for each number")} />}
       {canRouteEach && values.routesEach && (
         <FieldRow>
           {valid.map((number) => (
@@ -51,8 +58,8 @@ export function NumbersSection({ values, numbers, isIn, isFixed }: NumbersProps)
         <TextField
           name="requested"
           type="date"
-          label="Preferred date"
-          description="Leave it empty for the earliest date."
+          label={t("Preferred date")}
+          description={t("Leave it empty for the earliest date.")}
         />
         {useSession().role === "operator" && isIn && !isFixed && <SupplierField />}
       </FieldRow>
@@ -66,8 +73,8 @@ function SupplierField() {
   return (
     <SelectField
       name="supplier"
-      label="Supplier"
-      placeholder="The first that serves the numbers"
+      label={t("Supplier")}
+      placeholder={t("The first that serves the numbers")}
       options={options}
       clearable
     />
@@ -75,13 +82,17 @@ function SupplierField() {
 }
 
 export function CarrierSection({ isIn, hasPin }: { isIn: boolean; hasPin?: boolean }) {
-  const pinHelp = hasPin ? "Leave it empty to keep the stored PIN." : "Some carriers issue a PIN or PAC on request.";
+  const pinHelp = hasPin
+    ? t("Leave it empty to keep the stored PIN.")
+    : t("Some carriers issue a PIN or PAC on request.");
   return (
-    <Section title={isIn ? "2. Current carrier" : "2. Gaining carrier"}>
+    <Section title={isIn ? t("2. Current carrier") : t("2. Gaining carrier")}>
       <FieldRow>
-        <TextField name="holder.carrier" label="Carrier" />
-        {isIn && <TextField name="holder.account_number" label="Account number" description="It is on your bill." />}
-        {isIn && <SecretField name="holder.pin" label="Port-out PIN" description={pinHelp} />}
+        <TextField name="holder.carrier" label={t("Carrier")} />
+        {isIn && (
+          <TextField name="holder.account_number" label={t("Account number")} description={t("It is on your bill.")} />
+        )}
+        {isIn && <SecretField name="holder.pin" label={t("Port-out PIN")} description={pinHelp} />}
       </FieldRow>
     </Section>
   );
@@ -90,22 +101,22 @@ export function CarrierSection({ isIn, hasPin }: { isIn: boolean; hasPin?: boole
 export function HolderSection() {
   return (
     <Section
-      title="3. Account holder"
-      description="Copy the name and service address exactly from your bill, or the carrier objects."
+      title={t("3. Account holder")}
+      description={t("Copy the name and service address exactly from your bill, or the carrier objects.")}
     >
       <AddressFields name="holder.address" required />
       <FieldRow>
         <TextField
           name="holder.contact"
-          label="Authorised person"
-          description="The person who signs the LOA."
+          label={t("Authorised person")}
+          description={t("The person who signs the LOA.")}
           required
         />
         <TextField
           name="holder.email"
           type="email"
-          label="E-mail address"
-          description="It gets a mail on each change."
+          label={t("E-mail address")}
+          description={t("It gets a mail on each change.")}
         />
       </FieldRow>
     </Section>
@@ -118,21 +129,21 @@ export function DocumentsSection({ port, isDraft }: { port?: Port; isDraft?: boo
     return { name, stored, required: !stored && !isDraft };
   };
   return (
-    <Section title="4. Documents" description="Upload PDF, PNG or JPEG files of up to 10 MB.">
+    <Section title={t("4. Documents")} description={t("Upload PDF, PNG or JPEG files of up to 10 MB.")}>
       <FieldRow>
         <FileField
           {...file("loa")}
-          label="Signed LOA"
-          description="The letter of authorisation names the holder and the numbers, and permits the port."
+          label={t("Signed LOA")}
+          description={t("The letter of authorisation names the holder and the numbers, and permits the port.")}
         />
         <FileField
           {...file("bill")}
-          label="Recent bill"
-          description="A bill of your current carrier that shows the holder."
+          label={t("Recent bill")}
+          description={t("A bill of your current carrier that shows the holder.")}
         />
       </FieldRow>
       <Text size="sm" c="dimmed">
-        Do not cancel your current contract before the port is complete, or you may lose the numbers.
+        {t("Do not cancel your current contract before the port is complete, or you may lose the numbers.")}
       </Text>
     </Section>
   );

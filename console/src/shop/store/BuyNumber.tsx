@@ -2,6 +2,7 @@ import { Button, Group, Text } from "@mantine/core";
 import { Hash } from "lucide-react";
 import { useState } from "react";
 import { ApiError, type Schemas, useGet, useSession, useTenant } from "../../api";
+import { rich, t, verbatim } from "../../i18n";
 import { EmptyState, ErrorAlert, Form, Loaded, Page, Section, TextField, TextLink } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useUrlState } from "../../kit";
 import { BoundDestination } from "../../pbx/numbers/fields";
@@ -42,9 +43,14 @@ function Questions({ requirements }: { requirements: Requirement[] }) {
   const questions = requirements.filter((one) => !isAddress(one));
   if (questions.length === 0) return null;
   const help = ({ kind, description }: Requirement) =>
-    kind === "document" ? `${description} Send the document to your provider, and enter its reference.` : description;
+    kind === "document"
+      ? t("{description} Send the document to your provider, and enter its reference.", { description })
+      : description;
   return (
-    <Section title="Regulatory information" description="The number's regulator requires it before the activation.">
+    <Section
+      title={t("Regulatory information")}
+      description={t("The number's regulator requires it before the activation.")}
+    >
       {questions.map((one) => (
         <TextField key={one.id} name={`answers.${answerKey(one)}`} label={one.name} description={help(one)} required />
       ))}
@@ -61,7 +67,7 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
     initial: { hasAddress: Boolean(billed), emergency_address: billed ?? undefined },
     // During a top-up the stored draft stays, and the leave guard lets the browser go to the payment page.
     draft: topUp === undefined ? `numbers/${tenant}/buy` : undefined,
-    validate: ({ offer }) => ({ offer: !offer && "Choose a number." }),
+    validate: ({ offer }) => ({ offer: !offer && t("Choose a number.") }),
     onSubmit: (values) => order(values),
     onSuccess: ({ id }) => navigate(tenantPath(tenant, "orders", id)),
   });
@@ -78,9 +84,12 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
     try {
       return await placeOrder(tenant, toItem(values, requirements));
     } catch (error) {
-      if (!(error instanceof ApiError && error.status === 409 && error.message.includes("not available"))) throw error;
+      if (!(error instanceof ApiError && error.status === 409 && error.message.includes(verbatim("not available"))))
+        throw error;
       form.set("offer", undefined);
-      const why = `${formatPhone(offer?.number)} has just been taken. Nothing was charged. Choose another number.`;
+      const why = t("{number} has just been taken. Nothing was charged. Choose another number.", {
+        number: formatPhone(offer?.number),
+      });
       throw new ApiError(409, why, "offer");
     }
   }
@@ -88,29 +97,29 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
   return (
     <>
       <Form form={form} submitLabel={false}>
-        <Section title="Number">
+        <Section title={t("Number")}>
           <NumberSearch />
         </Section>
         {offer && (
           <>
-            <Section title="Routing" description="You can change the destination at any time.">
+            <Section title={t("Routing")} description={t("You can change the destination at any time.")}>
               <BoundDestination />
             </Section>
-            <Section title="Emergency address" description={EMERGENCY_HELP}>
+            <Section title={t("Emergency address")} description={EMERGENCY_HELP}>
               <EmergencyFields required={requirements.some(isAddress)} />
             </Section>
-            <ErrorAlert error={asked.error} title="The number's requirements are unknown" retry={asked.refetch} />
+            <ErrorAlert error={asked.error} title={t("The number's requirements are unknown")} retry={asked.refetch} />
             <Questions requirements={requirements} />
-            <Section title={`Your order: ${formatPhone(offer.number)}`} description={offer.title}>
+            <Section title={t("Your order: {number}", { number: formatPhone(offer.number) })} description={offer.title}>
               <Charges catalog={catalog} price={offer} onTopUp={setTopUp} />
               <Group justify="space-between">
                 <Text size="sm">
                   {offer.in_stock
-                    ? "The number works as soon as you buy it."
-                    : "The number needs an activation. If that fails, the order costs nothing."}
+                    ? t("The number works as soon as you buy it.")
+                    : t("The number needs an activation. If that fails, the order costs nothing.")}
                 </Text>
                 <Button type="submit" loading={form.isSubmitting} disabled={asked.isLoading}>
-                  Buy number
+                  {t("Buy number")}
                 </Button>
               </Group>
             </Section>
@@ -134,26 +143,27 @@ function Content({ catalog }: { catalog: Catalog }) {
   if (!catalog.can_order) return <OrderBlocker catalog={catalog} />;
   if (productsOf(catalog, "number").length > 0) return <BuyForm catalog={catalog} />;
   const advice = isOperator ? (
-    <TextLink href="/products">Add a number product in {catalog.currency}</TextLink>
+    <TextLink href="/products">{t("Add a number product in {currency}", { currency: catalog.currency })}</TextLink>
   ) : (
-    "Ask your provider for a new number."
+    t("Ask your provider for a new number.")
   );
   return (
     <Section>
-      <EmptyState icon={Hash} title="No numbers are on sale" description={advice} />
+      <EmptyState icon={Hash} title={t("No numbers are on sale")} description={advice} />
     </Section>
   );
 }
 
 export default function BuyNumber() {
   const [tenant, catalog] = [useTenant(), useCatalog()];
-  const porting = <TextLink href={tenantPath(tenant, "port-orders", "new")}>port it</TextLink>;
   return (
     <Page
       width="narrow"
-      title="Buy a number"
-      description={<>To keep a number that you have with another carrier, {porting}.</>}
-      breadcrumbs={[{ label: "Numbers", href: tenantPath(tenant, "numbers") }]}
+      title={t("Buy a number")}
+      description={rich("To keep a number that you have with another carrier, <link>port it</link>.", {
+        link: (text) => <TextLink href={tenantPath(tenant, "port-orders", "new")}>{text}</TextLink>,
+      })}
+      breadcrumbs={[{ label: t("Numbers"), href: tenantPath(tenant, "numbers") }]}
     >
       <PaymentResult />
       <Loaded query={catalog}>{(data) => <Content catalog={data} />}</Loaded>

@@ -3,6 +3,7 @@
 import { Button, Text } from "@mantine/core";
 import { useGet, useTenant } from "../../api";
 import { useManages } from "../../customers/account";
+import { rich, t } from "../../i18n";
 import { DescriptionList, TextLink, decimalsOf, formatAmount, tenantPath } from "../../kit";
 import { PAYMENT_SETTINGS } from "../billing/payment";
 import type { Catalog } from "../catalog";
@@ -35,13 +36,16 @@ export function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
   if (missing === 0) return null;
   const topUp = (
     <Button size="xs" onClick={() => onTopUp(missing)}>
-      Top up
+      {t("Top up")}
     </Button>
   );
   return (
-    <Notice tone="warning" title="Your credit does not cover this order" actions={canPay && topUp}>
-      {canPay ? "Add" : "Ask your provider to add"} at least {formatAmount(missing, catalog.currency)}, and then place
-      the order.
+    <Notice tone="warning" title={t("Your credit does not cover this order")} actions={canPay && topUp}>
+      {canPay
+        ? t("Add at least {amount}, and then place the order.", { amount: formatAmount(missing, catalog.currency) })
+        : t("Ask your provider to add at least {amount}, and then place the order.", {
+            amount: formatAmount(missing, catalog.currency),
+          })}
     </Notice>
   );
 }
@@ -56,21 +60,23 @@ export function Charges({ catalog, price, onTopUp }: Props) {
   const fee = (net: string | number) => (
     <>
       <b>{formatAmount(net, currency)}</b>
-      {rate > 0 && isPositive(net) && ` (${formatAmount(gross(net), currency)} with ${rate}% tax)`}
+      {rate > 0 &&
+        isPositive(net) &&
+        ` ${t("({amount} with {rate}% tax)", { amount: formatAmount(gross(net), currency), rate })}`}
     </>
   );
   const notes = [
-    isRecurring && "The monthly fee is on each month's invoice, pro rata for this month.",
-    tax_is_added && "The invoice adds tax to these prices.",
+    isRecurring && t("The monthly fee is on each month's invoice, pro rata for this month."),
+    tax_is_added && t("The invoice adds tax to these prices."),
   ].filter(Boolean);
   return (
     <>
       <div>
         <DescriptionList
           items={[
-            { label: "Charged now", value: fee(price.setup) },
-            isRecurring && { label: "Monthly fee", value: fee(price.monthly) },
-            !!onTopUp && { label: "Your credit", value: formatAmount(available_credit, currency) },
+            { label: t("Charged now"), value: fee(price.setup) },
+            isRecurring && { label: t("Monthly fee"), value: fee(price.monthly) },
+            !!onTopUp && { label: t("Your credit"), value: formatAmount(available_credit, currency) },
           ]}
         />
         <Text size="xs" c="dimmed">
@@ -89,17 +95,19 @@ export function OrderBlocker({ catalog }: { catalog: Catalog }) {
   if (catalog.can_order) return null;
   if (catalog.available_credit) {
     return (
-      <Notice tone="warning" title="This account cannot place orders at present">
-        The <TextLink href={tenantPath(tenant, "billing")}>billing page</TextLink> shows the reason.
+      <Notice tone="warning" title={t("This account cannot place orders at present")}>
+        {rich("The <link>billing page</link> shows the reason.", {
+          link: (text) => <TextLink href={tenantPath(tenant, "billing")}>{text}</TextLink>,
+        })}
       </Notice>
     );
   }
   return (
-    <Notice tone="info" title="Orders need an account with a balance">
+    <Notice tone="info" title={t("Orders need an account with a balance")}>
       {manages ? (
-        <TextLink href={tenantPath(tenant)}>Start charging this customer</TextLink>
+        <TextLink href={tenantPath(tenant)}>{t("Start charging this customer")}</TextLink>
       ) : (
-        "Ask your provider to set one up."
+        t("Ask your provider to set one up.")
       )}
     </Notice>
   );

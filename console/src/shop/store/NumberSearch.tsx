@@ -1,6 +1,7 @@
 import { Text } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { type Schemas, errorText, useGet, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { useField, useUrlState } from "../../kit";
 import { NumberPicker, numberQuery } from "../NumberPicker";
 
@@ -31,7 +32,7 @@ export function NumberSearch() {
       />
       {found.data?.incomplete && (
         <Text size="sm" c="dimmed" role="status">
-          Some sources did not answer, so a later search may find more numbers.{" "}
+          {t("Some sources did not answer, so a later search may find more numbers.")}{" "}
           {found.data.supplier_errors?.map((one) => errorText(one)).join(" ")}
         </Text>
       )}

@@ -1,5 +1,6 @@
 import { Text } from "@mantine/core";
 import { type Schemas, useTenant } from "../../api";
+import { t } from "../../i18n";
 import { FormDialog, PickerField, tenantPath, useForm, useNavigate } from "../../kit";
 import { PaymentResult } from "../billing/PaymentResult";
 import type { Catalog } from "../catalog";
@@ -17,9 +18,9 @@ export interface Choice {
 }
 
 const WORDING = {
-  plan: { verb: "Change to", submit: "Change plan", success: "Plan changed" },
-  addon: { verb: "Add", submit: "Add to account", success: "Add-on added" },
-  hardware: { verb: "Order", submit: "Order phone", success: undefined },
+  plan: { verb: t("Change to"), submit: t("Change plan"), success: t("Plan changed") },
+  addon: { verb: t("Add"), submit: t("Add to account"), success: t("Add-on added") },
+  hardware: { verb: t("Order|verb"), submit: t("Order phone"), success: undefined },
 };
 
 interface Props {
@@ -45,8 +46,8 @@ export function OrderDialog({ catalog, choice: { kind, name, title, price, note 
         <PickerField
           name="extension"
           kind="extension"
-          label="Extension"
-          description="Leave it empty to assign the phone later."
+          label={t("Extension")}
+          description={t("Leave it empty to assign the phone later.")}
         />
       )}
       <PaymentResult />

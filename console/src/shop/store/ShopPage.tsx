@@ -3,6 +3,7 @@ import { Hash, ShoppingBag } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { Link } from "wouter";
 import { useSession, useTenant } from "../../api";
+import { rich, t } from "../../i18n";
 import { EmptyState, Loaded, Page, Section, TextLink, tenantPath } from "../../kit";
 import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
@@ -25,15 +26,18 @@ function NothingOnSale({ currency }: { currency: string }) {
   const advice =
     useSession().role === "operator" ? (
       <>
-        The shop shows the public <TextLink href="/plans">plans</TextLink> and the{" "}
-        <TextLink href="/products">products</TextLink> in {currency}.
+        {rich("The shop shows the public <link>plans</link> and the <link2>products</link2> in {currency}.", {
+          link: (text) => <TextLink href="/plans">{text}</TextLink>,
+          link2: (text) => <TextLink href="/products">{text}</TextLink>,
+          currency,
+        })}
       </>
     ) : (
-      "Ask your provider for another plan or more features."
+      t("Ask your provider for another plan or more features.")
     );
   return (
     <Section>
-      <EmptyState icon={ShoppingBag} title="No plans, add-ons or phones are on sale" description={advice} />
+      <EmptyState icon={ShoppingBag} title={t("No plans, add-ons or phones are on sale")} description={advice} />
     </Section>
   );
 }
@@ -48,17 +52,17 @@ function Shelves({ catalog }: { catalog: Catalog }) {
     <>
       {!choice && <PaymentResult />}
       <OrderBlocker catalog={catalog} />
-      <Shelf title="Plans">
+      <Shelf title={t("Plans")}>
         {catalog.plans.map((item) => (
           <PlanCard key={item.name} {...{ catalog, item, onChoose }} />
         ))}
       </Shelf>
-      <Shelf title="Add-ons">
+      <Shelf title={t("Add-ons")}>
         {addons.map((item) => (
           <AddonCard key={item.name} {...{ catalog, item, onChoose }} />
         ))}
       </Shelf>
-      <Shelf title="Desk phones">
+      <Shelf title={t("Desk phones")}>
         {handsets.map((item) => (
           <HandsetCard key={item.name} {...{ catalog, item, onChoose }} />
         ))}
@@ -73,16 +77,16 @@ function Shelves({ catalog }: { catalog: Catalog }) {
 
 export default function ShopPage() {
   const [tenant, catalog] = [useTenant(), useCatalog()];
-  const tax = catalog.data?.tax_is_added ? " Prices exclude tax." : "";
+  const tax = catalog.data?.tax_is_added ? ` ${t("Prices exclude tax.")}` : "";
   const buy = (
     <Button component={Link} href={tenantPath(tenant, "numbers", "buy")} leftSection={<Hash size={16} />}>
-      Buy a number
+      {t("Buy a number")}
     </Button>
   );
   return (
     <Page
-      title="Shop"
-      description={`Changes apply at once, and monthly fees are charged pro rata.${tax}`}
+      title={t("Shop")}
+      description={t("Changes apply at once, and monthly fees are charged pro rata.{tax}", { tax })}
       actions={sellsNumbers(catalog.data) && buy}
     >
       <Loaded query={catalog}>{(data) => <Shelves catalog={data} />}</Loaded>

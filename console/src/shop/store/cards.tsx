@@ -4,7 +4,8 @@ import { Button, Card, Group, List, Stack, Text, Title } from "@mantine/core";
 import { Check } from "lucide-react";
 import type { ReactNode } from "react";
 import { type Schemas, useTenant } from "../../api";
-import { StatusBadge, formatAmount, formatNumber, humanize, plural } from "../../kit";
+import { t, uncapitalize } from "../../i18n";
+import { StatusBadge, formatAmount, formatNumber, humanize } from "../../kit";
 import { CancelAddon } from "../CancelAddon";
 import { type Catalog, type Product, useSubscriptions } from "../catalog";
 import { featureLabel } from "../features";
@@ -79,8 +80,14 @@ function ChooseButton(props: Omit<Props<Choice>, "catalog"> & { disabled: boolea
 }
 
 function freeMinutes({ free_minutes, free_classes }: Schemas["CatalogPlanView"]) {
-  const classes = free_classes.map((one) => humanize(one).toLowerCase()).join(", ");
-  return free_minutes > 0 && `${formatNumber(free_minutes)} free minutes${classes && ` (${classes})`}`;
+  const classes = free_classes.map((one) => uncapitalize(humanize(one))).join(", ");
+  return (
+    free_minutes > 0 &&
+    t("{freeMinutes} free minutes{classes}", {
+      freeMinutes: formatNumber(free_minutes),
+      classes: classes && ` (${classes})`,
+    })
+  );
 }
 
 export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["CatalogPlanView"]>) {
@@ -93,29 +100,37 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
     kind === "plan" && !customer && !catalog.plans.some((one) => one.name === own);
   const kept = useSubscriptions().data?.items.filter(isContracted) ?? [];
   const note = [
-    current ? `${title} replaces ${current.title} now.` : `${title} starts now.`,
-    ...kept.map((one) => `You also keep and pay for ${one.title}, which only your provider can end.`),
-    isPositive(per_extension) && `The fee is for your ${plural(catalog.extensions, "extension")}.`,
-    lost.length > 0 && `These features end, unless an add-on has them: ${lost.join(", ")}.`,
+    current
+      ? t("{title} replaces {title2} now.", { title, title2: current.title })
+      : t("{title} starts now.", { title }),
+    ...kept.map((one) =>
+      t("You also keep and pay for {title}, which only your provider can end.", { title: one.title }),
+    ),
+    isPositive(per_extension) &&
+      t("The fee is for your {count, plural, one {# extension} other {# extensions}}.", { count: catalog.extensions }),
+    lost.length > 0 && t("These features end, unless an add-on has them: {lost}.", { lost: lost.join(", ") }),
   ];
   const choice: Choice = { kind: "plan", name, title, price, note: note.filter(Boolean).join(" ") };
-  const each = included > 0 ? "each further extension" : "each extension";
   return (
     <OfferCard
       {...{ title, description }}
-      badge={subscribed && <StatusBadge tone="good">Your plan</StatusBadge>}
+      badge={subscribed && <StatusBadge tone="good">{t("Your plan")}</StatusBadge>}
       price={formatAmount(plan.monthly, catalog.currency)}
-      unit="a month"
+      unit={t("a month")}
       points={[
-        included > 0 && `${plural(included, "extension")} included`,
-        isPositive(per_extension) && `${formatAmount(per_extension, catalog.currency)} for ${each}`,
+        included > 0 && t("{count, plural, one {# extension} other {# extensions}} included", { count: included }),
+        isPositive(per_extension) &&
+          t("{amount} for each {included, plural, =0 {extension} other {further extension}}", {
+            amount: formatAmount(per_extension, catalog.currency),
+            included,
+          }),
         freeMinutes(plan),
         ...plan.features.map(featureLabel),
       ]}
       action={
         !subscribed && (
           <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order}>
-            Choose plan
+            {t("Choose plan")}
           </ChooseButton>
         )
       }
@@ -128,22 +143,24 @@ export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
   const tenant = useTenant();
   const own = useSubscriptions().data?.items.find((one) => one.kind === "addon" && one.name === name && !one.customer);
   const monthly = Number(item.monthly) * (per_extension ? catalog.extensions : 1);
-  const scope = per_extension ? ` The fee is for your ${plural(catalog.extensions, "extension")}.` : "";
-  const note = `The add-on works at once, and you can cancel it at any time.${scope}`;
+  const scope = per_extension
+    ? ` ${t("The fee is for your {count, plural, one {# extension} other {# extensions}}.", { count: catalog.extensions })}`
+    : "";
+  const note = t("The add-on works at once, and you can cancel it at any time.{scope}", { scope });
   const choice: Choice = { kind: "addon", name, title, price: { setup, monthly }, note };
   const add = (
     <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order}>
-      Add
+      {t("Add")}
     </ChooseButton>
   );
-  const once = isPositive(setup) ? ` + ${formatAmount(setup, catalog.currency)} set-up` : "";
+  const once = isPositive(setup) ? ` ${t("+ {amount} set-up", { amount: formatAmount(setup, catalog.currency) })}` : "";
   return (
     <OfferCard
       {...{ title, description }}
-      badge={subscribed && <StatusBadge tone="good">Active</StatusBadge>}
+      badge={subscribed && <StatusBadge tone="good">{t("Active")}</StatusBadge>}
       price={formatAmount(item.monthly, catalog.currency)}
-      unit={`a month${per_extension ? " per extension" : ""}${once}`}
-      points={[...item.features.map(featureLabel), item.recording && "Call recording"]}
+      unit={(per_extension ? t("a month per extension") : t("a month")) + once}
+      points={[...item.features.map(featureLabel), item.recording && t("Call recording")]}
       action={subscribed ? own?.can_cancel !== false && <CancelAddon {...{ tenant, name, title }} /> : add}
     />
   );
@@ -151,18 +168,20 @@ export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
 
 export function HandsetCard({ catalog, item, onChoose }: Props<Product>) {
   const { name, title, description, in_stock } = item;
-  const note = "The phone is added to your desk phones, with the settings for its extension.";
+  const note = t("The phone is added to your desk phones, with the settings for its extension.");
   const choice: Choice = { kind: "hardware", name, title, price: item, note };
   return (
     <OfferCard
       {...{ title, description }}
-      badge={<StatusBadge tone={in_stock ? "good" : "neutral"}>{in_stock ? "In stock" : "Out of stock"}</StatusBadge>}
+      badge={
+        <StatusBadge tone={in_stock ? "good" : "neutral"}>{in_stock ? t("In stock") : t("Out of stock")}</StatusBadge>
+      }
       price={formatAmount(item.setup, catalog.currency)}
       unit="once"
       points={[]}
       action={
         <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order || !in_stock}>
-          Order
+          {t("Order|verb")}
         </ChooseButton>
       }
     />

@@ -1,45 +1,46 @@
 // The steps that connect the caller to somebody.
 
 import { Headset, PhoneCall, PhoneForwarded, Smartphone, Users } from "lucide-react";
+import { t } from "../../../i18n";
 import { type Field, type Kind, list, text } from "../kind";
 
 const UNANSWERED = {
-  outcomes: { no_answer: "No answer", busy: "Busy", declined: "Declined", unreachable: "Unreachable" },
+  outcomes: { no_answer: t("No answer"), busy: t("Busy"), declined: t("Declined"), unreachable: t("Unreachable") },
   fallbacks: { busy: "no_answer", declined: "no_answer", unreachable: "no_answer" },
 };
 const DIALABLE = {
   pattern: /^\+?[0-9*]{1,20}$/,
-  hint: "A number has up to 20 digits without spaces, such as 101 or +442079460000.",
-  placeholder: "101 or +442079460000",
+  hint: t("A number has up to 20 digits without spaces, such as 101 or +442079460000."),
+  placeholder: t("101 or +442079460000"),
 };
-const RING: Field = { key: "ring", label: "Ring time", type: "duration", min: "1s", max: "10m", fallback: "60s" };
+const RING: Field = { key: "ring", label: t("Ring time"), type: "duration", min: "1s", max: "10m", fallback: "60s" };
 
 export const dial: Kind = {
   key: "dial",
-  label: "Ring group",
+  label: t("Ring group"),
   name: "ring-group",
-  help: "Rings up to ten extensions. The first to answer gets the call.",
+  help: t("Rings up to ten extensions. The first to answer gets the call."),
   icon: PhoneCall,
   initial: { dial: { ring: "20s" } },
   fields: [
-    { key: "to", label: "Extensions", type: "extensions", most: 10, required: "Choose at least one extension." },
+    { key: "to", label: t("Extensions"), type: "extensions", most: 10, required: t("Choose at least one extension.") },
     {
       key: "strategy",
-      label: "Ring strategy",
+      label: t("Ring strategy"),
       type: "choice",
-      options: { together: "All at once", sequence: "One after another", staggered: "Staggered" },
+      options: { together: t("All at once"), sequence: t("One after another"), staggered: t("Staggered") },
     },
     {
       key: "delay",
-      label: "Delay between extensions",
+      label: t("Delay between extensions"),
       type: "duration",
       min: "1s",
       max: "2m",
-      required: "Enter a delay.",
+      required: t("Enter a delay."),
       when: ({ strategy }) => strategy === "staggered",
     },
     RING,
-    { key: "ignore_forwarding", label: "Ignore call forwarding", type: "switch" },
+    { key: "ignore_forwarding", label: t("Ignore call forwarding"), type: "switch" },
   ],
   ...UNANSWERED,
   summary: ({ to }) => list(to).join(", "),
@@ -58,17 +59,17 @@ export const dial: Kind = {
 
 export const queue: Kind = {
   key: "queue",
-  label: "Queue",
+  label: t("Queue"),
   name: "queue",
-  help: "Puts the caller in a queue until an agent answers.",
+  help: t("Puts the caller in a queue until an agent answers."),
   icon: Headset,
   initial: { queue: "" },
   fields: [
-    { key: "name", label: "Queue", type: "queue", required: "Choose a queue." },
-    { key: "skill", label: "Required skill", help: "If empty, any agent can take the call.", type: "text" },
+    { key: "name", label: t("Queue"), type: "queue", required: t("Choose a queue.") },
+    { key: "skill", label: t("Required skill"), help: t("If empty, any agent can take the call."), type: "text" },
     {
       key: "level",
-      label: "Minimum skill level",
+      label: t("Minimum skill level"),
       type: "integer",
       min: 0,
       max: 4_294_967_295,
@@ -76,15 +77,16 @@ export const queue: Kind = {
       when: ({ skill }) => Boolean(skill),
     },
   ],
-  outcomes: { timeout: "Timeout", full: "Full", called_back: "Callback" },
+  outcomes: { timeout: t("Timeout"), full: t("Full"), called_back: t("Callback") },
   custom: {
-    label: "New exit key",
-    placeholder: "Key, such as 9",
+    label: t("New exit key"),
+    placeholder: t("Key, such as 9"),
     pattern: /^[0-9*#]$/,
-    hint: "An exit key is one digit, * or #.",
+    hint: t("An exit key is one digit, * or #."),
     isDtmf: true,
   },
-  summary: ({ name, skill }) => (skill ? `${name}, skill ${skill}` : text(name)),
+  summary: ({ name, skill }) =>
+    skill ? t("{name}, skill {skill}", { name: String(name), skill: String(skill) }) : text(name),
   read: ({ queue }) => (typeof queue === "string" ? { name: queue } : { ...queue }),
   write: ({ name, skill, ...rest }) => ({
     queue: skill ? { ...rest, name: text(name), skill: text(skill) } : text(name),
@@ -93,37 +95,40 @@ export const queue: Kind = {
 
 export const transfer: Kind = {
   key: "transfer",
-  label: "Transfer",
+  label: t("Transfer"),
   name: "transfer",
-  help: "Transfers the caller to an extension, the number of another call flow, or a PSTN number.",
+  help: t("Transfers the caller to an extension, the number of another call flow, or a PSTN number."),
   icon: PhoneForwarded,
   initial: { transfer: {} },
-  fields: [{ key: "to", label: "Destination", type: "text", ...DIALABLE, required: "Enter a number." }],
+  fields: [{ key: "to", label: t("Destination"), type: "text", ...DIALABLE, required: t("Enter a number.") }],
   ...UNANSWERED,
-  summary: ({ to }) => (to ? `To ${to}` : ""),
+  summary: ({ to }) => (to ? t("To {to}", { to: String(to) }) : ""),
 };
 
 export const follow: Kind = {
   key: "follow",
-  label: "Follow-me",
+  label: t("Follow-me"),
   name: "follow-me",
-  help: "Records the caller's name and rings several numbers. The callee presses 1 to accept the call.",
+  help: t("Records the caller's name and rings several numbers. The callee presses 1 to accept the call."),
   icon: Smartphone,
   initial: { follow: { ring: "30s" } },
-  fields: [{ key: "to", label: "Numbers", type: "tags", ...DIALABLE, most: 10, required: "Enter a number." }, RING],
+  fields: [
+    { key: "to", label: t("Numbers"), type: "tags", ...DIALABLE, most: 10, required: t("Enter a number.") },
+    RING,
+  ],
   ...UNANSWERED,
   summary: ({ to }) => list(to).join(", "),
 };
 
 export const room: Kind = {
   key: "room",
-  label: "Conference",
+  label: t("Conference"),
   name: "conference",
-  help: "Joins a conference, after asking for its PIN if it has one.",
+  help: t("Joins a conference, after asking for its PIN if it has one."),
   icon: Users,
   initial: { room: "" },
-  fields: [{ key: "name", label: "Conference", type: "conference", required: "Choose a conference." }],
-  outcomes: { full: "Full", locked: "Locked", refused: "Wrong PIN", over: "Page ended" },
+  fields: [{ key: "name", label: t("Conference"), type: "conference", required: t("Choose a conference.") }],
+  outcomes: { full: t("Full"), locked: t("Locked"), refused: t("Wrong PIN"), over: t("Page ended") },
   summary: ({ name }) => text(name),
   read: ({ room }) => ({ name: room }),
   write: ({ name }) => ({ room: text(name) }),

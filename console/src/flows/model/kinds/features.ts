@@ -2,6 +2,7 @@
 
 import { Ear, Inbox, Settings2 } from "lucide-react";
 import type { Schemas } from "../../../api";
+import { t } from "../../../i18n";
 import { own, type Step } from "../flow";
 import { DONE, DONE_OR_FAILED, type Kind, text, type Values } from "../kind";
 
@@ -9,21 +10,21 @@ type Setting = Schemas["Setting"];
 type Condition = Schemas["Forwarded"];
 
 const SETTINGS = {
-  do_not_disturb: "Toggle do not disturb",
-  call_waiting: "Toggle call waiting",
-  anonymous: "Toggle anonymous call rejection",
-  log_in: "Log in to or out of queues",
-  pause: "Pause or resume in queues",
-  forward: "Set call forwarding",
-  wake_up: "Set a wake-up call",
-  refuse: "Block or unblock a caller",
-  speed_dial: "Set a speed dial",
+  do_not_disturb: t("Toggle do not disturb"),
+  call_waiting: t("Toggle call waiting"),
+  anonymous: t("Toggle anonymous call rejection"),
+  log_in: t("Log in to or out of queues"),
+  pause: t("Pause or resume in queues"),
+  forward: t("Set call forwarding"),
+  wake_up: t("Set a wake-up call"),
+  refuse: t("Block or unblock a caller"),
+  speed_dial: t("Set a speed dial"),
 };
 const CONDITIONS: Record<Condition, string> = {
-  always: "Always",
-  busy: "When busy",
-  no_answer: "On no answer",
-  unreachable: "When unreachable",
+  always: t("Always"),
+  busy: t("When busy"),
+  no_answer: t("On no answer"),
+  unreachable: t("When unreachable"),
 };
 
 function readSetting({ set }: Step): Values {
@@ -45,25 +46,37 @@ const is = (name: keyof typeof SETTINGS) => (values: Values) => values.setting =
 
 export const set: Kind = {
   key: "set",
-  label: "Change a setting",
+  label: t("Change a setting"),
   name: "setting",
-  help: "Changes a setting of the calling extension, as a feature code does.",
+  help: t("Changes a setting of the calling extension, as a feature code does."),
   icon: Settings2,
   initial: { set: "do_not_disturb" },
   fields: [
-    { key: "setting", label: "Setting", type: "choice", options: SETTINGS },
-    { key: "when", label: "Condition", type: "choice", options: CONDITIONS, when: is("forward") },
+    { key: "setting", label: t("Setting"), type: "choice", options: SETTINGS },
+    { key: "when", label: t("Condition"), type: "choice", options: CONDITIONS, when: is("forward") },
     {
       key: "to",
-      label: "Forward to",
-      help: "A number, or the word voicemail. If empty, the step cancels the forwarding.",
+      label: t("Forward to"),
+      help: t("A number, or the word voicemail. If empty, the step cancels the forwarding."),
       type: "text",
       when: is("forward"),
     },
-    { key: "time", label: "Time", help: "If empty, the step cancels the call.", type: "time", when: is("wake_up") },
-    { key: "caller", label: "Caller's number", type: "text", when: is("refuse") },
-    { key: "key", label: "Speed dial key", help: "One or two digits.", type: "text", when: is("speed_dial") },
-    { key: "to", label: "Number", help: "If empty, the step deletes the key.", type: "text", when: is("speed_dial") },
+    {
+      key: "time",
+      label: t("Time"),
+      help: t("If empty, the step cancels the call."),
+      type: "time",
+      when: is("wake_up"),
+    },
+    { key: "caller", label: t("Caller's number"), type: "text", when: is("refuse") },
+    { key: "key", label: t("Speed dial key"), help: t("One or two digits."), type: "text", when: is("speed_dial") },
+    {
+      key: "to",
+      label: t("Number"),
+      help: t("If empty, the step deletes the key."),
+      type: "text",
+      when: is("speed_dial"),
+    },
   ],
   outcomes: DONE_OR_FAILED,
   summary: ({ setting }) => own(SETTINGS, text(setting)) ?? "",
@@ -73,26 +86,26 @@ export const set: Kind = {
 
 export const mailbox: Kind = {
   key: "mailbox",
-  label: "Check voicemail",
+  label: t("Check voicemail"),
   name: "check-voicemail",
-  help: "Plays the messages of the calling extension, new ones first.",
+  help: t("Plays the messages of the calling extension, new ones first."),
   icon: Inbox,
   initial: { mailbox: {} },
   fields: [],
   outcomes: DONE,
-  summary: () => "The caller's own mailbox",
+  summary: () => t("The caller's own mailbox"),
 };
 
 export const supervise: Kind = {
   key: "supervise",
-  label: "Monitor a call",
+  label: t("Monitor a call"),
   name: "monitor",
-  help: "Lets a supervisor monitor an extension's call, and whisper or barge by DTMF.",
+  help: t("Lets a supervisor monitor an extension's call, and whisper or barge by DTMF."),
   icon: Ear,
   initial: { supervise: "" },
-  fields: [{ key: "of", label: "Extension", type: "extension", required: "Choose an extension." }],
+  fields: [{ key: "of", label: t("Extension"), type: "extension", required: t("Choose an extension.") }],
   outcomes: DONE,
-  summary: ({ of }) => (of ? `Extension ${of}` : ""),
+  summary: ({ of }) => (of ? t("Extension {of}", { of: String(of) }) : ""),
   read: ({ supervise }) => ({ of: supervise }),
   write: ({ of }) => ({ supervise: text(of) }),
 };

@@ -1,6 +1,7 @@
 // The step that streams a call's audio to a voice agent or a listener.
 
 import { Bot } from "lucide-react";
+import { t } from "../../../i18n";
 import type { Step } from "../flow";
 import { DONE_OR_FAILED, type Kind, text, type Values } from "../kind";
 
@@ -19,58 +20,58 @@ function read({ stream }: Step): Values {
 
 export const stream: Kind = {
   key: "stream",
-  label: "Voice agent",
+  label: t("Voice agent"),
   name: "agent",
-  help: "Streams the call to a bot or a transcription service that speaks Twilio Media Streams.",
+  help: t("Streams the call to a bot or a transcription service that speaks Twilio Media Streams."),
   icon: Bot,
   initial: { stream: {} },
   fields: [
     {
       key: "url",
-      label: "WebSocket URL",
+      label: t("WebSocket URL"),
       type: "text",
       pattern: /^wss?:\/\/[^\s/?#@]+([/?][^\s#]*)?$/,
       placeholder: "wss://bot.example.com/ws",
-      hint: "Enter a URL that starts with wss:// or ws://, without a password.",
-      required: "Enter the bot's URL.",
+      hint: t("Enter a URL that starts with wss:// or ws://, without a password."),
+      required: t("Enter the bot's URL."),
     },
     {
       key: "mode",
-      label: "Mode",
+      label: t("Mode"),
       type: "choice",
-      options: { talk: "Talk with the caller", listen: "Listen while the call goes on" },
+      options: { talk: t("Talk with the caller"), listen: t("Listen while the call goes on") },
     },
     {
       key: "tracks",
-      label: "Listen to",
+      label: t("Listen to"),
       type: "choice",
-      options: { both: "Both sides", inbound: "The caller", outbound: "The audio to the caller" },
+      options: { both: t("Both sides"), inbound: t("The caller"), outbound: t("The audio to the caller") },
       fallback: "both",
       when: isListening,
     },
     {
       key: "format",
-      label: "Audio format",
+      label: t("Audio format"),
       type: "choice",
-      options: { mulaw: "8 kHz mu-law, as at Twilio", pcm16: "16 kHz PCM" },
+      options: { mulaw: t("8 kHz mu-law, as at Twilio"), pcm16: "16 kHz PCM" },
       fallback: "mulaw",
     },
-    { key: "token", label: "Stream token", type: "streamToken" },
-    { key: "parameters", label: "Parameters", type: "parameters" },
+    { key: "token", label: t("Stream token"), type: "streamToken" },
+    { key: "parameters", label: t("Parameters"), type: "parameters" },
     {
       key: "external_transfers",
-      label: "Allow external transfers",
-      help: "Otherwise the bot can transfer only to your own extensions, numbers and queues.",
+      label: t("Allow external transfers"),
+      help: t("Otherwise the bot can transfer only to your own extensions, numbers and queues."),
       type: "switch",
       when: (values) => !isListening(values),
     },
   ],
-  outcomes: { ...DONE_OR_FAILED, hangup: "Bot hangs up", no_answer: "Transfer unanswered" },
+  outcomes: { ...DONE_OR_FAILED, hangup: t("Bot hangs up"), no_answer: t("Transfer unanswered") },
   impossible: (values) => (isListening(values) ? ["hangup", "no_answer"] : []),
   fallbacks: { no_answer: "failed" },
   summary: (values) => {
     const host = /^wss?:\/\/([^/?]+)/.exec(text(values.url))?.[1] ?? "";
-    return host && isListening(values) ? `${host} listens` : host;
+    return host && isListening(values) ? t("{host} listens", { host }) : host;
   },
   read,
   write,

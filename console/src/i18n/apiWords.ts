@@ -1,0 +1,50 @@
+import { t, uncapitalize } from ".";
+
+/** Values of the API that pages show as words. */
+export const API_LABELS = new Map(
+  Object.entries({
+    active: t("Active"),
+    answered: t("Answered"),
+    attended: t("Attended"),
+    blind: t("Blind"),
+    busy: t("Busy"),
+    card: t("Card"),
+    closed: t("Closed"),
+    conference: t("Conference"),
+    contact: t("Contact"),
+    day: t("Day"),
+    device: t("Device"),
+    domestic: t("Domestic"),
+    extension: t("Extension"),
+    failed: t("Failed"),
+    flow: t("Flow"),
+    greeting: t("Greeting"),
+    handover: t("Handover"),
+    holiday: t("Holiday"),
+    hour: t("Hour"),
+    inbound: t("Inbound"),
+    internal: t("Internal"),
+    international: t("International"),
+    invalid: t("Invalid"),
+    missed: t("Missed"),
+    mobile: t("Mobile"),
+    no_answer: t("No answer"),
+    number: t("Number"),
+    open: t("Open|state"),
+    outbound: t("Outbound"),
+    park: t("Park|noun"),
+    premium: t("Premium"),
+    queue: t("Queue"),
+    restricted: t("Restricted"),
+    suspended: t("Suspended"),
+    terminated: t("Terminated"),
+    timeout: t("Timeout"),
+    transfer: t("Transfer|noun"),
+    user: t("User"),
+    voicemail: t("Voicemail"),
+    webhook: t("Webhook"),
+  }),
+);
+
+/** A value of the API for use within a sentence: "no_answer" becomes "no answer". */
+export const apiWord = (name: string) => uncapitalize(API_LABELS.get(name) ?? name.replaceAll("_", " "));

@@ -1,0 +1,45 @@
+// Translation. A text is its English wording in ICU MessageFormat, which is also its key in the catalogues.
+
+import { IntlMessageFormat } from "intl-messageformat";
+import { Fragment, type ReactNode, createElement } from "react";
+import { language, locale } from "./language";
+
+export { language, locale };
+
+const CATALOGUES = import.meta.glob<Record<string, string>>("./catalogues/*.json", { import: "default" });
+
+let catalogue = new Map<string, string>();
+const formats = new Map<string, IntlMessageFormat>();
+
+/** Must finish before any module that calls `t` is imported. If the catalogue does not load, texts stay in English. */
+export async function loadCatalogue(): Promise<void> {
+  const texts = await CATALOGUES[`./catalogues/${language}.json`]?.().catch(() => undefined);
+  catalogue = new Map(Object.entries(texts ?? {}));
+  document.documentElement.lang = texts ? language : "en";
+}
+
+/** A suffix such as "|verb" tells apart two meanings of one English text. */
+const wording = (text: string) => catalogue.get(text) ?? text.replace(/\|\w+$/, "");
+
+function formatOf(text: string): IntlMessageFormat {
+  const format = formats.get(text) ?? new IntlMessageFormat(wording(text), language);
+  formats.set(text, format);
+  return format;
+}
+
+/** `t("Delete {name}?", { name })`, `t("{count, plural, one {# call} other {# calls}}", { count })`. */
+export function t(text: string, values?: Record<string, string | number | null | undefined>): string {
+  return values ? String(formatOf(text).format(values)) : wording(text);
+}
+
+/** A text with elements: `rich("Open the <link>shop</link>.", { link: (text) => <a href="/shop">{text}</a> })`. */
+export function rich(text: string, values: Record<string, ReactNode | ((text: ReactNode) => ReactNode)>): ReactNode {
+  return createElement(Fragment, null, ...[formatOf(text).format<ReactNode>(values)].flat());
+}
+
+/** A label for use within a sentence. Acronyms and German nouns keep their capitals. */
+export const uncapitalize = (label: string) =>
+  language === "de" ? label : label.replace(/^\p{Lu}\p{Ll}/u, (start) => start.toLowerCase());
+
+/** Marks a literal that reads like English but must not be translated, such as a SIP header or an API value. */
+export const verbatim = <const Value>(value: Value): Value => value;
