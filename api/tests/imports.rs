@@ -54,6 +54,28 @@ async fn a_rate_sheet_creates_a_version_for_each_date_and_its_mapping_is_saved()
 }
 
 #[tokio::test]
+async fn an_exported_deck_imports_again_without_a_change() {
+    let node = Node::start().await;
+    let rates = json!([
+        {"prefix": "+1212", "per_minute": "0.004", "jurisdiction": "intrastate", "name": "New York, NY"},
+        {"prefix": "+1212", "per_minute": "0.003", "increments": "6/6", "off_peak": "0.002", "class": "mobile"},
+        {"prefix": "+33", "per_minute": "0.01", "connect": "0.05", "minimum": "0.10", "origins": ["+32", "+49"]},
+        {"prefix": "+3389", "barred": true},
+    ]);
+    apply_deck(&node, json!({"name": "carrier", "currency": "GBP", "rates": rates})).await;
+    let page = node.get("/v1/rate-decks/carrier/rates?limit=1").await.body;
+    assert_eq!((page["items"].as_array().unwrap().len(), &page["total"]), (2, &json!(3)), "{page}");
+    let before = node.get("/v1/rate-decks/carrier/rates").await.body;
+    let file = node.get("/v1/rate-decks/carrier/rates?format=csv").await.text;
+    assert!(file.contains("+33,,32 49,,,0.01,,0.05,0.10,1/1,,GBP\r\n"), "{file}");
+
+    let imported = post(&node, &format!("{VERSIONS}?since=2020-01-01T00:00:00Z"), &file).await;
+    assert_eq!((imported.status, &imported.body["changes"]), (200, &json!([])), "{}", imported.text);
+    assert!(node.get(VERSIONS).await.body["items"][0]["backdated_until"].is_string());
+    assert_eq!(node.get("/v1/rate-decks/carrier/rates").await.body, before);
+}
+
+#[tokio::test]
 async fn a_list_of_phones_is_previewed_mapped_and_checked() {
     let node = Node::with_tenants().await;
     let list = "MAC,Manufacturer,Desk\n0015.65aa.bbcc,Yealink Network Technology,101\n001565aabbcd,Nobody,\n";

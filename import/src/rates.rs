@@ -6,7 +6,9 @@ mod columns;
 mod currency;
 mod date;
 mod identifiers;
+mod origins;
 mod prefix;
+mod prices;
 mod remarks;
 mod row;
 mod status;
@@ -52,7 +54,9 @@ pub struct RateSheet {
 /// Reads a rate sheet. One invalid row rejects it.
 pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateSheet, ImportError> {
     let table = columns::SCHEMA.read(bytes, mapping, crate::Limits::OPERATOR)?;
-    let mut layout = Layout::of(&table, &columns::SCHEMA, mapping)?;
+    let mut layout = Layout::as_mapped(&table, &columns::SCHEMA, mapping)?;
+    prices::assign(&mut layout);
+    layout.recognize_headers()?;
     columns::settle(&mut layout)?;
     let remarks = remarks::of(&layout, &table);
     let terms = terms::read(&layout, &remarks, target.since);
@@ -66,6 +70,7 @@ pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateS
     if !questions.is_empty() {
         return Err(ImportError(questions));
     }
+    columns::assign_name(&mut layout);
     layout.defaults = terms.defaults.as_slice();
     layout.remarks.retain(|row| !terms.applied.contains(&format!("line {}", row.line())));
     let mut notes = RowNotes::default();

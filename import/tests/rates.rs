@@ -25,7 +25,9 @@ fn list(rates: &Rates) -> String {
     let all = rates.changes(&none).filter_map(|change| change.after).map(|rate| {
         let increments = (rate.increments != Increments::default()).then(|| rate.increments.to_string());
         let connect = (rate.connect > Money(0)).then(|| format!("+{}", rate.connect));
-        let parts = [rate.prefix, rate.per_minute.to_string()].into_iter().chain(increments).chain(connect);
+        let conditions = rate.has_conditions().then(|| format!("({})", rate.conditions()));
+        let price = if rate.barred { "barred".to_owned() } else { rate.per_minute.to_string() };
+        let parts = [rate.prefix, price].into_iter().chain(increments).chain(connect).chain(conditions);
         parts.collect::<Vec<_>>().join(" ")
     });
     all.collect::<Vec<_>>().join(", ")
@@ -124,7 +126,6 @@ fn prefixes_are_joined_split_and_expanded() {
         ("cc,area code,rate\n31,3120,1\n32,324,2\n", "", "whether \"area code\" includes \"cc\""),
         ("Country,code,rate\n31,20,1\n", "", "\"Country\" is not read"),
         ("NPA,NXX,Rate\n303,555,1\n", "country_code=NPA,area_code=NXX", "not a country code"),
-        ("NPA,NXX,Interstate,Intrastate\n303,555,1,2\n", "", "both match per_minute"),
         ("code,rate\n7,1\n7,2\n", "", "line 3: +7 is already on line 2"),
     ]);
 }
@@ -184,26 +185,68 @@ fn the_report_shows_each_column_and_every_row_that_is_left_out() {
     let text =
         "Carrier Ltd\nName,Code,Rate,Status\nEurope\nNL,31,1,New\nBE,32,0,Blocked\nSat,870,N/A,\nTotal:,3\n";
     let sheet = read(text, "").unwrap();
-    assert_eq!(list(&sheet.first.rates), "+31 1.00");
+    assert_eq!(list(&sheet.first.rates), "+31 1.00, +32 barred");
+    assert_eq!(sheet.first.rates.rate("+31").unwrap().name, "NL");
     let fields: Vec<_> = sheet.report.columns.iter().map(|column| column.field).collect();
-    assert_eq!(fields, [None, Some("prefix"), Some("per_minute"), Some("status")]);
+    assert_eq!(fields, [Some("name"), Some("prefix"), Some("per_minute"), Some("status")]);
     let notes = sheet.report.notes;
     assert!(
         notes[0].ends_with(r#"line 1 ("Carrier Ltd"), line 3 ("Europe"), line 7 ("Total: 3")"#),
         "{notes:?}"
     );
-    assert!(notes[1].ends_with("+32 (line 5), +870 (line 6)"), "{notes:?}");
+    assert_eq!(notes[1], "blocked rows bar their prefixes: +32 (line 5)");
+    assert!(notes[2].ends_with("+870 (line 6)"), "{notes:?}");
 }
 
 #[test]
 fn prices_by_origin_follow_the_callers_of_the_deck() {
     let text = "Origin;Code;Rate\n;31;3\n32, 44;31;1\n49;32;4\n44;32;2\n";
     assert_rates(&[
-        (text, "", "+31 3.00, +32 4.00"),
+        (text, "", "+31 3.00, +31 1.00 (from +32, +44), +32 2.00 (from +44), +32 4.00 (from +49)"),
         (text, "callers=44", "+31 1.00, +32 2.00"),
         (text, "callers=1", "+31 3.00"),
     ]);
-    assert!(read(text, "").unwrap().report.notes.concat().contains("+31 (line 3)"));
+    let zones = "Origin;Code;Rate\nNon-EEA;31;3\nZone 1;31;1\n";
+    assert!(read(zones, "").unwrap().report.notes.concat().contains("+31 (line 3)"));
+    assert_rates(&[
+        (zones, "group=Zone 1: 33 49", "+31 3.00, +31 1.00 (from +33, +49)"),
+        ("Code,Rate EEA,Rate non-EEA\n31,1,3\n", "", "+31 3.00, +31 1.00 (from +262, +30, +31 and 31 more)"),
+        ("Code,Rate EEA,Rate non-EEA\n31,1,3\n", "per_minute=Rate EEA", "+31 1.00"),
+    ]);
+    assert_refused(&[("Origin;Code;Rate\n32 44;31;1\n44;31;2\n", "", "an origin that is also on line 2")]);
+}
+
+#[test]
+fn each_jurisdiction_keeps_its_price() {
+    let all = "+1303555 1.00 (interstate), +1303555 2.00 (intrastate), +1303555 2.00 (indeterminate)";
+    let twice = "prefix,rate (inter),intrastate,intrastate\n1303555,1,2,3\n";
+    assert_rates(&[
+        ("NPA,NXX,Interstate,Intrastate\n303,555,1,2\n", "", all),
+        ("NPANXX,Inter,Intra,IJ Rate\n303555,1,2,2\n", "", all),
+        ("code,jurisdiction,rate\n1303555,inter,1\n1303555,intra,2\n1303555,IJ,2\n", "", all),
+        ("NPANXX,Interstate\n303555,1\n", "", "+1303555 1.00"),
+        (twice, "interstate=2,intrastate=3", all),
+        (twice, "per_minute=2", "+1303555 1.00"),
+    ]);
+    assert_refused(&[(twice, "", r#"2 ("rate (inter)") and 3 ("intrastate") and 4 ("intrastate") all match"#)]);
+}
+
+#[test]
+fn a_blocked_row_bars_its_prefix_and_a_deleted_one_does_not() {
+    assert_rates(&[
+        ("code,rate\n31,1\n319,Blocked\n", "", "+31 1.00, +319 barred"),
+        ("code,rate,Blocked\n31,1,no\n319,,yes\n", "", "+31 1.00, +319 barred"),
+        ("code,rate,status\n31,1,\n318,1,Deleted\n319,1,Code blocked\n", "", "+31 1.00, +319 barred"),
+    ]);
+}
+
+#[test]
+fn totals_and_notes_are_not_taken_for_rates_or_the_header() {
+    let text = "Destination,Prefix,Rate\nFrance,33,0.014\nTotal Telecom,49,0.013\nTotal,82,0.027\n";
+    assert_rates(&[(text, "", "+33 0.014, +49 0.013")]);
+    assert!(read(text, "").unwrap().report.notes.concat().contains("totals are left out: line 4"));
+    let notes = "Service,Pattern,Set-up,Weekdays\nNOTE,A note,,\nNOTE,Another,,\"0,008\"\nTime,12151,\"0,10\",\"0,20\"\n";
+    assert_refused(&[(notes, "", "found: Service, Pattern, Set-up, Weekdays")]);
 }
 
 #[test]

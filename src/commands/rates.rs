@@ -14,7 +14,11 @@ use crate::output::{print, show, table};
 /// Formats a rate: `0.02`, or with increments and a connect fee, `0.02 60/1 +0.05`.
 fn format_rate(rate: Option<Rate>) -> String {
     let Some(rate) = rate else { return "-".to_owned() };
-    let mut text = rate.per_minute.to_string();
+    let conditions = rate.conditions();
+    let mut text = if rate.barred { "barred".to_owned() } else { rate.per_minute.to_string() };
+    if !conditions.is_empty() {
+        text += &format!(" ({conditions})");
+    }
     if rate.increments != Increments::default() {
         text += &format!(" {}", rate.increments);
     }
@@ -84,14 +88,25 @@ pub(super) async fn versions(client: Client, deck: String, format: Format) -> an
 }
 
 /// Withdraws a version, by default the one in force.
-pub(super) async fn rollback(client: Client, deck: String, version: Option<String>) -> anyhow::Result<()> {
+pub(super) async fn rollback(client: Client, deck: String, version: Option<String>, force: bool) -> anyhow::Result<()> {
     let versions: List<RateVersionView> = client.get(&path(&deck), &[]).await?;
     let in_force = || versions.items.iter().find(|one| one.state == "in_force").map(|one| one.id.clone());
     let none =
         || refused(format!("rate deck {deck} has no imported version in force"), "tandem rates versions");
     let version = version.or_else(in_force).ok_or_else(none)?;
+    let mut begun = versions.items.iter().filter(|one| one.state != "coming");
+    let is_only = begun.next().is_some_and(|one| one.id == version) && begun.next().is_none();
+    if is_only && !force && !has_configured_rates(&client, &deck).await? {
+        let message = format!("version {version} has the only rates of {deck}: without it, no call has a price there");
+        return Err(refused(message, "import the right rates, or withdraw the version with --force"));
+    }
     client.delete(&format!("{}/{version}", path(&deck))).await?;
     print(&format!("version {version} of {deck} is withdrawn\n"))
+}
+
+async fn has_configured_rates(client: &Client, deck: &str) -> anyhow::Result<bool> {
+    let deck: serde_json::Value = client.get(&format!("/v1/rate-decks/{}", segment(deck)), &[]).await?;
+    Ok(deck.pointer("/rates/0").is_some() || deck.get("markup").is_some_and(|markup| !markup.is_null()))
 }
 
 pub(super) async fn explain(

@@ -231,7 +231,7 @@ fn a_rate_deck_that_no_node_can_load_raises_an_alert_until_it_is_imported_again(
     await_raised(&demo, 2, AlertKind::MoneyAtRisk);
     skip_hold_time(&demo);
     await_raised(&demo, 2, AlertKind::MoneyAtRisk);
-    run(&demo, 1, &["rates", "rollback", "--deck", "retail"]);
+    run(&demo, 1, &["rates", "rollback", "--deck", "retail", "--force"]);
     run(&demo, 1, &import);
     // A node that has logged its failure late still holds that incident.
     demo.set_clocks_ahead(&[1, 2, 3], Duration::from_secs(3 * 3_600));

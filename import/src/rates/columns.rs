@@ -1,7 +1,9 @@
 //! The columns of a rate sheet: their usual headers, and the decisions that need the values of a whole column.
 
-use super::{amount, currency, prefix};
+use super::{amount, currency, prefix, prices};
+use crate::errors::{Examples, excerpt};
 use crate::layout::{Layout, Role, Schema};
+use crate::table::Row;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Field {
@@ -10,8 +12,15 @@ pub(super) enum Field {
     Area,
     Npa,
     Nxx,
+    Name,
     Origin,
+    Jurisdiction,
     PerMinute,
+    Interstate,
+    Intrastate,
+    Indeterminate,
+    /// The price for callers in the European Economic Area.
+    Eea,
     NewRate,
     OldRate,
     Connect,
@@ -21,6 +30,7 @@ pub(super) enum Field {
     Minimum,
     OffPeak,
     Class,
+    Barred,
     Currency,
     Since,
     Until,
@@ -30,8 +40,8 @@ pub(super) enum Field {
 
 pub(super) type Sheet<'a> = Layout<'a, Field>;
 
-pub(super) const MONEY_FIELDS: [Field; 6] =
-    [Field::PerMinute, Field::NewRate, Field::OldRate, Field::Connect, Field::Minimum, Field::OffPeak];
+pub(super) const MONEY_FIELDS: [Field; 10] =
+    [Field::PerMinute, Field::Interstate, Field::Intrastate, Field::Indeterminate, Field::Eea, Field::NewRate, Field::OldRate, Field::Connect, Field::Minimum, Field::OffPeak];
 
 pub(super) const SCHEMA: Schema<Field> = Schema {
     fields: &[
@@ -60,8 +70,17 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
              ratepermin pricepermin costpermin costmin rateminute priceminute perminuterate currentrate currentprice \
              peak peakrate peakprice tariff preis minutenpreis preisprominute preismin prix tarif precio tarifa \
              prezzo interstate intrastate indeterminate interstaterate intrastaterate indeterminaterate inter intra \
-             interrate intrarate ijrate",
+             interrate intrarate ijrate rateinter rateintra rateinterstate rateintrastate rateindeterminate",
         ),
+        // `prices::assign` recognises the headers of these four.
+        (Field::Interstate, "interstate", ""),
+        (Field::Intrastate, "intrastate", ""),
+        (Field::Indeterminate, "indeterminate", ""),
+        (Field::Eea, "eea", ""),
+        (Field::Jurisdiction, "jurisdiction", "jurisdiction"),
+        (Field::Barred, "barred", "barred blocked"),
+        // `assign_name` recognises its other headers.
+        (Field::Name, "name", ""),
         (Field::NewRate, "new_rate", "newrate newprice newratemin newratepermin newrateperminute futurerate"),
         (Field::OldRate, "old_rate", "oldrate oldprice previousrate previousprice prevrate"),
         (
@@ -114,6 +133,7 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
         "unit",
         "dates",
         "callers",
+        "group",
         "thousands",
         "default_increments",
         "default_connect",
@@ -138,6 +158,7 @@ fn normalize(header: &str) -> String {
 
 /// Completes the roles of the columns, and checks that a prefix and a price can be read.
 pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
+    leave_out_totals(sheet);
     if sheet.header.is_none() {
         infer(sheet, Field::Prefix, prefix::is_prefix);
         infer(sheet, Field::PerMinute, amount::is_fraction);
@@ -145,7 +166,7 @@ pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
     if !SCHEMA.keys.iter().any(|key| sheet.has(*key)) {
         return Err(sheet.missing("prefix"));
     }
-    if !sheet.has(Field::PerMinute) && !sheet.has(Field::NewRate) {
+    if prices::first_column(sheet).is_none() {
         return Err(sheet.missing("per_minute"));
     }
     if sheet.rows.is_empty() {
@@ -156,6 +177,36 @@ pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
     }
     settle_prefix(sheet)?;
     check_minimum(sheet)
+}
+
+/// The sum of a column of prefixes looks like a prefix.
+fn leave_out_totals(sheet: &mut Sheet<'_>) {
+    const TOTALS: [&str; 10] =
+        ["total", "totals", "subtotal", "grand total", "sum", "average", "summe", "gesamt", "totale", "somme"];
+    let mut totals = Examples::default();
+    sheet.rows.retain(|row: &Row<'_>| {
+        let label = row.filled_cells().next().unwrap_or_default().trim_end_matches([':', ' ']);
+        let is_total = TOTALS.iter().any(|word| word.eq_ignore_ascii_case(label));
+        if is_total {
+            totals.add(|| format!("line {} ({:?})", row.line(), excerpt(&row.text())));
+        }
+        !is_total
+    });
+    sheet.notes.extend((totals.count > 0).then(|| format!("rows of totals are left out: {totals}")));
+}
+
+/// Reads the destinations' names from a column that has no other use, and that cannot change a price.
+pub(super) fn assign_name(sheet: &mut Sheet<'_>) {
+    const HEADERS: &str = "destination destinationname destinations name description destinationdescription ziel destino \
+        breakoutname countryname country";
+    let has_text = |column: &usize| sheet.values(*column).any(|cell| cell.contains(char::is_alphabetic));
+    let named = |header: &str| {
+        sheet.unknown().filter(|column| normalize(sheet.header_of(*column)) == header).find(has_text)
+    };
+    let found = HEADERS.split(' ').find_map(named).filter(|_| !sheet.has(Field::Name));
+    if let Some(column) = found {
+        sheet.assign(column, Role::Read(Field::Name));
+    }
 }
 
 /// In a sheet without a header, gives a field to the only column whose values can be that field.

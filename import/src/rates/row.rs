@@ -1,13 +1,17 @@
-//! Interprets the rows of a sheet, each as one entry for each of its prefixes.
+//! Interprets the rows of a sheet, each as one entry for each of its prefixes and prices.
 
 use tandem_state::billing::money::{Increments, Money};
+use tandem_state::billing::origin::Jurisdiction;
+use tandem_state::billing::rates::RATE_NAME_MAX;
+use tandem_state::bounds::truncate;
 use tandem_state::config::Rate;
 use tandem_state::{ClusterTime, NumberClass};
 
 use super::columns::{Field, MONEY_FIELDS, Sheet};
 use super::date::{self, Bound, Order};
+use super::origins::{OriginReader, Origins};
 use super::versions::{Entry, FOREVER, Origin};
-use super::{Target, amount, currency, prefix, status};
+use super::{Target, amount, currency, prefix, prices, status};
 use crate::errors::{RowErrors, excerpt};
 use crate::layout::Role;
 use crate::report::RowNotes;
@@ -26,11 +30,11 @@ fn fault<E: Into<String>>(field: Field) -> impl Fn(E) -> Fault {
     move |cause| Fault(field, cause.into())
 }
 
-pub(super) fn read_all(
-    sheet: &Sheet<'_>,
-    target: Target<'_>,
+pub(super) fn read_all<'a>(
+    sheet: &'a Sheet<'a>,
+    target: Target<'a>,
     notes: &mut RowNotes,
-) -> Result<(Vec<Entry>, RowErrors), String> {
+) -> Result<(Vec<Entry<'a>>, RowErrors), String> {
     let mut reader = RowReader::new(sheet, target, notes)?;
     let (mut entries, mut errors) = (Vec::with_capacity(sheet.rows.len()), RowErrors::default());
     for &row in &sheet.rows {
@@ -49,13 +53,13 @@ pub(super) fn read_all(
 /// Detects a CSV record that is truncated, or that an unquoted decimal comma has split.
 fn shape_fault(sheet: &Sheet<'_>, row: Row<'_>) -> Option<(usize, &'static str)> {
     let (fields, expected) = (row.fields()?, sheet.header.or(sheet.rows.first().copied())?.fields()?);
-    let price = sheet.column(Field::PerMinute).or(sheet.column(Field::NewRate))?;
+    let price = prices::first_column(sheet)?;
     let is_digits = |column: usize| row.cell(column).parse::<u64>().is_ok();
     if row.width() > expected || (fields > expected && is_digits(price) && is_digits(price + 1)) {
         return Some((price, "the row has more fields than the header (check for a decimal comma)"));
     }
     let mut lost = sheet.roles.iter().enumerate().skip(fields);
-    let (column, _) = lost.find(|(_, role)| matches!(role, Role::Read(_)))?;
+    let (column, _) = lost.find(|(_, role)| matches!(role, Role::Read(field) if *field != Field::Name))?;
     Some((column, "is missing because the row is too short; the file may be truncated"))
 }
 
@@ -66,8 +70,17 @@ struct RowReader<'a, 'b> {
     order: Option<Order>,
     /// The digits with which the callers' numbers start, if the mapping gives them.
     callers: Option<String>,
+    origins: OriginReader<'a>,
     now: ClusterTime,
     notes: &'b mut RowNotes,
+}
+
+/// One of a row's prices.
+struct Price {
+    field: Field,
+    jurisdiction: Option<Jurisdiction>,
+    /// Without a prefix, a name and conditions. `None` if the row says that it has no such price.
+    rate: Option<Rate>,
 }
 
 impl<'a, 'b> RowReader<'a, 'b> {
@@ -87,25 +100,84 @@ impl<'a, 'b> RowReader<'a, 'b> {
             amount::Format { currency: target.currency, has_decimal_comma, in_cents, has_marked_cents };
         let callers = sheet.mapping.get("callers").map(prefix::single).transpose();
         let callers = callers.map_err(|_| "callers must be a prefix such as 44")?;
-        Ok(RowReader { sheet, format, order: date_order(sheet)?, callers, now: target.since, notes })
+        let origins = OriginReader::new(sheet.mapping)?;
+        Ok(RowReader { sheet, format, order: date_order(sheet)?, callers, origins, now: target.since, notes })
     }
 
-    fn read(&mut self, row: Row<'a>, entries: &mut Vec<Entry>) -> Parsed<()> {
+    fn read(&mut self, row: Row<'a>, entries: &mut Vec<Entry<'a>>) -> Parsed<()> {
         let prefixes = self.prefixes(row)?;
-        let rate = if self.is_priced(row)? { self.rate(row)? } else { None };
+        let prices = self.prices(row)?;
         let (since, is_since_unclear) = self.date(row, Field::Since, Bound::Start)?.unwrap_or_default();
         let until = self.date(row, Field::Until, Bound::End)?.map_or(FOREVER, |(until, _)| until);
         if until < since && !is_since_unclear {
             return Err(Fault(Field::Until, "is before the row's effective date".to_owned()));
         }
         let old_price = if since > self.now { self.old_price(row)? } else { None };
-        let (line, origin) = (row.line(), self.origin(row));
-        let entry = |digits: String| {
-            let prefix = digits.parse().unwrap_or_default();
-            Entry { prefix, line, origin, since, is_since_unclear, until, rate: rate.clone(), old_price }
-        };
-        entries.extend(prefixes.into_iter().map(entry));
+        let (line, name) = (row.line(), truncate(self.sheet.cell(row, Field::Name), RATE_NAME_MAX));
+        for Price { field, jurisdiction, rate } in prices {
+            let cell = if field == Field::Eea { "EEA" } else { self.sheet.cell(row, Field::Origin) };
+            let (origin, origins) = self.origin(cell);
+            let old_price = old_price.filter(|_| [Field::PerMinute, Field::NewRate].contains(&field));
+            entries.extend(prefixes.iter().map(|digits| Entry {
+                prefix: digits.parse().unwrap_or_default(),
+                origins: origins.clone(),
+                jurisdiction,
+                name,
+                line,
+                origin,
+                since,
+                is_since_unclear,
+                until,
+                rate: rate.clone(),
+                old_price,
+            }));
+        }
         Ok(())
+    }
+
+    /// The row's prices. A blocked row has a barred rate in place of each.
+    fn prices(&mut self, row: Row<'a>) -> Parsed<Vec<Price>> {
+        let sheet = self.sheet;
+        let flag = status::flag(sheet.cell(row, Field::Barred)).ok_or("is not yes or no").map_err(fault(Field::Barred))?;
+        let is_priced = self.is_priced(row)?;
+        let is_barred =
+            flag || [Field::Status, Field::Change].into_iter().any(|field| status::is_blocked(sheet.cell(row, field)));
+        let own = jurisdiction(sheet.cell(row, Field::Jurisdiction)).map_err(fault(Field::Jurisdiction))?;
+        let is_new = !sheet.cell(row, Field::NewRate).is_empty() || !sheet.has(Field::PerMinute);
+        let general = if is_new { Field::NewRate } else { Field::PerMinute };
+        let by_state = prices::JURISDICTIONS.map(|(field, jurisdiction)| (field, Some(jurisdiction)));
+        let mut columns: Vec<(Field, Option<Jurisdiction>)> =
+            [(general, own), (Field::Eea, own)].into_iter().chain(by_state).filter(|(field, _)| sheet.has(*field)).collect();
+        // An empty cell is an error only if no other price of the row applies to its calls.
+        let is_filled = |field: Field| !sheet.cell(row, field).is_empty();
+        let is_needed = |field: Field| !is_filled(general) && [Field::Interstate, Field::Intrastate].contains(&field);
+        if !is_barred && columns.iter().any(|(field, _)| is_filled(*field)) {
+            columns.retain(|(field, _)| is_filled(*field) || is_needed(*field));
+        }
+        let mut prices = Vec::with_capacity(columns.len());
+        for (field, jurisdiction) in columns {
+            let rate = match is_barred || status::is_blocked(sheet.cell(row, field)) {
+                true => Some(Rate { barred: true, ..Rate::default() }),
+                false if is_priced => self.rate(row, field)?,
+                false => None,
+            };
+            prices.push(Price { field, jurisdiction, rate });
+        }
+        self.add_indeterminate(row, &mut prices);
+        Ok(prices)
+    }
+
+    /// Carriers bill a call of unknown jurisdiction at the higher price, unless their sheet has one for it.
+    fn add_indeterminate(&mut self, row: Row<'a>, prices: &mut Vec<Price>) {
+        if !prices.iter().all(|price| [Field::Interstate, Field::Intrastate].contains(&price.field)) {
+            return;
+        }
+        let rates = prices.iter().filter_map(|price| price.rate.as_ref());
+        let Some(rate) = rates.max_by_key(|rate| (rate.barred, rate.per_minute)).cloned() else { return };
+        let note = "calls of indeterminate jurisdiction get the higher of the interstate and intrastate prices";
+        self.notes.add(note, || format!("line {}", row.line()));
+        let jurisdiction = Some(Jurisdiction::Indeterminate);
+        prices.push(Price { field: Field::Indeterminate, jurisdiction, rate: Some(rate) });
     }
 
     fn prefixes(&mut self, row: Row<'a>) -> Parsed<Vec<String>> {
@@ -147,10 +219,8 @@ impl<'a, 'b> RowReader<'a, 'b> {
         })
     }
 
-    /// The row's rate, without a prefix. `None` if the row says that it has no price.
-    fn rate(&mut self, row: Row<'a>) -> Parsed<Option<Rate>> {
-        let is_new = !self.sheet.cell(row, Field::NewRate).is_empty() || !self.sheet.has(Field::PerMinute);
-        let price = if is_new { Field::NewRate } else { Field::PerMinute };
+    /// The rate with the price of this field. `None` if the cell says that there is no price.
+    fn rate(&mut self, row: Row<'a>, price: Field) -> Parsed<Option<Rate>> {
         if status::is_no_price(self.sheet.cell(row, price)) {
             return Ok(None);
         }
@@ -159,13 +229,13 @@ impl<'a, 'b> RowReader<'a, 'b> {
             return Err(Fault(Field::Currency, format!("differs from the deck's currency, {own}")));
         }
         Ok(Some(Rate {
-            prefix: String::new(),
             per_minute: self.money(row, price)?.ok_or("is empty").map_err(fault(price))?,
             connect: self.money(row, Field::Connect)?.unwrap_or_default(),
             increments: self.increments(row)?,
             minimum: self.money(row, Field::Minimum)?.unwrap_or_default(),
             off_peak: self.money(row, Field::OffPeak)?,
             class: class(self.sheet.cell(row, Field::Class)).map_err(fault(Field::Class))?,
+            ..Rate::default()
         }))
     }
 
@@ -237,17 +307,19 @@ impl<'a, 'b> RowReader<'a, 'b> {
         }
     }
 
-    fn origin(&self, row: Row<'a>) -> Origin {
-        let cell = self.sheet.cell(row, Field::Origin);
-        let everyone = ["", "*", "all", "any", "default", "other", "row", "rest of world"];
-        if everyone.iter().any(|word| word.eq_ignore_ascii_case(cell)) {
-            return Origin::Any;
-        }
-        let Some(callers) = &self.callers else { return Origin::Unknown };
-        let prefixes =
-            cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).filter(|digits| !digits.is_empty());
-        let longest = prefixes.filter(|digits| callers.starts_with(digits)).map(|digits| digits.len()).max();
-        longest.map_or(Origin::Other, Origin::Own)
+    /// How well a cell of origins suits the deck's callers, and the origins of its rate. If the mapping names the
+    /// callers, the deck gets their prices alone, without conditions.
+    fn origin(&mut self, cell: &'a str) -> (Origin, Origins) {
+        let (callers, written): (&String, Vec<String>) = match (&self.callers, self.origins.read(cell)) {
+            (None, None) => return (Origin::Unknown, Origins::default()),
+            (Some(callers), None) => (callers, cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).collect()),
+            (Some(callers), Some(origins)) if !origins.is_empty() => {
+                (callers, origins.iter().map(|origin| prefix::digits(origin)).collect())
+            }
+            (_, Some(origins)) => return (Origin::Any, origins),
+        };
+        let matching = written.iter().filter(|digits| !digits.is_empty() && callers.starts_with(digits.as_str()));
+        (matching.map(String::len).max().map_or(Origin::Other, Origin::Own), Origins::default())
     }
 }
 
@@ -261,6 +333,16 @@ fn date_order(sheet: &Sheet<'_>) -> Result<Option<Order>, String> {
             .flat_map(|column| sheet.values(column))
             .chain(sheet.default_of(Field::Since))
             .find_map(date::revealed_order)),
+    }
+}
+
+fn jurisdiction(cell: &str) -> Result<Option<Jurisdiction>, &'static str> {
+    match cell.to_ascii_lowercase().as_str() {
+        "" | "all" | "any" => Ok(None),
+        "interstate" | "inter" => Ok(Some(Jurisdiction::Interstate)),
+        "intrastate" | "intra" => Ok(Some(Jurisdiction::Intrastate)),
+        "indeterminate" | "ij" => Ok(Some(Jurisdiction::Indeterminate)),
+        _ => Err("is not interstate, intrastate or indeterminate"),
     }
 }
 

@@ -24,6 +24,8 @@ const WITHDRAWN: [&str; 20] = [
     "not supported",
     "no service",
 ];
+/// Those of [`WITHDRAWN`] that forbid calls. After the others, a shorter prefix applies.
+const BLOCKED: [&str; 6] = ["blocked", "block", "barred", "suspended", "not supported", "no service"];
 const NO_PRICE: [&str; 6] = ["n/a", "na", "n.a.", "-", "–", "on request"];
 /// Compared without spaces and hyphens.
 const PRICED: &str = "nochange nochanges unchanged none same equal current nc = increase increased inc up i decrease \
@@ -32,6 +34,21 @@ const PRICED: &str = "nochange nochanges unchanged none same equal current nc = 
 
 pub(super) fn is_withdrawn(cell: &str) -> bool {
     WITHDRAWN.iter().any(|word| word.eq_ignore_ascii_case(cell))
+}
+
+/// Whether a status or a price cell forbids calls.
+pub(super) fn is_blocked(cell: &str) -> bool {
+    let is_word = |text: &str| BLOCKED.iter().any(|word| word.eq_ignore_ascii_case(text));
+    is_word(cell) || cell.split_once(' ').is_some_and(|(first, last)| {
+        (first.eq_ignore_ascii_case("code") && is_word(last)) || (last.eq_ignore_ascii_case("code") && is_word(first))
+    })
+}
+
+/// The value of a column such as `Blocked`. `None` if it is neither yes nor no.
+pub(super) fn flag(cell: &str) -> Option<bool> {
+    let is_among = |list: &[&str]| list.iter().any(|word| word.eq_ignore_ascii_case(cell));
+    let is_set = is_blocked(cell) || is_among(&["yes", "y", "true", "1", "x"]);
+    (is_set || is_among(&["", "no", "n", "false", "0", "-"])).then_some(is_set)
 }
 
 /// Whether a price cell says that there is no price.

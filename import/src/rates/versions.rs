@@ -1,12 +1,14 @@
 //! Decides which row prices each prefix at each time, and builds one version of the deck for each date.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
+use tandem_state::billing::origin::Jurisdiction;
 use tandem_state::billing::rates::Rates;
 use tandem_state::config::Rate;
 
+use super::origins::Origins;
 use super::row::UNCLEAR_DATE;
 use super::{Target, Version};
 use crate::errors::RowErrors;
@@ -24,8 +26,9 @@ const RATES_MAX: usize = 10_000_000;
 pub(super) enum Origin {
     /// Certain callers, who are not the deck's.
     Other,
-    /// Certain callers, and the mapping does not say who the deck's callers are.
+    /// A group of callers that the mapping does not define.
     Unknown,
+    /// All callers, or those that the entry's `origins` select.
     Any,
     /// The deck's callers, matched by this many digits.
     Own(usize),
@@ -33,44 +36,59 @@ pub(super) enum Origin {
 
 /// One row's price and validity for one prefix.
 #[derive(Debug)]
-pub(super) struct Entry {
+pub(super) struct Entry<'a> {
     /// The E.164 digits, which never start with zero.
     pub(super) prefix: u64,
+    pub(super) origins: Origins,
+    pub(super) jurisdiction: Option<Jurisdiction>,
+    pub(super) name: &'a str,
     pub(super) line: usize,
     pub(super) origin: Origin,
     pub(super) since: ClusterTime,
     /// `since` is in the past, but day and month may be swapped.
     pub(super) is_since_unclear: bool,
     pub(super) until: ClusterTime,
-    /// `None` if the row withdraws the prefix. The rate's own `prefix` is empty.
+    /// `None` if the row withdraws the prefix. The rate's own prefix, name and conditions are empty.
     pub(super) rate: Option<Rate>,
     /// The price per minute before `since`.
     pub(super) old_price: Option<Money>,
 }
 
-impl Entry {
+impl Entry<'_> {
+    /// Entries with the same key price the same calls.
+    fn key(&self) -> (u64, Option<Jurisdiction>, &[String]) {
+        (self.prefix, self.jurisdiction, &*self.origins)
+    }
+
+    /// Gives a rate this entry's prefix, name and conditions.
+    fn completed(&self, rate: Rate) -> Rate {
+        let (prefix, name) = (format!("+{}", self.prefix), self.name.replace(char::is_control, " "));
+        Rate { prefix, name, origins: self.origins.to_vec(), jurisdiction: self.jurisdiction, ..rate }
+    }
+
     fn describe(&self) -> String {
         format!("+{} (line {})", self.prefix, self.line)
     }
 }
 
-fn by_prefix(entries: &[Entry]) -> impl Iterator<Item = &[Entry]> {
-    entries.chunk_by(|one, other| one.prefix == other.prefix)
+fn by_key<'e, 'a>(entries: &'e [Entry<'a>]) -> impl Iterator<Item = &'e [Entry<'a>]> {
+    entries.chunk_by(|one, other| one.key() == other.key())
 }
 
 /// Sorts the entries by prefix and date, drops those for other callers, and reports those that contradict each other.
-pub(super) fn resolve(mut entries: Vec<Entry>, errors: &mut RowErrors, notes: &mut RowNotes) -> Vec<Entry> {
-    entries.sort_unstable_by_key(|entry| (entry.prefix, entry.since, entry.line));
+pub(super) fn resolve<'a>(mut entries: Vec<Entry<'a>>, errors: &mut RowErrors, notes: &mut RowNotes) -> Vec<Entry<'a>> {
+    entries.sort_unstable_by(|one, other| (one.key(), one.since, one.line).cmp(&(other.key(), other.since, other.line)));
     entries.retain(|entry| {
         if entry.origin == Origin::Other {
             notes.add("rows for other callers are left out", || entry.describe());
         }
         entry.origin != Origin::Other
     });
-    for rows in entries.chunk_by(|one, other| (one.prefix, one.since) == (other.prefix, other.since)) {
+    for rows in entries.chunk_by(|one, other| (one.key(), one.since) == (other.key(), other.since)) {
         check_contradictions(rows, errors);
     }
-    for rows in by_prefix(&entries) {
+    entries.chunk_by(|one, other| one.prefix == other.prefix).for_each(|rows| check_overlaps(rows, errors));
+    for rows in by_key(&entries) {
         let is_order_needed = rows.first().map(|first| first.since) != rows.last().map(|last| last.since);
         for entry in rows.iter().filter(|entry| is_order_needed && entry.is_since_unclear) {
             errors.add(entry.line, "", "", &format!("the effective date {UNCLEAR_DATE}"));
@@ -80,7 +98,7 @@ pub(super) fn resolve(mut entries: Vec<Entry>, errors: &mut RowErrors, notes: &m
 }
 
 /// Checks rows with the same prefix and effective date.
-fn check_contradictions(rows: &[Entry], errors: &mut RowErrors) {
+fn check_contradictions(rows: &[Entry<'_>], errors: &mut RowErrors) {
     let best = rows.iter().map(|entry| entry.origin).max().filter(|best| *best != Origin::Unknown);
     let mut rivals = rows.iter().filter(|entry| Some(entry.origin) == best);
     let Some(first) = rivals.next() else { return };
@@ -92,8 +110,25 @@ fn check_contradictions(rows: &[Entry], errors: &mut RowErrors) {
     }
 }
 
+/// Checks that two rows of a prefix, with different lists of origins, do not price one origin differently.
+fn check_overlaps(rows: &[Entry<'_>], errors: &mut RowErrors) {
+    if rows.iter().filter(|entry| !entry.origins.is_empty()).nth(1).is_none() {
+        return;
+    }
+    let mut seen = BTreeMap::new();
+    for entry in rows {
+        let differs = |first: &&Entry<'_>| first.origins != entry.origins && first.rate != entry.rate;
+        let key = |origin| (entry.jurisdiction, entry.since, entry.until, origin);
+        let rival = entry.origins.iter().map(|origin| *seen.entry(key(origin)).or_insert(entry)).find(differs);
+        if let Some(first) = rival {
+            let pair = format!("+{} has an origin that is also on line {}", entry.prefix, first.line);
+            errors.add_message(entry.line, &pair, "with another price");
+        }
+    }
+}
+
 /// The row that applies at a time: the most suitable origin, then the latest start, the earliest end, the top price.
-fn in_force(rows: &[Entry], at: ClusterTime) -> Option<&Entry> {
+fn in_force<'e, 'a>(rows: &'e [Entry<'a>], at: ClusterTime) -> Option<&'e Entry<'a>> {
     let valid = rows.iter().filter(|entry| entry.since <= at && at < entry.until);
     valid.max_by_key(|entry| {
         let cost = entry.rate.as_ref().filter(|_| rows.len() > 1).map(Rate::typical_cost);
@@ -101,20 +136,30 @@ fn in_force(rows: &[Entry], at: ClusterTime) -> Option<&Entry> {
     })
 }
 
-fn rate_at(rows: &[Entry], at: ClusterTime, previous: &Rates) -> Option<Rate> {
+fn rate_at(rows: &[Entry<'_>], at: ClusterTime, previous: &Rates) -> Option<Rate> {
     let first = rows.first()?;
-    let prefix = format!("+{}", first.prefix);
     if first.since <= at {
-        return Some(Rate { prefix, ..in_force(rows, at)?.rate.clone()? });
+        let entry = in_force(rows, at)?;
+        return Some(entry.completed(entry.rate.clone()?));
     }
     match first.rate.clone().zip(first.old_price) {
-        Some((rate, per_minute)) => Some(Rate { prefix, per_minute, ..rate }),
-        None => previous.rate(&prefix).filter(|rate| rate.prefix == prefix),
+        Some((rate, per_minute)) => Some(first.completed(Rate { per_minute, barred: false, ..rate })),
+        None => previous_rate(first, previous),
     }
 }
 
+/// The rate with which the deck prices an entry's calls under the same prefix, before the entry starts.
+fn previous_rate(entry: &Entry<'_>, previous: &Rates) -> Option<Rate> {
+    let prefix = format!("+{}", entry.prefix);
+    let mut rates = previous.rates_for(&prefix);
+    rates.retain(|rate| rate.prefix == prefix);
+    let is_same = |rate: &&Rate| rate.jurisdiction == entry.jurisdiction && *rate.origins == *entry.origins;
+    let rate = rates.iter().find(is_same).or_else(|| rates.iter().find(|rate| !rate.has_conditions()))?;
+    Some(Rate { origins: entry.origins.to_vec(), jurisdiction: entry.jurisdiction, ..rate.clone() })
+}
+
 /// The times at which the rates may change. If all rows start later, the deck stays as it is until the first one does.
-fn dates(entries: &[Entry], since: ClusterTime) -> BTreeSet<ClusterTime> {
+fn dates(entries: &[Entry<'_>], since: ClusterTime) -> BTreeSet<ClusterTime> {
     // Sheets write "no end" as a date such as 9999-12-31.
     let horizon = since.plus_ms(50 * 365 * 24 * 3_600_000);
     let ends = entries.iter().map(|entry| entry.until).filter(|until| *until < horizon);
@@ -128,7 +173,7 @@ fn dates(entries: &[Entry], since: ClusterTime) -> BTreeSet<ClusterTime> {
 
 /// The versions in order. Empty if no row has a price at any time.
 pub(super) fn build(
-    entries: &[Entry],
+    entries: &[Entry<'_>],
     target: Target<'_>,
     notes: &mut RowNotes,
 ) -> Result<Vec<Version>, String> {
@@ -139,9 +184,9 @@ pub(super) fn build(
             dates.len()
         ));
     }
-    by_prefix(entries).for_each(|rows| note_omissions(rows, target.since, notes));
+    by_key(entries).for_each(|rows| note_omissions(rows, target.since, notes));
     let version = |since: ClusterTime| {
-        let rates = by_prefix(entries).filter_map(|rows| rate_at(rows, since, target.previous)).collect();
+        let rates = by_key(entries).filter_map(|rows| rate_at(rows, since, target.previous)).collect();
         Version { since, rates }
     };
     let mut versions: Vec<Version> = dates.into_iter().map(version).collect();
@@ -149,21 +194,22 @@ pub(super) fn build(
     Ok(if versions.iter().all(|version| version.rates.is_empty()) { Vec::new() } else { versions })
 }
 
-fn note_omissions(rows: &[Entry], now: ClusterTime, notes: &mut RowNotes) {
+fn note_omissions(rows: &[Entry<'_>], now: ClusterTime, notes: &mut RowNotes) {
     let current = in_force(rows, now);
     for entry in rows {
         let is_current = current.is_some_and(|current| std::ptr::eq(current, entry));
         let note = match entry.origin {
             _ if entry.until <= now => "rows that have ended are left out",
             _ if entry.rate.is_none() => {
-                "blocked, deleted and unpriced rows give no price, so a shorter prefix applies if there is one"
+                "deleted and unpriced rows give no price, so a shorter prefix applies if there is one"
             }
+            _ if is_current && entry.rate.as_ref().is_some_and(|rate| rate.barred) => "blocked rows bar their prefixes",
             _ if entry.since > now => "rows take effect at their later dates",
             Origin::Unknown if is_current => {
                 "prices for certain callers apply to all, because no row is for all"
             }
             _ if is_current => continue,
-            Origin::Unknown => "rows for certain callers are left out (name yours with --map callers=PREFIX)",
+            Origin::Unknown => "rows for a group of callers are left out (define it, as in --map group=\"Zone 1: 33 49\")",
             _ => "rows that another row repeats or replaces are left out",
         };
         notes.add(note, || entry.describe());

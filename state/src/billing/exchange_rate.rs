@@ -11,8 +11,8 @@ use crate::bounds::EXCHANGE_RATES_MAX;
 use crate::config::{Common, Resource, ValidationError};
 use crate::ids::TenantId;
 
-/// The rate between two currencies. Traffic reports use it for the margin, in both directions. It never changes what a
-/// tenant is charged.
+/// The rate between two currencies. LCR and the margin in traffic reports use it, in both directions. It never changes
+/// what a call costs a tenant.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ExchangeRate {

@@ -7,11 +7,12 @@ use tandem_callflow::step::Schedule;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::billing::money::{Increments, Money, Tariff};
+use crate::billing::money::Money;
+use crate::billing::origin::CallOrigin;
+use crate::billing::rate::Rate;
 use crate::bounds::{RATE_DECKS_MAX, RATES_MAX, excerpt};
 use crate::config::{Kind, Reference, Resource, ResourceEnv, ValidationError, check_e164, check_name};
 use crate::ids::TenantId;
-use crate::numbers::class::NumberClass;
 use crate::tables::State;
 
 /// Call prices by the prefix of the called number. The rate with the longest matching prefix applies.
@@ -102,61 +103,6 @@ impl Markup {
 /// 100 percent, in the millionths of [`Money`].
 const HUNDRED: i128 = 100_000_000;
 
-/// The prices for one prefix in a rate deck.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Rate {
-    /// Prefix. The start of the E.164 numbers that the rate applies to. Example: `"+4420"`.
-    #[n(1)]
-    pub prefix: String,
-    /// Price per minute. The price of 60 billed seconds, with up to six decimal places. Example: `"0.012"`.
-    #[n(2)]
-    #[schema(value_type = String)]
-    pub per_minute: Money,
-    /// Connection fee. Charged once for an answered call. If omitted, there is none. Example: `"0.10"`.
-    #[n(3)]
-    #[serde(default)]
-    #[schema(value_type = String)]
-    pub connect: Money,
-    /// Billing increments. The first and the subsequent increment, each 1 to 3600 seconds: `60/1` bills at least 60
-    /// seconds, and then each second. If omitted, `1/1` applies. Example: `"60/1"`.
-    #[n(4)]
-    #[serde(default)]
-    #[schema(value_type = String)]
-    pub increments: Increments,
-    /// Minimum charge. The least that an answered call costs. If omitted, there is no minimum. Example: `"0.05"`.
-    #[n(5)]
-    #[serde(default)]
-    #[schema(value_type = String)]
-    pub minimum: Money,
-    /// Number class. The class of these numbers. If omitted, Tandem recognises premium-rate, satellite and similar
-    /// numbers from built-in tables, and classifies the rest by country.
-    #[n(6)]
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub class: Option<NumberClass>,
-    /// Off-peak price. The price per minute outside the deck's `peak` hours. If omitted, `per_minute` applies. Example:
-    /// `"0.006"`.
-    #[n(7)]
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<String>)]
-    pub off_peak: Option<Money>,
-}
-
-impl Rate {
-    /// The tariff at the peak price.
-    pub fn tariff(&self) -> Tariff {
-        let Rate { per_minute, connect, increments, minimum, .. } = *self;
-        Tariff { per_minute, connect, increments, minimum }
-    }
-
-    /// Whether any price is negative, which is invalid.
-    pub fn has_negative_price(&self) -> bool {
-        let Rate { per_minute, connect, minimum, off_peak, .. } = self;
-        let amounts = [per_minute, connect, minimum].into_iter().chain(off_peak);
-        amounts.into_iter().any(|amount| *amount < Money(0))
-    }
-}
-
 impl Resource for RateDeck {
     const NOUN: &'static str = "rate deck";
     const KEY: &'static str = "name";
@@ -191,6 +137,7 @@ impl Resource for RateDeck {
                     reason!(OutOfRange, "have a price below zero for {}", rate.prefix),
                 ));
             }
+            rate.check_conditions()?;
         }
         if self.peak.as_ref().is_some_and(|peak| peak.open.is_empty()) {
             return Err(ValidationError::new(
@@ -211,9 +158,14 @@ impl Resource for RateDeck {
         }
         crate::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
-            [one, other] if one.prefix >= other.prefix => Some(&other.prefix),
+            [one, other] if one.prefix > other.prefix => Some(&other.prefix),
+            [one, other] if one.prefix == other.prefix && !(one.has_conditions() || other.has_conditions()) => {
+                Some(&other.prefix)
+            }
             _ => None,
         });
+        let mut by_prefix = self.rates.chunk_by(|one, other| one.prefix == other.prefix);
+        let twice = twice.or_else(|| Some(&by_prefix.find(|rates| Rate::are_ambiguous(rates))?.first()?.prefix));
         twice.map_or(Ok(()), |prefix| {
             Err(ValidationError::new("rates", reason!(Duplicate, "have {prefix} twice")))
         })
@@ -273,6 +225,10 @@ impl Resource for RateDeck {
         _edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         self.rates.sort_by(|one, other| one.prefix.cmp(&other.prefix));
+        for rate in &mut self.rates {
+            rate.origins.sort();
+            rate.origins.dedup();
+        }
         let import_map = self.import_map.take().or_else(|| former?.import_map.clone());
         self.import_map = import_map.filter(|pairs| !pairs.is_empty());
         self.sms = self.sms.take().or_else(|| former?.sms.clone()).filter(|rates| !rates.is_empty());
@@ -282,13 +238,20 @@ impl Resource for RateDeck {
 }
 
 impl RateDeck {
-    /// The rate with the longest prefix that matches the number.
+    /// The rate for a call without a caller ID.
     pub fn rate(&self, number: &str) -> Option<&Rate> {
+        self.rate_from(number, CallOrigin::default())
+    }
+
+    /// Of the rates that apply to a call, the one with the longest prefix, and then with the closest conditions.
+    pub fn rate_from(&self, number: &str, origin: CallOrigin<'_>) -> Option<&Rate> {
         let lengths = (1..=number.len()).rev();
         let mut prefixes = lengths.filter_map(|length| number.get(..length));
         prefixes.find_map(|prefix| {
-            let found = self.rates.binary_search_by(|rate| rate.prefix.as_str().cmp(prefix));
-            self.rates.get(found.ok()?)
+            let first = self.rates.partition_point(|rate| rate.prefix.as_str() < prefix);
+            let rates = self.rates.iter().skip(first).take_while(|rate| rate.prefix == prefix);
+            let fitting = rates.filter_map(|rate| Some((origin.fit(&rate.origins, rate.jurisdiction)?, rate)));
+            fitting.max_by_key(|(fit, _)| *fit).map(|(_, rate)| rate)
         })
     }
 }
@@ -398,5 +361,18 @@ mod tests {
         for odd in [r#"{"prefix":"+44"}"#, r#"{"prefix":"+44","per_minut":"1"}"#] {
             assert!(serde_json::from_str::<Rate>(odd).is_err(), "{odd}: calls would be free");
         }
+    }
+
+    #[test]
+    fn rates_share_a_prefix_only_if_no_call_fits_two_equally_well() {
+        let check = |conditions: [&str; 2]| {
+            let rate = |more: &str| serde_json::from_str(&format!(r#"{{"prefix":"+1",{more}}}"#)).unwrap();
+            RateDeck { rates: conditions.map(rate).to_vec(), ..deck(&[]) }.check().is_ok()
+        };
+        let french = r#""per_minute":"1","origins":["+33"]"#;
+        assert!(check([french, r#""barred":true"#]));
+        assert!(check([french, r#""per_minute":"2","origins":["+33"],"jurisdiction":"indeterminate""#]));
+        assert!(!check([french, r#""per_minute":"2","origins":["+32","+33"]"#]));
+        assert!(!check([french, r#""per_minute":"2","origins":["49"]"#]));
     }
 }

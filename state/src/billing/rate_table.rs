@@ -32,6 +32,13 @@ pub struct RateTable {
     #[n(5)]
     #[schema(value_type = String)]
     pub file: FileHash,
+    /// Backdated until. Set if `since` was in the past at the import. The carrier costs of the calls from `since` until
+    /// this time are computed from this version when they are read. Example: `1799366400000`.
+    #[n(83, since = 5)]
+    #[calendar_date]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u64>)]
+    pub backdated_until: Option<ClusterTime>,
 }
 
 impl RateTable {

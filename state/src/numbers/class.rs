@@ -1,7 +1,7 @@
 //! Number classes for call barring. The class of a destination comes from the rate deck, from the built-in prefix
 //! tables, or else from its country.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::LazyLock;
 
@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::Rate;
+use crate::config::{AccountSettings, Rate};
 use crate::numbers::calling_code::calling_code;
 
 /// The class of a PSTN number. A tenant can call only the classes that its account allows; by default these are
@@ -20,7 +20,7 @@ use crate::numbers::calling_code::calling_code;
 /// - `mobile`: a number whose rate has this class in the rate deck.
 /// - `premium`: premium-rate and personal numbers, pagers and directory enquiries.
 /// - `satellite`: satellite phones.
-/// - `high_risk`: countries that are common toll-fraud destinations.
+/// - `high_risk`: countries that are common toll-fraud destinations; with `strict_classes`, also the Caribbean ones.
 /// - `inbound`: one of the tenant's own DIDs whose inbound calls it pays for, such as a toll-free number.
 /// - `stream`: no number, but the minutes of an audio stream to a voice agent or a listener.
 #[derive(
@@ -61,6 +61,16 @@ impl NumberClass {
 
     /// Classifies an E.164 number, given the caller's rate for it and the calling code of the caller's country.
     pub fn of(number: &str, rate: Option<&Rate>, home: &str) -> NumberClass {
+        NumberClass::for_account(None, number, rate, home)
+    }
+
+    /// Like [`NumberClass::of`], with the further rules of an account that has `strict_classes`.
+    pub fn for_account(
+        account: Option<&AccountSettings>,
+        number: &str,
+        rate: Option<&Rate>,
+        home: &str,
+    ) -> NumberClass {
         let from_deck = rate.and_then(|rate| Some((rate.prefix.len(), rate.class?)));
         // Some callers dial the national zero after the calling code, and some carriers strip it.
         let without_zero = without_zero(number);
@@ -70,8 +80,11 @@ impl NumberClass {
             .filter(|(_, class)| !NumberClass::ALLOWED_BY_DEFAULT.contains(class));
         let listed = premium_rate.or_else(|| listed(number)).map(|(prefix, class)| (prefix.len(), class));
         let listed = directory_enquiries(without_zero.as_deref().unwrap_or(number)).or(listed);
+        let strict = account
+            .filter(|account| account.strict_classes == Some(true))
+            .and_then(|_| strictly_listed(without_zero.as_deref().unwrap_or(number), home));
         // Of two prefixes of equal length the last wins, which is the rate's.
-        let known = listed.into_iter().chain(from_deck).max_by_key(|(length, _)| *length);
+        let known = listed.into_iter().chain(strict).chain(from_deck).max_by_key(|(length, _)| *length);
         let is_domestic = || !home.is_empty() && number.trim_start_matches('+').starts_with(home);
         match known {
             Some((_, class)) => class,
@@ -109,6 +122,20 @@ static LISTED: LazyLock<BTreeMap<&'static str, NumberClass>> = LazyLock::new(|| 
 fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
     let mut prefixes = (2..=number.len()).rev().filter_map(|length| number.get(..length));
     prefixes.find_map(|prefix| LISTED.get_key_value(prefix)).map(|(prefix, class)| (*prefix, *class))
+}
+
+static STRICT: LazyLock<BTreeSet<&'static str>> =
+    LazyLock::new(|| include_str!("../../data/strict.txt").lines().filter(|line| line.starts_with('+')).collect());
+
+/// The class that `strict_classes` gives a number, and the length of the prefix that decides it. A tenant's own
+/// country is no risk.
+fn strictly_listed(number: &str, home: &str) -> Option<(usize, NumberClass)> {
+    // French short numbers have four digits, 3BPQ or 10XY. Only 30PQ and 31PQ are free.
+    if matches!(number.strip_prefix("+33").map(str::as_bytes), Some([b'3', b'2'..=b'9', _, _] | [b'1', b'0', _, _])) {
+        return Some((number.len(), NumberClass::Premium));
+    }
+    let code = country(number);
+    (STRICT.contains(code) && code.strip_prefix('+') != Some(home)).then_some((code.len(), NumberClass::HighRisk))
 }
 
 /// Recognises European directory enquiries: 118 and up to three digits. Only the length distinguishes them from numbers
@@ -195,5 +222,39 @@ mod tests {
     fn a_number_is_in_one_country() {
         let of = ["+4420", "+12125550123", "+18765550123", "+35312345", "+79161234567", "+3"].map(country);
         assert_eq!(of, ["+44", "+1", "+1876", "+353", "+7", "+3"]);
+    }
+
+    #[test]
+    fn strict_classes_add_the_caribbean_and_french_short_numbers() {
+        use NumberClass::*;
+        let strict = AccountSettings { strict_classes: Some(true), ..AccountSettings::default() };
+        for (number, home, classes) in [
+            ("+18765550123", "1", [International, HighRisk]),
+            ("+17875550123", "1", [Domestic, Domestic]),
+            ("+50934101234", "44", [International, HighRisk]),
+            ("+50934101234", "509", [Domestic, Domestic]),
+            ("+333200", "33", [Domestic, Premium]),
+            ("+333000", "33", [Domestic, Domestic]),
+            ("+33320012345", "33", [Domestic, Domestic]),
+        ] {
+            let found = [None, Some(&strict)].map(|account| NumberClass::for_account(account, number, None, home));
+            assert_eq!(found, classes, "{number}");
+        }
+        assert!(STRICT.iter().all(|code| country(&format!("{code}5550123")) == *code));
+    }
+
+    #[test]
+    fn only_accounts_that_are_opened_under_version_5_have_strict_classes() {
+        use crate::config::{ConfigChange, Tenant};
+        use crate::fixture::{configure, propose, run, tenant, with_account};
+        let mut state = with_account("1");
+        state.apply_version = 5;
+        let account = state.tenant_by_name("acme").unwrap().1.account.clone();
+        let put = |name: &str| ConfigChange::tenant(Tenant { account: account.clone(), ..tenant(name) });
+        for seq in [70, 71] {
+            run(&mut state, propose(1, seq, configure(vec![put("acme"), put("fresh")]))).outcomes[0].clone().unwrap();
+            let of = |name: &str| state.tenant_by_name(name).unwrap().1.account.as_ref().unwrap().strict_classes;
+            assert_eq!([of("acme"), of("fresh")], [None, Some(true)]);
+        }
     }
 }

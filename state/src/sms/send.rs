@@ -141,8 +141,8 @@ fn check_sms_destination(
     let Some(terms) = config.account.as_deref() else { return Ok(()) };
     let rate =
         common.find::<RateDeck>(TenantId::PROVIDER, &terms.rate_deck).and_then(|deck| deck.rate(&sms.remote));
-    let class =
-        NumberClass::of(&sms.remote, rate, config.dial_rules.as_ref().map_or("", |rules| &rules.country));
+    let home = config.dial_rules.as_ref().map_or("", |rules| &rules.country);
+    let class = NumberClass::for_account(Some(terms), &sms.remote, rate, home);
     if !terms.allow.contains(&class) {
         return Err(invalid(
             "to",

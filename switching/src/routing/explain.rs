@@ -3,7 +3,9 @@
 
 use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
+use tandem_state::billing::origin::CallOrigin;
 use tandem_state::commerce::Standing;
+use tandem_state::config::{Rate, Tenant, Trunk};
 use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
@@ -12,6 +14,7 @@ use crate::call::ResolveRequest;
 use crate::context::NodeContext;
 use crate::refusal;
 use crate::routing::caller_id::Caller;
+use crate::routing::rating::RatedCall;
 use crate::routing::trunks::{self, SkipReason, TrunkCandidate};
 use crate::routing::{self, Route, feature_codes, rating};
 
@@ -261,6 +264,17 @@ fn explain_indirect_target(
     }
 }
 
+/// A call from an extension, with its caller ID.
+fn rated_call<'a>(ctx: &NodeContext<'a>, tenant: TenantId, from: &str, to: &'a str) -> RatedCall<'a> {
+    RatedCall { from: tandem_state::numbers::caller_id::presented(ctx.view, tenant, from).unwrap_or_default(), to }
+}
+
+/// A rate's prefix, with its name and conditions.
+fn describe(rate: &Rate) -> String {
+    let parts = [format!("prefix {}", rate.prefix), rate.name.clone(), rate.conditions()];
+    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ")
+}
+
 fn explain_rating(
     ctx: &NodeContext<'_>,
     steps: &mut Vec<(&'static str, String)>,
@@ -268,7 +282,11 @@ fn explain_rating(
     from: &str,
     number: &str,
 ) {
-    if !rating::may_call(ctx, tenant, from, number) {
+    let call = rated_call(ctx, tenant, from, number);
+    if number.starts_with("+1") {
+        steps.push(("jurisdiction", CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string()));
+    }
+    if !rating::may_call(ctx, tenant, from, call) {
         steps
             .push(("extension", format!("the `allow` setting of {from} does not include this number class")));
     }
@@ -280,7 +298,7 @@ fn explain_rating(
         let why = block.why.as_text();
         steps.push(("block", format!("outbound calls from {from} are blocked for suspected fraud: {why}")));
     }
-    let price = rating::current_price(ctx, config, &terms.rate_deck, number).ok().flatten();
+    let price = rating::current_price(ctx, config, &terms.rate_deck, call).ok().flatten();
     let class = rating::class(config, price.as_ref(), number);
     let allowed = match terms.allow.contains(&class) {
         true if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) => {
@@ -293,17 +311,20 @@ fn explain_rating(
     steps.push((
         "price",
         match price {
+            Some(price) if price.rate.barred => {
+                format!("rate deck {} bars this number ({})", terms.rate_deck, describe(&price.rate))
+            }
             Some(price) => {
                 let rate = &price.rate;
                 format!(
-                    "{} {} per minute, connection fee {}, minimum charge {}, increments {} (rate deck {}, prefix {})",
+                    "{} {} per minute, connection fee {}, minimum charge {}, increments {} (rate deck {}, {})",
                     price.currency,
                     rate.per_minute,
                     rate.connect,
                     rate.minimum,
                     rate.increments,
                     terms.rate_deck,
-                    rate.prefix
+                    describe(rate)
                 )
             }
             None => format!("rate deck {} has no rate for this number", terms.rate_deck),
@@ -341,18 +362,21 @@ fn explain_trunks(
         let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
         return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
     }
-    let charge = rating::charge(ctx, tenant, from, number).ok().flatten();
-    let mut offers = trunks::candidates(ctx, tenant, number, charge.as_ref());
+    let call = rated_call(ctx, tenant, from, number);
+    let charge = rating::charge(ctx, tenant, from, call).ok().flatten();
+    let presented = Party { number: call.from.to_owned(), name: String::new() };
+    let caller = Caller { own: Some(&presented), ..Caller::default() };
+    let Some(config) = ctx.view.tenant(tenant) else { return };
+    let mut offers = trunks::candidates(ctx, tenant, number, caller, charge.as_ref());
     offers.sort_by_key(|offer| trunks::unavailable_reason(ctx, offer.trunk).is_some());
     for TrunkCandidate { trunk, cost, skip_reason, .. } in offers {
-        let cost = cost.map_or_else(
-            || "has no known cost".to_owned(),
-            |(currency, Money(micros))| format!("costs {currency} {} for three minutes", Money(micros)),
-        );
+        let cost =
+            cost.map_or_else(|| "has no known cost".to_owned(), |cost| explain_cost(ctx, config, trunk, call, cost));
         let demotion = ctx.view.trunks.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
         let why = match skip_reason {
             Some(SkipReason::Full) => "; skipped: all channels are in use",
             Some(SkipReason::Closed) => "; skipped: outside its opening hours",
+            Some(SkipReason::Barred) => "; skipped: its rate deck bars this number",
             Some(SkipReason::NoPrice) => "; skipped: its rate deck has no rate for this number",
             Some(SkipReason::BelowCost) => {
                 "; skipped: it costs more than the tenant pays for a call of 1, 3 or 60 minutes"
@@ -371,4 +395,23 @@ fn explain_trunks(
         };
         steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));
     }
+}
+
+/// A carrier's cost, also in the tenant's currency, and the rate if it depends on the caller.
+fn explain_cost(
+    ctx: &NodeContext<'_>,
+    tenant: &Tenant,
+    trunk: &Trunk,
+    call: RatedCall<'_>,
+    (currency, cost): (&str, Money),
+) -> String {
+    let own = tenant.currency.as_str();
+    let converted = match ctx.view.convert(cost, currency, own) {
+        _ if currency == own => String::new(),
+        Some(converted) => format!(" ({own} {converted})"),
+        None => format!(" (no exchange rate to {own})"),
+    };
+    let price = rating::current_price(ctx, tenant, &trunk.rate_deck, call).ok().flatten();
+    let rate = price.filter(|price| price.rate.has_conditions()).map(|price| format!(" ({})", describe(&price.rate)));
+    format!("costs {currency} {cost} for three minutes{converted}{}", rate.unwrap_or_default())
 }

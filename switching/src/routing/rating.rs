@@ -1,21 +1,50 @@
 //! Rating: looks up prices in rate decks and computes a call's first credit reservation. Covers outbound and inbound
 //! charges for tenants and resellers, and carrier costs.
 
+mod carrier;
+
+pub use carrier::correct_carrier_cost;
+pub(crate) use carrier::{FORWARDED_ORIGIN_MAX, carrier_rate, inbound_carrier_rate};
+
 use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use tandem_callflow::step::Schedule;
 use tandem_state::billing::money::{Money, Tariff};
+use tandem_state::billing::origin::CallOrigin;
 use tandem_state::billing::rates::Rates;
-use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant, Trunk};
+use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
 use tandem_state::{
-    CarrierRate, Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S,
+    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S,
     ResellerCharge, TenantId, WHOLE_TENANT,
 };
 
 use crate::context::NodeContext;
 use crate::refusal;
+
+/// The numbers that select a call's rate, in E.164 form.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct RatedCall<'a> {
+    /// The caller ID; empty if the call has none.
+    pub(crate) from: &'a str,
+    pub(crate) to: &'a str,
+}
+
+/// The times that decide a price.
+#[derive(Debug, Clone, Copy)]
+struct PricedAt {
+    /// The start of the call, for peak hours.
+    begins: ClusterTime,
+    /// The rate deck's version is the one in effect at this time.
+    version: ClusterTime,
+}
+
+impl PricedAt {
+    fn current_rates(ctx: &NodeContext<'_>, begins: ClusterTime) -> PricedAt {
+        PricedAt { begins, version: ctx.now.cluster }
+    }
+}
 
 /// The rate that applies at the start of a call. The default is free of charge.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -49,13 +78,13 @@ impl Price {
 /// The rates of an imported rate deck file, loaded into a node's memory.
 pub type LoadedRates = Arc<Rates>;
 
-/// The charge for an outbound call, with its first reservation interval; `None` if the tenant has no account. `number`
-/// is in E.164 form and is not an emergency number.
+/// The charge for an outbound call, with its first reservation interval; `None` if the tenant has no account. The
+/// called number is not an emergency number.
 pub(crate) fn charge(
     ctx: &NodeContext<'_>,
     tenant: TenantId,
     caller: &str,
-    number: &str,
+    call: RatedCall<'_>,
 ) -> Result<Option<Charge>, Cause> {
     let Some((config, terms)) = ctx.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
     else {
@@ -64,13 +93,13 @@ pub(crate) fn charge(
     if ctx.view.billing.fraud_block(tenant, caller).is_some() {
         return Err(Cause::ExtensionBlocked);
     }
-    let (price, class) = allowed_price(ctx, config, terms, number)?;
-    if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) {
+    let (price, class) = allowed_price(ctx, config, terms, call)?;
+    if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, call.to) {
         return Err(Cause::ClassNotAllowed);
     }
     let wholesale = |by| {
         let terms = terms_of(ctx, by).ok_or(Cause::NoRate)?;
-        let (price, class) = allowed_price(ctx, config, terms, number)?;
+        let (price, class) = allowed_price(ctx, config, terms, call)?;
         Ok(resold(ctx, by, price, class))
     };
     let resold = ctx.view.reseller(tenant).map(wholesale).transpose()?;
@@ -88,10 +117,10 @@ pub(crate) fn charge(
 pub(crate) fn inbound(
     ctx: &NodeContext<'_>,
     tenant: TenantId,
-    number: &str,
+    call: RatedCall<'_>,
 ) -> Result<Option<Charge>, Cause> {
     let Some(config) = ctx.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
-    let price = |payer: TenantId| inbound_price(ctx, config, payer, number, ctx.now.cluster);
+    let price = |payer: TenantId| inbound_price(ctx, config, payer, call, ctx.now.cluster);
     let reseller = ctx.view.reseller(tenant);
     let (own, wholesale) = (price(tenant)?, reseller.map_or(Ok(None), price)?);
     if own.is_none() && wholesale.is_none() {
@@ -118,11 +147,15 @@ fn inbound_price(
     ctx: &NodeContext<'_>,
     tenant: &Tenant,
     payer: TenantId,
-    number: &str,
+    call: RatedCall<'_>,
     begins: ClusterTime,
 ) -> Result<Option<Price>, Cause> {
     let deck = terms_of(ctx, payer).and_then(|terms| terms.inbound_rate_deck.as_deref());
-    deck.map_or(Ok(None), |deck| price_at(ctx, tenant, deck, number, begins))
+    let at = PricedAt::current_rates(ctx, begins);
+    match deck.map_or(Ok(None), |deck| price_at(ctx, tenant, deck, call, at))? {
+        Some(price) if price.rate.barred => Err(Cause::NoRate),
+        price => Ok(price),
+    }
 }
 
 fn terms_of<'a>(ctx: &NodeContext<'a>, payer: TenantId) -> Option<&'a AccountSettings> {
@@ -134,14 +167,14 @@ fn allowed_price(
     ctx: &NodeContext<'_>,
     tenant: &Tenant,
     terms: &AccountSettings,
-    number: &str,
+    call: RatedCall<'_>,
 ) -> Result<(Price, NumberClass), Cause> {
-    let price = current_price(ctx, tenant, &terms.rate_deck, number)?;
-    let class = class(tenant, price.as_ref(), number);
+    let price = current_price(ctx, tenant, &terms.rate_deck, call)?;
+    let class = NumberClass::for_account(Some(terms), call.to, price.as_ref().map(|price| &price.rate), home(tenant));
     if !terms.allow.contains(&class) {
         return Err(Cause::ClassNotAllowed);
     }
-    Ok((price.ok_or(Cause::NoRate)?, class))
+    Ok((price.filter(|price| !price.rate.barred).ok_or(Cause::NoRate)?, class))
 }
 
 /// The charge for as much of the first reservation interval as free minutes and each payer's funds cover.
@@ -183,18 +216,22 @@ fn resold(ctx: &NodeContext<'_>, reseller: TenantId, price: Price, class: Number
 }
 
 /// Whether the extension's `allow` list permits this external number. The account's own list is checked separately.
-pub(crate) fn may_call(ctx: &NodeContext<'_>, tenant: TenantId, caller: &str, number: &str) -> bool {
+pub(crate) fn may_call(ctx: &NodeContext<'_>, tenant: TenantId, caller: &str, call: RatedCall<'_>) -> bool {
     let allow = ctx.view.extension(tenant, caller).and_then(|extension| extension.allow.as_ref());
     let Some((allow, config)) = allow.zip(ctx.view.tenant(tenant)) else { return true };
     let deck = config.account.as_deref().map(|terms| terms.rate_deck.as_str());
-    let price = deck.and_then(|deck| current_price(ctx, config, deck, number).ok()?);
-    allow.contains(&class(config, price.as_ref(), number))
+    let price = deck.and_then(|deck| current_price(ctx, config, deck, call).ok()?);
+    allow.contains(&class(config, price.as_ref(), call.to))
 }
 
 /// The number's class, from its rate and the tenant's country.
 pub(crate) fn class(tenant: &Tenant, price: Option<&Price>, number: &str) -> NumberClass {
-    let home = tenant.dial_rules.as_ref().map_or("", |rules| rules.country.as_str());
-    NumberClass::of(number, price.map(|price| &price.rate), home)
+    NumberClass::for_account(tenant.account.as_deref(), number, price.map(|price| &price.rate), home(tenant))
+}
+
+/// The calling code of the tenant's country.
+fn home(tenant: &Tenant) -> &str {
+    tenant.dial_rules.as_ref().map_or("", |rules| rules.country.as_str())
 }
 
 /// A number's current price in a rate deck, in the tenant's time zone. Fails if this node has not loaded the deck's
@@ -203,24 +240,16 @@ pub(crate) fn current_price(
     ctx: &NodeContext<'_>,
     tenant: &Tenant,
     deck: &str,
-    number: &str,
+    call: RatedCall<'_>,
 ) -> Result<Option<Price>, Cause> {
-    price_at(ctx, tenant, deck, number, ctx.now.cluster)
+    price_at(ctx, tenant, deck, call, PricedAt::current_rates(ctx, ctx.now.cluster))
 }
 
-/// The carrier's rate for a number; `None` if the trunk has no rate deck, or the deck has no such rate.
-pub(crate) fn carrier_rate(
-    ctx: &NodeContext<'_>,
-    tenant: TenantId,
-    trunk: &Trunk,
-    number: &str,
-) -> Option<CarrierRate> {
-    let deck = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &trunk.rate_deck)?;
-    let price = current_price(ctx, ctx.view.tenant(tenant)?, &deck.name, number).ok()??;
-    Some(CarrierRate {
-        currency: deck.currency.clone(),
-        charge: price.charged(NumberClass::International, 0),
-    })
+/// The call of a CDR, with the tenant's caller ID. A CDR of an earlier release has none, and gets the present one.
+fn rated_call<'a>(ctx: &NodeContext<'a>, cdr: &'a Cdr) -> RatedCall<'a> {
+    let stored = cdr.last_carrier().map(|carrier| carrier.caller_id.as_str()).filter(|id| !id.is_empty());
+    let present = || tandem_state::numbers::caller_id::presented(ctx.view, cdr.tenant, &cdr.from.number);
+    RatedCall { from: stored.or_else(present).unwrap_or_default(), to: &cdr.to.number }
 }
 
 /// Re-rates an answered call with the current rate decks, giving each payer's cost, so that a CDR's charge can be
@@ -234,10 +263,12 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>
         if cdr.is_stream() {
             return Some((payer, Charge { free_s, ..ctx.view.stream_rate(payer) }.price(answer, seconds)?));
         }
-        let number = &cdr.to.number;
-        let price = match charge.is_inbound() {
-            true => inbound_price(ctx, config, payer, number, answer).ok()?.unwrap_or_default(),
-            false => price_at(ctx, config, &terms_of(ctx, payer)?.rate_deck, number, answer).ok()??,
+        let price = if charge.is_inbound() {
+            let call = RatedCall { from: &cdr.from.number, to: &cdr.to.number };
+            inbound_price(ctx, config, payer, call, answer).ok()?.unwrap_or_default()
+        } else {
+            let (deck, at) = (&terms_of(ctx, payer)?.rate_deck, PricedAt::current_rates(ctx, answer));
+            price_at(ctx, config, deck, rated_call(ctx, cdr), at).ok()?.filter(|price| !price.rate.barred)?
         };
         let (tariff, price_changes) = (price.rate.tariff(), price.price_changes);
         let charge =
@@ -247,18 +278,18 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>
     levels.map(cost).collect()
 }
 
-/// Like [`current_price`], for a call that starts at `begins`.
+/// Like [`current_price`], at other times.
 fn price_at(
     ctx: &NodeContext<'_>,
     tenant: &Tenant,
     deck: &str,
-    number: &str,
-    begins: ClusterTime,
+    call: RatedCall<'_>,
+    PricedAt { begins, version }: PricedAt,
 ) -> Result<Option<Price>, Cause> {
     let Some(config) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, deck) else { return Ok(None) };
-    let own = effective_rate(ctx, config, number)?;
+    let own = effective_rate(ctx, config, call, version)?;
     let sold = match &config.markup {
-        Some(markup) => marked_up(ctx, markup, number)?,
+        Some(markup) => marked_up(ctx, markup, call, version)?,
         None => None,
     };
     // With prefixes of equal length, the deck's own rate wins over the marked-up one.
@@ -283,28 +314,31 @@ fn price_at(
 fn marked_up<'a>(
     ctx: &NodeContext<'a>,
     markup: &Markup,
-    number: &str,
+    call: RatedCall<'_>,
+    version: ClusterTime,
 ) -> Result<Option<(Rate, ClusterTime, &'a RateDeck)>, Cause> {
     let Some(on) = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &markup.on) else { return Ok(None) };
-    Ok(effective_rate(ctx, on, number)?.map(|(rate, since)| (markup.applied(rate), since, on)))
+    Ok(effective_rate(ctx, on, call, version)?.map(|(rate, since)| (markup.applied(rate), since, on)))
 }
 
 /// The rate from the latest import that is in effect and loaded on this node, or else from the deck's inline rates.
 fn effective_rate(
     ctx: &NodeContext<'_>,
     deck: &RateDeck,
-    number: &str,
+    call: RatedCall<'_>,
+    version: ClusterTime,
 ) -> Result<Option<(Rate, ClusterTime)>, Cause> {
-    let mut begun =
-        ctx.view.rate_tables(&deck.name).filter(|table| table.since <= ctx.now.cluster).peekable();
+    let origin = CallOrigin::of(&ctx.view.common, call.from, call.to);
+    let inline = || deck.rate_from(call.to, origin).map(|rate| (rate.clone(), ClusterTime(0)));
+    let mut begun = ctx.view.rate_tables(&deck.name).filter(|table| table.since <= version).peekable();
     if begun.peek().is_none() {
-        return Ok(deck.rate(number).map(|rate| (rate.clone(), ClusterTime(0))));
+        return Ok(inline());
     }
     let loaded = begun.find_map(|table| Some((ctx.local.rate_deck(table.file)?, table.since)));
     match loaded {
-        Some((list, since)) => Ok(list.rate(number).map(|rate| (rate, since))),
+        Some((list, since)) => Ok(list.rate_from(call.to, origin).map(|rate| (rate, since))),
         None if deck.rates.is_empty() => Err(Cause::Internal),
-        None => Ok(deck.rate(number).map(|rate| (rate.clone(), ClusterTime(0)))),
+        None => Ok(inline()),
     }
 }
 

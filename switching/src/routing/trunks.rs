@@ -20,9 +20,10 @@ use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_state::bounds::truncate;
 use tandem_state::commerce::Standing;
 use tandem_state::config::{Login, Network, Proxy, Trunk};
-use tandem_state::{CallDirection, CarrierRate, Cause, Charge, Flow, Party, State, TenantId, Transport};
+use tandem_state::{CallDirection, CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
@@ -32,6 +33,7 @@ use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, FeatureCode};
 use crate::routing::handling::Approach;
 use crate::routing::numbering_plan::NumberingPlan;
+use crate::routing::rating::{FORWARDED_ORIGIN_MAX, RatedCall};
 use crate::routing::teams::TeamsLine;
 use crate::routing::{self, NoRoute, Route, TARGETS_MAX, Target, on_net, rating};
 
@@ -56,6 +58,10 @@ pub struct TrunkLine {
     pub(crate) charge: Option<Charge>,
     /// The carrier's rate for this leg.
     pub(crate) carrier_rate: Option<Box<CarrierRate>>,
+    /// The tenant's caller ID, by which an outbound leg is rated.
+    pub(crate) rated_from: String,
+    /// The first digits of a forwarded caller's number, if the carrier gets that number.
+    pub(crate) forwarded_origin: String,
     /// The allowed codecs; empty allows all.
     pub(crate) codecs: Vec<String>,
     /// Custom headers for the trunk's calls.
@@ -76,6 +82,18 @@ impl TrunkLine {
     /// The caller's location, if the INVITE carries it.
     pub(crate) fn location(&self) -> Option<&routing::emergency::Geolocation> {
         self.emergency.as_ref()?.location.as_deref()
+    }
+
+    /// Notes for the CDR what the call costs at the carrier that has accepted it, and by which origin.
+    pub(crate) fn record_rating(&self, carrier: &mut CarrierResponse) {
+        carrier.rate.clone_from(&self.carrier_rate);
+        carrier.caller_id.clone_from(&self.rated_from);
+        carrier.forwarded_origin.clone_from(&self.forwarded_origin);
+    }
+
+    /// The carrier's rate, if the carrier has brought the call.
+    pub(crate) fn inbound_rate(&self) -> Option<Box<CarrierRate>> {
+        self.carrier_rate.clone().filter(|rate| rate.charge.is_inbound())
     }
 }
 
@@ -151,7 +169,8 @@ fn route_outbound(
     }
     let needs_pin =
         ctx.view.extension(tenant, payer).is_some_and(|own| own.asks_pin) && !caller.is_pin_verified;
-    if needs_pin || !rating::may_call(ctx, tenant, payer, &to.number) {
+    let rated = RatedCall { from: own_number(caller), to: &to.number };
+    if needs_pin || !rating::may_call(ctx, tenant, payer, rated) {
         return Err(NoRoute { to, cause: Cause::ClassNotAllowed });
     }
     // A DID that is hosted here stays on-net: a carrier would only send the call back.
@@ -167,11 +186,11 @@ fn route_outbound(
     if lcr::matching_trunks(ctx, tenant, &to.number).next().is_none() {
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }
-    let charge = match rating::charge(ctx, tenant, payer, &to.number) {
+    let charge = match rating::charge(ctx, tenant, payer, rated) {
         Ok(charge) => charge,
         Err(cause) => return Err(NoRoute { to, cause }),
     };
-    let offers = candidates(ctx, tenant, &to.number, charge.as_ref());
+    let offers = candidates(ctx, tenant, &to.number, caller, charge.as_ref());
     let refused = offers.iter().filter_map(|offer| offer.skip_reason).min();
     let taken: Vec<TrunkCandidate<'_>> =
         offers.into_iter().filter(|offer| offer.skip_reason.is_none()).collect();
@@ -180,7 +199,7 @@ fn route_outbound(
     }
     let hops = taken.iter().flat_map(|offer| {
         let has_channel_limit = offer.trunk.channels.is_some();
-        let rate = rating::carrier_rate(ctx, tenant, offer.trunk, &to.number);
+        let rate = rating::carrier_rate(ctx, tenant, offer.trunk, as_presented(offer.trunk, caller, &to.number));
         let hops =
             targets(ctx, (tenant, offer.trunk), &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })
@@ -191,6 +210,16 @@ fn route_outbound(
     let Some(first) = hops.next() else { return Err(NoRoute { to, cause: Cause::Unreachable }) };
     let target = Target { fallbacks: hops.collect(), ..first };
     Ok(Route { direction: CallDirection::Outbound, to, targets: vec![target], position: None })
+}
+
+fn own_number(caller: Caller<'_>) -> &str {
+    caller.own.map_or("", |own| own.number.as_str())
+}
+
+/// The call as a carrier rates it: by the number that it gets as the caller's.
+pub(super) fn as_presented<'a>(trunk: &Trunk, caller: Caller<'a>, to: &'a str) -> RatedCall<'a> {
+    let forwarded = caller_id::forwarded_caller(trunk, caller).map(|first| first.number.as_str());
+    RatedCall { from: forwarded.unwrap_or(own_number(caller)), to }
 }
 
 /// The minimum number of digits: a country code and two more.
@@ -218,6 +247,7 @@ pub(super) fn targets(
 ) -> Vec<Target> {
     let number = called_number(trunk, &to.number);
     let stir = routing::stir::outbound(ctx, tenant, trunk, &to.number, caller);
+    let forwarded = caller_id::forwarded_caller(trunk, caller).map_or("", |first| first.number.as_str());
     let target = |(proxy, hop): (Proxy<'_>, Hop)| {
         let (host, port) = (domain(trunk, &proxy), proxy.port.filter(|_| trunk.domain.is_empty()));
         let port = port.map(|port| format!(":{port}")).unwrap_or_default();
@@ -226,6 +256,8 @@ pub(super) fn targets(
             called: format!("sip:{number}@{host}"),
             charge: charge.cloned(),
             carrier_rate: carrier_rate.cloned().map(Box::new),
+            rated_from: own_number(caller).to_owned(),
+            forwarded_origin: truncate(forwarded, FORWARDED_ORIGIN_MAX).to_owned(),
             stir: stir.clone(),
             ..trunk_line(trunk)
         });
@@ -374,6 +406,8 @@ impl TrunkLine {
             called: String::new(),
             charge: None,
             carrier_rate: None,
+            rated_from: String::new(),
+            forwarded_origin: String::new(),
             codecs: Vec::new(),
             headers: BTreeMap::new(),
             networks: Vec::new(),

@@ -34,8 +34,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ImportOptions {
-    /// When the rates take effect (RFC 3339). It must not be in the past. If omitted, they are in effect when the
-    /// request returns.
+    /// When the rates take effect (RFC 3339). If omitted, they are in effect when the request returns. A past time
+    /// corrects the carrier costs of the calls since then, in CDRs and reports. It changes no tenant's charges.
     #[param(format = DateTime)]
     since: Option<String>,
     /// Report the price changes without importing.
@@ -50,7 +50,7 @@ pub(crate) struct ImportOptions {
     save_map: bool,
 }
 
-/// Current and past versions that an import keeps. It deletes the older ones.
+/// Current and past versions that an import keeps. It deletes the older ones, unless they are backdated.
 const VERSIONS_KEPT: usize = 12;
 /// Delay before an immediate import takes effect, so that all nodes have loaded it.
 const LOAD_DELAY_MS: u64 = 1_500;
@@ -62,6 +62,11 @@ const CHANGES_SHOWN_MAX: usize = 1_000;
 const IGNORED_COLUMNS_MAX: usize = 20;
 /// The state machine version that stores a deck's `import_map`.
 const IMPORT_MAP_VERSION: u16 = 3;
+/// The state machine version from which all nodes read rates that have names or conditions, or are barred.
+const CONDITIONS_VERSION: u16 = 5;
+
+const BACKDATED: &str = "the rates are backdated: past calls get their carrier costs from them, and tenants' charges \
+    change only if you re-rate the calls";
 
 /// Import rates
 ///
@@ -83,6 +88,10 @@ pub(crate) async fn import(
     let saved = options.save_map.then(|| save_mapping(&session.view, config, &mapping)).transpose()?;
     let mut sheet =
         read_sheet(&api, &session.view, config, (bytes, mapping, options.save_map), since).await?;
+    fit_to_cluster(&session.view, &mut sheet)?;
+    if sheet.first.since < api.cluster.now() && options.since.is_some() {
+        sheet.report.notes.push(BACKDATED.to_owned());
+    }
     sheet.report.notes.extend(scheduled_versions(&session.view, &deck, &sheet));
     let previous = rates_before(&api, &session.view, &deck, sheet.first.since).await?;
     let (view, sheet) = blocking(move || (preview(&sheet, &previous), sheet)).await?;
@@ -90,26 +99,44 @@ pub(crate) async fn import(
         return Ok(session.respond(view));
     }
     let is_immediate = options.since.is_none() && sheet.first.since == since;
-    let (since, mut changes) = store(&api, &deck, sheet, is_immediate).await?;
+    let (tables, loaded) = store(&api, &session.view, &deck, sheet, is_immediate).await?;
+    let since = tables.first().map_or(since, |first| first.since);
+    let is_backdated = tables.iter().any(|table| table.backdated_until.is_some());
+    let is_replaced = |old: &RateTable| tables.iter().any(|table| table.id == old.id);
     let in_force = session.view.rate_tables(&deck).filter(|table| table.since <= api.cluster.now());
-    changes.extend(in_force.skip(VERSIONS_KEPT).map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
+    // The costs of past calls are computed from a backdated version for as long as it exists.
+    let old = in_force.skip(VERSIONS_KEPT).filter(|old| old.backdated_until.is_none() && !is_replaced(old));
+    let mut changes: Vec<ConfigChange> = tables.iter().map(|table| ConfigChange::put("", table.clone())).collect();
+    changes.extend(old.map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
     changes.extend(saved);
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    if is_immediate {
+    if is_immediate || is_backdated {
         // Wait until the version is in effect, so that the next call uses it and a rollback withdraws it.
-        tokio::time::sleep(Duration::from_millis(since.plus_ms(SKEW_MS).since_ms(api.cluster.now()))).await;
+        tokio::time::sleep(Duration::from_millis(loaded.plus_ms(SKEW_MS).since_ms(api.cluster.now()))).await;
     }
     Ok(JsonResponse::ok(done.position, RateImportView { since: rfc3339(since), ..view }))
 }
 
 fn effective_time(since: Option<&str>, now: ClusterTime) -> Result<ClusterTime, Problem> {
-    let why = match since.map(parse_rfc3339) {
-        None => return Ok(now.plus_ms(LOAD_DELAY_MS)),
-        Some(Some(since)) if since >= now => return Ok(since),
-        Some(Some(_)) => "since must not be in the past: earlier calls were already rated",
-        Some(None) => "expected an RFC 3339 time such as 2027-01-01T00:00:00Z",
-    };
-    Err(Problem::bad_parameter("since", why))
+    let bad = || Problem::bad_parameter("since", "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
+    since.map_or(Ok(now.plus_ms(LOAD_DELAY_MS)), |since| parse_rfc3339(since).ok_or_else(bad))
+}
+
+/// During an upgrade, a node of the earlier release must be able to load the files, and price calls as the sheet does.
+fn fit_to_cluster(view: &State, sheet: &mut RateSheet) -> Result<(), Problem> {
+    if view.apply_version >= CONDITIONS_VERSION {
+        return Ok(());
+    }
+    let mut had_names = false;
+    for Version { rates, .. } in std::iter::once(&mut sheet.first).chain(&mut sheet.later) {
+        if rates.restricts_calls() {
+            return Err(Refusal::NotInForce { needs: CONDITIONS_VERSION, current: view.apply_version }.into());
+        }
+        had_names |= rates.remove_names();
+    }
+    let note = "the names of the destinations are left out until all nodes are upgraded";
+    sheet.report.notes.extend(had_names.then(|| note.to_owned()));
+    Ok(())
 }
 
 /// The change that makes a mapping the deck's `import_map`.
@@ -164,30 +191,32 @@ fn scheduled_versions(view: &State, deck: &str, sheet: &RateSheet) -> Vec<String
     scheduled.map(note).collect()
 }
 
-/// Stores the file of each version. Returns when the first one takes effect, and the changes that add them all.
+/// Stores the file of each version. Returns the versions in order, and the time by which all nodes have loaded them.
 async fn store(
     api: &Api,
+    view: &State,
     deck: &str,
     sheet: RateSheet,
     is_immediate: bool,
-) -> Result<(ClusterTime, Vec<ConfigChange>), Problem> {
-    let table = |since, (rows, file)| {
-        ConfigChange::put(
-            "",
-            RateTable { id: RateTable::id_of(deck, since), deck: deck.to_owned(), since, rows, file },
-        )
-    };
+) -> Result<(Vec<RateTable>, ClusterTime), Problem> {
+    let began = api.cluster.now();
     let latest = sheet.later.first().map_or(u64::MAX, |next| next.since.0.saturating_sub(1));
-    let mut changes = Vec::new();
-    for Version { since, rates } in sheet.later {
-        changes.push(table(since, store_rates(api, rates).await?));
+    let mut stored = Vec::new();
+    for Version { since, rates } in std::iter::once(sheet.first).chain(sheet.later) {
+        stored.push((since, store_rates(api, rates).await?));
     }
-    let stored = store_rates(api, sheet.first.rates).await?;
     // A large file takes seconds to read and store, so the delay for loading it starts only now.
-    let soon = api.cluster.now().plus_ms(LOAD_DELAY_MS).min(ClusterTime(latest));
-    let since = if is_immediate { soon } else { sheet.first.since };
-    changes.insert(0, table(since, stored));
-    Ok((since, changes))
+    let loaded = api.cluster.now().plus_ms(LOAD_DELAY_MS);
+    if let Some((since, _)) = stored.first_mut().filter(|_| is_immediate) {
+        *since = loaded.min(ClusterTime(latest));
+    }
+    let table = |(since, (rows, file)): (ClusterTime, (u32, FileHash))| {
+        let next = view.rate_tables(deck).map(|table| table.since).filter(|next| *next > since).min();
+        let backdated_until = (!is_immediate && since < began).then(|| next.unwrap_or(loaded).min(loaded));
+        let id = RateTable::id_of(deck, since);
+        RateTable { id, deck: deck.to_owned(), since, rows, file, backdated_until }
+    };
+    Ok((stored.into_iter().map(table).collect(), loaded))
 }
 
 async fn store_rates(api: &Api, rates: Rates) -> Result<(u32, FileHash), Problem> {
@@ -244,9 +273,10 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
     let mut view = RateImportView::default();
     let mut changes: Vec<PriceChange> = Vec::new();
     for change in rates.changes(previous) {
-        let count = match (&change.before, &change.after) {
-            (None, _) => &mut view.new,
+        let [before, after] = [&change.before, &change.after].map(|rate| rate.as_ref().filter(|rate| !rate.barred));
+        let count = match (before, after) {
             (_, None) => &mut view.ending,
+            (None, _) => &mut view.new,
             (Some(before), Some(after)) if after.costs_more_than(before) => &mut view.dearer,
             (Some(_), Some(_)) => &mut view.cheaper,
         };

@@ -1,8 +1,12 @@
 //! JSON types for rate deck imports, versions and re-rating.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
+use tandem_state::billing::money::Money;
 use tandem_state::billing::rates::PriceChange;
 use tandem_state::config::{Rate, RateTable};
+use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
@@ -18,7 +22,7 @@ pub struct RateImportView {
     pub rows: u32,
     /// New prefixes. The number of prefixes that had no rate before. Example: `12`.
     pub new: usize,
-    /// Removed prefixes. The number of prefixes that lose their rate and cannot be called. Example: `3`.
+    /// Removed prefixes. The number of prefixes that lose their rate or are barred. Example: `3`.
     pub ending: usize,
     /// Price increases. The number of prefixes that cost more. Example: `140`.
     pub dearer: usize,
@@ -27,7 +31,7 @@ pub struct RateImportView {
     pub cheaper: usize,
     /// Changes. The first 1,000 changed prefixes.
     pub changes: Vec<PriceChangeView>,
-    /// Ignored columns. The headers of the first 20 columns that Tandem did not read. Example: `["Destination"]`.
+    /// Ignored columns. The headers of the first 20 columns that Tandem did not read. Example: `["Comment"]`.
     pub unread_columns: Vec<String>,
     /// Columns. How each column of the file was understood.
     #[serde(default)]
@@ -43,11 +47,11 @@ pub struct RateImportView {
 /// One page of a rate deck's rates.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RateListView {
-    /// Items. The rates on this page.
+    /// Items. The rates on this page. All rates of a prefix are on one page, and `limit` counts prefixes.
     pub items: Vec<Rate>,
     /// Next cursor. Pass it as `cursor` to get the next page. `null` on the last page. Example: `"63313031"`.
     pub next_cursor: Option<String>,
-    /// Total. The number of matching rates on all pages. Example: `5200`.
+    /// Total. The number of matching prefixes on all pages. Example: `5200`.
     pub total: usize,
 }
 
@@ -93,6 +97,10 @@ pub struct RateVersionView {
     pub rows: u32,
     /// State. `coming` (future), `in_force` (current) or `over` (superseded). Example: `"in_force"`.
     pub state: String,
+    /// Backdated until. Set if the version was imported late: it corrects the carrier costs of the calls up to this time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub backdated_until: Option<String>,
 }
 
 impl RateVersionView {
@@ -103,7 +111,8 @@ impl RateVersionView {
             (false, false) => "coming",
         };
         let (id, since) = (table.since.0.to_string(), rfc3339(table.since));
-        RateVersionView { id, since, rows: table.rows, state: state.to_owned() }
+        let backdated_until = table.backdated_until.map(rfc3339);
+        RateVersionView { id, since, rows: table.rows, state: state.to_owned(), backdated_until }
     }
 }
 
@@ -118,6 +127,47 @@ pub struct RerateView {
     pub difference: String,
     /// Changes. The first 1,000 price changes.
     pub changes: Vec<RerateViewItem>,
+    /// Accounts. The sum for each account that has a change: the tenant's, and its reseller's.
+    #[serde(default)]
+    pub accounts: Vec<RerateAccountView>,
+}
+
+/// What a re-rating does to one account.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RerateAccountView {
+    /// Tenant. The owner of the account. Example: `"acme"`.
+    pub tenant: String,
+    /// Currency. The account's currency. Example: `"GBP"`.
+    pub currency: String,
+    /// Difference. The total that is credited to the account. Negative if it is charged. Example: `"-4.20"`.
+    pub difference: String,
+    /// Balance. The balance after the re-rating. Example: `"-1.20"`.
+    pub balance: String,
+    /// Over the credit limit. The account is charged, and its balance is then below what its credit limit allows.
+    pub over_credit_limit: bool,
+}
+
+impl RerateAccountView {
+    pub(crate) fn of_all(state: &State, amounts: impl Iterator<Item = (TenantId, Money)>) -> Vec<RerateAccountView> {
+        let mut sums: BTreeMap<TenantId, i64> = BTreeMap::new();
+        for (payer, amount) in amounts {
+            let sum = sums.entry(payer).or_default();
+            *sum = sum.saturating_add(amount.0);
+        }
+        let view = |(payer, sum): (TenantId, i64)| {
+            let tenant = state.tenant(payer)?;
+            let balance = state.billing.accounts().get(&payer)?.balance.0.saturating_add(sum);
+            let limit = tenant.account.as_ref().map_or(0, |terms| terms.credit_limit.0);
+            Some(RerateAccountView {
+                tenant: tenant.name.clone(),
+                currency: tenant.currency.clone(),
+                difference: Money(sum).to_string(),
+                balance: Money(balance).to_string(),
+                over_credit_limit: sum < 0 && balance.saturating_add(limit) < 0,
+            })
+        };
+        sums.into_iter().filter_map(view).collect()
+    }
 }
 
 /// A call whose price changed for one account.

@@ -1,6 +1,6 @@
 //! Pages through the rates under a prefix, in the order of a printed price list, without visiting the other rows.
 
-use super::{Rates, Row, key_of, prefix_of};
+use super::{Rates, Row, by_prefix, key_of, prefix_of};
 use crate::config::Rate;
 
 /// Every key is below this: a leading 1, and at most 15 digits.
@@ -9,25 +9,24 @@ const KEY_END: u64 = 2_000_000_000_000_000;
 impl Rates {
     /// The number of prefixes that begin with `start`, such as `+44`. `+` stands for all.
     pub fn count_under(&self, start: &str) -> usize {
-        self.runs_under(start).map(<[Row]>::len).sum()
+        self.runs_under(start).map(|run| self.count_prefixes(run)).sum()
     }
 
     /// The number of prefixes that begin with `start`, and that `other` does not have.
     pub fn count_missing_from(&self, other: &Rates, start: &str) -> usize {
-        let is_missing = |row: &&Row| other.rows.binary_search_by_key(&row.key, |row| row.key).is_err();
-        self.runs_under(start).flatten().filter(is_missing).count()
+        let is_missing = |row: &&Row| other.rows_of(row.key).next().is_none();
+        self.runs_under(start).flat_map(by_prefix).filter_map(<[Row]>::first).filter(is_missing).count()
     }
 
-    /// The first `limit` rates whose prefixes begin with `start` and sort after `after`, in alphabetical order.
+    /// The rates of the first `limit` prefixes that begin with `start` and sort after `after`, in alphabetical order.
     pub fn page_under(&self, start: &str, after: &str, limit: usize) -> Vec<Rate> {
-        let mut rates: Vec<Rate> = Vec::new();
+        let mut prefixes: Vec<&[Row]> = Vec::new();
         for run in self.runs_under(start) {
             let first = run.partition_point(|row| prefix_of(row.key).as_str() <= after);
-            rates.extend(run.iter().skip(first).take(limit).filter_map(|row| self.rate_by_key(row.key)));
+            prefixes.extend(by_prefix(run.get(first..).unwrap_or_default()).take(limit));
         }
-        rates.sort_by(|one, other| one.prefix.cmp(&other.prefix));
-        rates.truncate(limit);
-        rates
+        prefixes.sort_by_cached_key(|rows| rows.first().map(|row| prefix_of(row.key)));
+        prefixes.into_iter().take(limit).flatten().filter_map(|row| self.rate_of(row)).collect()
     }
 
     /// The rows under `start`, as one run for each length of prefix. Rows sort by length first, so each run is

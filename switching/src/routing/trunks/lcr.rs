@@ -9,8 +9,10 @@ use tandem_state::billing::rates::TYPICAL_CALL_S;
 use tandem_state::config::{RateDeck, Trunk};
 use tandem_state::{Cause, Charge, State, TenantId};
 
+use super::as_presented;
 use crate::context::NodeContext;
-use crate::routing::rating;
+use crate::routing::caller_id::Caller;
+use crate::routing::rating::{self, RatedCall};
 
 /// A trunk whose prefixes match the number.
 #[derive(Debug)]
@@ -30,6 +32,8 @@ pub(crate) enum SkipReason {
     Full,
     /// The carrier costs more than the tenant pays.
     BelowCost,
+    /// The carrier's rate deck bars the number.
+    Barred,
     /// The carrier's rate deck has no rate for the number.
     NoPrice,
     /// The call is outside the trunk's opening hours.
@@ -41,6 +45,7 @@ impl SkipReason {
         match self {
             SkipReason::Full | SkipReason::Closed => Cause::LimitReached,
             SkipReason::BelowCost => Cause::BelowCost,
+            SkipReason::Barred => Cause::NoRate,
             SkipReason::NoPrice => Cause::UnknownNumber,
         }
     }
@@ -70,17 +75,19 @@ pub(crate) fn candidates<'a>(
     ctx: &NodeContext<'a>,
     tenant: TenantId,
     number: &str,
+    caller: Caller<'_>,
     charge: Option<&Charge>,
 ) -> Vec<TrunkCandidate<'a>> {
     let is_emergency = ctx.view.is_emergency(tenant, number);
     let currency = ctx.view.tenant(tenant).map_or("", |config| config.currency.as_str());
     let candidate = |(prefix_length, trunk): (usize, &'a Trunk)| {
-        let (cost, skip_reason) =
-            if is_emergency { (None, None) } else { evaluate(ctx, tenant, trunk, number, charge) };
+        let call = as_presented(trunk, caller, number);
+        let (cost, skip_reason) = if is_emergency { (None, None) } else { evaluate(ctx, tenant, trunk, call, charge) };
         TrunkCandidate { trunk, prefix_length, cost, skip_reason }
     };
     let mut candidates: Vec<TrunkCandidate<'_>> =
         matching_trunks(ctx, tenant, number).map(candidate).collect();
+    let currency = common_currency(ctx.view, currency, &candidates);
     // Rank all priced trunks with the same prefix length, so that cost decides among them.
     let priced = candidates
         .iter()
@@ -89,7 +96,10 @@ pub(crate) fn candidates<'a>(
         .max();
     let rank = |candidate: &TrunkCandidate<'a>| {
         let length = Reverse(candidate.cost.and(priced).unwrap_or(candidate.prefix_length));
-        let cost = candidate.cost.map(|(of, cost)| (of != currency, of, cost));
+        // Costs that lack an exchange rate come after the others, by currency.
+        let cost = candidate.cost.map(|(of, cost)| {
+            ctx.view.convert(cost, of, currency).map_or((true, of, cost), |converted| (false, "", converted))
+        });
         let is_demoted = ctx.view.trunks.demotion_of(&candidate.trunk.name, ctx.now.cluster).is_some()
             || ctx.view.trunks.registration_failure(&ctx.view.common, &candidate.trunk.name).is_some();
         // For an emergency call, a trunk that does not serve the country is the last resort.
@@ -114,6 +124,19 @@ pub(crate) fn candidates<'a>(
         shuffle_by_weight(equal, &mut seed);
     }
     candidates
+}
+
+/// The currency in which costs are compared: the tenant's, unless more of them convert to one of the carriers'.
+fn common_currency<'a>(view: &State, own: &'a str, candidates: &[TrunkCandidate<'a>]) -> &'a str {
+    let costs = || candidates.iter().filter_map(|candidate| candidate.cost);
+    let missing = |to: &str| costs().filter(|(of, cost)| view.convert(*cost, of, to).is_none()).count();
+    // Without an exchange rate that helps, the carriers in the tenant's currency come first.
+    let helps = |to: &&str| costs().any(|(of, cost)| of != *to && view.convert(cost, of, to).is_some());
+    if missing(own) == 0 {
+        return own;
+    }
+    let others = costs().map(|(of, _)| of).filter(helps);
+    std::iter::once(own).chain(others).min_by_key(|to| missing(to)).unwrap_or(own)
 }
 
 /// Shuffles equally ranked trunks, so that each comes first in proportion to its weight. The same state gives the same
@@ -147,7 +170,7 @@ fn evaluate<'a>(
     ctx: &NodeContext<'a>,
     tenant: TenantId,
     trunk: &'a Trunk,
-    number: &str,
+    call: RatedCall<'_>,
     charge: Option<&Charge>,
 ) -> (Option<(&'a str, Money)>, Option<SkipReason>) {
     let is_full = ctx.view.trunks.free_channels(trunk) == Some(0);
@@ -157,7 +180,8 @@ fn evaluate<'a>(
     let full = is_full.then_some(SkipReason::Full).or_else(|| is_closed.then_some(SkipReason::Closed));
     let deck = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &trunk.rate_deck);
     let Some((config, deck)) = config.zip(deck) else { return (None, full) };
-    let rate = match rating::current_price(ctx, config, &trunk.rate_deck, number) {
+    let rate = match rating::current_price(ctx, config, &trunk.rate_deck, call) {
+        Ok(Some(price)) if price.rate.barred => return (None, Some(SkipReason::Barred)),
         Ok(Some(price)) => price.rate,
         Ok(None) => return (None, Some(SkipReason::NoPrice)),
         // The rate deck is still loading.
@@ -166,11 +190,14 @@ fn evaluate<'a>(
     // The provider's revenue comes from its direct customer, which is the reseller if there is one.
     let charge = charge.map(|charge| charge.reseller_charges().last().map_or(charge, |level| &level.charge));
     let retail = charge.and_then(|charge| ctx.view.find::<RateDeck>(TenantId::PROVIDER, &charge.deck));
-    // Prices in different currencies are not compared.
+    // Prices in two currencies that lack an exchange rate are not compared.
     let is_below = retail.is_some_and(|retail| {
-        let loses =
-            |seconds| charge.and_then(|charge| charge.tariff.price(seconds)) < rate.tariff().price(seconds);
-        !retail.below_cost && retail.currency == deck.currency && COMPARED_DURATIONS_S.into_iter().any(loses)
+        let loses = |seconds: u32| {
+            let cost = rate.tariff().price(seconds);
+            let cost = cost.and_then(|cost| ctx.view.convert(cost, &deck.currency, &retail.currency));
+            charge.and_then(|charge| charge.tariff.price(seconds)) < cost
+        };
+        !retail.below_cost && COMPARED_DURATIONS_S.into_iter().any(loses)
     });
     let refused = full.or_else(|| is_below.then_some(SkipReason::BelowCost));
     (Some((deck.currency.as_str(), rate.typical_cost())), refused)

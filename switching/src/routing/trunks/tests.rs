@@ -399,3 +399,53 @@ fn only_an_extensions_own_name_goes_to_the_carrier() {
     };
     assert_eq!([name("600"), name("101")], ["", "Phone 101"]);
 }
+
+/// Replaces the rates of a deck of [`priced`].
+fn put_deck(state: &mut State, name: &str, currency: &str, rates: serde_json::Value) {
+    let deck = serde_json::json!({"name": name, "currency": currency, "rates": rates});
+    let changes = vec![ConfigChange::put("", serde_json::from_value::<RateDeck>(deck).unwrap())];
+    fixture::apply(state, 2_000, Command::Configure { changes });
+}
+
+fn first_line(state: &State) -> Result<Arc<TrunkLine>, Cause> {
+    route_dialled(state, "02071234567").map(|mut route| route.targets.remove(0).trunk_line.unwrap())
+}
+
+#[test]
+fn the_caller_id_selects_the_retail_price_and_the_carrier() {
+    let mut state = priced([r#""per_minute":"0.02""#, r#""per_minute":"0.03""#]);
+    let by_origin = |all: &str, british: &str| {
+        serde_json::json!([{"prefix": "+4", "per_minute": all},
+            {"prefix": "+4", "per_minute": british, "origins": ["+44"]}])
+    };
+    put_deck(&mut state, "world", "USD", by_origin("0.03", "0.01"));
+    put_deck(&mut state, "retail", "USD", by_origin("0.50", "0.20"));
+    let line = first_line(&state).unwrap();
+    assert_eq!([line.trunk.as_str(), line.rated_from.as_str()], ["world", "+442075866660"]);
+    assert_eq!(line.charge.as_ref().unwrap().tariff.per_minute.to_string(), "0.20");
+    assert_eq!(line.carrier_rate.as_ref().unwrap().charge.tariff.per_minute.to_string(), "0.01");
+}
+
+#[test]
+fn a_barred_prefix_skips_its_carrier_or_refuses_the_call() {
+    let cheap_london = || priced([r#""per_minute":"0.01""#, r#""per_minute":"0.02""#]);
+    let barred = || serde_json::json!([{"prefix": "+4", "per_minute": "0.01"}, {"prefix": "+4420", "barred": true}]);
+    let mut state = cheap_london();
+    put_deck(&mut state, "london", "USD", barred());
+    assert_eq!(first_line(&state).unwrap().trunk, "world");
+    put_deck(&mut state, "world", "USD", barred());
+    assert_eq!(first_line(&state), Err(Cause::NoRate));
+    let mut state = cheap_london();
+    put_deck(&mut state, "retail", "USD", barred());
+    assert_eq!(first_line(&state), Err(Cause::NoRate));
+}
+
+#[test]
+fn lcr_compares_carriers_in_one_currency() {
+    let mut state = priced([r#""per_minute":"0.02""#, r#""per_minute":"0.02""#]);
+    put_deck(&mut state, "world", "JPY", serde_json::json!([{"prefix": "+4", "per_minute": "1"}]));
+    assert_eq!(first_line(&state).unwrap().trunk, "london", "no exchange rate");
+    let rate = tandem_state::config::ExchangeRate { name: "USD-JPY".into(), rate: "100".parse().unwrap() };
+    fixture::apply(&mut state, 2_000, Command::Configure { changes: vec![ConfigChange::put("", rate)] });
+    assert_eq!(first_line(&state).unwrap().trunk, "world");
+}
