@@ -128,8 +128,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Rates(RatesCommand::Versions { deck, remote }) => {
             with_client(&remote, |client| rates::versions(client, deck, remote.format()))
         }
-        Command::Rates(RatesCommand::Rollback { deck, version, remote }) => {
-            with_client(&remote, |client| rates::rollback(client, deck, version))
+        Command::Rates(RatesCommand::Rollback { deck, version, force, remote }) => {
+            with_client(&remote, |client| rates::rollback(client, deck, version, force))
         }
         Command::Commerce(command) => commerce::run(command),
         Command::Sms(command) => sms::run(command),

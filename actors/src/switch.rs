@@ -86,6 +86,11 @@ impl Switch {
         self.handles.client.env.decide(|ctx| rating::rerate(ctx, cdr))
     }
 
+    /// Replaces a CDR's carrier cost with that of the rates that applied at its start. `call` reads all CDRs of its call.
+    pub fn correct_carrier_cost(&self, cdr: &mut Cdr, call: &dyn Fn() -> Vec<Cdr>) {
+        self.handles.client.env.decide(|ctx| rating::correct_carrier_cost(ctx, cdr, call));
+    }
+
     /// Serves SIP on a WebSocket whose handshake is complete. `read` holds the bytes already received after the
     /// handshake.
     pub fn serve_websocket(&self, stream: impl Stream, read: Vec<u8>) {

@@ -17,7 +17,8 @@ pub(crate) fn correct(api: &Api, view: &State, cdr: &mut Cdr) {
     });
     if deck.is_some_and(|deck| periods_of(view, deck).any(|period| period.contains(&cdr.start))) {
         let call = cdr.call;
-        api.switch.correct_carrier_cost(cdr, &|| api.cluster.archive().cdrs_of_call(call).unwrap_or_default());
+        api.switch
+            .correct_carrier_cost(cdr, &|| api.cluster.archive().cdrs_of_call(call).unwrap_or_default());
     }
 }
 
@@ -33,7 +34,8 @@ pub(crate) fn backdated_periods(view: &State) -> Vec<Range<ClusterTime>> {
 /// The backdated periods of a deck, and of the base of its markup.
 fn periods_of<'a>(view: &'a State, deck: &str) -> impl Iterator<Item = Range<ClusterTime>> + use<'a> {
     let deck = view.find::<RateDeck>(TenantId::PROVIDER, deck);
-    let names = deck.into_iter().flat_map(|deck| deck.markup.iter().map(|markup| &markup.on).chain([&deck.name]));
+    let names =
+        deck.into_iter().flat_map(|deck| deck.markup.iter().map(|markup| &markup.on).chain([&deck.name]));
     let tables = names.flat_map(move |name| view.rate_tables(name));
     tables.filter_map(|table| Some(table.since..table.backdated_until?))
 }

@@ -14,6 +14,7 @@ mod api;
 mod audit_queue;
 mod body;
 mod caller_id;
+mod carrier_costs;
 mod change;
 mod config_edge;
 mod connections;

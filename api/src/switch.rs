@@ -77,6 +77,10 @@ pub trait Switch: Send + Sync {
     /// Rates a CDR with the current rate decks, for the tenant and its reseller. `None` if the number has no rate.
     fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>>;
 
+    /// Replaces a CDR's carrier cost with that of the rates that applied at its start, as far as this node has loaded
+    /// them. `call` reads all CDRs of its call.
+    fn correct_carrier_cost(&self, _cdr: &mut Cdr, _call: &dyn Fn() -> Vec<Cdr>) {}
+
     /// Hands a phone's WebSocket over to the SIP transport.
     fn serve_phone(&self, socket: PhoneSocket);
 

@@ -23,8 +23,8 @@ pub use audio::recording::{RecordedLegView, RecordingView};
 pub use billing::account::{AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView};
 pub use billing::invoice::*;
 pub use billing::rates::{
-    LaterVersionView, PriceChangeView, RateImportView, RateListView, RateVersionView, RerateView,
-    RerateViewItem,
+    LaterVersionView, PriceChangeView, RateImportView, RateListView, RateVersionView, RerateAccountView,
+    RerateView, RerateViewItem,
 };
 pub use calls::call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};
 pub use calls::explain::{DecisionView, ExplanationView, SimulationView, StepView};

@@ -79,7 +79,11 @@ impl<F: Copy + PartialEq> Schema<F> {
         let first = table.rows().take(SAMPLE_ROWS).position(is_data).unwrap_or(1);
         let width = table.row(first).map_or(0, |row| row.filled_cells().count());
         let is_header = |at: &usize| table.row(*at).is_some_and(|row| row.filled_cells().count() >= width);
-        (first.checked_sub(1).filter(is_header), first)
+        // Notes can stand between the header and the first row.
+        let is_wide = |row: Row<'_>| !is_label(row) && row.filled_cells().count() >= width.max(3);
+        let above_notes = || (0..first).rfind(|at| table.row(*at).is_some_and(is_wide));
+        let header = first.checked_sub(1).filter(is_header).or_else(above_notes);
+        (header, header.map_or(first, |at| at + 1))
     }
 }
 
@@ -108,6 +112,17 @@ pub(crate) struct Layout<'a, F: 'static> {
 
 impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     pub(crate) fn of(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, String> {
+        let mut layout = Layout::as_mapped(table, schema, mapping)?;
+        layout.recognize_headers()?;
+        Ok(layout)
+    }
+
+    /// The layout in which only the mapping has given columns their roles.
+    pub(crate) fn as_mapped(
+        table: &'a Table,
+        schema: &'a Schema<F>,
+        mapping: &'a Mapping,
+    ) -> Result<Self, String> {
         let (header_at, start) = schema.find_start(table, mapping);
         let header = header_at.and_then(|at| table.row(at));
         let mut remarks: Vec<Row<'a>> = table.rows().take(header_at.unwrap_or(start)).collect();
@@ -123,8 +138,12 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         let (roles, notes) = (vec![Role::Unknown; width], table.notes.clone());
         let mut layout = Layout { schema, mapping, header, rows, remarks, roles, notes, defaults: &[] };
         layout.apply_mapping()?;
-        schema.fields.iter().try_for_each(|(field, name, _)| layout.recognize(*field, name))?;
         Ok(layout)
+    }
+
+    pub(crate) fn recognize_headers(&mut self) -> Result<(), String> {
+        let fields = self.schema.fields;
+        fields.iter().try_for_each(|(field, name, _)| self.recognize(*field, name))
     }
 
     fn apply_mapping(&mut self) -> Result<(), String> {
@@ -191,6 +210,15 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
 
     fn choice(&self, name: &str, first: usize, others: &[usize]) -> String {
         let quantifier = if others.len() == 1 { "both" } else { "all" };
+        let all = || std::iter::once(&first).chain(others);
+        if all().any(|column| self.find(self.header_of(*column)).len() > 1) {
+            let numbered = |column: &usize| format!("{} ({:?})", column + 1, self.label(*column));
+            let columns = all().map(numbered).collect::<Vec<_>>().join(" and ");
+            let example = first + 1;
+            return format!(
+                "the columns {columns} {quantifier} match {name}; choose one by its number, as in --map {name}={example}"
+            );
+        }
         let others: Vec<String> = others.iter().map(|column| format!("{:?}", self.label(*column))).collect();
         let (first, others) = (self.label(first), others.join(" and "));
         format!("{first:?} and {others} {quantifier} match {name}; choose one, as in --map {name}={first:?}")

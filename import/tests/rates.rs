@@ -228,7 +228,11 @@ fn each_jurisdiction_keeps_its_price() {
         (twice, "interstate=2,intrastate=3", all),
         (twice, "per_minute=2", "+1303555 1.00"),
     ]);
-    assert_refused(&[(twice, "", r#"2 ("rate (inter)") and 3 ("intrastate") and 4 ("intrastate") all match"#)]);
+    assert_refused(&[(
+        twice,
+        "",
+        r#"2 ("rate (inter)") and 3 ("intrastate") and 4 ("intrastate") all match"#,
+    )]);
 }
 
 #[test]

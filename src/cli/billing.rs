@@ -99,6 +99,9 @@ pub(crate) enum RatesCommand {
         /// The version, from `tandem rates versions`. If omitted, the version in force
         #[arg(long)]
         version: Option<String>,
+        /// Withdraw the version even if that leaves the deck without rates
+        #[arg(long)]
+        force: bool,
         #[command(flatten)]
         remote: Remote,
     },
@@ -113,16 +116,17 @@ pub(crate) struct ImportArgs {
     #[arg(long)]
     pub(crate) deck: String,
     /// Map a field to a column's header or number; may be repeated. Fields: prefix, country_code, area_code, npa, nxx,
-    /// origin, per_minute, new_rate, old_rate, connect, increments, first_s, next_s, minimum, off_peak, class,
-    /// currency, since, until, status, change, ignore. Options: unit, dates, callers, sheet, file, encoding, struck,
-    /// thousands, default_increments, default_connect, default_minimum, default_since. If omitted, the deck's saved
-    /// mapping applies
+    /// name, origin, jurisdiction, per_minute, interstate, intrastate, indeterminate, eea, new_rate, old_rate, connect,
+    /// increments, first_s, next_s, minimum, off_peak, class, barred, currency, since, until, status, change, ignore.
+    /// Options: unit, dates, callers, group, sheet, file, encoding, struck, thousands, default_increments,
+    /// default_connect, default_minimum, default_since. If omitted, the deck's saved mapping applies
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
     /// Save the mapping with the deck, for later imports
     #[arg(long)]
     pub(crate) save_map: bool,
-    /// The time at which the rates take effect (RFC 3339). If omitted, immediately
+    /// The time at which the rates take effect (RFC 3339). If omitted, immediately. A past time corrects the carrier
+    /// costs of the calls since then
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
     /// Show how the file is understood, and the new, removed, dearer and cheaper prefixes, without importing

@@ -3,7 +3,8 @@
 use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_api::views::{
-    AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView, RerateView, RerateViewItem,
+    AccountView, BalanceView, FraudBlockView, LedgerEntryView, NewLedgerEntryView, RerateAccountView,
+    RerateView, RerateViewItem,
 };
 
 use crate::cli::{EntryArgs, Format};
@@ -51,16 +52,25 @@ pub(super) async fn rerate(client: Client, tenant: &str, body: &Value, format: F
         let rows = done.changes.iter().cloned().map(row);
         let is_dry = body.get("dry_run") == Some(&Value::Bool(true));
         let verb = if is_dry { "would have" } else { "have" };
-        let (gets, amount) = match done.difference.strip_prefix('-') {
-            Some(more) => ("pay", more),
-            None => ("get back", done.difference.as_str()),
-        };
-        let sum = format!(
-            "{} of {} calls {verb} a new price: the accounts {gets} {amount}\n",
-            done.changed, done.calls
-        );
+        let accounts: String = done.accounts.iter().map(format_rerated).collect();
+        let sum = format!("{} of {} calls {verb} a new price\n{accounts}", done.changed, done.calls);
         if done.changes.is_empty() { sum } else { table(["CDR", "PAID BY", "BEFORE", "AFTER"], rows) + &sum }
     })
+}
+
+/// One account's sum, and a warning if it takes the balance beyond the credit limit.
+fn format_rerated(account: &RerateAccountView) -> String {
+    let RerateAccountView { tenant, currency, difference, balance, over_credit_limit } = account;
+    let sum = match difference.strip_prefix('-') {
+        Some(more) => format!("{tenant} pays {currency} {more}\n"),
+        None => format!("{tenant} gets back {currency} {difference}\n"),
+    };
+    match over_credit_limit {
+        true => {
+            format!("{sum}warning: the balance of {tenant} falls to {balance}, beyond its credit limit\n")
+        }
+        false => sum,
+    }
 }
 
 /// Adds an entry of this kind to a tenant's ledger.

@@ -88,7 +88,12 @@ pub(super) async fn versions(client: Client, deck: String, format: Format) -> an
 }
 
 /// Withdraws a version, by default the one in force.
-pub(super) async fn rollback(client: Client, deck: String, version: Option<String>, force: bool) -> anyhow::Result<()> {
+pub(super) async fn rollback(
+    client: Client,
+    deck: String,
+    version: Option<String>,
+    force: bool,
+) -> anyhow::Result<()> {
     let versions: List<RateVersionView> = client.get(&path(&deck), &[]).await?;
     let in_force = || versions.items.iter().find(|one| one.state == "in_force").map(|one| one.id.clone());
     let none =
@@ -97,7 +102,8 @@ pub(super) async fn rollback(client: Client, deck: String, version: Option<Strin
     let mut begun = versions.items.iter().filter(|one| one.state != "coming");
     let is_only = begun.next().is_some_and(|one| one.id == version) && begun.next().is_none();
     if is_only && !force && !has_configured_rates(&client, &deck).await? {
-        let message = format!("version {version} has the only rates of {deck}: without it, no call has a price there");
+        let message =
+            format!("version {version} has the only rates of {deck}: without it, no call has a price there");
         return Err(refused(message, "import the right rates, or withdraw the version with --force"));
     }
     client.delete(&format!("{}/{version}", path(&deck))).await?;

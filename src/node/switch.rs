@@ -164,6 +164,12 @@ impl tandem_api::Switch for ApiAdapter {
         self.running.get()?.rerate(cdr)
     }
 
+    fn correct_carrier_cost(&self, cdr: &mut Cdr, call: &dyn Fn() -> Vec<Cdr>) {
+        if let Some(running) = self.running.get() {
+            running.correct_carrier_cost(cdr, call);
+        }
+    }
+
     fn explain(&self, tenant: TenantId, from: &str, to: &str) -> Option<ExplanationView> {
         let Explanation { steps, outcome } = self.running.get()?.explain(tenant, from, to);
         let steps = steps.into_iter().map(|(step, found)| StepView { step: step.to_owned(), found });

@@ -64,6 +64,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("rate_decks_key", ("retail-gbp",), example("RateDeck", "name rates")),
         ("trunks_key", ("carrier-a",), example("Trunk", "name srtp teams", auth=example("Login"))),
         ("cdr_feeds_key", ("billing",), example("CdrFeed", "name table ca")),
+        ("area_codes_key", ("465",), example("AreaCode", "npa")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
         ("issuers_key", ("tandem-ltd",), example("Issuer", "name", postal_address=ADDRESS)),

@@ -48,6 +48,7 @@ const TIMES: [(&str, &[&str]); 2] = [
             "Freeze.since",
             "Months.from",
             "Months.until",
+            "RateTable.backdated_until",
             "Skipped.at",
             "TimeStep.Downtime.1",
             "TimeStep.Set.1",
@@ -64,7 +65,7 @@ const NUMBERS: [(&str, &[&str]); 3] = [
         "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
         &["Location.callback", "Tenant.main_number"],
     ),
-    ("no call looks it up", &["Trunk.emergency_caller_id"]),
+    ("no call looks it up", &["AreaCode.npa", "Trunk.emergency_caller_id"]),
 ];
 
 /// A field, a variant, or a field of a variant.

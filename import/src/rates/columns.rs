@@ -40,8 +40,18 @@ pub(super) enum Field {
 
 pub(super) type Sheet<'a> = Layout<'a, Field>;
 
-pub(super) const MONEY_FIELDS: [Field; 10] =
-    [Field::PerMinute, Field::Interstate, Field::Intrastate, Field::Indeterminate, Field::Eea, Field::NewRate, Field::OldRate, Field::Connect, Field::Minimum, Field::OffPeak];
+pub(super) const MONEY_FIELDS: [Field; 10] = [
+    Field::PerMinute,
+    Field::Interstate,
+    Field::Intrastate,
+    Field::Indeterminate,
+    Field::Eea,
+    Field::NewRate,
+    Field::OldRate,
+    Field::Connect,
+    Field::Minimum,
+    Field::OffPeak,
+];
 
 pub(super) const SCHEMA: Schema<Field> = Schema {
     fields: &[
@@ -181,8 +191,18 @@ pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
 
 /// The sum of a column of prefixes looks like a prefix.
 fn leave_out_totals(sheet: &mut Sheet<'_>) {
-    const TOTALS: [&str; 10] =
-        ["total", "totals", "subtotal", "grand total", "sum", "average", "summe", "gesamt", "totale", "somme"];
+    const TOTALS: [&str; 10] = [
+        "total",
+        "totals",
+        "subtotal",
+        "grand total",
+        "sum",
+        "average",
+        "summe",
+        "gesamt",
+        "totale",
+        "somme",
+    ];
     let mut totals = Examples::default();
     sheet.rows.retain(|row: &Row<'_>| {
         let label = row.filled_cells().next().unwrap_or_default().trim_end_matches([':', ' ']);

@@ -34,7 +34,12 @@ impl<'a> OriginReader<'a> {
         groups.extend(EVERYONE.map(|name| (name.to_owned(), Origins::default())));
         for (_, group) in mapping.iter().filter(|(key, _)| *key == "group") {
             let read = group.rsplit_once(':').and_then(|(name, list)| Some((plain(name), prefixes(list)?)));
-            let bad = || format!("group must be a name and prefixes such as \"Zone 1: 33 49\", not {:?}", excerpt(group));
+            let bad = || {
+                format!(
+                    "group must be a name and prefixes such as \"Zone 1: 33 49\", not {:?}",
+                    excerpt(group)
+                )
+            };
             groups.extend([read.ok_or_else(bad)?]);
         }
         Ok(OriginReader { groups, cells: BTreeMap::new() })
@@ -43,7 +48,10 @@ impl<'a> OriginReader<'a> {
     /// `None` if the cell names a group that is unknown.
     pub(super) fn read(&mut self, cell: &'a str) -> Option<Origins> {
         let groups = &self.groups;
-        self.cells.entry(cell).or_insert_with(|| groups.get(&plain(cell)).cloned().or_else(|| prefixes(cell))).clone()
+        self.cells
+            .entry(cell)
+            .or_insert_with(|| groups.get(&plain(cell)).cloned().or_else(|| prefixes(cell)))
+            .clone()
     }
 }
 

@@ -24,7 +24,8 @@ pub(super) fn first_column(sheet: &Sheet<'_>) -> Option<usize> {
 
 /// The field that a header such as `Rate (intra)` or `Non-EEA price` stands for.
 fn field_of(header: &str) -> Option<Field> {
-    let is_filler = |word: &String| super::is_money(word) || PRICE_WORDS.split(' ').any(|known| known == word);
+    let is_filler =
+        |word: &String| super::is_money(word) || PRICE_WORDS.split(' ').any(|known| known == word);
     let condition: String = words(header).filter(|word| !is_filler(word)).collect();
     match condition.as_str() {
         "inter" | "interstate" | "interrate" | "interstaterate" => Some(Field::Interstate),
@@ -40,14 +41,19 @@ fn field_of(header: &str) -> Option<Field> {
 /// one price applies to all callers. Two columns for the same callers are left for the user to decide.
 pub(super) fn assign(sheet: &mut Sheet<'_>) {
     let has_amounts = |column: &usize| sheet.values(*column).any(amount::is_number);
-    let found: Vec<(usize, Field)> =
-        sheet.unknown().filter(has_amounts).filter_map(|at| Some((at, field_of(sheet.header_of(at))?))).collect();
+    let found: Vec<(usize, Field)> = sheet
+        .unknown()
+        .filter(has_amounts)
+        .filter_map(|at| Some((at, field_of(sheet.header_of(at))?)))
+        .collect();
     let is_mapped = CONDITIONAL.into_iter().any(|field| sheet.has(field));
     let has_one_price = sheet.has(Field::PerMinute) && !is_mapped;
     let count = |field: Field| found.iter().filter(|(_, other)| *other == field).count();
     let is_unclear = found.iter().any(|(_, field)| !sheet.has(*field) && count(*field) > 1);
     let is_price = |column: usize| {
-        super::columns::SCHEMA.recognize(sheet.header_of(column)).is_some_and(|(field, _)| field == Field::PerMinute)
+        super::columns::SCHEMA
+            .recognize(sheet.header_of(column))
+            .is_some_and(|(field, _)| field == Field::PerMinute)
     };
     // A sheet's only price applies to all callers, whatever its header says.
     let has_other_price = |only: usize| sheet.unknown().any(|at| at != only && is_price(at));

@@ -138,19 +138,27 @@ impl<'a, 'b> RowReader<'a, 'b> {
     /// The row's prices. A blocked row has a barred rate in place of each.
     fn prices(&mut self, row: Row<'a>) -> Parsed<Vec<Price>> {
         let sheet = self.sheet;
-        let flag = status::flag(sheet.cell(row, Field::Barred)).ok_or("is not yes or no").map_err(fault(Field::Barred))?;
+        let flag = status::flag(sheet.cell(row, Field::Barred))
+            .ok_or("is not yes or no")
+            .map_err(fault(Field::Barred))?;
         let is_priced = self.is_priced(row)?;
-        let is_barred =
-            flag || [Field::Status, Field::Change].into_iter().any(|field| status::is_blocked(sheet.cell(row, field)));
+        let is_barred = flag
+            || [Field::Status, Field::Change]
+                .into_iter()
+                .any(|field| status::is_blocked(sheet.cell(row, field)));
         let own = jurisdiction(sheet.cell(row, Field::Jurisdiction)).map_err(fault(Field::Jurisdiction))?;
         let is_new = !sheet.cell(row, Field::NewRate).is_empty() || !sheet.has(Field::PerMinute);
         let general = if is_new { Field::NewRate } else { Field::PerMinute };
         let by_state = prices::JURISDICTIONS.map(|(field, jurisdiction)| (field, Some(jurisdiction)));
-        let mut columns: Vec<(Field, Option<Jurisdiction>)> =
-            [(general, own), (Field::Eea, own)].into_iter().chain(by_state).filter(|(field, _)| sheet.has(*field)).collect();
+        let mut columns: Vec<(Field, Option<Jurisdiction>)> = [(general, own), (Field::Eea, own)]
+            .into_iter()
+            .chain(by_state)
+            .filter(|(field, _)| sheet.has(*field))
+            .collect();
         // An empty cell is an error only if no other price of the row applies to its calls.
         let is_filled = |field: Field| !sheet.cell(row, field).is_empty();
-        let is_needed = |field: Field| !is_filled(general) && [Field::Interstate, Field::Intrastate].contains(&field);
+        let is_needed =
+            |field: Field| !is_filled(general) && [Field::Interstate, Field::Intrastate].contains(&field);
         if !is_barred && columns.iter().any(|(field, _)| is_filled(*field)) {
             columns.retain(|(field, _)| is_filled(*field) || is_needed(*field));
         }
@@ -174,7 +182,8 @@ impl<'a, 'b> RowReader<'a, 'b> {
         }
         let rates = prices.iter().filter_map(|price| price.rate.as_ref());
         let Some(rate) = rates.max_by_key(|rate| (rate.barred, rate.per_minute)).cloned() else { return };
-        let note = "calls of indeterminate jurisdiction get the higher of the interstate and intrastate prices";
+        let note =
+            "calls of indeterminate jurisdiction get the higher of the interstate and intrastate prices";
         self.notes.add(note, || format!("line {}", row.line()));
         let jurisdiction = Some(Jurisdiction::Indeterminate);
         prices.push(Price { field: Field::Indeterminate, jurisdiction, rate: Some(rate) });
@@ -312,13 +321,16 @@ impl<'a, 'b> RowReader<'a, 'b> {
     fn origin(&mut self, cell: &'a str) -> (Origin, Origins) {
         let (callers, written): (&String, Vec<String>) = match (&self.callers, self.origins.read(cell)) {
             (None, None) => return (Origin::Unknown, Origins::default()),
-            (Some(callers), None) => (callers, cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).collect()),
+            (Some(callers), None) => {
+                (callers, cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).collect())
+            }
             (Some(callers), Some(origins)) if !origins.is_empty() => {
                 (callers, origins.iter().map(|origin| prefix::digits(origin)).collect())
             }
             (_, Some(origins)) => return (Origin::Any, origins),
         };
-        let matching = written.iter().filter(|digits| !digits.is_empty() && callers.starts_with(digits.as_str()));
+        let matching =
+            written.iter().filter(|digits| !digits.is_empty() && callers.starts_with(digits.as_str()));
         (matching.map(String::len).max().map_or(Origin::Other, Origin::Own), Origins::default())
     }
 }

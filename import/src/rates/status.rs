@@ -39,9 +39,11 @@ pub(super) fn is_withdrawn(cell: &str) -> bool {
 /// Whether a status or a price cell forbids calls.
 pub(super) fn is_blocked(cell: &str) -> bool {
     let is_word = |text: &str| BLOCKED.iter().any(|word| word.eq_ignore_ascii_case(text));
-    is_word(cell) || cell.split_once(' ').is_some_and(|(first, last)| {
-        (first.eq_ignore_ascii_case("code") && is_word(last)) || (last.eq_ignore_ascii_case("code") && is_word(first))
-    })
+    is_word(cell)
+        || cell.split_once(' ').is_some_and(|(first, last)| {
+            (first.eq_ignore_ascii_case("code") && is_word(last))
+                || (last.eq_ignore_ascii_case("code") && is_word(first))
+        })
 }
 
 /// The value of a column such as `Blocked`. `None` if it is neither yes nor no.

@@ -76,8 +76,14 @@ fn by_key<'e, 'a>(entries: &'e [Entry<'a>]) -> impl Iterator<Item = &'e [Entry<'
 }
 
 /// Sorts the entries by prefix and date, drops those for other callers, and reports those that contradict each other.
-pub(super) fn resolve<'a>(mut entries: Vec<Entry<'a>>, errors: &mut RowErrors, notes: &mut RowNotes) -> Vec<Entry<'a>> {
-    entries.sort_unstable_by(|one, other| (one.key(), one.since, one.line).cmp(&(other.key(), other.since, other.line)));
+pub(super) fn resolve<'a>(
+    mut entries: Vec<Entry<'a>>,
+    errors: &mut RowErrors,
+    notes: &mut RowNotes,
+) -> Vec<Entry<'a>> {
+    entries.sort_unstable_by(|one, other| {
+        (one.key(), one.since, one.line).cmp(&(other.key(), other.since, other.line))
+    });
     entries.retain(|entry| {
         if entry.origin == Origin::Other {
             notes.add("rows for other callers are left out", || entry.describe());
@@ -119,7 +125,8 @@ fn check_overlaps(rows: &[Entry<'_>], errors: &mut RowErrors) {
     for entry in rows {
         let differs = |first: &&Entry<'_>| first.origins != entry.origins && first.rate != entry.rate;
         let key = |origin| (entry.jurisdiction, entry.since, entry.until, origin);
-        let rival = entry.origins.iter().map(|origin| *seen.entry(key(origin)).or_insert(entry)).find(differs);
+        let rival =
+            entry.origins.iter().map(|origin| *seen.entry(key(origin)).or_insert(entry)).find(differs);
         if let Some(first) = rival {
             let pair = format!("+{} has an origin that is also on line {}", entry.prefix, first.line);
             errors.add_message(entry.line, &pair, "with another price");
@@ -203,13 +210,17 @@ fn note_omissions(rows: &[Entry<'_>], now: ClusterTime, notes: &mut RowNotes) {
             _ if entry.rate.is_none() => {
                 "deleted and unpriced rows give no price, so a shorter prefix applies if there is one"
             }
-            _ if is_current && entry.rate.as_ref().is_some_and(|rate| rate.barred) => "blocked rows bar their prefixes",
+            _ if is_current && entry.rate.as_ref().is_some_and(|rate| rate.barred) => {
+                "blocked rows bar their prefixes"
+            }
             _ if entry.since > now => "rows take effect at their later dates",
             Origin::Unknown if is_current => {
                 "prices for certain callers apply to all, because no row is for all"
             }
             _ if is_current => continue,
-            Origin::Unknown => "rows for a group of callers are left out (define it, as in --map group=\"Zone 1: 33 49\")",
+            Origin::Unknown => {
+                "rows for a group of callers are left out (define it, as in --map group=\"Zone 1: 33 49\")"
+            }
             _ => "rows that another row repeats or replaces are left out",
         };
         notes.add(note, || entry.describe());

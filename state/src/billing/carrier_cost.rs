@@ -5,6 +5,7 @@ use tandem_encoding::Record;
 use super::Charge;
 use super::money::Money;
 use crate::calls::Attempt;
+use crate::ids::ClusterTime;
 
 /// A carrier's rate for a call, as its trunk's rate deck had it when the call was routed.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -25,13 +26,19 @@ pub struct CarrierCost {
     pub currency: String,
 }
 
+impl CarrierRate {
+    /// The cost of a call that was answered at `answer` and lasted `billed_s` seconds.
+    pub fn cost(&self, answer: ClusterTime, billed_s: u32) -> Option<CarrierCost> {
+        let amount = self.charge.price(answer, billed_s)?;
+        Some(CarrierCost { amount, currency: self.currency.clone() })
+    }
+}
+
 impl Attempt {
     /// The cost of `billed_s` seconds at the carrier that answered. `None` if the attempt is unanswered, or the trunk
     /// has no rate deck.
     pub(crate) fn carrier_cost(&self, billed_s: u32) -> Option<CarrierCost> {
         let carrier = self.carriers.last().filter(|last| last.trunk == self.trunk)?;
-        let rate = carrier.rate.as_deref()?;
-        let amount = rate.charge.price(self.answer?, billed_s)?;
-        Some(CarrierCost { amount, currency: rate.currency.clone() })
+        carrier.rate.as_deref()?.cost(self.answer?, billed_s)
     }
 }

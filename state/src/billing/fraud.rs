@@ -186,8 +186,9 @@ impl Billing {
                 .active()
                 .get(&call.id)
                 .is_some_and(|former| former.attempts.contains_key(&attempt.number));
-            let is_usual =
-                NumberClass::ALLOWED_BY_DEFAULT.contains(&NumberClass::of(&attempt.to.number, None, ""));
+            let account = common.tenant(call.tenant).and_then(|config| config.account.as_deref());
+            let class = NumberClass::for_account(account, &attempt.to.number, None, "");
+            let is_usual = NumberClass::ALLOWED_BY_DEFAULT.contains(&class);
             let payer = call.payer(attempt);
             if !is_known && !is_usual && call.initiator(payer) == Initiator::Payer {
                 self.count_barred_call(common, step, call.tenant, payer);

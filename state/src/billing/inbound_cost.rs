@@ -19,7 +19,8 @@ impl InboundUsage {
         let answered = || cdrs.iter().filter(|cdr| cdr.answer.is_some() && !cdr.is_stream());
         let inbound = || answered().filter(|cdr| cdr.direction == CallDirection::Inbound);
         let is_charged = |cdr: &Cdr| cdr.charge.as_ref().is_some_and(Charge::is_inbound);
-        let attempt = inbound().min_by_key(|cdr| (!is_charged(cdr), cdr.trunk.is_empty(), cdr.attempt))?.attempt;
+        let attempt =
+            inbound().min_by_key(|cdr| (!is_charged(cdr), cdr.trunk.is_empty(), cdr.attempt))?.attempt;
         let answer = inbound().filter_map(|cdr| cdr.answer).min()?;
         let end = cdrs.iter().filter(|cdr| !cdr.is_stream()).map(|cdr| cdr.end).max()?;
         Some(InboundUsage { attempt, answer, seconds: nearest_second(end.since_ms(answer)).max(1) })
@@ -61,7 +62,8 @@ mod tests {
         let attempts = vec![part(1, None, 100), part(2, Some(100), 1_000), part(3, Some(1_000), 2_000)];
         let end = end_call(1, CallChange { attempts, ..CallChange::default() });
         let cdrs = cdrs(&run_at(&mut state, start.0 + 2_000, propose(1, 71, end)));
-        let costs: Vec<_> = cdrs.iter().map(|cdr| cdr.carrier_cost.as_ref().map(|cost| cost.amount)).collect();
+        let costs: Vec<_> =
+            cdrs.iter().map(|cdr| cdr.carrier_cost.as_ref().map(|cost| cost.amount)).collect();
         assert_eq!(costs, [None, Some(Money(100_000)), None]);
         assert_eq!(InboundUsage::of(&cdrs).unwrap().seconds, 2);
     }

@@ -117,10 +117,16 @@ impl Resource for AreaCode {
 
     fn check(&self) -> Result<(), ValidationError> {
         if !matches!(self.npa.as_bytes(), [b'2'..=b'9', b'0'..=b'9', b'0'..=b'9']) {
-            return Err(ValidationError::new("npa", reason!(BadNumber, "is not an area code from 200 to 999")));
+            return Err(ValidationError::new(
+                "npa",
+                reason!(BadNumber, "is not an area code from 200 to 999"),
+            ));
         }
         if !matches!(self.state.as_bytes(), [] | [b'A'..=b'Z', b'A'..=b'Z']) {
-            return Err(ValidationError::new("state", reason!(BadFormat, "is not two capital letters, such as NY")));
+            return Err(ValidationError::new(
+                "state",
+                reason!(BadFormat, "is not two capital letters, such as NY"),
+            ));
         }
         Ok(())
     }
@@ -145,13 +151,18 @@ mod tests {
         assert_eq!(callers.map(|from| of(&state, from)), built_in);
         state.put_resource(TenantId::PROVIDER, code("299", "NY"));
         state.put_resource(TenantId::PROVIDER, code("201", ""));
-        assert_eq!(["+12995550100", "+12015550100"].map(|from| of(&state, from)), [Intrastate, Indeterminate]);
+        assert_eq!(
+            ["+12995550100", "+12015550100"].map(|from| of(&state, from)),
+            [Intrastate, Indeterminate]
+        );
     }
 
     #[test]
     fn every_built_in_area_code_is_valid() {
         assert!(BUILT_IN.len() > 350);
         assert!(BUILT_IN.iter().all(|(npa, state)| code(npa, state).check().is_ok()));
-        assert!([code("123", "NY"), code("2120", "NY"), code("212", "ny")].iter().all(|one| one.check().is_err()));
+        assert!(
+            [code("123", "NY"), code("2120", "NY"), code("212", "ny")].iter().all(|one| one.check().is_err())
+        );
     }
 }

@@ -141,7 +141,11 @@ impl Rate {
         } else if self.origins.len() > ORIGINS_MAX {
             reason!(BadList, "have more than {ORIGINS_MAX} origins for {prefix}")
         } else if let Some(origin) = self.origins.iter().find(|origin| check_e164("rates", origin).is_err()) {
-            reason!(BadNumber, "have the origin {:?} for {prefix}, which is not a prefix such as +33", excerpt(origin))
+            reason!(
+                BadNumber,
+                "have the origin {:?} for {prefix}, which is not a prefix such as +33",
+                excerpt(origin)
+            )
         } else {
             return Ok(());
         };
@@ -152,7 +156,8 @@ impl Rate {
     pub(super) fn are_ambiguous(rates: &[Rate]) -> bool {
         let mut seen = BTreeSet::new();
         rates.iter().any(|rate| {
-            let origins = rate.origins.iter().map(String::as_str).chain(rate.origins.is_empty().then_some(""));
+            let origins =
+                rate.origins.iter().map(String::as_str).chain(rate.origins.is_empty().then_some(""));
             origins.map(|origin| (rate.jurisdiction, origin)).any(|condition| !seen.insert(condition))
         })
     }
@@ -170,4 +175,3 @@ impl Rate {
         amounts.into_iter().any(|amount| *amount < Money(0))
     }
 }
-

@@ -159,13 +159,16 @@ impl Resource for RateDeck {
         crate::sms::check_sms_rates(self.sms.as_deref().unwrap_or_default())?;
         let twice = self.rates.windows(2).find_map(|two| match two {
             [one, other] if one.prefix > other.prefix => Some(&other.prefix),
-            [one, other] if one.prefix == other.prefix && !(one.has_conditions() || other.has_conditions()) => {
+            [one, other]
+                if one.prefix == other.prefix && !(one.has_conditions() || other.has_conditions()) =>
+            {
                 Some(&other.prefix)
             }
             _ => None,
         });
         let mut by_prefix = self.rates.chunk_by(|one, other| one.prefix == other.prefix);
-        let twice = twice.or_else(|| Some(&by_prefix.find(|rates| Rate::are_ambiguous(rates))?.first()?.prefix));
+        let twice =
+            twice.or_else(|| Some(&by_prefix.find(|rates| Rate::are_ambiguous(rates))?.first()?.prefix));
         twice.map_or(Ok(()), |prefix| {
             Err(ValidationError::new("rates", reason!(Duplicate, "have {prefix} twice")))
         })
@@ -250,7 +253,8 @@ impl RateDeck {
         prefixes.find_map(|prefix| {
             let first = self.rates.partition_point(|rate| rate.prefix.as_str() < prefix);
             let rates = self.rates.iter().skip(first).take_while(|rate| rate.prefix == prefix);
-            let fitting = rates.filter_map(|rate| Some((origin.fit(&rate.origins, rate.jurisdiction)?, rate)));
+            let fitting =
+                rates.filter_map(|rate| Some((origin.fit(&rate.origins, rate.jurisdiction)?, rate)));
             fitting.max_by_key(|(fit, _)| *fit).map(|(_, rate)| rate)
         })
     }

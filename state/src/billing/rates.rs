@@ -227,7 +227,9 @@ impl Rates {
     fn counterpart(&self, key: u64, condition: &Condition) -> Option<&Row> {
         let number = condition.origins.first().map_or("", String::as_str);
         let origin = CallOrigin { number, jurisdiction: condition.jurisdiction.unwrap_or_default() };
-        self.rows_of(key).find(|row| self.condition_of(row) == condition).or_else(|| self.best_row(key, origin))
+        self.rows_of(key)
+            .find(|row| self.condition_of(row) == condition)
+            .or_else(|| self.best_row(key, origin))
     }
 
     /// The price differences from a former version, over the prefixes and conditions of both. A rate that one version
@@ -346,7 +348,8 @@ mod tests {
     #[test]
     fn configured_and_imported_rates_choose_by_prefix_and_then_by_origin() {
         let deck = crate::config::RateDeck { rates: conditional(), ..Default::default() };
-        let list: Rates = decode(&encode(&conditional().into_iter().collect::<Rates>()), ApplyVersion(5)).unwrap();
+        let list: Rates =
+            decode(&encode(&conditional().into_iter().collect::<Rates>()), ApplyVersion(5)).unwrap();
         for (called, number, jurisdiction, position) in [
             ("+12125550100", "+17165550100", Jurisdiction::Intrastate, 1),
             ("+12125550100", "+12015550100", Jurisdiction::Interstate, 0),
@@ -365,8 +368,10 @@ mod tests {
     fn a_change_of_one_condition_is_one_change() {
         let mut later = conditional();
         later[3].per_minute = Money(1);
-        let (former, later): (Rates, Rates) = (conditional().into_iter().collect(), later.into_iter().collect());
-        let changed: Vec<String> = later.changes(&former).map(|change| change.after.unwrap().conditions()).collect();
+        let (former, later): (Rates, Rates) =
+            (conditional().into_iter().collect(), later.into_iter().collect());
+        let changed: Vec<String> =
+            later.changes(&former).map(|change| change.after.unwrap().conditions()).collect();
         assert_eq!(changed, ["from +33"]);
     }
 

@@ -7,7 +7,10 @@ const SINCE: u16 = 5;
 
 /// The tenant as it is stored, if its account omits `strict_classes` and must have a value.
 pub(crate) fn completed(common: &Common, wanted: &Tenant) -> Option<Tenant> {
-    wanted.account.as_ref().filter(|account| account.strict_classes.is_none() && common.apply_version >= SINCE)?;
+    wanted
+        .account
+        .as_ref()
+        .filter(|account| account.strict_classes.is_none() && common.apply_version >= SINCE)?;
     let former = common.tenant_by_name(&wanted.name).and_then(|(_, former)| former.account.as_ref());
     let strict = former.map_or(Some(true), |former| former.strict_classes)?;
     let mut tenant = wanted.clone();

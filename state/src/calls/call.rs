@@ -157,6 +157,9 @@ pub struct CallChange {
     /// How the caller came to the call flow. A change that has a `program` replaces the stored value.
     #[n(82, since = 5)]
     pub trail: Option<Box<Trail>>,
+    /// The rate of the carrier that has brought an inbound call. The first one stays.
+    #[n(84, since = 5)]
+    pub inbound_rate: Option<Box<crate::CarrierRate>>,
 }
 
 /// The phase of a call.
@@ -290,6 +293,9 @@ pub struct Call {
     /// extension's limits.
     #[n(83, since = 5)]
     pub is_left_by_caller: bool,
+    /// The rate of the carrier that has brought an inbound call.
+    #[n(84, since = 5)]
+    pub inbound_rate: Option<Box<crate::CarrierRate>>,
 }
 
 /// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::lifecycle::{call_info, clamp_time};
 use super::scheduler::end_scheduled_call;
 use crate::apply::{ApplyStep, Publication};
-use crate::billing::{Billing, nearest_second};
+use crate::billing::{Billing, CarrierCost, InboundUsage, nearest_second};
 use crate::bounds::truncate_party;
 use crate::calls::{
     Attempt, AttemptEnd, Call, CallDirection, CallSummary, Calls, Cause, Cdr, LegDirection, Party,
@@ -138,12 +138,16 @@ pub(super) fn close_call(
     let currency = state.tenant(call.tenant).map_or_else(String::new, |t| t.currency.clone());
     let mut last = Cause::Internal;
     let with_endpoints = call.attempt_with_endpoints();
+    let mut inbound_cost = cost_of_inbound_call(&call, step.now);
     for attempt in call.attempts.values() {
         state.trunks.record_attempt_end(&state.common, step, attempt);
         let mut cdr = cdr_of(&call, attempt, &currency, step.now);
         state.name_originator(&call, &mut cdr);
         if took_inbound_call && attempt.by.is_none() && attempt.to != call.to && !attempt.is_stream() {
             show_as_inbound(&state.common, &mut cdr);
+        }
+        if let Some((_, cost)) = inbound_cost.take_if(|(number, _)| *number == attempt.number) {
+            cdr.carrier_cost = Some(cost);
         }
         if with_endpoints == Some(attempt.number) {
             cdr.endpoints = std::mem::take(&mut endpoints);
@@ -164,6 +168,14 @@ pub(super) fn close_call(
     end_scheduled_call(&mut state.common, &mut state.queues, step, &call, last);
     state.distribute_calls(step, call.tenant);
     u32::try_from(call.attempts.len()).unwrap_or(u32::MAX)
+}
+
+/// The carrier's cost of an inbound call, and the attempt whose CDR has it.
+fn cost_of_inbound_call(call: &Call, now: ClusterTime) -> Option<(u32, CarrierCost)> {
+    let rate = call.inbound_rate.as_deref()?;
+    let cdrs: Vec<Cdr> = call.attempts.values().map(|attempt| cdr_of(call, attempt, "", now)).collect();
+    let usage = InboundUsage::of(&cdrs)?;
+    Some((usage.attempt, usage.cost(rate)?))
 }
 
 /// A supervisor takes a call over by calling its caller. The CDR reads like that of a transfer to the supervisor.

@@ -77,6 +77,7 @@ impl State {
             timeline: Default::default(),
             trail: None,
             is_left_by_caller: false,
+            inbound_rate: None,
             verification: None,
         };
         let change = validate_change(self, &call, &new_call.change, step.now);
@@ -248,6 +249,7 @@ pub(crate) fn validate_change(
         call.trail.clone_from(&change.trail);
     }
     call.verification = call.verification.or(change.verification);
+    call.inbound_rate = call.inbound_rate.take().or_else(|| change.inbound_rate.clone());
     for (number, paid_s) in &change.paid_s {
         let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
         charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));

@@ -152,6 +152,11 @@ fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange
             if let AnyResource::Trunk(trunk) = resource {
                 state.trunks.reset_trunk_health(&state.common, step, trunk);
             }
+            if let AnyResource::Tenant(wanted) = resource
+                && let Some(completed) = crate::billing::strict_classes::completed(&state.common, wanted)
+            {
+                return put_one(state, step, tenant, &completed);
+            }
             state.put_any(step, tenant, resource)
         }
         ConfigChange::Remove { tenant, kind, key } => state.remove_any(step, tenant, *kind, key),

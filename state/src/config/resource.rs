@@ -25,8 +25,10 @@ pub use crate::billing::cdr_feed::{CdrFeed, CdrFormat, DatabaseUrl, SslMode};
 pub use crate::billing::exchange_rate::ExchangeRate;
 pub use crate::billing::invoice::Invoice;
 pub use crate::billing::issuer::Issuer;
+pub use crate::billing::origin::AreaCode;
 pub use crate::billing::plan::Plan;
-pub use crate::billing::rate_deck::{Markup, Rate, RateDeck};
+pub use crate::billing::rate::Rate;
+pub use crate::billing::rate_deck::{Markup, RateDeck};
 pub use crate::billing::rate_table::RateTable;
 pub use crate::billing::spend_cap::SpendCap;
 pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSettings, Pricing, SpendLimits};
@@ -140,6 +142,7 @@ macro_rules! for_each_provider_resource {
             20 cdr_feeds CdrFeed since 1,
             21 spend_caps SpendCap since 1,
             30 exchange_rates ExchangeRate since 3,
+            71 area_codes AreaCode since 5,
             31 number_suppliers NumberSupplier since 3,
             32 number_ranges NumberRange since 3,
             33 products Product since 3,

@@ -124,18 +124,23 @@ fn listed(number: &str) -> Option<(&'static str, NumberClass)> {
     prefixes.find_map(|prefix| LISTED.get_key_value(prefix)).map(|(prefix, class)| (*prefix, *class))
 }
 
-static STRICT: LazyLock<BTreeSet<&'static str>> =
-    LazyLock::new(|| include_str!("../../data/strict.txt").lines().filter(|line| line.starts_with('+')).collect());
+static STRICT: LazyLock<BTreeSet<&'static str>> = LazyLock::new(|| {
+    include_str!("../../data/strict.txt").lines().filter(|line| line.starts_with('+')).collect()
+});
 
 /// The class that `strict_classes` gives a number, and the length of the prefix that decides it. A tenant's own
 /// country is no risk.
 fn strictly_listed(number: &str, home: &str) -> Option<(usize, NumberClass)> {
     // French short numbers have four digits, 3BPQ or 10XY. Only 30PQ and 31PQ are free.
-    if matches!(number.strip_prefix("+33").map(str::as_bytes), Some([b'3', b'2'..=b'9', _, _] | [b'1', b'0', _, _])) {
+    if matches!(
+        number.strip_prefix("+33").map(str::as_bytes),
+        Some([b'3', b'2'..=b'9', _, _] | [b'1', b'0', _, _])
+    ) {
         return Some((number.len(), NumberClass::Premium));
     }
     let code = country(number);
-    (STRICT.contains(code) && code.strip_prefix('+') != Some(home)).then_some((code.len(), NumberClass::HighRisk))
+    (STRICT.contains(code) && code.strip_prefix('+') != Some(home))
+        .then_some((code.len(), NumberClass::HighRisk))
 }
 
 /// Recognises European directory enquiries: 118 and up to three digits. Only the length distinguishes them from numbers
@@ -237,7 +242,8 @@ mod tests {
             ("+333000", "33", [Domestic, Domestic]),
             ("+33320012345", "33", [Domestic, Domestic]),
         ] {
-            let found = [None, Some(&strict)].map(|account| NumberClass::for_account(account, number, None, home));
+            let found =
+                [None, Some(&strict)].map(|account| NumberClass::for_account(account, number, None, home));
             assert_eq!(found, classes, "{number}");
         }
         assert!(STRICT.iter().all(|code| country(&format!("{code}5550123")) == *code));
@@ -252,8 +258,11 @@ mod tests {
         let account = state.tenant_by_name("acme").unwrap().1.account.clone();
         let put = |name: &str| ConfigChange::tenant(Tenant { account: account.clone(), ..tenant(name) });
         for seq in [70, 71] {
-            run(&mut state, propose(1, seq, configure(vec![put("acme"), put("fresh")]))).outcomes[0].clone().unwrap();
-            let of = |name: &str| state.tenant_by_name(name).unwrap().1.account.as_ref().unwrap().strict_classes;
+            run(&mut state, propose(1, seq, configure(vec![put("acme"), put("fresh")]))).outcomes[0]
+                .clone()
+                .unwrap();
+            let of =
+                |name: &str| state.tenant_by_name(name).unwrap().1.account.as_ref().unwrap().strict_classes;
             assert_eq!([of("acme"), of("fresh")], [None, Some(true)]);
         }
     }

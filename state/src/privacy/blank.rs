@@ -105,6 +105,10 @@ impl Blanker<'_> {
                 self.number(number);
             }
         }
+        for carrier in &mut cdr.carriers {
+            self.number(&mut carrier.caller_id);
+            self.number(&mut carrier.forwarded_origin);
+        }
         let mut level = cdr.charge.as_mut();
         while let Some(charge) = level {
             if charge.prefix.starts_with('+') {

@@ -55,6 +55,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         | Kind::CdrFeed
         | Kind::SpendCap
         | Kind::ExchangeRate
+        | Kind::AreaCode
         | Kind::NumberSupplier
         | Kind::NumberRange
         | Kind::Product

@@ -303,6 +303,9 @@ impl Resource for Tenant {
         if let Some((terms, balance)) = self.account.as_mut().zip(opened) {
             terms.balance = balance;
         }
+        if let Some(terms) = &mut self.account {
+            terms.strict_classes = terms.strict_classes.or_else(|| former?.account.as_ref()?.strict_classes);
+        }
         if edge.is_time_zone(&self.timezone) {
             return Ok(());
         }

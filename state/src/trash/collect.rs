@@ -35,6 +35,7 @@ fn kept(kind: Kind) -> Kept {
         // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
         Kind::VoicemailMessage | Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
         Kind::Addon
+        | Kind::AreaCode
         | Kind::Callflow
         | Kind::CdrFeed
         | Kind::ChatGroup

@@ -168,10 +168,19 @@ impl Trunks {
     /// another address, or with other credentials, formats or thresholds.
     pub(crate) fn reset_trunk_health(&mut self, common: &Common, step: &mut ApplyStep<'_>, changed: &Trunk) {
         let Some(former) = common.find::<Trunk>(TenantId::PROVIDER, &changed.name) else { return };
-        let Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, .. } = former.clone();
-        let is_routing_only =
-            Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, ..changed.clone() }
-                == *former;
+        let Trunk { prefixes, channels, rate_deck, weight, hours, brings, from, inbound_rate_deck, .. } =
+            former.clone();
+        let is_routing_only = Trunk {
+            prefixes,
+            channels,
+            rate_deck,
+            weight,
+            hours,
+            brings,
+            from,
+            inbound_rate_deck,
+            ..changed.clone()
+        } == *former;
         if is_routing_only || !common.replicates_trunk_registration() {
             return;
         }

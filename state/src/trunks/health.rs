@@ -27,6 +27,12 @@ pub struct CarrierResponse {
     /// The STIR/SHAKEN signature with which the call was sent.
     #[n(66, since = 4)]
     pub signature: Option<crate::stir::Signature>,
+    /// The tenant's caller ID, by which the call was rated. Set if the carrier accepted the call.
+    #[n(83, since = 5)]
+    pub caller_id: String,
+    /// The first digits of a forwarded caller's number, if the carrier got that number in place of `caller_id`.
+    #[n(84, since = 5)]
+    pub forwarded_origin: String,
 }
 
 impl CarrierResponse {

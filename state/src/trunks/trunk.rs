@@ -211,6 +211,11 @@ pub struct Trunk {
     #[n(60, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dtmf_fallback: Option<DtmfFallback>,
+    /// Inbound rate deck. The carrier's prices for inbound and toll-free calls, by the called DID. If omitted, an
+    /// existing trunk keeps its setting; `""` removes it. Example: `"carrier-a"`.
+    #[n(83, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inbound_rate_deck: Option<String>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -438,6 +443,8 @@ impl Resource for Trunk {
         self.follow_redirects = self.follow_redirects.or_else(|| former?.follow_redirects).filter(|is| !*is);
         let known = former.and_then(|former| former.emergency_caller_id.as_ref());
         crate::emergency::location::complete_name(&mut self.emergency_caller_id, known);
+        let known = former.and_then(|former| former.inbound_rate_deck.as_ref());
+        crate::emergency::location::complete_name(&mut self.inbound_rate_deck, known);
         let location = self.emergency_location.or_else(|| former?.emergency_location);
         self.emergency_location = location.filter(|location| *location != EmergencyLocation::None);
         self.emergency_preferred = self
@@ -452,8 +459,8 @@ impl Resource for Trunk {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        let deck = Some(&self.rate_deck).filter(|deck| !deck.is_empty());
-        deck.map(|deck| Reference { kind: Kind::RateDeck, key: deck.clone() }).into_iter().collect()
+        let decks = self.inbound_rate_deck.iter().chain([&self.rate_deck]).filter(|deck| !deck.is_empty());
+        decks.map(|deck| Reference { kind: Kind::RateDeck, key: deck.clone() }).collect()
     }
 
     fn redact(&mut self) {

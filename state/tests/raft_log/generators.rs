@@ -282,6 +282,7 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
             time_offset_ms: 0,
             timeline: None,
             trail: None,
+            inbound_rate: None,
         },
     )
 }

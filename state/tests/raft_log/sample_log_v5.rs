@@ -207,6 +207,12 @@ fn deletions() -> Vec<Command> {
         TrashAction::Restore(2).into(),
         TrashAction::Purge(2).into(),
         put::<RateDeck>("", json!({"name": "trial", "currency": "GBP"})),
+        put::<tandem_state::config::AreaCode>("", json!({"npa": "465", "state": "NY"})),
+        put::<RateDeck>(
+            "",
+            json!({"name": "by-origin", "currency": "GBP", "rates": [{"prefix": "+1", "barred": true},
+                {"prefix": "+1", "per_minute": "0.01", "name": "US", "origins": ["+1"], "jurisdiction": "interstate"}]}),
+        ),
         put::<Tenant>(
             "initech",
             json!({"name": "initech", "domain": "initech.example", "currency": "GBP",

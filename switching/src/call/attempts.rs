@@ -330,10 +330,10 @@ impl Attempts {
     pub(super) fn record_post_dial_delay(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let invited_at_ms = legs.leg_mut(id).map_or(0, |leg| leg.invited_at_ms);
         let waited = u32::try_from(now.steady_ms.saturating_sub(invited_at_ms)).unwrap_or(u32::MAX);
-        let rate = legs.leg_mut(id).and_then(|leg| leg.trunk_line.as_ref()?.carrier_rate.clone());
+        let line = legs.leg_mut(id).and_then(|leg| leg.trunk_line.clone());
         if let Some(carried) = self.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
             carried.pdd_ms.get_or_insert(waited);
-            carried.rate = rate;
+            line.iter().for_each(|line| line.record_rating(carried));
         }
     }
 

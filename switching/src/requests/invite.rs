@@ -333,7 +333,11 @@ impl RequestHandler {
         });
         let refused = refused.or_else(|| {
             let trunk_line = Arc::make_mut(trunk_line.as_mut()?);
-            rating::inbound(ctx, user.tenant, &trunk_line.called)
+            let call = rating::RatedCall { from: &user.party.number, to: &trunk_line.called };
+            trunk_line.carrier_rate = trunk
+                .and_then(|trunk| rating::inbound_carrier_rate(ctx, user.tenant, trunk, call))
+                .map(Box::new);
+            rating::inbound(ctx, user.tenant, call)
                 .map(|charge| trunk_line.charge = charge)
                 .err()
                 .filter(|cause| !is_excused(cause))

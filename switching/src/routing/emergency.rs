@@ -115,14 +115,15 @@ pub(super) fn route(
     let location = Geolocation::of(ctx, &call, caller.invite.map(|(invite, _)| invite)).map(Arc::new);
     let number = numbers::resolve(ctx.view, tenant, &to.number).unwrap_or(&to.number);
     let called = Party { number: number.to_owned(), name: String::new() };
-    let candidates = trunks::candidates(ctx, tenant, &to.number, None);
+    let candidates = trunks::candidates(ctx, tenant, &to.number, Caller::default(), None);
     let hops = candidates.iter().flat_map(|candidate| {
         let presented = presented(ctx.view, &call, candidate.trunk);
         let caller = Caller { own: presented.as_ref(), ..Caller::default() };
         let takes_location = candidate.trunk.emergency_location == Some(EmergencyLocation::PidfLo);
         let location = location.clone().filter(|_| takes_location);
         let line = EmergencyLine { call: Arc::clone(&call), location, trunks: Vec::new() };
-        let rate = super::rating::carrier_rate(ctx, tenant, candidate.trunk, &to.number);
+        let rated = trunks::as_presented(candidate.trunk, caller, &to.number);
+        let rate = super::rating::carrier_rate(ctx, tenant, candidate.trunk, rated);
         let hops = trunks::targets(ctx, (tenant, candidate.trunk), &called, caller, (None, rate.as_ref()));
         hops.into_iter().map(move |hop| with_line(hop, line.clone()))
     });

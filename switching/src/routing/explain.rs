@@ -266,7 +266,10 @@ fn explain_indirect_target(
 
 /// A call from an extension, with its caller ID.
 fn rated_call<'a>(ctx: &NodeContext<'a>, tenant: TenantId, from: &str, to: &'a str) -> RatedCall<'a> {
-    RatedCall { from: tandem_state::numbers::caller_id::presented(ctx.view, tenant, from).unwrap_or_default(), to }
+    RatedCall {
+        from: tandem_state::numbers::caller_id::presented(ctx.view, tenant, from).unwrap_or_default(),
+        to,
+    }
 }
 
 /// A rate's prefix, with its name and conditions.
@@ -284,7 +287,10 @@ fn explain_rating(
 ) {
     let call = rated_call(ctx, tenant, from, number);
     if number.starts_with("+1") {
-        steps.push(("jurisdiction", CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string()));
+        steps.push((
+            "jurisdiction",
+            CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string(),
+        ));
     }
     if !rating::may_call(ctx, tenant, from, call) {
         steps
@@ -370,8 +376,10 @@ fn explain_trunks(
     let mut offers = trunks::candidates(ctx, tenant, number, caller, charge.as_ref());
     offers.sort_by_key(|offer| trunks::unavailable_reason(ctx, offer.trunk).is_some());
     for TrunkCandidate { trunk, cost, skip_reason, .. } in offers {
-        let cost =
-            cost.map_or_else(|| "has no known cost".to_owned(), |cost| explain_cost(ctx, config, trunk, call, cost));
+        let cost = cost.map_or_else(
+            || "has no known cost".to_owned(),
+            |cost| explain_cost(ctx, config, trunk, call, cost),
+        );
         let demotion = ctx.view.trunks.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
         let why = match skip_reason {
             Some(SkipReason::Full) => "; skipped: all channels are in use",
@@ -412,6 +420,8 @@ fn explain_cost(
         None => format!(" (no exchange rate to {own})"),
     };
     let price = rating::current_price(ctx, tenant, &trunk.rate_deck, call).ok().flatten();
-    let rate = price.filter(|price| price.rate.has_conditions()).map(|price| format!(" ({})", describe(&price.rate)));
+    let rate = price
+        .filter(|price| price.rate.has_conditions())
+        .map(|price| format!(" ({})", describe(&price.rate)));
     format!("costs {currency} {cost} for three minutes{converted}{}", rate.unwrap_or_default())
 }

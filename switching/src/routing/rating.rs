@@ -16,8 +16,8 @@ use tandem_state::billing::origin::CallOrigin;
 use tandem_state::billing::rates::Rates;
 use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
 use tandem_state::{
-    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S,
-    ResellerCharge, TenantId, WHOLE_TENANT,
+    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S, ResellerCharge,
+    TenantId, WHOLE_TENANT,
 };
 
 use crate::context::NodeContext;
@@ -170,7 +170,8 @@ fn allowed_price(
     call: RatedCall<'_>,
 ) -> Result<(Price, NumberClass), Cause> {
     let price = current_price(ctx, tenant, &terms.rate_deck, call)?;
-    let class = NumberClass::for_account(Some(terms), call.to, price.as_ref().map(|price| &price.rate), home(tenant));
+    let class =
+        NumberClass::for_account(Some(terms), call.to, price.as_ref().map(|price| &price.rate), home(tenant));
     if !terms.allow.contains(&class) {
         return Err(Cause::ClassNotAllowed);
     }

@@ -23,7 +23,9 @@ use tandem_sip::method::Method;
 use tandem_state::bounds::truncate;
 use tandem_state::commerce::Standing;
 use tandem_state::config::{Login, Network, Proxy, Trunk};
-use tandem_state::{CallDirection, CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport};
+use tandem_state::{
+    CallDirection, CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport,
+};
 
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
@@ -199,7 +201,8 @@ fn route_outbound(
     }
     let hops = taken.iter().flat_map(|offer| {
         let has_channel_limit = offer.trunk.channels.is_some();
-        let rate = rating::carrier_rate(ctx, tenant, offer.trunk, as_presented(offer.trunk, caller, &to.number));
+        let rate =
+            rating::carrier_rate(ctx, tenant, offer.trunk, as_presented(offer.trunk, caller, &to.number));
         let hops =
             targets(ctx, (tenant, offer.trunk), &to, caller, (charge.as_ref(), rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })

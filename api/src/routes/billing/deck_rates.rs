@@ -30,7 +30,12 @@ use crate::views::RateListView;
 use crate::workers;
 
 pub(super) fn add_to(table: &mut RouteTable) {
-    table.route(handler!(list).also_returns(&["text/csv"]), Access::OPERATOR, BodyLimit::None, ListKind::Indexed);
+    table.route(
+        handler!(list).also_returns(&["text/csv"]),
+        Access::OPERATOR,
+        BodyLimit::None,
+        ListKind::Indexed,
+    );
 }
 
 /// Selects rates of a deck.
@@ -93,8 +98,18 @@ pub(crate) async fn list(
 }
 
 const COLUMNS: [&str; 12] = [
-    "prefix", "name", "origin", "jurisdiction", "barred", "per_minute", "off_peak", "connect", "minimum", "increments",
-    "class", "currency",
+    "prefix",
+    "name",
+    "origin",
+    "jurisdiction",
+    "barred",
+    "per_minute",
+    "off_peak",
+    "connect",
+    "minimum",
+    "increments",
+    "class",
+    "currency",
 ];
 
 /// The rates under a prefix as a rate sheet, which is written part by part.
@@ -192,12 +207,17 @@ impl Prices {
         let after: String = page.after()?.unwrap_or_default();
         let following = self.following(&start, &after, page.limit()? + 1);
         let (prefixes, next_cursor) = page.paginate(following.into_iter(), |(prefix, _)| prefix.clone())?;
-        Ok(RateListView { items: prefixes.into_iter().flat_map(|(_, rates)| rates).collect(), next_cursor, total })
+        Ok(RateListView {
+            items: prefixes.into_iter().flat_map(|(_, rates)| rates).collect(),
+            next_cursor,
+            total,
+        })
     }
 
     /// The rates of the longest matching prefix.
     fn rate_of(&self, number: &str) -> RateListView {
-        let items = self.merged(|rates| rates.rates_for(number)).pop().map(|(_, rates)| rates).unwrap_or_default();
+        let items =
+            self.merged(|rates| rates.rates_for(number)).pop().map(|(_, rates)| rates).unwrap_or_default();
         RateListView { total: usize::from(!items.is_empty()), items, next_cursor: None }
     }
 
@@ -219,12 +239,16 @@ impl Prices {
         for rate in select(&self.own) {
             all.entry(rate.prefix.clone()).or_default().push(rate);
         }
-        let marked_up = self.base.iter().flat_map(|(markup, base)| select(base).into_iter().map(move |rate| markup.applied(rate)));
+        let marked_up = self
+            .base
+            .iter()
+            .flat_map(|(markup, base)| select(base).into_iter().map(move |rate| markup.applied(rate)));
         let replaces = |own: &Rate, rate: &Rate| {
             own.jurisdiction.is_none_or(|own| Some(own) == rate.jurisdiction)
                 && (own.origins.is_empty() || own.origins == rate.origins)
         };
-        let is_kept = |rate: &Rate| !all.get(&rate.prefix).into_iter().flatten().any(|own| replaces(own, rate));
+        let is_kept =
+            |rate: &Rate| !all.get(&rate.prefix).into_iter().flatten().any(|own| replaces(own, rate));
         let kept: Vec<Rate> = marked_up.filter(is_kept).collect();
         for rate in kept {
             all.entry(rate.prefix.clone()).or_default().push(rate);

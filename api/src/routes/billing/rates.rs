@@ -106,7 +106,8 @@ pub(crate) async fn import(
     let in_force = session.view.rate_tables(&deck).filter(|table| table.since <= api.cluster.now());
     // The costs of past calls are computed from a backdated version for as long as it exists.
     let old = in_force.skip(VERSIONS_KEPT).filter(|old| old.backdated_until.is_none() && !is_replaced(old));
-    let mut changes: Vec<ConfigChange> = tables.iter().map(|table| ConfigChange::put("", table.clone())).collect();
+    let mut changes: Vec<ConfigChange> =
+        tables.iter().map(|table| ConfigChange::put("", table.clone())).collect();
     changes.extend(old.map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
     changes.extend(saved);
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
@@ -273,7 +274,8 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
     let mut view = RateImportView::default();
     let mut changes: Vec<PriceChange> = Vec::new();
     for change in rates.changes(previous) {
-        let [before, after] = [&change.before, &change.after].map(|rate| rate.as_ref().filter(|rate| !rate.barred));
+        let [before, after] =
+            [&change.before, &change.after].map(|rate| rate.as_ref().filter(|rate| !rate.barred));
         let count = match (before, after) {
             (_, None) => &mut view.ending,
             (None, _) => &mut view.new,

@@ -21,7 +21,7 @@ use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::time::parse_rfc3339;
-use crate::views::{RerateView, RerateViewItem};
+use crate::views::{RerateAccountView, RerateView, RerateViewItem};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(rerate), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
@@ -184,6 +184,7 @@ fn rerate_view(view: &State, examined: u64, changes: &[(Correction, Money)]) -> 
         calls: examined,
         changed: changes.iter().map(|(one, _)| &one.cdr).collect::<BTreeSet<_>>().len() as u64,
         difference: Money(sum).to_string(),
+        accounts: RerateAccountView::of_all(view, changes.iter().map(|(one, _)| (one.payer, one.amount))),
         changes: changes.iter().take(CALLS_SHOWN_MAX).map(item).collect(),
     }
 }

@@ -159,13 +159,14 @@ fn read(
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
     let found = api.cluster.archive().search_cdrs(&query, &filter)?;
-    let items = found.items.into_iter().map(|cdr| cdr_view(session, cdr)).collect();
+    let items = found.items.into_iter().map(|cdr| cdr_view(api, session, cdr)).collect();
     Ok(List { items, next_cursor: found.next_cursor })
 }
 
 /// A CDR with the details that the caller's role may see.
-pub(super) fn cdr_view(session: &Session, mut cdr: Cdr) -> CdrView {
+pub(super) fn cdr_view(api: &Api, session: &Session, mut cdr: Cdr) -> CdrView {
     if session.is_operator() {
+        crate::carrier_costs::correct(api, &session.view, &mut cdr);
         return CdrView::for_operator(&session.view, &cdr);
     }
     if session.only_extension().is_none() {

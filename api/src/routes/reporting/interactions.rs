@@ -244,7 +244,7 @@ fn detail(
         call: visible.view(callback(&reader, tenant, &call)?),
         timeline: timeline(visible, session.is_operator()),
         timeline_truncated: summaries.any(|summary| summary.timeline.is_truncated()),
-        cdrs: visible.cdrs().map(|cdr| cdr_view(session, cdr.clone())).collect(),
+        cdrs: visible.cdrs().map(|cdr| cdr_view(api, session, cdr.clone())).collect(),
         recordings: recordings(session, tenant, &call),
     })
 }

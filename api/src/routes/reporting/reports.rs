@@ -6,11 +6,12 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Unit, Zoned, ZonedRound};
 use serde::Deserialize;
 use tandem_cluster::archive::{Dimension, Group};
-use tandem_state::{ClusterTime, TenantId};
+use tandem_state::{Cdr, ClusterTime, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
 use super::cdrs::parse_time;
 use crate::api::Api;
+use crate::carrier_costs;
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::List;
@@ -127,12 +128,16 @@ async fn report(
         let why = "trunk needs by=trunk, because the other groupings are sums over all trunks";
         return Err(Problem::bad_parameter("trunk", why));
     }
-    let (archive, view) = (api.cluster.archive(), session.view.clone());
+    let (api, archive, view) = (Api::clone(api), api.cluster.archive(), session.view.clone());
     let items = blocking(move || {
         let Some(span) = archive.cdr_span()? else { return Ok(Vec::new()) };
         let (labels, periods): (Vec<_>, Vec<_>) =
             by.periods(since.max(span.start)..until.min(span.end), zone)?.into_iter().unzip();
-        let traffic = archive.traffic(tenants.as_deref(), by.dimension(), &periods)?;
+        let stale =
+            if viewer == Viewer::Operator { carrier_costs::backdated_periods(&view) } else { Vec::new() };
+        let correct = |cdr: &mut Cdr| carrier_costs::correct(&api, &view, cdr);
+        let traffic =
+            archive.corrected_traffic(tenants.as_deref(), by.dimension(), &periods, &stale, &correct)?;
         let name = |label: &String, name: String| match by {
             GroupBy::Day | GroupBy::Hour => label.clone(),
             GroupBy::Tenant => name.parse().map_or(name, |id| view.tenant_name(TenantId(id))),

@@ -47,6 +47,7 @@ served! {
     DefaultShare: read Operator, write Operator, body JSON;
     DeniedPhone: read Operator, write Operator, body JSON;
     DunningPolicy: read Operator, write Operator, body JSON;
+    AreaCode: read Operator, write Operator, body JSON;
     ExchangeRate: read Operator, write Operator, body JSON;
     Handset: read Operator, write Operator, body JSON;
     HepCollector: read Operator, write Operator, body JSON;

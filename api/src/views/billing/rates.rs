@@ -148,7 +148,10 @@ pub struct RerateAccountView {
 }
 
 impl RerateAccountView {
-    pub(crate) fn of_all(state: &State, amounts: impl Iterator<Item = (TenantId, Money)>) -> Vec<RerateAccountView> {
+    pub(crate) fn of_all(
+        state: &State,
+        amounts: impl Iterator<Item = (TenantId, Money)>,
+    ) -> Vec<RerateAccountView> {
         let mut sums: BTreeMap<TenantId, i64> = BTreeMap::new();
         for (payer, amount) in amounts {
             let sum = sums.entry(payer).or_default();

@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use tandem_reports::periods::{period_key, pieces};
 use tandem_reports::traffic::{Dimension, Group, Totals, Traffic, contributions, grains};
-use tandem_state::{ClusterTime, TenantId};
+use tandem_state::{Cdr, ClusterTime, TenantId};
 
 use super::catalog::read_totals;
 use super::sled_index::SledIndex;
@@ -19,12 +19,34 @@ impl Archive {
         dimension: Dimension,
         periods: &[Range<ClusterTime>],
     ) -> Result<Vec<Traffic>, ArchiveError> {
+        self.corrected_traffic(tenants, dimension, periods, &[], &|_| ())
+    }
+
+    /// Like [`Archive::traffic`], but the CDRs that started in a `stale` period are read one by one, and are counted
+    /// as `correct` leaves them. These periods are sorted by their start.
+    pub fn corrected_traffic(
+        &self,
+        tenants: Option<&[TenantId]>,
+        dimension: Dimension,
+        periods: &[Range<ClusterTime>],
+        stale: &[Range<ClusterTime>],
+        correct: &dyn Fn(&mut Cdr),
+    ) -> Result<Vec<Traffic>, ArchiveError> {
         let index = self.current_catalog()?;
         let of_period = |period: &Range<ClusterTime>| {
             let mut traffic = Traffic::new();
             for scope in tenants.unwrap_or(&[TenantId::PROVIDER]) {
                 let mut reader = Reader::new(self, &index, *scope, dimension, &mut traffic);
-                reader.add(period.start.0..period.end.0, grains(*scope, reader.dimension))?;
+                let (grains, mut done) = (grains(*scope, reader.dimension), period.start.0);
+                for part in stale {
+                    let (from, until) = (part.start.0.max(done), part.end.0.min(period.end.0));
+                    if from < until {
+                        reader.add(done..from, grains)?;
+                        reader.add_corrected(from..until, correct)?;
+                        done = until;
+                    }
+                }
+                reader.add(done..period.end.0, grains)?;
             }
             Ok(traffic)
         };
@@ -83,6 +105,17 @@ impl<'a> Reader<'a> {
         let (archive, index, scope) = (self.archive, self.index, self.scope);
         archive.each_cdr(index, scope, period, &mut |cdr| {
             for (group, totals) in contributions(cdr, self.dimension) {
+                self.count(group, &totals);
+            }
+        })
+    }
+
+    fn add_corrected(&mut self, period: Range<u64>, correct: &dyn Fn(&mut Cdr)) -> Result<(), ArchiveError> {
+        let (archive, index, scope) = (self.archive, self.index, self.scope);
+        archive.each_cdr(index, scope, period, &mut |cdr| {
+            let mut cdr = cdr.clone();
+            correct(&mut cdr);
+            for (group, totals) in contributions(&cdr, self.dimension) {
                 self.count(group, &totals);
             }
         })

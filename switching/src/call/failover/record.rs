@@ -87,6 +87,7 @@ impl CallRecord<'_> {
         CallChange {
             phase: Some(CallPhase::Trying),
             verification: self.legs.caller.verification(),
+            inbound_rate: self.legs.caller.trunk_line.as_ref().and_then(|line| line.inbound_rate()),
             legs: std::iter::once(&self.legs.caller).chain(ringing).map(|leg| self.leg_record(leg)).collect(),
             legs_removed: self.legs.discarded_legs.clone(),
             attempts: self.attempts.all().cloned().collect(),

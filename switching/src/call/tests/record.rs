@@ -27,6 +27,7 @@ pub(super) fn apply_to_record(record: &mut Option<Record>, command: &Command) {
                 timeline: Default::default(),
                 trail: None,
                 is_left_by_caller: false,
+                inbound_rate: None,
                 verification: None,
                 scheduled_call: String::new(),
                 id: new.id,

@@ -39,7 +39,8 @@ fn rate_at(
     start: ClusterTime,
 ) -> Option<CarrierRate> {
     let at = PricedAt { begins: start, version: start };
-    let price = price_at(ctx, ctx.view.tenant(tenant)?, deck, call, at).ok()?.filter(|price| !price.rate.barred)?;
+    let price =
+        price_at(ctx, ctx.view.tenant(tenant)?, deck, call, at).ok()?.filter(|price| !price.rate.barred)?;
     Some(CarrierRate { currency: price.currency.clone(), charge: price.charged(class, 0) })
 }
 
@@ -65,7 +66,12 @@ pub fn correct_carrier_cost(ctx: &NodeContext<'_>, cdr: &mut Cdr, call: &dyn Fn(
     }
 }
 
-fn inbound_cost(ctx: &NodeContext<'_>, trunk: &Trunk, cdr: &Cdr, all: &[Cdr]) -> Option<tandem_state::CarrierCost> {
+fn inbound_cost(
+    ctx: &NodeContext<'_>,
+    trunk: &Trunk,
+    cdr: &Cdr,
+    all: &[Cdr],
+) -> Option<tandem_state::CarrierCost> {
     let usage = InboundUsage::of(all).filter(|usage| usage.attempt == cdr.attempt)?;
     let first = all.first()?;
     let dialled = first.summary.as_ref().map(|summary| summary.timeline.dialled());

@@ -82,7 +82,8 @@ pub(crate) fn candidates<'a>(
     let currency = ctx.view.tenant(tenant).map_or("", |config| config.currency.as_str());
     let candidate = |(prefix_length, trunk): (usize, &'a Trunk)| {
         let call = as_presented(trunk, caller, number);
-        let (cost, skip_reason) = if is_emergency { (None, None) } else { evaluate(ctx, tenant, trunk, call, charge) };
+        let (cost, skip_reason) =
+            if is_emergency { (None, None) } else { evaluate(ctx, tenant, trunk, call, charge) };
         TrunkCandidate { trunk, prefix_length, cost, skip_reason }
     };
     let mut candidates: Vec<TrunkCandidate<'_>> =

@@ -429,7 +429,8 @@ fn the_caller_id_selects_the_retail_price_and_the_carrier() {
 #[test]
 fn a_barred_prefix_skips_its_carrier_or_refuses_the_call() {
     let cheap_london = || priced([r#""per_minute":"0.01""#, r#""per_minute":"0.02""#]);
-    let barred = || serde_json::json!([{"prefix": "+4", "per_minute": "0.01"}, {"prefix": "+4420", "barred": true}]);
+    let barred =
+        || serde_json::json!([{"prefix": "+4", "per_minute": "0.01"}, {"prefix": "+4420", "barred": true}]);
     let mut state = cheap_london();
     put_deck(&mut state, "london", "USD", barred());
     assert_eq!(first_line(&state).unwrap().trunk, "world");

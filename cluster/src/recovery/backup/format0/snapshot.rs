@@ -133,6 +133,7 @@ impl Decode for Call {
             timeline: Default::default(),
             trail: None,
             is_left_by_caller: false,
+            inbound_rate: None,
             verification: None,
         })
     }
