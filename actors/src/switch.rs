@@ -86,7 +86,8 @@ impl Switch {
         self.handles.client.env.decide(|ctx| rating::rerate(ctx, cdr))
     }
 
-    /// Replaces a CDR's carrier cost with that of the rates that applied at its start. `call` reads all CDRs of its call.
+    /// Replaces a CDR's carrier cost with that of the rates that applied at its start. `call` reads all CDRs of its
+    /// call.
     pub fn correct_carrier_cost(&self, cdr: &mut Cdr, call: &dyn Fn() -> Vec<Cdr>) {
         self.handles.client.env.decide(|ctx| rating::correct_carrier_cost(ctx, cdr, call));
     }

@@ -89,7 +89,7 @@ pub struct CdrView {
     #[serde(default)]
     pub media_bytes: u64,
     /// Carrier cost. The carrier's charge by the trunk's rate deck. Only operators get it, and only for answered
-    /// calls. Example: `"0.0061"`.
+    /// calls. One CDR of an inbound call has the cost of the whole call. Example: `"0.0061"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub carrier_cost: Option<String>,
     /// Carrier currency. The ISO 4217 code of the carrier cost's currency. Example: `"USD"`.

@@ -216,7 +216,8 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
             let columns = all().map(numbered).collect::<Vec<_>>().join(" and ");
             let example = first + 1;
             return format!(
-                "the columns {columns} {quantifier} match {name}; choose one by its number, as in --map {name}={example}"
+                "the columns {columns} {quantifier} match {name}; choose one by its number, \
+                 as in --map {name}={example}"
             );
         }
         let others: Vec<String> = others.iter().map(|column| format!("{:?}", self.label(*column))).collect();

@@ -122,7 +122,8 @@ proptest! {
             table.push(vec!["Taxes, if any, are extra".into()]);
         }
         let rate = |(prefix, (price, name)): (&u64, &(i64, String))| {
-            Rate { prefix: format!("+{prefix}"), name: name.replace('\n', " "), per_minute: Money(*price), ..Rate::default() }
+            let name = name.replace('\n', " ");
+            Rate { prefix: format!("+{prefix}"), name, per_minute: Money(*price), ..Rate::default() }
         };
         let rates = read(&file(&table, format, separator, line_end), "").map(|sheet| sheet.first.rates);
         prop_assert_eq!(rates, Ok(rows.iter().map(rate).collect()));

@@ -249,7 +249,8 @@ fn totals_and_notes_are_not_taken_for_rates_or_the_header() {
     let text = "Destination,Prefix,Rate\nFrance,33,0.014\nTotal Telecom,49,0.013\nTotal,82,0.027\n";
     assert_rates(&[(text, "", "+33 0.014, +49 0.013")]);
     assert!(read(text, "").unwrap().report.notes.concat().contains("totals are left out: line 4"));
-    let notes = "Service,Pattern,Set-up,Weekdays\nNOTE,A note,,\nNOTE,Another,,\"0,008\"\nTime,12151,\"0,10\",\"0,20\"\n";
+    let notes = "Service,Pattern,Set-up,Weekdays\nNOTE,A note,,\nNOTE,Another,,\"0,008\"\n\
+        Time,12151,\"0,10\",\"0,20\"\n";
     assert_refused(&[(notes, "", "found: Service, Pattern, Set-up, Weekdays")]);
 }
 

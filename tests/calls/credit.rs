@@ -272,6 +272,9 @@ fn rerating_after_a_wrong_rate_deck_refunds_the_difference_once() {
     assert_eq!(balance(&demo, 1), amounts("9.90", "0.00"));
     let done = rerate(&[]);
     assert_eq!((&done["changed"], &done["changes"][0]["after"]), (&json!(1), &json!("0.04")), "{done}");
+    let sum = json!({"tenant": "acme", "currency": "USD", "difference": "0.06", "balance": "9.96",
+        "over_credit_limit": false});
+    assert_eq!(done["accounts"], json!([sum]));
     assert_eq!(rerate(&[])["changed"], 0, "a second run changes nothing");
     let entry = &demo.items(3, "/v1/tenants/acme/ledger")[0];
     assert_eq!(

@@ -6,6 +6,7 @@ mod audio;
 mod blf;
 mod browsers;
 mod calls;
+mod carrier_costs;
 mod carriers;
 mod conferences;
 mod console;

@@ -217,8 +217,8 @@ fn leave_out_totals(sheet: &mut Sheet<'_>) {
 
 /// Reads the destinations' names from a column that has no other use, and that cannot change a price.
 pub(super) fn assign_name(sheet: &mut Sheet<'_>) {
-    const HEADERS: &str = "destination destinationname destinations name description destinationdescription ziel destino \
-        breakoutname countryname country";
+    const HEADERS: &str = "destination destinationname destinations name description destinationdescription \
+        ziel destino breakoutname countryname country";
     let has_text = |column: &usize| sheet.values(*column).any(|cell| cell.contains(char::is_alphabetic));
     let named = |header: &str| {
         sheet.unknown().filter(|column| normalize(sheet.header_of(*column)) == header).find(has_text)

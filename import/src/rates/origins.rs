@@ -11,8 +11,8 @@ use crate::errors::excerpt;
 use crate::mapping::Mapping;
 
 /// The calling codes of the European Economic Area, with those of the French overseas departments.
-const EEA: &str = "30 31 32 33 34 351 352 353 354 356 357 358 359 36 370 371 372 385 386 39 40 420 421 423 43 45 46 47 48 \
-    49 262 590 594 596";
+const EEA: &str = "30 31 32 33 34 351 352 353 354 356 357 358 359 36 370 371 372 385 386 39 40 420 421 423 \
+    43 45 46 47 48 49 262 590 594 596";
 /// Compared without spaces and punctuation.
 const EVERYONE: [&str; 11] =
     ["", "all", "any", "default", "other", "others", "row", "restofworld", "noneea", "noneu", "outsideeea"];

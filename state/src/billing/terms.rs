@@ -69,7 +69,8 @@ pub struct AccountSettings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inbound_rate_deck: Option<String>,
     /// Strict number classes. The Caribbean countries of +1 and further toll-fraud destinations are `high_risk`, and
-    /// French short numbers are `premium`. If omitted, an existing account keeps its setting, and a new one gets `true`.
+    /// French short numbers are `premium`. If omitted, an existing account keeps its setting, and a new one gets
+    /// `true`.
     #[n(83, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub strict_classes: Option<bool>,

@@ -124,7 +124,7 @@ pub enum Cause {
     /// The account had too little credit to start the call, or ran out of credit during it.
     #[n(21, since = 2)]
     NoCredit,
-    /// The tenant's rate deck has no rate for the dialled number.
+    /// The tenant's rate deck has no rate for the dialled number or bars it, or the carriers' rate decks bar it.
     #[n(22, since = 2)]
     NoRate,
     /// A spend limit or the provider's spend cap was reached, or forwarded calls or queue callbacks exceeded a fraud

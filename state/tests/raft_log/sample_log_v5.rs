@@ -211,7 +211,8 @@ fn deletions() -> Vec<Command> {
         put::<RateDeck>(
             "",
             json!({"name": "by-origin", "currency": "GBP", "rates": [{"prefix": "+1", "barred": true},
-                {"prefix": "+1", "per_minute": "0.01", "name": "US", "origins": ["+1"], "jurisdiction": "interstate"}]}),
+                {"prefix": "+1", "per_minute": "0.01", "name": "US", "origins": ["+1"],
+                    "jurisdiction": "interstate"}]}),
         ),
         put::<Tenant>(
             "initech",

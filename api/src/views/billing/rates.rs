@@ -97,7 +97,7 @@ pub struct RateVersionView {
     pub rows: u32,
     /// State. `coming` (future), `in_force` (current) or `over` (superseded). Example: `"in_force"`.
     pub state: String,
-    /// Backdated until. Set if the version was imported late: it corrects the carrier costs of the calls up to this time.
+    /// Backdated until. Set if the version was imported late. It corrects the carrier costs of calls until then.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub backdated_until: Option<String>,

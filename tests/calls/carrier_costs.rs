@@ -1,0 +1,63 @@
+//! Carrier costs: inbound calls have one, and a backdated rate sheet corrects those of past calls.
+#![allow(clippy::indexing_slicing, reason = "a test may panic")]
+
+use crate::support::carrier::{add_carrier, answer_next_call, deck};
+use crate::support::demo::Demo;
+use crate::support::phone::Phone;
+use crate::support::{SOON, eventually};
+use serde_json::{Value, json};
+
+/// Imports a sheet that has applied for a long time.
+fn backdate(demo: &Demo, deck: &str, sheet: &str) {
+    let file = demo.dir.join(format!("{deck}.csv"));
+    std::fs::write(&file, sheet).expect("the demo's directory");
+    let path = file.display().to_string();
+    demo.json(1, &["rates", "import", &path, "--deck", deck, "--since", "2020-01-01T00:00:00Z"]);
+}
+
+/// Waits for the costs of the outbound call, of the inbound call, and of both in the trunk's report.
+fn await_costs(demo: &Demo, expected: [&str; 3]) {
+    eventually(SOON, &format!("the costs {expected:?}"), || {
+        let cost =
+            |path: &str| demo.items(2, path).first().map_or(Value::Null, |row| row["carrier_cost"].clone());
+        let paths =
+            ["/v1/cdrs?direction=outbound", "/v1/cdrs?direction=inbound", "/v1/reports/traffic?by=trunk"];
+        (paths.map(cost) == expected.map(Value::from)).then_some(())
+    });
+}
+
+#[test]
+fn a_backdated_sheet_corrects_the_costs_of_past_calls_until_it_is_withdrawn() {
+    let demo = Demo::start();
+    let config = json!({
+        "rate_decks": [deck("out", "+49", "0.10", "60/60"), deck("in", "+44800", "0.02", "60/60"),
+            {"name": "empty", "currency": "USD"}],
+        "tenants": [{"name": "acme", "numbers": [{"number": "+44800123456", "to": {"extension": "101"}}]}],
+    });
+    let mut pstn = add_carrier(&demo, config);
+    demo.apply(&json!({"trunks": [{"name": "carrier", "rate_deck": "out", "inbound_rate_deck": "in"}]}));
+    demo.await_applied();
+    let mut ann = Phone::registered(&demo, &demo.account_of("acme", "101"), 1);
+    let mut out = ann.call("+4930123");
+    let inc = answer_next_call(&mut pstn);
+    ann.expect(&mut out, 200);
+    ann.hang_up(&mut out);
+    pstn.await_bye(&inc);
+    let mut out = pstn.call_unauthenticated("sip:+44800123456@127.0.0.1");
+    let inc = answer_next_call(&mut ann);
+    pstn.expect(&mut out, 200);
+    pstn.hang_up(&mut out);
+    ann.await_bye(&inc);
+    await_costs(&demo, ["0.10", "0.02", "0.12"]);
+
+    backdate(&demo, "out", "code,origin,rate,pulse\n49,,0.50,60\n49,44,0.30,60\n");
+    backdate(&demo, "in", "code,rate,pulse\n44800,0.05,60\n");
+    await_costs(&demo, ["0.30", "0.05", "0.35"]);
+    assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "out"]).0, 0);
+    await_costs(&demo, ["0.10", "0.05", "0.15"]);
+
+    backdate(&demo, "empty", "code,rate\n49,0.05\n");
+    let (code, _, errors) = demo.cli(1, &["rates", "rollback", "--deck", "empty"]);
+    assert!(code == 1 && errors.contains("--force"), "{errors}");
+    assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "empty", "--force"]).0, 0);
+}
