@@ -18,8 +18,8 @@ export default function ExchangeRates() {
       list="/v1/exchange-rates"
       label="Exchange rates"
       noun="exchange rate"
-      description="Reports use these rates to show margins across currencies. One rate serves both directions.
-          Customers' charges are never converted."
+      description="LCR and the margins in reports use these rates to compare currencies. One rate serves both
+          directions. Customers' charges are never converted."
       icon={ArrowLeftRight}
       keyOf={(rate) => rate.name}
       columns={[
@@ -37,7 +37,7 @@ export default function ExchangeRates() {
       }}
       remove={(key) => api.delete("/v1/exchange-rates/{key}", { path: { key } })}
       absence="Add a rate if you buy and sell calls in different currencies."
-      removal="Reports no longer show a margin between these currencies."
+      removal="LCR and reports no longer compare prices in these currencies."
       fields={(values, isNew) => {
         const [from, to] = isNew ? [values.from, values.to] : currencies(values);
         return (

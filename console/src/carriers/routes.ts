@@ -1,4 +1,4 @@
-import { ArrowLeftRight, Cable, TableProperties } from "lucide-react";
+import { ArrowLeftRight, Cable, MapPin, TableProperties } from "lucide-react";
 import type { PageRoute } from "../shell/route";
 
 export const routes: PageRoute[] = [
@@ -28,5 +28,11 @@ export const routes: PageRoute[] = [
     needs: "GET /v1/exchange-rates",
     load: () => import("./ExchangeRates"),
     nav: { group: "carriers", label: "Exchange rates", icon: ArrowLeftRight, order: 30 },
+  },
+  {
+    path: "/area-codes",
+    needs: "GET /v1/area-codes",
+    load: () => import("./AreaCodes"),
+    nav: { group: "carriers", label: "US area codes", icon: MapPin, order: 40 },
   },
 ];

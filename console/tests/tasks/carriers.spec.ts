@@ -115,12 +115,12 @@ test("the preview shows removed prefixes, ignored columns and a scheduled versio
   await preview("Prefix,Rate\n44,0.02\n", `${year}-01-05T00:00`);
   await page.getByRole("button", { name: "Apply rates" }).click();
 
-  await preview("Destination,Prefix,Rate\nUK,44,0.01\n");
+  await preview("Destination,Prefix,Rate,Comment\nUK,44,0.01,Fixed\n");
   await expect(page.getByRole("row", { name: "+4477" })).toContainText("Removed, falls back to +44");
   await expect(page.getByRole("row", { name: "+225" })).toContainText("Removed, no longer callable");
   await expect(page.getByRole("group", { name: "No longer callable" })).toContainText("1");
   await expect(page.getByText("removes 1 prefix whose numbers fall back")).toBeVisible();
-  await expect(page.getByText("The column “Destination” is not imported.")).toBeVisible();
+  await expect(page.getByText("The column “Comment” is not imported.")).toBeVisible();
 
   const warning = page.getByRole("alert").filter({ hasText: "A scheduled version will replace these rates" });
   await expect(warning).toContainText(`Jan 5, ${year}`);
@@ -129,4 +129,25 @@ test("the preview shows removed prefixes, ignored columns and a scheduled versio
   await expect(warning).toHaveCount(0);
   expect(await api.get(`/v1/rate-decks/${deck}/versions`)).toMatchObject({ items: [] });
   await expect(page.getByRole("button", { name: "Apply rates" })).toBeEnabled();
+});
+
+test("an operator adds a price by origin and bars a prefix", async ({ page, api, logIn }) => {
+  const deck = unique("deck");
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "EUR", rates: [{ prefix: "+49", per_minute: "0.03" }] });
+  const rows = page.getByRole("table", { name: "Rates" }).getByRole("row");
+  const add = async (prefix: string) => {
+    await page.getByRole("button", { name: "Add rate", exact: true }).click();
+    await page.getByRole("textbox", { name: "Prefix" }).fill(prefix);
+  };
+  await logIn("operator", { path: `/rate-decks/${deck}` });
+  await add("+49");
+  await page.getByRole("textbox", { name: "Price per minute" }).fill("0.008");
+  await page.getByRole("combobox", { name: "Origins" }).fill("33");
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(rows).toHaveText([/Prefix/, /All.*€0\.03/, /From \+33.*€0\.008/]);
+
+  await add("+49900");
+  await page.getByRole("switch", { name: "Barred" }).check();
+  await page.getByRole("button", { name: "Save" }).click();
+  await expect(rows.last()).toContainText(/\+49900.*Barred/);
 });

@@ -42,7 +42,7 @@ export default function DeckPage() {
           <PageTabs
             tabs={[
               { value: "rates", label: "Rates", content: <RateTable name={name} deck={deck} /> },
-              { value: "versions", label: "Versions", content: <Versions name={name} /> },
+              { value: "versions", label: "Versions", content: <Versions name={name} deck={deck} /> },
               { value: "sms", label: "SMS prices", content: <SmsPrices name={name} deck={deck} /> },
               { value: "settings", label: "Settings", content: <DeckSettings name={name} deck={deck} /> },
             ]}

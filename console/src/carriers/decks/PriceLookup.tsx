@@ -4,7 +4,7 @@ import { useState } from "react";
 import { errorText, useGet } from "../../api";
 import { describeRate } from "./rates";
 
-/** Finds the rate that prices a number. */
+/** Finds the rates that price a number. */
 export function PriceLookup({ name, currency }: { name: string; currency?: string }) {
   const [typed, setTyped] = useState("");
   const [digits] = useDebouncedValue(typed.replace(/[\s().-]/g, "").replace(/^(\+|00)/, ""), 250);
@@ -15,9 +15,10 @@ export function PriceLookup({ name, currency }: { name: string; currency?: strin
     enabled: isValid,
     live: false,
   });
-  const rate = data?.items[0];
+  const rates = data?.items ?? [];
+  const [rate] = rates;
   const result = rate
-    ? `Prefix ${rate.prefix}: ${describeRate(rate, currency)}`
+    ? `Prefix ${rate.prefix}: ${rates.map((one) => describeRate(one, currency)).join("; ")}`
     : data && `This deck has no rate for ${number}.`;
   return (
     <Card padding="md">

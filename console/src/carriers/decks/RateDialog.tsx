@@ -1,10 +1,13 @@
 import { api } from "../../api";
-import { ConfirmButton, FieldRow, FormDialog, MoneyField, SelectField, TextField, useForm } from "../../kit";
+import { ConfirmButton, FieldRow, FormDialog, MoneyField, SelectField, SwitchField } from "../../kit";
+import { TextField, useForm } from "../../kit";
 import { badAmount } from "../checks";
-import { CLASSES, type Deck, type Rate } from "./rates";
+import { PrefixesField } from "../fields";
+import { CLASSES, type Deck, JURISDICTIONS, type Rate, keyOf } from "./rates";
 
 const BLANK: Rate = { prefix: "", per_minute: "" };
 const CLASS_OPTIONS = Object.entries(CLASSES).flatMap(([value, label]) => (value === "stream" ? [] : { value, label }));
+const JURISDICTION_OPTIONS = Object.entries(JURISDICTIONS).map(([value, label]) => ({ value, label }));
 
 interface Props {
   name: string;
@@ -16,21 +19,23 @@ interface Props {
 
 export function RateDialog({ name, deck, rate, onClose }: Props) {
   const { currency, rates = [] } = deck;
-  const others = rates.filter(({ prefix }) => prefix !== rate?.prefix);
+  const others = rates.filter((other) => !rate || keyOf(other) !== keyOf(rate));
   const save = (rates: Rate[]) => api.put("/v1/rate-decks/{key}", { path: { key: name }, body: { ...deck, rates } });
   const form = useForm({
     initial: rate ?? BLANK,
     validate: ({ prefix, increments, ...prices }) => ({
       prefix: /^\+\d{0,15}$/.test(prefix)
-        ? others.some((other) => other.prefix === prefix) && "This prefix already has a rate."
+        ? others.some((other) => keyOf(other) === keyOf({ prefix, ...prices })) &&
+          "This prefix already has a rate for these calls."
         : "Enter + and digits, such as +44.",
+      origins: !!prices.origins?.some((origin) => !/^\+\d{1,15}$/.test(origin)) && "Enter prefixes such as +33.",
       increments: !/^\d+\/\d+$/.test(increments ?? "1/1") && "Enter two numbers of seconds, such as 60/1.",
       per_minute: badAmount(prices.per_minute),
       off_peak: badAmount(prices.off_peak),
       connect: badAmount(prices.connect),
       minimum: badAmount(prices.minimum),
     }),
-    onSubmit: (edited) => save([...others, edited]),
+    onSubmit: (edited) => save([...others, edited.barred ? { ...edited, per_minute: "0" } : edited]),
     success: "Rate saved",
     onSuccess: onClose,
   });
@@ -38,13 +43,17 @@ export function RateDialog({ name, deck, rate, onClose }: Props) {
     <FormDialog form={form} title={rate ? `Rate for ${rate.prefix}` : "Add rate"} size="lg" onClose={onClose}>
       <FieldRow>
         <TextField name="prefix" label="Prefix" required placeholder="+44" data-autofocus />
-        <MoneyField name="per_minute" label="Price per minute" required currency={currency} />
+        <TextField name="name" label="Destination" placeholder="United Kingdom" />
+        <MoneyField name="per_minute" label="Price per minute" required={!form.values.barred} currency={currency} />
         <TextField name="increments" label="Billing increments" placeholder="1/1" />
         <MoneyField name="off_peak" label="Off-peak price" placeholder="Same price" currency={currency} />
         <MoneyField name="connect" label="Connection fee" currency={currency} />
         <MoneyField name="minimum" label="Minimum charge" currency={currency} />
         <SelectField name="class" label="Number class" options={CLASS_OPTIONS} clearable placeholder="Automatic" />
+        <SelectField name="jurisdiction" label="US jurisdiction" options={JURISDICTION_OPTIONS} clearable />
       </FieldRow>
+      <PrefixesField name="origins" label="Origins" description="The rate applies to caller IDs that start so." />
+      <SwitchField name="barred" label="Barred" description="Calls are refused, or LCR skips this deck's carrier." />
       {others.length < rates.length && (
         <ConfirmButton
           w="fit-content"

@@ -5,13 +5,18 @@ import { type Column, DataTable, formatDateTime, plural, useUrlState } from "../
 import { destinationOf } from "../destination";
 import { PriceLookup } from "./PriceLookup";
 import { RateDialog } from "./RateDialog";
-import { CLASSES, type Deck, type Rate, formatFee, formatPrice, useVersions } from "./rates";
+import { CLASSES, type Deck, type Rate, describeConditions, formatFee, formatPrice, keyOf, useVersions } from "./rates";
 
 const columns = (currency?: string): Column<Rate>[] => [
   { header: "Prefix", cell: (rate) => rate.prefix },
-  { header: "Country of prefix", cell: (rate) => destinationOf(rate.prefix) },
+  { header: "Destination", cell: (rate) => rate.name ?? destinationOf(rate.prefix) },
+  { header: "Calls", cell: (rate) => describeConditions(rate) || "All" },
   { header: "Class", secondary: true, cell: (rate) => rate.class && CLASSES[rate.class] },
-  { header: "Per minute", align: "right", cell: (rate) => formatPrice(rate.per_minute, currency) },
+  {
+    header: "Per minute",
+    align: "right",
+    cell: (rate) => (rate.barred ? "Barred" : formatPrice(rate.per_minute, currency)),
+  },
   { header: "Off-peak", align: "right", secondary: true, cell: (rate) => formatPrice(rate.off_peak, currency) },
   { header: "Connection fee", align: "right", secondary: true, cell: (rate) => formatFee(rate.connect, currency) },
   { header: "Minimum", align: "right", secondary: true, cell: (rate) => formatFee(rate.minimum, currency) },
@@ -53,10 +58,9 @@ export function RateTable({ name, deck }: { name: string; deck: Deck }) {
         search="Prefix, such as +4420"
         filters={versions.length > 0 ? [{ field: "at", label: "Version", options: versions, isParameter: true }] : []}
         toolbar={add}
-        csv={false}
         live={false}
         columns={columns(deck.currency)}
-        rowKey={(rate) => rate.prefix}
+        rowKey={keyOf}
         onRowClick={isEditable ? (rate) => setEditing({ rate }) : undefined}
         empty={{
           icon: TableProperties,

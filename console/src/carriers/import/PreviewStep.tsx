@@ -2,7 +2,7 @@ import { Alert, List, Pagination, Text } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
 import { useState } from "react";
 import { Section, SimpleTable, Stat, StatGrid, formatDateTime, formatNumber, plural } from "../../kit";
-import { type Rate, describeRate } from "../decks/rates";
+import { type Rate, describeRate, keyOf } from "../decks/rates";
 import { destinationOf } from "../destination";
 import { inWords, scheduledVersionIn } from "./messages";
 import { ScheduledVersions } from "./ScheduledVersions";
@@ -19,9 +19,13 @@ const countChanges = (preview: Preview) => preview.new + preview.ending + previe
 /** Whether the sheet lacks the prefix, so that a shorter one prices its numbers. */
 const fallsBack = ({ prefix, after }: Change) => !!after && after.prefix !== prefix;
 
+const destination = ({ prefix, before, after }: Change) =>
+  [after, before].find((rate) => rate?.prefix === prefix)?.name ?? destinationOf(prefix);
+
 function describeChange({ prefix, before, after }: Change): string {
   if (!after) return "Removed, no longer callable";
   if (after.prefix !== prefix) return `Removed, falls back to ${after.prefix}`;
+  if (after.barred) return "Barred";
   if (!before) return "Added";
   return before.prefix === prefix ? "New price" : `Added, was priced by ${before.prefix}`;
 }
@@ -29,7 +33,7 @@ function describeChange({ prefix, before, after }: Change): string {
 function describeIgnored(headers: string[]): string {
   const names = headers.map((header) => `“${header}”`).join(", ");
   const subject = headers.length === 1 ? `The column ${names} is` : `The columns ${names} are`;
-  return `${subject} not imported. Tandem stores no destination names, and shows the country of each prefix.`;
+  return `${subject} not imported.`;
 }
 
 function Changes({ preview, currency }: { preview: Preview; currency?: string }) {
@@ -46,10 +50,10 @@ function Changes({ preview, currency }: { preview: Preview; currency?: string })
       <SimpleTable
         label="Changes"
         rows={changes.slice((page - 1) * PAGE_SIZE, page * PAGE_SIZE)}
-        rowKey={({ prefix }) => prefix}
+        rowKey={({ prefix, before, after }) => [prefix, before && keyOf(before), after && keyOf(after)].join("/")}
         columns={[
           { header: "Prefix", cell: ({ prefix }) => prefix },
-          { header: "Country of prefix", secondary: true, cell: ({ prefix }) => destinationOf(prefix) },
+          { header: "Destination", secondary: true, cell: destination },
           { header: "Change", cell: describeChange },
           { header: "Before", cell: ({ before }) => price(before) },
           { header: "After", cell: ({ after }) => price(after) },
@@ -94,7 +98,7 @@ export function PreviewStep({ preview, job, currency }: { preview: Preview; job:
       </StatGrid>
       {ending > 0 && (
         <Alert color="yellow" icon={<TriangleAlert size={18} />}>
-          The import removes {prefixes(ending)}. No shorter prefix in the sheet prices those numbers.
+          The import removes or bars {prefixes(ending)}. No shorter prefix in the sheet prices those numbers.
         </Alert>
       )}
       {fallbacks > 0 && (

@@ -45,7 +45,8 @@ export function UploadStep({ job: { upload, since }, currency, onChange }: Props
       <TextInput
         type="datetime-local"
         label="Effective from"
-        description="In your time zone. If empty, rates apply at once, or from their date in the sheet."
+        description="In your time zone. If empty, rates apply at once, or from their date in the sheet. A past time
+          corrects the carrier costs of past calls."
         maw={440}
         value={since}
         onChange={(event) => onChange({ since: event.currentTarget.value })}

@@ -55,7 +55,7 @@ function emergencyUse({ emergency_preferred, emergency_location }: Trunk): strin
 }
 
 function Settings({ trunk }: { trunk: Trunk }) {
-  const deck = trunk.rate_deck;
+  const { rate_deck: deck, inbound_rate_deck: inbound } = trunk;
   return (
     <Section title="Settings">
       <DescriptionList
@@ -65,6 +65,7 @@ function Settings({ trunk }: { trunk: Trunk }) {
           { label: "Outbound prefixes", value: outboundPrefixes(trunk) },
           { label: "Source addresses", value: trunk.from?.join(", ") || "None, so inbound calls are refused" },
           { label: "Rate deck", value: deck && <TextLink href={deckPath(deck)}>{deck}</TextLink> },
+          { label: "Inbound prices", value: inbound && <TextLink href={deckPath(inbound)}>{inbound}</TextLink> },
           { label: "Codecs", value: trunk.codecs?.join(", ") || "All" },
           { label: "Emergency calls", value: emergencyUse(trunk) },
         ]}

@@ -41,8 +41,9 @@ export function toBody(trunk: Trunk, isNew = false): Trunk {
   return {
     ...trunk,
     teams: undefined,
-    // The server keeps an omitted number.
+    // The server keeps these two if they are omitted.
     emergency_caller_id: trunk.emergency_caller_id ?? "",
+    inbound_rate_deck: trunk.inbound_rate_deck ?? "",
     auth: trunk.auth?.username ? trunk.auth : undefined,
     hours: hasHours ? trunk.hours : undefined,
   };

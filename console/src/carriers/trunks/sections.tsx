@@ -86,6 +86,12 @@ export function RoutingSection() {
           label="Rate deck"
           description="The carrier's prices, for least-cost routing and margins."
         />
+        <PickerField
+          name="inbound_rate_deck"
+          kind="rateDeck"
+          label="Inbound prices"
+          description="The deck with the carrier's prices for inbound and toll-free calls."
+        />
         <NumberField name="channels" label="Channels" placeholder="No limit" description="Concurrent calls." />
       </FieldRow>
       <Switch

@@ -5,14 +5,19 @@ import { useState } from "react";
 import { type Schemas, api } from "../../api";
 import { FormDialog, TextField, formatMoney, plural, toast, useAction, useForm } from "../../kit";
 
-function summary({ calls, changed, difference }: Schemas["RerateView"], currency: string): string {
-  if (changed === 0) return `No price changes among ${plural(calls, "charged call")}.`;
+function effect({ tenant, currency, difference, balance, over_credit_limit }: Schemas["RerateAccountView"]): string {
   const amount = formatMoney(Math.abs(Number(difference)), currency, 6);
-  const effect = Number(difference) < 0 ? "charged" : "credited";
-  return `The price of ${changed} of ${plural(calls, "call")} changes. In total, ${amount} is ${effect}.`;
+  const sum = `${tenant} is ${Number(difference) < 0 ? "charged" : "credited"} ${amount}.`;
+  const warning = ` Its balance falls to ${formatMoney(balance, currency)}, beyond its credit limit.`;
+  return over_credit_limit ? sum + warning : sum;
 }
 
-export function RerateDialog({ tenant, currency, onClose }: { tenant: string; currency: string; onClose: () => void }) {
+function summary({ calls, changed, accounts = [] }: Schemas["RerateView"]): string {
+  if (changed === 0) return `No price changes among ${plural(calls, "charged call")}.`;
+  return [`The price of ${changed} of ${plural(calls, "call")} changes.`, ...accounts.map(effect)].join(" ");
+}
+
+export function RerateDialog({ tenant, onClose }: { tenant: string; onClose: () => void }) {
   const [preview, setPreview] = useState<{ day: string; result: Schemas["RerateView"] }>();
   const send = ({ day, reason }: { day: string; reason: string }, isDryRun: boolean) => {
     const body = { since: new Date(`${day}T00:00`).toISOString(), reason, dry_run: isDryRun };
@@ -44,7 +49,7 @@ export function RerateDialog({ tenant, currency, onClose }: { tenant: string; cu
       </Text>
       <TextField name="day" type="date" label="Calls since" max="9999-12-31" required data-autofocus />
       <TextField name="reason" label="Reason" placeholder="Wrong mobile rate" required />
-      {shown && <Alert role="status">{summary(shown, currency)}</Alert>}
+      {shown && <Alert role="status">{summary(shown)}</Alert>}
     </FormDialog>
   );
 }

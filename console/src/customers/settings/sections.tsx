@@ -4,7 +4,7 @@ import { Select, Switch } from "@mantine/core";
 import { useSession } from "../../api";
 import { t } from "../../i18n";
 import { DurationField, FieldRow, type FormState, MoneyField, MultiSelectField, NumberField } from "../../kit";
-import { PickerField, Section, SelectField } from "../../kit";
+import { PickerField, Section, SelectField, SwitchField } from "../../kit";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, amountErrors, useOffers } from "../account";
 import { COUNTRIES } from "../countries";
 import { DialRuleFields, EmergencyWarning, rulesOf } from "../fields/DialRuleFields";
@@ -128,6 +128,11 @@ export function FraudSection({ currency }: { currency?: string }) {
     <>
       <Section title={t("Spend limits")} description={t("Calls are refused while a limit is reached.")}>
         <MultiSelectField name="account.allow" label={t("Allowed destinations")} options={CLASS_OPTIONS} />
+        <SwitchField
+          name="account.strict_classes"
+          label={t("Count the Caribbean as high-risk")}
+          description={t("Also further toll-fraud destinations. French short numbers count as premium rate.")}
+        />
         <FieldRow columns={3}>
           <MoneyField name="account.spend_limits.daily" label={t("Per day")} {...limit} />
           <MoneyField name="account.spend_limits.monthly" label={t("Per month")} {...limit} />
