@@ -213,6 +213,8 @@ fn prices_by_origin_follow_the_callers_of_the_deck() {
         ("Code,Rate EEA,Rate non-EEA\n31,1,3\n", "", "+31 3.00, +31 1.00 (from +262, +30, +31 and 31 more)"),
         ("Code,Rate EEA,Rate non-EEA\n31,1,3\n", "per_minute=Rate EEA", "+31 1.00"),
     ]);
+    let later = "Origin;Code;Rate;Date\n32 44;31;1;2020-01-01\n44;31;2;2027-02-01\n";
+    assert_refused(&[(later, "", "an origin that is also on line 2")]);
     assert_refused(&[("Origin;Code;Rate\n32 44;31;1\n44;31;2\n", "", "an origin that is also on line 2")]);
 }
 

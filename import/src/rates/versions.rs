@@ -116,17 +116,23 @@ fn check_contradictions(rows: &[Entry<'_>], errors: &mut RowErrors) {
     }
 }
 
-/// Checks that two rows of a prefix, with different lists of origins, do not price one origin differently.
+/// Checks that two rows of a prefix, with different lists of origins, do not give one origin two prices at once.
 fn check_overlaps(rows: &[Entry<'_>], errors: &mut RowErrors) {
     if rows.iter().filter(|entry| !entry.origins.is_empty()).nth(1).is_none() {
         return;
     }
-    let mut seen = BTreeMap::new();
+    // The row that has come last, which among those with the same origins is the latest.
+    let mut seen: BTreeMap<(Option<Jurisdiction>, &str), &Entry<'_>> = BTreeMap::new();
     for entry in rows {
-        let differs = |first: &&Entry<'_>| first.origins != entry.origins && first.rate != entry.rate;
-        let key = |origin| (entry.jurisdiction, entry.since, entry.until, origin);
-        let rival =
-            entry.origins.iter().map(|origin| *seen.entry(key(origin)).or_insert(entry)).find(differs);
+        let contradicts = |first: &&Entry<'_>| {
+            let is_concurrent = first.since < entry.until && entry.since < first.until;
+            is_concurrent && first.origins != entry.origins && first.rate != entry.rate
+        };
+        let mut before = entry
+            .origins
+            .iter()
+            .filter_map(|origin| seen.insert((entry.jurisdiction, origin.as_str()), entry));
+        let rival = before.find(contradicts);
         if let Some(first) = rival {
             let pair = format!("+{} has an origin that is also on line {}", entry.prefix, first.line);
             errors.add_message(entry.line, &pair, "with another price");

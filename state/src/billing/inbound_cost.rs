@@ -1,4 +1,4 @@
-//! What a carrier charges for an inbound call: the time for which the caller was connected, once for all its CDRs.
+//! The carrier cost of an inbound call. It covers the caller's whole talk time, and one of the call's CDRs has it.
 
 use super::{CarrierCost, CarrierRate, Charge, nearest_second};
 use crate::calls::{CallDirection, Cdr};

@@ -132,7 +132,7 @@ pub struct RerateView {
     pub accounts: Vec<RerateAccountView>,
 }
 
-/// What a re-rating does to one account.
+/// The result of a re-rating for one account.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct RerateAccountView {
     /// Tenant. The owner of the account. Example: `"acme"`.

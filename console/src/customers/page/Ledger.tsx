@@ -44,7 +44,7 @@ function Details({ tenant, entry: { reason, cdr } }: { tenant: string; entry: En
   );
 }
 
-function RerateButton(props: { tenant: string; currency: string }) {
+function RerateButton(props: { tenant: string }) {
   const [isOpen, setOpen] = useState(false);
   return (
     <>
@@ -71,7 +71,7 @@ export function Ledger({ tenant, currency }: { tenant: string; currency: string 
       label={t("Ledger")}
       search={t("Reason or author")}
       filters={[{ field: "kind", label: t("Type"), options: KINDS }]}
-      toolbar={isOperator && <RerateButton tenant={tenant} currency={currency} />}
+      toolbar={isOperator && <RerateButton tenant={tenant} />}
       rowKey={(entry) => entry.id}
       columns={[
         { header: t("Time"), cell: (entry) => formatDateTime(entry.time) },

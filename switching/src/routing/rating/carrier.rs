@@ -1,4 +1,4 @@
-//! What carriers charge: the rate of a trunk for a call, and the cost of a past call under a backdated rate sheet.
+//! Carrier costs: the rate of a trunk for a call, and the cost of a past call under a backdated rate sheet.
 
 use tandem_state::billing::InboundUsage;
 use tandem_state::config::Trunk;
