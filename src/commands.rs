@@ -224,6 +224,18 @@ fn run_account(command: AccountCommand) -> anyhow::Result<()> {
         AccountCommand::TopUp(args) => ("top_up", args),
         AccountCommand::Refund(args) => ("refund", args),
         AccountCommand::Adjust(args) => ("adjustment", args),
+        AccountCommand::Charge { tenant, amount, text, product, remote } => {
+            let body = serde_json::json!({"amount": amount, "text": text, "product": product});
+            return with_client(&remote, |client| {
+                account::post(client, &tenant, "charges", &body, remote.format())
+            });
+        }
+        AccountCommand::WriteOff { tenant, invoice, amount, reason, remote } => {
+            let body = serde_json::json!({"invoice": invoice, "amount": amount, "reason": reason});
+            return with_client(&remote, |client| {
+                account::post(client, &tenant, "write-offs", &body, remote.format())
+            });
+        }
         AccountCommand::Rerate { tenant, since, until, reason, dry_run, remote } => {
             let since = cdrs::parse_time(Some(&since), "--since")?;
             let until = cdrs::parse_time(until.as_deref(), "--until")?;

@@ -135,6 +135,21 @@ impl Session {
         found.ok_or_else(|| Problem::not_found(format!("no tenant {name}")))
     }
 
+    /// Finds a tenant whose invoices, ledger and payments the token may read. It may be deleted.
+    pub(crate) fn account(&self, name: &str) -> Result<TenantId, Problem> {
+        self.tenant(name).map(|(id, _)| id).or_else(|unknown| {
+            let former = self.view.billing.former_tenant_by_name(&self.view.common, name);
+            former.filter(|id| self.sees_account(*id)).ok_or(unknown)
+        })
+    }
+
+    /// Like [`Session::sells_to`], also for a deleted tenant.
+    pub(crate) fn sees_account(&self, tenant: TenantId) -> bool {
+        let former = self.view.billing.former_tenants().get(&tenant).and_then(|former| former.reseller);
+        self.sells_to(tenant)
+            || (self.identity.role == UserRole::Reseller && former == Some(self.identity.owner))
+    }
+
     /// Whether the token may see a tenant's resources.
     pub(crate) fn can_see_tenant(&self, tenant: TenantId) -> bool {
         self.is_operator() || self.identity.owner == tenant || self.is_reseller_of(tenant)

@@ -307,6 +307,8 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/extensions/{key}" => json!({"password": "stolen-by-them"}),
         "/v1/tenants/{tenant}/numbers/{key}" => json!({"to": {"extension": "101"}}),
         "/v1/tenants/{tenant}/ledger" => json!({"kind": "top_up", "amount": "100.00", "reason": "none"}),
+        "/v1/tenants/{tenant}/charges" => json!({"amount": "100.00", "text": "none"}),
+        "/v1/tenants/{tenant}/write-offs" => json!({"reason": "none"}),
         "/v1/tenants/{tenant}/rerate" => json!({"since": "2026-01-01T00:00:00Z", "reason": "none"}),
         "/v1/tenants/{tenant}/agents/{extension}" => json!({"state": "idle"}),
         "/v1/tenants/{tenant}/chat/conversations/{conversation}/messages" => json!({"text": "none"}),

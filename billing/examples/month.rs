@@ -6,7 +6,7 @@
 
 use std::time::Instant;
 
-use tandem_billing::invoice::{CallTotals, Closing, Printer};
+use tandem_billing::invoice::{Closing, MemoryLedger, Numbering, Printer};
 use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::config::{AccountSettings, ConfigChange, InvoiceSettings, Issuer, RateDeck, Tenant};
 use tandem_state::*;
@@ -17,20 +17,23 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let mut args = std::env::args().skip(1);
     let tenants: u32 = args.next().map_or(Ok(100), |text| text.parse())?;
     let calls: u32 = args.next().map_or(Ok(1_000), |text| text.parse())?;
-    let state = state(tenants)?;
-    let (from, until) = (ClusterTime(20_000 * DAY_MS), ClusterTime(20_031 * DAY_MS));
-    let month = ClosedMonth { from, until, subscriptions: Vec::new(), fees: Vec::new(), early_usage: None };
+    let (mut state, mut ledger) = (state(tenants)?, MemoryLedger::default());
+    open_month(&mut state, &mut ledger, 20_000)?;
+    for tenant in 1..=tenants {
+        for nth in 0..calls {
+            let cdr = Box::new(cdr(TenantId(tenant), tenant * calls + nth));
+            run(&mut state, &mut ledger, 20_002, Command::Salvage { cdr })?;
+        }
+    }
+    open_month(&mut state, &mut ledger, 20_031)?;
     let (mut bytes, begun) = (0, Instant::now());
     let mut printer = Printer::load().ok_or("no fonts")?;
+    let mut numbering = Numbering::default();
     for tenant in 1..=tenants {
-        let mut added = CallTotals::default();
-        for nth in 0..calls {
-            added.add(&cdr(TenantId(tenant), nth), TenantId(tenant));
-        }
-        let (statement, _) =
-            Closing::of(&state, TenantId(tenant), &month, &added).invoice.ok_or("no invoice")?;
-        let printed = printer.print(&statement, Some(&format!("{tenant:08}")), "").ok_or("no PDF")?;
-        bytes += statement.to_bytes().len() + printed.pdf.len();
+        let draft =
+            Closing::of(&state, &ledger, TenantId(tenant), &mut numbering)?.invoice.ok_or("no invoice")?;
+        let printed = printer.print(&draft.statement, Some(&draft.number), "").ok_or("no PDF")?;
+        bytes += draft.statement.to_bytes().len() + printed.pdf.len();
     }
     let ms = begun.elapsed().as_secs_f64() * 1_000.0;
     print_line(&format!(
@@ -58,12 +61,26 @@ fn state(tenants: u32) -> Result<State, Refusal> {
     };
     let own = [ConfigChange::put("", issuer), ConfigChange::put("", deck)];
     let changes = own.into_iter().chain((1..=tenants).map(tenant)).collect();
-    let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
-    let (principal, command) = (Principal::Node(NodeId(1)), Command::Configure { changes });
-    let proposal = Proposal { origin, principal, idempotency: None, command };
-    let batch = Batch { stamp: ClusterTime(1_000), proposals: vec![proposal] };
-    state.apply(1, &batch).outcomes.into_iter().collect::<Result<Vec<Reply>, Refusal>>()?;
+    run(&mut state, &mut MemoryLedger::default(), 1, Command::Configure { changes })?;
     Ok(state)
+}
+
+fn open_month(state: &mut State, ledger: &mut MemoryLedger, day: u64) -> Result<(), Refusal> {
+    let [month_begins, day_ends, month_ends] = [0, 1, 31].map(|later| ClusterTime((day + later) * DAY_MS));
+    let tenants = state.billing.accounts().keys();
+    let periods =
+        tenants.map(|&tenant| PeriodBounds { tenant, day_ends, month_ends, month_begins }).collect();
+    run(state, ledger, day, Command::OpenPeriods { periods })
+}
+
+fn run(state: &mut State, ledger: &mut MemoryLedger, day: u64, command: Command) -> Result<(), Refusal> {
+    let seq = state.position + 1;
+    let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: seq - 1 };
+    let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+    let applied =
+        state.apply_unchecked(seq, &Batch { stamp: ClusterTime(day * DAY_MS), proposals: vec![proposal] });
+    ledger.add(&applied);
+    applied.outcomes.into_iter().try_for_each(|outcome| outcome.map(drop))
 }
 
 fn cdr(tenant: TenantId, nth: u32) -> Cdr {

@@ -1,37 +1,43 @@
 //! Invoices and credit notes: their content, and their forms as PDF, UBL and CSV.
 //!
+//! Start reading at [`Closing::of`], which turns a closed period's ledger entries into its bill (decision 0100).
 //! A [`Statement`] is stored as JSON, next to its PDF. A [`Document`] is the unrounded invoice of state machine version
 //! 2. Its PDF is rendered on each request, and is always byte-identical.
 
 mod amount;
+mod charges;
 mod closing;
 mod credit_note;
+mod entries;
 pub mod itemised;
 mod line;
+mod memory;
 mod pdf;
 mod printable;
 mod printer;
 mod sheet;
 mod statement;
+mod tax;
 mod ubl;
-
-use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer};
-use tandem_state::{
-    Cdr, Charge, ClosedMonth, ClusterTime, EntryKind, LedgerEntry, NumberClass, State, TenantId,
-};
+use tandem_state::{Cdr, Charge, ClosedMonth, ClusterTime, NumberClass, State, TenantId};
 
 pub use self::amount::Amount;
-pub use self::closing::{Closing, billed_tenants, due_months};
+pub use self::charges::Charges;
+use self::charges::Subject;
+pub use self::closing::{Closing, Draft, Numbering, billed_tenants, due_months};
+pub use self::entries::CoveredEntries;
 pub use self::line::{Line, LineKind};
+pub use self::memory::MemoryLedger;
 pub use self::printable::{check_change, check_details, check_printable, unprintable};
 pub use self::printer::{Printed, Printer, check_logo};
 pub use self::statement::{CorrectedInvoice, Party, Statement, StoredDocument};
+pub use self::tax::{ConvertedTax, TaxLine};
 
 /// The content of an unrounded invoice, without its number.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,27 +98,6 @@ pub struct PlanLine<M = Money> {
     pub cost: M,
 }
 
-/// Accumulates a month's CDRs, one-time fees and ledger corrections.
-#[derive(Debug, Clone, Default)]
-pub struct CallTotals {
-    by_class: BTreeMap<NumberClass, (u64, u64, i64)>,
-    /// The additional cost of earlier calls that were re-rated.
-    rerated: i64,
-    /// Negative.
-    refunds: i64,
-    /// The subject and cost of each one-time fee, by the time and number of its ledger entry.
-    one_time: BTreeMap<(ClusterTime, u64), (String, Money)>,
-    sms: SmsTotals,
-}
-
-/// The SMS that a month's ledger entries charged and refunded, and their net cost.
-#[derive(Debug, Clone, Copy, Default)]
-struct SmsTotals {
-    charged: u64,
-    refunded: u64,
-    cost: i64,
-}
-
 /// The cost and class of a call for `payer`, which is the call's tenant or its reseller.
 fn price_for(cdr: &Cdr, payer: TenantId) -> Option<(Money, &Charge)> {
     let own = cdr.charge.as_ref().filter(|_| cdr.tenant == payer).map(|charge| (cdr.cost, charge));
@@ -121,73 +106,22 @@ fn price_for(cdr: &Cdr, payer: TenantId) -> Option<(Money, &Charge)> {
     Some((cost?, charge))
 }
 
-impl CallTotals {
-    /// Adds a CDR at the price for `of`, which is the call's tenant or its reseller. A call that costs nothing and used
-    /// no free minutes is not invoiced.
-    pub fn add(&mut self, cdr: &Cdr, of: TenantId) {
-        let Some((cost, charge)) = price_for(cdr, of) else { return };
-        let (calls, seconds, sum) = self.by_class.entry(charge.class).or_default();
-        *calls += 1;
-        *seconds += u64::from(cdr.billed_s);
-        *sum = sum.saturating_add(cost.0);
-    }
-
-    /// Adds a ledger entry if it is a line of the invoice: an SMS, a one-time fee, a refund or a re-rated call.
-    pub fn add_entry(&mut self, LedgerEntry { entry, at, number, .. }: &LedgerEntry) {
-        let sum = match entry.kind {
-            EntryKind::Call if !entry.reason.is_empty() => &mut self.rerated,
-            EntryKind::Refund => &mut self.refunds,
-            EntryKind::Sms => {
-                let count =
-                    if entry.amount < Money(0) { &mut self.sms.charged } else { &mut self.sms.refunded };
-                *count += 1;
-                &mut self.sms.cost
-            }
-            EntryKind::Order => {
-                self.one_time.insert((*at, *number), (entry.reason.clone(), entry.amount.negated()));
-                return;
-            }
-            EntryKind::Call
-            | EntryKind::Opening
-            | EntryKind::TopUp
-            | EntryKind::Adjustment
-            | EntryKind::Invoice
-            | EntryKind::Tax
-            | EntryKind::Rounding
-            | EntryKind::CreditNote
-            | EntryKind::PaymentReversal => return,
-        };
-        *sum = sum.saturating_sub(entry.amount.0);
-    }
-
-    /// The cost of all calls, one-time fees and corrections. The ledger already has these amounts.
-    pub fn cost(&self) -> Money {
-        let calls = self.by_class.values().map(|(_, _, cost)| Money(*cost));
-        let one_time = self.one_time.values().map(|(_, cost)| *cost);
-        calls.chain(one_time).chain([self.rerated, self.refunds, self.sms.cost].map(Money)).sum()
-    }
-}
-
 impl Document {
     /// Builds the invoice for a month. Returns `None` if there is nothing to invoice or the tenant has no `invoices`
     /// settings.
-    pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, calls: &CallTotals) -> Option<Document> {
+    pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, calls: &Charges) -> Option<Document> {
         let config = state.tenant(tenant)?;
         let InvoiceSettings { issuer, address, tax_percent, .. } =
             config.account.as_ref()?.invoices.as_ref()?;
         let issuer = state.find::<Issuer>(TenantId::PROVIDER, issuer)?;
         let total = Money(calls.cost().0.checked_add(month.cost().0)?);
-        if calls.by_class.is_empty() && calls.rerated == 0 && calls.refunds == 0 && total == Money(0) {
+        if calls.lines.is_empty() && total == Money(0) {
             return None;
         }
         let zone = TimeZone::get(&config.timezone).unwrap_or(TimeZone::UTC);
         let (first, last) = (|at| day(&zone, at, false), |at| day(&zone, at, true));
-        let usage = |(class, (calls, seconds, cost)): (&NumberClass, &(u64, u64, i64))| Usage {
-            class: *class,
-            calls: *calls,
-            seconds: *seconds,
-            cost: Money(*cost),
-        };
+        let usage = calls.by_class(calls.lines.values().map(|sum| sum.cost)).into_iter();
+        let usage = usage.map(|(class, (calls, seconds, cost))| Usage { class, calls, seconds, cost });
         let plan_lines = month.subscriptions.iter().map(|one| PlanLine {
             plan: one.plan.clone(),
             from: first(one.since.max(month.from)),
@@ -203,9 +137,9 @@ impl Document {
             issued: first(state.time),
             from: first(month.from),
             until: last(month.until),
-            usage: calls.by_class.iter().map(usage).collect(),
-            rated_anew: Money(calls.rerated),
-            refunds: Money(calls.refunds),
+            usage: usage.collect(),
+            rated_anew: calls.cost_of(|subject| matches!(subject, Subject::Rerating { .. })),
+            refunds: calls.cost_of(|subject| matches!(subject, Subject::Refunds)),
             plans: plan_lines.collect(),
             total,
             tax_percent: *tax_percent,

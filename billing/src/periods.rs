@@ -3,6 +3,7 @@
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Zoned};
+use tandem_state::billing::{BOOKS_SINCE, ZONE_SLACK_MS};
 use tandem_state::{Account, ClusterTime, PeriodBounds, State, TenantId};
 
 /// The most accounts whose periods one command opens.
@@ -22,7 +23,12 @@ fn next(view: &State, tenant: TenantId, now: ClusterTime) -> Option<PeriodBounds
         Some(Timestamp::from_millisecond(i64::try_from(at.0).ok()?).ok()?.to_zoned(zone.clone()).date())
     };
     let confirmed = view.clock.confirmed(now);
-    let in_month = view.billing.accounts().get(&tenant)?.month_to_open(confirmed).unwrap_or(confirmed);
+    let account = view.billing.accounts().get(&tenant)?;
+    let mut in_month = account.month_to_open(confirmed).unwrap_or(confirmed);
+    // In a new time zone, the month that has just ended may last a few more hours. It must not be opened again.
+    if view.apply_version >= BOOKS_SINCE && account.month.ends <= confirmed {
+        in_month = in_month.max(account.month.ends.plus_ms(ZONE_SLACK_MS));
+    }
     let (today, first) = (date(now)?, date(in_month)?.first_of_month());
     let begin = |day: jiff::civil::Date| ms(&day.to_zoned(zone.clone()).ok()?);
     let day_ends = begin(today.checked_add(1.day()).ok()?)?;

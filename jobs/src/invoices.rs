@@ -2,15 +2,15 @@
 //!
 //! Months are invoiced in batches, one batch at a time, so a run of any size takes one thread.
 
-mod totals;
-
 use std::time::Duration;
 
-use tandem_billing::invoice::{CallTotals, Closing, Document, Printer, due_months};
+use futures_util::future::{OptionFuture, try_join_all};
+use tandem_billing::invoice::{Charges, Closing, Document, Draft, Numbering, Printer, due_months};
 use tandem_cluster::Cluster;
-use tandem_state::billing::{InvoiceFiles, MonthBill};
+use tandem_cluster::archive::Archive;
+use tandem_state::billing::{BOOKS_SINCE, MonthBill};
 use tandem_state::commerce::Action;
-use tandem_state::{ClosedMonth, ClusterTime, Command, FileHash, State, TenantId};
+use tandem_state::{Command, FileHash, State, TenantId};
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
@@ -36,8 +36,7 @@ impl Job for Invoicing {
     /// A failed month does not hold up the others. The next round retries it, as it does a batch whose first invoice
     /// number a credit note has taken.
     async fn run(&self, (): &(), _: u32) -> Result<(), String> {
-        let due: Vec<Month> =
-            due_months(&self.0.view()).map(|(tenant, month)| (tenant, month.clone())).collect();
+        let due: Vec<TenantId> = due_months(&self.0.view()).map(|(tenant, _)| tenant).collect();
         let (mut result, mut next_batch) = (Ok(()), Instant::now());
         for batch in due.chunks(BATCH) {
             if !self.0.view().calls.active().is_empty() {
@@ -59,88 +58,84 @@ impl Job for Invoicing {
     }
 }
 
-type Month = (TenantId, ClosedMonth);
-type SummedMonth = (TenantId, ClosedMonth, CallTotals);
-
-/// A month whose files are not stored yet.
-struct Draft {
-    bill: MonthBill,
-    invoice: Option<DraftInvoice>,
-}
-
-struct DraftInvoice {
-    number: String,
+/// The files of an invoice, before they are stored.
+struct Rendered {
     document: Vec<u8>,
     pdf: Vec<u8>,
-    due: ClusterTime,
+    ubl: Option<Vec<u8>>,
 }
 
-async fn invoice_batch(cluster: &Cluster, batch: Vec<Month>) -> Result<(), String> {
-    let (archive, view) = (cluster.archive(), cluster.view());
-    let sum = move |(tenant, month): Month| match totals::read(&archive, &view, tenant, &month) {
-        Ok(totals) => Ok((tenant, month, totals)),
-        Err(error) => Err(format!("tenant {tenant}: {error}")),
-    };
-    let sums: Vec<Result<SummedMonth, String>> =
-        blocking(move || batch.into_iter().map(sum).collect()).await?;
-    let unread = sums.iter().find_map(|sum| sum.as_ref().err().cloned());
-    let months: Vec<SummedMonth> = sums.into_iter().flatten().collect();
+type Closed = (Closing, Option<Rendered>);
+
+async fn invoice_batch(cluster: &Cluster, tenants: Vec<TenantId>) -> Result<(), String> {
     if cluster.view().apply_version < ROUNDING_VERSION {
-        for month in &months {
-            issue_unrounded(cluster, month).await?;
+        let mut result = Ok(());
+        for tenant in tenants {
+            result = result.and(issue_unrounded(cluster, tenant).await);
         }
-    } else if !months.is_empty() {
-        issue(cluster, months).await?;
+        return result;
     }
-    unread.map_or(Ok(()), Err)
+    let (archive, view) = (cluster.archive(), cluster.view());
+    let (closed, waiting) =
+        blocking(move || close(&view, &archive, &tenants)).await?.ok_or("cannot render the PDF")?;
+    if !closed.is_empty() {
+        let bills = try_join_all(closed.into_iter().map(|one| store_files(cluster, one))).await?;
+        crate::commit(cluster, Command::from(Action::BillMonths(bills))).await?;
+    }
+    waiting.map_or(Ok(()), Err)
 }
 
-async fn issue(cluster: &Cluster, months: Vec<SummedMonth>) -> Result<(), String> {
-    let view = cluster.view();
-    let drafts = blocking(move || draft(&view, &months)).await?.ok_or("cannot render the PDF")?;
-    let mut bills = Vec::new();
-    for draft in drafts {
-        bills.push(store_draft(cluster, draft).await?);
-    }
-    crate::commit(cluster, Command::from(Action::BillMonths(bills))).await
-}
-
-/// Numbers and renders the invoices. Returns `None` only if the font or PDF library fails.
-fn draft(view: &State, months: &[SummedMonth]) -> Option<Vec<Draft>> {
-    let (mut printer, mut drafts, mut numbered) = (Printer::load()?, Vec::new(), 0);
-    for (tenant, month, totals) in months {
-        let Closing { bill, invoice } = Closing::of(view, *tenant, month, totals);
-        let Some((statement, due)) = invoice else {
-            drafts.push(Draft { bill, invoice: None });
-            continue;
-        };
-        let number = view.next_invoice_number(numbered);
-        numbered += 1;
-        let printed = printer.print(&statement, Some(&number), statement.logo(view, *tenant))?;
-        if !printed.is_faithful {
-            tracing::warn!(%tenant, number, "an invoice has text or a logo that cannot be printed; change it");
+/// Closes each tenant's oldest period, and says why one has to wait. `None` only if the font or PDF library fails.
+fn close(view: &State, archive: &Archive, tenants: &[TenantId]) -> Option<(Vec<Closed>, Option<String>)> {
+    let (mut printer, mut numbering) = (Printer::load()?, Numbering::default());
+    let (mut closed, mut waiting) = (Vec::new(), None);
+    for &tenant in tenants {
+        match Closing::of(view, archive, tenant, &mut numbering) {
+            Ok(closing) => {
+                let files = match &closing.invoice {
+                    Some(draft) => Some(render(&mut printer, view, tenant, draft)?),
+                    None => None,
+                };
+                closed.push((closing, files));
+            }
+            Err(why) => waiting = Some(format!("tenant {}: {why}", view.tenant_name(tenant))),
         }
-        let invoice = DraftInvoice { number, document: statement.to_bytes(), pdf: printed.pdf, due };
-        drafts.push(Draft { bill, invoice: Some(invoice) });
     }
-    Some(drafts)
+    Some((closed, waiting))
 }
 
-async fn store_draft(cluster: &Cluster, Draft { bill, invoice }: Draft) -> Result<MonthBill, String> {
-    let Some(DraftInvoice { number, document, pdf, due }) = invoice else { return Ok(bill) };
+fn render(printer: &mut Printer, view: &State, tenant: TenantId, draft: &Draft) -> Option<Rendered> {
+    let (number, statement) = (draft.number.as_str(), &draft.statement);
+    let printed = printer.print(statement, Some(number), statement.logo(view, tenant))?;
+    if !printed.is_faithful {
+        tracing::warn!(%tenant, number, "an invoice has text or a logo that cannot be printed; change it");
+    }
+    let ubl = (view.apply_version >= BOOKS_SINCE).then(|| statement.ubl(number).ok()).flatten();
+    Some(Rendered { document: statement.to_bytes(), pdf: printed.pdf, ubl: ubl.map(String::into_bytes) })
+}
+
+async fn store_files(cluster: &Cluster, (closing, files): Closed) -> Result<MonthBill, String> {
+    let Some(Rendered { document, pdf, ubl }) = files else { return Ok(closing.bill) };
     let (document, pdf) = (store(cluster, document).await?, store(cluster, pdf).await?);
-    Ok(MonthBill { files: Some(InvoiceFiles { number, document, pdf, due }), ..bill })
+    Ok(closing.into_bill(document, pdf, store_if_some(cluster, ubl).await?))
 }
 
 /// Issues an invoice that every node understands during an upgrade.
-async fn issue_unrounded(cluster: &Cluster, (tenant, month, totals): &SummedMonth) -> Result<(), String> {
-    let document = Document::of(&cluster.view(), *tenant, month, totals);
-    let document = match document {
-        Some(document) => Some(store(cluster, document.to_bytes()).await?),
-        None => None,
+async fn issue_unrounded(cluster: &Cluster, tenant: TenantId) -> Result<(), String> {
+    let (archive, view) = (cluster.archive(), cluster.view());
+    let Some(month) = view.billing.oldest_closed_month(&view.common, tenant) else { return Ok(()) };
+    let until = month.until;
+    let read = move || {
+        let charges = Charges::read(&view, &archive, tenant, &month)?;
+        Ok::<_, String>((Document::of(&view, tenant, &month, &charges), charges.cost()))
     };
-    let command = Command::Invoice { tenant: *tenant, until: month.until, document, usage: totals.cost() };
-    crate::commit(cluster, command).await
+    let (document, usage) = blocking(read).await??;
+    let document = store_if_some(cluster, document.map(|document| document.to_bytes())).await?;
+    crate::commit(cluster, Command::Invoice { tenant, until, document, usage }).await
+}
+
+async fn store_if_some(cluster: &Cluster, bytes: Option<Vec<u8>>) -> Result<Option<FileHash>, String> {
+    OptionFuture::from(bytes.map(|bytes| store(cluster, bytes))).await.transpose()
 }
 
 async fn store(cluster: &Cluster, bytes: Vec<u8>) -> Result<FileHash, String> {

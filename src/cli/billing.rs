@@ -19,6 +19,40 @@ pub(crate) enum AccountCommand {
     /// Correct a tenant's balance by a positive or negative amount
     #[command(after_help = "Example:\n  tandem account adjust acme -3.50 --reason 'entered twice'")]
     Adjust(EntryArgs),
+    /// Add a one-off charge, which becomes a line of the next invoice
+    #[command(after_help = "Example:\n  tandem account charge acme 50.00 --text 'Installation'")]
+    Charge {
+        /// The tenant that owns the account
+        tenant: String,
+        /// The amount in the tenant's currency; negative for a discount
+        #[arg(allow_negative_numbers = true)]
+        amount: Money,
+        /// The description of the invoice line
+        #[arg(long, value_name = "TEXT")]
+        text: String,
+        /// The kind of product, which selects the taxes, such as hardware. The default is one_time
+        #[arg(long, value_name = "KIND")]
+        product: Option<String>,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Give up an unpaid invoice, or a tenant's whole debt
+    #[command(after_help = "Example:\n  tandem account write-off acme --invoice 17 --reason 'insolvency'")]
+    WriteOff {
+        /// The tenant that owns the account
+        tenant: String,
+        /// The invoice's number. Without it, the account's debt is written off
+        #[arg(long, value_name = "NUMBER")]
+        invoice: Option<String>,
+        /// The part to write off. The default is all that is unpaid
+        #[arg(long, value_name = "AMOUNT")]
+        amount: Option<Money>,
+        /// The reason, which is stored permanently in the ledger
+        #[arg(long, value_name = "TEXT")]
+        reason: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Re-rate past calls with the current rate decks, and correct the balance
     #[command(
         after_help = "Example:\n  tandem account rerate acme --since 2026-12-01 --reason 'wrong rate deck' --dry-run"

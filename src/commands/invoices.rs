@@ -40,6 +40,7 @@ fn status(invoice: &InvoiceView) -> String {
         (InvoiceStatus::Overdue, _) => format!("{} overdue", invoice.open),
         (InvoiceStatus::Paid, _) => "paid".to_owned(),
         (InvoiceStatus::Credited, _) => "credited".to_owned(),
+        (InvoiceStatus::WrittenOff, _) => "written off".to_owned(),
     }
 }
 

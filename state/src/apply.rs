@@ -138,7 +138,7 @@ impl State {
                 Ok(crate::outcome::Reply::Done)
             }
             Command::LiftBan { address } => self.registrations.lift_ban(step, *address),
-            Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry),
+            Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry, None),
             Command::LiftBlock { tenant, number } => {
                 self.billing.lift_block(&self.common, step, *tenant, number)
             }

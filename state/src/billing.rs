@@ -2,22 +2,28 @@
 
 pub(crate) mod account;
 pub(crate) mod address;
+mod audit;
+mod bill;
 mod calendar;
 pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;
 pub(crate) mod charge;
 pub mod currency;
+mod entry;
 pub(crate) mod exchange_rate;
 pub(crate) mod features;
+mod former_tenant;
 pub(crate) mod fraud;
 mod inbound_cost;
 pub(crate) mod invoice;
 pub(crate) mod issuer;
 pub(crate) mod ledger;
+mod ledger_action;
 mod meter;
 pub mod money;
 pub(crate) mod month;
 pub mod origin;
+mod period;
 pub(crate) mod plan;
 pub(crate) mod rate;
 pub(crate) mod rate_deck;
@@ -25,8 +31,10 @@ pub(crate) mod rate_table;
 pub mod rates;
 mod receivable;
 pub(crate) mod reservation;
+mod source;
 pub(crate) mod spend_cap;
 pub(crate) mod strict_classes;
+mod tax;
 pub(crate) mod terms;
 
 use imbl::OrdMap;
@@ -40,16 +48,25 @@ use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
 pub use account::{
-    Account, CallerCounters, ClosedMonth, Correction, EntryKind, Exposure, FraudBlock, FraudReason,
-    LedgerEntry, NewEntry, Period, PeriodBounds, PlanSubscription, Spend,
+    Account, CallerCounters, ClosedMonth, Exposure, FraudBlock, FraudReason, Period, PeriodBounds,
+    PlanSubscription, Spend,
 };
-pub use calendar::BillingCalendar;
+pub use audit::{Audit, LedgerSums};
+pub use bill::{InvoiceFiles, MonthBill};
+pub use calendar::{BillingCalendar, ZONE_SLACK_MS};
 pub use carrier_cost::{CarrierCost, CarrierRate};
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
+pub use entry::{Booking, CallUsage, Corrected, Correction, EntryKind, LedgerEntry, NewEntry};
+pub use former_tenant::FormerTenant;
 pub use inbound_cost::InboundUsage;
+pub use issuer::NumberSeries;
+pub use ledger_action::LedgerAction;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
-pub use receivable::{InvoiceFiles, MonthBill, Receivable};
+pub use period::{BOOKS_SINCE, BillingPeriod, Books, Coverage, Legacy};
+pub use receivable::{PaymentStatus, Receivable};
+pub use source::LedgerSource;
+pub use tax::{ChargeKind, GENERAL_TAX, Surcharge, SurchargeUnit, Tax, TaxCategory, TaxSum, Treatment};
 
 subject_tables! {
     /// The replicated billing tables.
@@ -63,6 +80,10 @@ subject_tables! {
             19 meters: OrdMap<MeterKey, Meter> => Owner::Key(|tenant| (tenant, TenantId(0), FeeItem::FIRST)),
             /// The unpaid invoices, by tenant and invoice number.
             20 receivables: OrdMap<(TenantId, String), Receivable> => Owner::Key(|tenant| (tenant, String::new())),
+            /// The deleted tenants that had an account.
+            47 former_tenants: OrdMap<TenantId, FormerTenant> => Owner::Provider,
+            /// The part of each invoice that write-offs and adjustments have settled, by its number.
+            48 written_off: OrdMap<String, Money> => Owner::Provider,
         }
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.
@@ -91,6 +112,17 @@ impl Subject for Billing {
         match kind {
             Kind::Tenant => self.unsettled_reason(state, &state.commerce, owner).map(|why| why.to_string()),
             Kind::Plan => state.find::<Plan>(owner, key)?.removal_blocker(state),
+            Kind::Invoice if state.apply_version >= BOOKS_SINCE => {
+                Some("is issued, and must be kept".to_owned())
+            }
+            Kind::Issuer => {
+                let (tenant, _) =
+                    self.accounts.iter().find(|(_, one)| one.awaits_invoice_of(|by| by == key))?;
+                Some(format!(
+                    "still has to invoice tenant {}: delete it after that",
+                    state.tenant_name(*tenant)
+                ))
+            }
             _ => None,
         }
     }
@@ -151,16 +183,6 @@ impl Common {
 }
 
 impl Billing {
-    /// After time was set back to `now`, lets each account's next invoice cover the calls from `next_cdr` on.
-    pub(crate) fn bill_early_usage(&mut self, now: ClusterTime, next_cdr: u64) {
-        for tenant in self.accounts.keys().copied().collect::<Vec<_>>() {
-            self.accounts
-                .get_mut(&tenant)
-                .into_iter()
-                .for_each(|account| account.bill_early_usage(now, next_cdr));
-        }
-    }
-
     pub fn reserved_by(&self, tenant: TenantId) -> Reserved {
         self.reserved.get(&tenant).copied().unwrap_or_default()
     }

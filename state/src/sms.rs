@@ -135,6 +135,9 @@ pub struct OutboundSms {
     /// The submissions that the gateway has accepted: one for each part by SMPP, and one in all by HTTP.
     #[n(12)]
     pub accepted: Vec<Submission>,
+    /// The ledger entry of each payer, whose treatment a refund has.
+    #[n(13, since = 5)]
+    pub entries: Vec<(TenantId, crate::billing::Corrected)>,
 }
 
 /// The progress of an outbound message.

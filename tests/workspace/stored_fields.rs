@@ -22,11 +22,11 @@ const FILES: [(&str, &[&str]); 4] = [
     ),
     (
         "`State::files` lists it, and it is never in the trash",
-        &["Invoice.document", "Invoice.pdf", "SystemPrompt.hash"],
+        &["Invoice.document", "Invoice.pdf", "Invoice.ubl", "SystemPrompt.hash"],
     ),
     (
         "a command passes it to a row that is listed",
-        &["Command.Invoice.document", "InvoiceFiles.document", "InvoiceFiles.pdf"],
+        &["Command.Invoice.document", "InvoiceFiles.document", "InvoiceFiles.pdf", "InvoiceFiles.ubl"],
     ),
     (
         "it names a file without keeping it",
@@ -44,7 +44,13 @@ const TIMES: [(&str, &[&str]); 2] = [
         "it stays, as a record of the past or a date of the calendar",
         &[
             "CallSummary.start",
-            "EarlyUsage.since",
+            "BillingPeriod.from",
+            "BillingPeriod.until",
+            "Books.since",
+            "Corrected.at",
+            "Legacy.ended",
+            "Legacy.since",
+            "Legacy.until",
             "Freeze.since",
             "Months.from",
             "Months.until",

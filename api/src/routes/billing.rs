@@ -1,6 +1,8 @@
 //! Accounts, rates and invoices.
 
 pub(crate) mod account;
+mod charges;
+mod corrections;
 pub(crate) mod deck_rates;
 pub(crate) mod invoices;
 pub(crate) mod rates;
@@ -10,6 +12,7 @@ use crate::route_table::RouteTable;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     account::add_to(table);
+    charges::add_to(table);
     deck_rates::add_to(table);
     invoices::add_to(table);
     rates::add_to(table);

@@ -2,26 +2,25 @@
 
 use std::collections::BTreeMap;
 
-use tandem_state::billing::MonthBill;
 use tandem_state::billing::money::Money;
-use tandem_state::config::Pricing;
-use tandem_state::{ClosedMonth, ClusterTime, State, TenantId};
+use tandem_state::billing::{BOOKS_SINCE, InvoiceFiles, LedgerSource, MonthBill};
+use tandem_state::{ClosedMonth, ClusterTime, FileHash, State, TenantId};
 
 use super::statement::local_date;
-use super::{CallTotals, Statement};
+use super::{Charges, Statement};
 
 const DAY_MS: u64 = 86_400_000;
 
-/// The oldest closed month of each account, if all its calls have ended. A call belongs to the month in which it
-/// starts.
+/// The oldest closed month of each account, if it is due. Before version 5 a call belongs to the month in which it
+/// starts, so the month waits for it.
 pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)> {
     let accounts = view.billing.accounts().iter();
     let closed = accounts.filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
-    let mut oldest_calls = None;
+    let mut oldest_calls = (view.apply_version >= BOOKS_SINCE).then(BTreeMap::new);
     closed.filter(move |(tenant, month)| {
         let starts = oldest_calls.get_or_insert_with(|| oldest_active_calls(view));
         // A closed month has not ended yet if an operator has set the time back.
-        month.until <= view.time && starts.get(tenant).is_none_or(|start| *start >= month.until)
+        month.ends() <= view.time && starts.get(tenant).is_none_or(|start| *start >= month.until)
     })
 }
 
@@ -42,33 +41,86 @@ pub fn billed_tenants(view: &State, tenant: TenantId) -> Vec<TenantId> {
     std::iter::once(tenant).chain(view.resold_by(name).map(|(id, _)| id)).collect()
 }
 
-/// A month's bookings, and its invoice.
+/// Numbers the invoices of one command.
+#[derive(Debug, Default)]
+pub struct Numbering {
+    /// The numbers that are given out, by the prefix of their series.
+    taken: BTreeMap<String, u64>,
+}
+
+impl Numbering {
+    fn take(&mut self, state: &State, issuer: &str) -> String {
+        let taken = self.taken.entry(state.series_of(issuer).prefix).or_default();
+        *taken += 1;
+        state.next_number_of(issuer, *taken - 1)
+    }
+}
+
+/// A period's bookings, and its invoice.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Closing {
     /// It has no files yet.
     pub bill: MonthBill,
-    /// The invoice and its due time. `None` if the tenant gets no invoices or the total is zero.
-    pub invoice: Option<(Statement, ClusterTime)>,
+    /// `None` if the period has no issuer, or nothing to invoice.
+    pub invoice: Option<Draft>,
+}
+
+/// An invoice whose files are not stored yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Draft {
+    pub number: String,
+    pub statement: Statement,
+    pub due: ClusterTime,
 }
 
 impl Closing {
-    pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, calls: &CallTotals) -> Closing {
-        let (until, booked) = (month.until, calls.cost());
-        let mut bill = MonthBill { tenant, until, booked, added_tax: Money(0), total: None, files: None };
-        let settings = state.tenant(tenant).and_then(|config| config.account.as_ref()?.invoices.as_ref());
-        let Some((settings, mut statement)) = settings.zip(Statement::of(state, tenant, month, calls)) else {
-            return Closing { bill, invoice: None };
-        };
-        let total = statement.total.value();
-        bill.total = Some(total);
-        if statement.pricing == Pricing::Net {
-            bill.added_tax = statement.tax.value();
+    /// Closes the tenant's oldest period. An error says what it has to wait for.
+    pub fn of(
+        state: &State,
+        source: &dyn LedgerSource,
+        tenant: TenantId,
+        numbering: &mut Numbering,
+    ) -> Result<Closing, String> {
+        let (billing, unknown) = (&state.billing, "the tenant has no closed month");
+        let month = billing.oldest_closed_month(state, tenant).ok_or(unknown)?;
+        let treatment = &month.period.as_ref().ok_or(unknown)?.treatment;
+        let nth = billing.accounts().get(&tenant).ok_or(unknown)?.books.next_bill();
+        let total = Some(month.cost().rounded(billing.account_currency(state, tenant)));
+        let (until, booked, added_tax) = (month.until, Money(0), Money(0));
+        let bill = MonthBill { tenant, until, booked, added_tax, total, files: None, nth };
+        if !treatment.is_invoiced() {
+            return Ok(Closing { bill, invoice: None });
         }
-        let due = state.time.plus_ms(u64::from(settings.payment_term_days()) * DAY_MS);
-        statement.set_terms(
-            local_date(state, tenant, due),
-            state.billing.amount_due(&state.common, tenant, booked, total),
-        );
-        Closing { bill, invoice: (!total.is_zero()).then_some((statement, due)) }
+        if let Some(pair) = state.missing_exchange_rate(tenant, treatment) {
+            return Err(format!("the invoice needs the exchange rate {pair}"));
+        }
+        let charges = Charges::read(state, source, tenant, &month)?;
+        let mut statement = Statement::of(state, tenant, &month, &charges).ok_or(unknown)?;
+        let (booked, total) = (charges.cost(), statement.total.value());
+        let added_tax = statement.taxes.iter().map(|one| one.tax.minus(one.included).value()).sum();
+        let bill = MonthBill { booked, added_tax, total: Some(total), ..bill };
+        let debt = billing.debt_after_bill(state, tenant, booked, total);
+        let is_blank = statement.lines.iter().all(|line| line.amount.value().is_zero()) && total.is_zero();
+        if is_blank && !billing.would_carry(state, tenant, debt) {
+            return Ok(Closing { bill, invoice: None });
+        }
+        let term_days = billing.recipient(state, tenant).map_or(0, |settings| settings.payment_term_days());
+        let due = state.time.plus_ms(u64::from(term_days) * DAY_MS);
+        statement.set_terms(local_date(state, tenant, due), debt);
+        let number = numbering.take(state, &treatment.issuer);
+        Ok(Closing { bill, invoice: Some(Draft { number, statement, due }) })
+    }
+
+    /// The bill, given the stored files of the invoice. Without an invoice they are ignored.
+    pub fn into_bill(self, document: FileHash, pdf: FileHash, ubl: Option<FileHash>) -> MonthBill {
+        let files = |Draft { number, statement, due }: Draft| InvoiceFiles {
+            number,
+            document,
+            pdf,
+            due,
+            ubl,
+            taxes: statement.tax_sums(),
+        };
+        MonthBill { files: self.invoice.map(files), ..self.bill }
     }
 }

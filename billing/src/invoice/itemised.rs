@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 use tandem_state::billing::money::Increments;
-use tandem_state::{Cdr, ClusterTime, State, TenantId};
+use tandem_state::billing::{CallUsage, LedgerSource};
+use tandem_state::{Cdr, ClusterTime, LedgerEntry, State, TenantId};
 
 use super::price_for;
 use crate::csv;
@@ -35,7 +36,7 @@ pub fn line(state: &State, cdr: &Cdr, payer: TenantId, currency: &str) -> Option
     let (cost, charge) = price_for(cdr, payer)?;
     let values: [Value; COLUMNS.len()] = [
         timestamp(cdr.start)?.into(),
-        state.tenant(cdr.tenant).map_or("", |tenant| tenant.name.as_str()).into(),
+        state.billing.account_name(state, cdr.tenant).into(),
         cdr.from.number.as_str().into(),
         cdr.to.number.as_str().into(),
         charge.class.to_string().into(),
@@ -51,6 +52,38 @@ pub fn line(state: &State, cdr: &Cdr, payer: TenantId, currency: &str) -> Option
         charge.tariff.connect.to_string().into(),
     ];
     Some(csv::line(values.iter().map(Some)))
+}
+
+/// The lines of the calls among an invoice's charges; see [`super::CoveredEntries`].
+pub fn lines_of(
+    state: &State,
+    source: &dyn LedgerSource,
+    charges: &[LedgerEntry],
+    currency: &str,
+) -> Result<String, String> {
+    let mut text = String::new();
+    for entry in charges {
+        let Some(call) = entry.booking.as_ref().and_then(|booking| booking.call) else { continue };
+        let full =
+            source.cdr_by_id(&entry.entry.cdr)?.and_then(|cdr| line(state, &cdr, entry.tenant, currency));
+        text += &full.unwrap_or_else(|| line_without_cdr(entry, call, currency));
+    }
+    Ok(text)
+}
+
+/// What the ledger knows of a call whose CDR has expired.
+fn line_without_cdr(entry: &LedgerEntry, call: CallUsage, currency: &str) -> String {
+    let value = |column: &str| -> Value {
+        match column {
+            "class" => call.class.to_string().into(),
+            "billed_s" => call.billed_s.into(),
+            "cost" => entry.entry.amount.negated().to_string().into(),
+            "currency" => currency.into(),
+            "cdr" => entry.entry.cdr.as_str().into(),
+            _ => "".into(),
+        }
+    };
+    csv::line(COLUMNS.map(value).iter().map(Some))
 }
 
 /// The talk time beyond the free minutes, rounded up to the rate's increments.

@@ -1,17 +1,19 @@
 //! The lines of an invoice.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{Fee, FeeKind};
+use tandem_state::billing::{ChargeKind, Fee, FeeKind, Treatment};
 use tandem_state::config::{Plan, Product};
 use tandem_state::{ClosedMonth, NumberClass, PlanSubscription, State, TenantId};
 use utoipa::ToSchema;
 
 use super::amount::{Amount, trimmed};
-use super::{CallTotals, SmsTotals, day};
+use super::charges::{Charges, LineKey, Subject, Sum};
+use super::day;
 
 /// A group of phone numbers up to this size is listed in its line.
 const LISTED_NUMBERS_MAX: usize = 20;
@@ -29,6 +31,7 @@ pub enum LineKind {
     Sms,
     OneTime,
     Correction,
+    Surcharge,
 }
 
 /// A line of an invoice.
@@ -49,13 +52,35 @@ pub struct Line {
     /// Net amount. The amount without tax. Example: `"8.40"`.
     #[schema(value_type = String)]
     pub net: Amount,
+    /// Taxes. The positions of the line's taxes in the document's `taxes`. Example: `[0]`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub taxes: Vec<usize>,
+    /// Corrected invoice. The number of the invoice whose charge this line corrects. Example: `"00000016"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub corrects: Option<String>,
+}
+
+/// A line, with what selects its taxes.
+pub(super) struct Item {
+    pub(super) line: Line,
+    pub(super) product: ChargeKind,
+    pub(super) treatment: Arc<Treatment>,
 }
 
 impl Line {
     /// A line for one unit. Its amounts are exact until the invoice is totalled.
     pub(super) fn new(kind: LineKind, description: String, detail: String, cost: Money) -> Line {
         let amount = Amount::exact(cost);
-        Line { kind, description, detail, quantity: "1".to_owned(), amount, net: amount }
+        Line {
+            kind,
+            description,
+            detail,
+            quantity: "1".to_owned(),
+            amount,
+            net: amount,
+            taxes: Vec::new(),
+            corrects: None,
+        }
     }
 }
 
@@ -68,29 +93,45 @@ pub(super) struct MonthLines<'a> {
     pub(super) month: &'a ClosedMonth,
     pub(super) zone: &'a TimeZone,
     pub(super) currency: &'a str,
+    /// That of the monthly fees.
+    pub(super) treatment: &'a Arc<Treatment>,
 }
 
 impl MonthLines<'_> {
-    /// All lines. The plans come first, in the order of the month's subscriptions.
-    pub(super) fn all(&self, calls: &CallTotals) -> Vec<Line> {
-        let plans = self.month.subscriptions.iter().map(|one| self.plan(one));
-        let usage = calls.by_class.iter().map(|(class, sums)| usage(*class, *sums));
-        let one_time = calls.one_time.iter().map(|((at, _), (subject, cost))| {
-            let kind = if *cost < Money(0) { "Refund of a one-time fee" } else { "One-time fee" };
-            let detail = format!("{kind}, {}", day(self.zone, *at, false));
-            Line::new(LineKind::OneTime, subject.clone(), detail, *cost)
-        });
-        let corrections = [(RERATING, calls.rerated), (REFUNDS, calls.refunds)];
-        let corrections = corrections.into_iter().filter(|(_, cost)| *cost != 0);
-        let corrections = corrections
-            .map(|(text, cost)| Line::new(LineKind::Correction, text.to_owned(), String::new(), Money(cost)));
-        plans
-            .chain(self.fees())
-            .chain(usage)
-            .chain(sms(calls.sms))
-            .chain(one_time)
-            .chain(corrections)
-            .collect()
+    /// All lines. The plans come first, in the order of the month's subscriptions, and the charges last.
+    pub(super) fn all(&self, charges: &Charges) -> Vec<Item> {
+        let plans = self.month.subscriptions.iter().map(|one| self.monthly(self.plan(one), ChargeKind::Plan));
+        let charges = charges.lines.iter().map(|(key, sum)| self.charge(key, *sum));
+        plans.chain(self.fees()).chain(charges).collect()
+    }
+
+    fn monthly(&self, line: Line, product: ChargeKind) -> Item {
+        Item { line, product, treatment: Arc::clone(self.treatment) }
+    }
+
+    fn charge(&self, key: &LineKey, sum: Sum) -> Item {
+        let correction = |text: String| Line::new(LineKind::Correction, text, String::new(), sum.cost);
+        let mut line = match &key.subject {
+            Subject::Calls { customer, class } => usage(customer, *class, sum),
+            Subject::Sms => sms(sum),
+            Subject::OneTime { at, text, is_order, .. } => {
+                let kind = match (sum.cost < Money(0), *is_order) {
+                    (false, _) => "One-time fee",
+                    (true, true) => "Refund of a one-time fee",
+                    (true, false) => "Discount",
+                };
+                let detail = format!("{kind}, {}", day(self.zone, *at, false));
+                Line::new(LineKind::OneTime, text.clone(), detail, sum.cost)
+            }
+            Subject::Rerating { customer } => correction(of_customer(customer, "Re-rating of earlier calls")),
+            Subject::Refunds => correction("Refunds".to_owned()),
+        };
+        if let Some(invoice) = &key.corrects {
+            let separator = if line.detail.is_empty() { "" } else { ". " };
+            line.detail = format!("{}{separator}Corrects invoice {invoice}", line.detail);
+            line.corrects = Some(invoice.clone());
+        }
+        Item { line, product: key.product, treatment: Arc::clone(&key.treatment) }
     }
 
     /// The first and last day of a subscription in this month.
@@ -105,7 +146,7 @@ impl MonthLines<'_> {
         Line::new(LineKind::Plan, title, detail, self.month.cost_of(one))
     }
 
-    fn fees(&self) -> Vec<Line> {
+    fn fees(&self) -> Vec<Item> {
         let mut groups: BTreeMap<FeeGroup<'_>, Vec<&Fee>> = BTreeMap::new();
         for fee in &self.month.fees {
             let first = day(self.zone, fee.from.max(self.month.from), false);
@@ -117,23 +158,23 @@ impl MonthLines<'_> {
         groups.iter().map(|(group, fees)| self.fee_line(group, fees)).collect()
     }
 
-    fn fee_line(&self, (customer, kind, name, monthly, first, last): &FeeGroup<'_>, fees: &[&Fee]) -> Line {
-        let title = self.title(*kind, name);
-        let description = if customer.is_empty() { title } else { format!("{customer}: {title}") };
+    fn fee_line(&self, (customer, kind, name, monthly, first, last): &FeeGroup<'_>, fees: &[&Fee]) -> Item {
+        let description = of_customer(customer, &self.title(*kind, name));
         let mut detail = self.period(first, last, *monthly);
         if *kind == FeeKind::Number && fees.len() <= LISTED_NUMBERS_MAX {
             let numbers: Vec<&str> = fees.iter().map(|fee| fee.item.number.as_str()).collect();
             detail = format!("{detail}: {}", numbers.join(", "));
         }
-        let line_kind = match kind {
-            FeeKind::Plan => LineKind::Plan,
-            FeeKind::Extensions => LineKind::Extensions,
-            FeeKind::Number => LineKind::Number,
-            FeeKind::Addon => LineKind::Addon,
+        let (line_kind, product) = match kind {
+            FeeKind::Plan => (LineKind::Plan, ChargeKind::Plan),
+            FeeKind::Extensions => (LineKind::Extensions, ChargeKind::Extensions),
+            FeeKind::Number => (LineKind::Number, ChargeKind::Number),
+            FeeKind::Addon => (LineKind::Addon, ChargeKind::Addon),
+            FeeKind::Surcharge => (LineKind::Surcharge, ChargeKind::Surcharge),
         };
         let cost = fees.iter().map(|fee| self.month.cost_of_fee(fee)).sum();
         let quantity = trimmed(fees.iter().map(|fee| average_units(fee)).sum());
-        Line { quantity, ..Line::new(line_kind, description, detail, cost) }
+        self.monthly(Line { quantity, ..Line::new(line_kind, description, detail, cost) }, product)
     }
 
     fn title(&self, kind: FeeKind, name: &str) -> String {
@@ -143,6 +184,7 @@ impl MonthLines<'_> {
             FeeKind::Plan => format!("Plan {}", plan()),
             FeeKind::Extensions => format!("Extensions on plan {}", plan()),
             FeeKind::Number | FeeKind::Addon => product().to_owned(),
+            FeeKind::Surcharge => name.to_owned(),
         }
     }
 
@@ -153,8 +195,10 @@ impl MonthLines<'_> {
     }
 }
 
-pub(super) const RERATING: &str = "Re-rating of earlier calls";
-pub(super) const REFUNDS: &str = "Refunds";
+/// On a reseller's invoice, a line begins with the customer's name.
+fn of_customer(customer: &str, text: &str) -> String {
+    if customer.is_empty() { text.to_owned() } else { format!("{customer}: {text}") }
+}
 
 /// The average quantity during a fee's period, to two decimal places.
 fn average_units(fee: &Fee) -> Money {
@@ -164,16 +208,16 @@ fn average_units(fee: &Fee) -> Money {
 }
 
 /// A message that failed in the month after it was sent is refunded on the later invoice.
-fn sms(SmsTotals { charged, refunded, cost }: SmsTotals) -> Option<Line> {
+fn sms(Sum { charged, refunded, cost, .. }: Sum) -> Line {
     let detail = match refunded {
         0 => String::new(),
         _ => format!("{charged} sent, {refunded} failed and refunded"),
     };
     let quantity = charged.abs_diff(refunded).max(1).to_string();
-    (cost != 0).then(|| Line { quantity, ..Line::new(LineKind::Sms, "SMS".to_owned(), detail, Money(cost)) })
+    Line { quantity, ..Line::new(LineKind::Sms, "SMS".to_owned(), detail, cost) }
 }
 
-fn usage(class: NumberClass, (calls, seconds, cost): (u64, u64, i64)) -> Line {
+fn usage(customer: &str, class: NumberClass, Sum { charged: calls, seconds, cost, .. }: Sum) -> Line {
     let description = match class {
         NumberClass::Domestic => "Domestic calls",
         NumberClass::International => "International calls",
@@ -187,6 +231,6 @@ fn usage(class: NumberClass, (calls, seconds, cost): (u64, u64, i64)) -> Line {
     let detail = format!("{}:{:02} minutes", seconds / 60, seconds % 60);
     Line {
         quantity: calls.to_string(),
-        ..Line::new(LineKind::Calls, description.to_owned(), detail, Money(cost))
+        ..Line::new(LineKind::Calls, of_customer(customer, description), detail, cost)
     }
 }

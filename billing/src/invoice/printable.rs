@@ -86,6 +86,9 @@ fn of_issuer(issuer: &Issuer) -> Texts {
 fn of_settings(settings: &InvoiceSettings) -> Texts {
     let mut texts = of_addresses(&settings.address, settings.postal_address.as_ref());
     texts.push(("buyer_reference", settings.buyer_reference.clone()));
+    texts.extend(settings.taxes.iter().flatten().map(|tax| ("taxes", tax.name.clone())));
+    texts.extend(settings.surcharges.iter().flatten().map(|one| ("surcharges", one.name.clone())));
+    texts.extend(settings.tax_exemption_reason.clone().map(|why| ("tax_exemption_reason", why)));
     texts
 }
 

@@ -7,9 +7,10 @@ use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer, PostalAddress, Pricing};
 use tandem_state::{ClosedMonth, ClusterTime, State, TenantId};
 
-use super::amount::{Amount, WHOLE, trimmed};
-use super::line::{Line, LineKind, MonthLines, REFUNDS, RERATING};
-use super::{CallTotals, Document, PlanLine, Usage, day};
+use super::amount::{Amount, trimmed};
+use super::charges::Subject;
+use super::line::{Line, MonthLines};
+use super::{Charges, ConvertedTax, Document, PlanLine, TaxLine, Usage, day};
 
 /// The content of an invoice or credit note, without its number. Its JSON has every field of a [`Document`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -42,7 +43,7 @@ pub struct Statement {
     pub plans: Vec<PlanLine<Amount>>,
     /// Includes tax. It is negative for a credit note.
     pub total: Amount,
-    /// Zero for reverse charge.
+    /// The rate, if there is one tax. Otherwise the tenant's `tax_percent`, which is zero for reverse charge.
     pub tax_percent: Money,
     pub tax: Amount,
     pub net: Amount,
@@ -62,6 +63,17 @@ pub struct Statement {
     pub amount_due: Amount,
     /// For a credit note: the invoice that it corrects.
     pub corrects: Option<CorrectedInvoice>,
+    /// The issuer's name in the configuration. An older document has none.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub issuer_name: String,
+    /// An older document has none; see [`Statement::tax_lines`].
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub taxes: Vec<TaxLine>,
+    /// The earlier debt on the date of issue. It is not a part of `total` or `amount_due`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub brought_forward: Option<Amount>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub converted_tax: Option<ConvertedTax>,
 }
 
 /// The legal identity of the seller or the buyer. A text that is not configured is empty.
@@ -82,26 +94,25 @@ pub struct CorrectedInvoice {
 }
 
 impl Statement {
-    /// Builds the invoice for a month, without its payment terms. A tenant without `invoices` settings gets the lines
-    /// and the total, with no issuer and no tax.
-    pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, calls: &CallTotals) -> Option<Statement> {
-        let config = state.tenant(tenant)?;
-        let settings = config.account.as_ref()?.invoices.clone().unwrap_or_default();
+    /// Builds the invoice for a month that has a period, without its payment terms. A period without an issuer gets the
+    /// lines and the total, and no tax.
+    pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, charges: &Charges) -> Option<Statement> {
+        let (config, period) = (state.tenant(tenant)?, month.period.as_ref()?);
         let (zone, currency) = (zone_of(state, tenant), config.currency.as_str());
-        let builder = MonthLines { state, month, zone: &zone, currency };
+        let builder = MonthLines { state, month, zone: &zone, currency, treatment: &period.treatment };
         let mut statement = Statement {
             issued: day(&zone, state.time, false),
-            from: day(&zone, month.from, false),
-            until: day(&zone, month.until, true),
-            lines: builder.all(calls),
+            from: day(&zone, period.from, false),
+            until: day(&zone, period.until, period.from < period.until),
             ..Statement::blank(&config.name, currency)
         };
-        if let Some(issuer) = issuer_of(state, tenant) {
+        statement.add_up(builder.all(charges), &period.treatment);
+        statement.repeat_lines(&builder, charges);
+        if let Some(issuer) = state.find::<Issuer>(TenantId::PROVIDER, &period.treatment.issuer) {
             statement.set_seller(issuer);
+            statement.set_buyer(state.billing.recipient(state, tenant).cloned().unwrap_or_default());
+            statement.converted_tax = statement.convert_tax(state, issuer);
         }
-        statement.set_buyer(settings);
-        statement.add_up();
-        statement.repeat_lines(&builder, calls);
         Some(statement)
     }
 
@@ -137,11 +148,15 @@ impl Statement {
             prepaid: zero,
             amount_due: zero,
             corrects: None,
+            issuer_name: String::new(),
+            taxes: Vec::new(),
+            brought_forward: None,
+            converted_tax: None,
         }
     }
 
     fn set_seller(&mut self, issuer: &Issuer) {
-        self.issuer = letterhead(issuer);
+        (self.issuer, self.issuer_name) = (letterhead(issuer), issuer.name.clone());
         let Issuer { foot, postal_address, vat_id, registration_number, iban, bic, email, .. } =
             issuer.clone();
         self.seller = Party { postal_address, vat_id, registration_number, email };
@@ -149,64 +164,58 @@ impl Statement {
     }
 
     fn set_buyer(&mut self, settings: InvoiceSettings) {
-        let InvoiceSettings { address, postal_address, vat_id, email, reverse_charge, .. } = settings;
+        let InvoiceSettings { address, postal_address, vat_id, email, .. } = settings;
         let lines = postal_address.as_ref().map_or(address, PostalAddress::lines);
         if !lines.is_empty() {
             self.address = lines;
         }
         self.buyer = Party { postal_address, vat_id, email, ..Party::default() };
-        self.tax_percent = if reverse_charge { Money(0) } else { settings.tax_percent };
-        (self.pricing, self.reverse_charge) = (settings.pricing.unwrap_or_default(), reverse_charge);
         self.buyer_reference = settings.buyer_reference;
     }
 
-    /// Rounds the sum of the exact lines once, computes the tax from it, and rounds the lines to match.
-    fn add_up(&mut self) {
-        let (places, rate) = (self.total.places(), self.tax_percent);
-        let exact: Vec<Money> = self.lines.iter().map(|line| line.amount.value()).collect();
-        let sum = Amount::rounded(exact.iter().copied().sum(), places);
-        let base = if self.pricing == Pricing::Gross { WHOLE.plus(rate) } else { WHOLE };
-        self.tax = Amount::share(sum.value(), (rate, base), places);
-        self.net = if self.pricing == Pricing::Gross { sum.minus(self.tax) } else { sum };
-        self.total = self.net.plus(self.tax);
-        self.amount_due = self.total;
-        let amounts = sum.apportion(&exact);
-        let without_tax = |amount: &Amount| Amount::share(amount.value(), (WHOLE, base), 6).value();
-        let nets = self.net.apportion(&amounts.iter().map(without_tax).collect::<Vec<_>>());
-        for (line, rounded) in self.lines.iter_mut().zip(amounts.into_iter().zip(nets)) {
-            (line.amount, line.net) = rounded;
-        }
+    fn convert_tax(&self, state: &State, issuer: &Issuer) -> Option<ConvertedTax> {
+        let own =
+            issuer.currency.as_ref().filter(|own| **own != self.currency && !self.tax.value().is_zero())?;
+        let convert = |amount: Money| state.convert(amount, &self.currency, own);
+        let tax = Amount::rounded(convert(self.tax.value())?, decimals(own));
+        Some(ConvertedTax { currency: own.clone(), tax, rate: convert(Money(1_000_000))? })
     }
 
     /// Fills the fields of a [`Document`] from the rounded lines.
-    fn repeat_lines(&mut self, builder: &MonthLines<'_>, calls: &CallTotals) {
-        let of_kind = |kind: LineKind| self.lines.iter().filter(move |line| line.kind == kind);
-        let plans = builder.month.subscriptions.iter().zip(of_kind(LineKind::Plan)).map(|(one, line)| {
+    fn repeat_lines(&mut self, builder: &MonthLines<'_>, charges: &Charges) {
+        let plans = builder.month.subscriptions.iter().zip(&self.lines).map(|(one, line)| {
             let (from, until) = builder.days_of(one);
             PlanLine { plan: one.plan.clone(), from, until, cost: line.amount }
         });
-        let usage = calls.by_class.iter().zip(of_kind(LineKind::Calls));
-        let usage = usage.map(|((&class, &(calls, seconds, _)), line)| Usage {
-            class,
-            calls,
-            seconds,
-            cost: line.amount,
-        });
-        let correction = |text: &str| {
-            of_kind(LineKind::Correction).find(|line| line.description == text).map(|line| line.amount)
+        self.plans = plans.collect();
+        let (places, fees) = (self.total.places(), self.lines.len().saturating_sub(charges.lines.len()));
+        let costs: Vec<Money> = self.lines.iter().skip(fees).map(|line| line.amount.value()).collect();
+        let usage =
+            charges.by_class(costs.iter().copied()).into_iter().map(|(class, (calls, seconds, cost))| {
+                Usage { class, calls, seconds, cost: Amount::rounded(cost, places) }
+            });
+        self.usage = usage.collect();
+        let sum_of = |is_counted: fn(&Subject) -> bool| {
+            let own = charges.lines.keys().zip(&costs).filter(|(key, _)| is_counted(&key.subject));
+            own.map(|(_, cost)| *cost).reduce(Money::plus).map(|sum| Amount::rounded(sum, places))
         };
-        let (plans, usage, corrections) =
-            (plans.collect(), usage.collect(), [RERATING, REFUNDS].map(correction));
-        (self.plans, self.usage, [self.rated_anew, self.refunds]) = (plans, usage, corrections);
+        self.rated_anew = sum_of(|subject| matches!(subject, Subject::Rerating { .. }));
+        self.refunds = sum_of(|subject| matches!(subject, Subject::Refunds));
     }
 
-    /// Sets the due date, and the part of the total that the account's balance does not cover.
-    pub(super) fn set_terms(&mut self, due: String, unpaid: Money) {
+    /// Sets the due date, and splits the account's `debt` into the unpaid part of the total and the earlier debt.
+    pub(super) fn set_terms(&mut self, due: String, debt: Money) {
+        let (places, total) = (self.total.places(), self.total.value());
         self.due = Some(due);
-        if self.total.value() > Money(0) {
-            self.amount_due = Amount::rounded(unpaid, self.total.places());
-            self.prepaid = self.total.minus(self.amount_due);
-        }
+        self.amount_due = Amount::rounded(debt.min(total), places);
+        self.prepaid = self.total.minus(self.amount_due);
+        self.brought_forward =
+            (debt > total.max(Money(0))).then(|| Amount::rounded(debt.minus(total), places));
+    }
+
+    /// The amount due together with the balance brought forward.
+    pub fn balance_due(&self) -> Amount {
+        self.brought_forward.map_or(self.amount_due, |earlier| self.amount_due.plus(earlier))
     }
 
     /// The tax rate in percent, such as `7.7`.
@@ -214,14 +223,14 @@ impl Statement {
         trimmed(self.tax_percent)
     }
 
-    /// `Invoice` or `Credit note`.
+    /// `Invoice`, or `Credit note` also for a month with a negative total.
     pub fn title(&self) -> &'static str {
-        if self.corrects.is_some() { "Credit note" } else { "Invoice" }
+        if self.corrects.is_some() || self.total.value() < Money(0) { "Credit note" } else { "Invoice" }
     }
 
     /// A sentence that says whether and when the recipient has to pay.
     pub fn payment_terms(&self) -> String {
-        let (currency, amount) = (&self.currency, self.amount_due);
+        let (currency, amount) = (&self.currency, self.balance_due());
         match &self.due {
             _ if amount.value() < Money(0) => {
                 format!("{currency} {} has been credited to your account.", amount.negated())
@@ -229,7 +238,10 @@ impl Statement {
             Some(_) if amount.value() == Money(0) => {
                 "This invoice has been paid from your account's balance. Nothing is due.".to_owned()
             }
-            Some(due) => format!("Please pay {currency} {amount} by {due}."),
+            Some(due) => {
+                let earlier = self.brought_forward.map(|sum| format!(" That includes {currency} {sum} brought forward."));
+                format!("Please pay {currency} {amount} by {due}.{}", earlier.unwrap_or_default())
+            }
             None => "This preview is not an invoice. It has the calls and one-time fees so far, and the monthly fees \
                 up to the end of the month."
                 .to_owned(),
@@ -238,7 +250,7 @@ impl Statement {
 
     /// Replaces the payment terms in the mail to a customer whose saved card is charged. `None` if nothing is due.
     pub fn collection_notice(&self, last4: &str) -> Option<String> {
-        let (currency, amount) = (&self.currency, self.amount_due);
+        let (currency, amount) = (&self.currency, self.balance_due());
         (self.due.is_some() && amount.value() > Money(0)).then(|| {
             format!(
                 "We will charge {currency} {amount} to your saved card ending in {last4}. You do not need to do \
@@ -249,14 +261,16 @@ impl Statement {
 
     /// A sentence with the bank account, if an amount is due and the issuer has an IBAN.
     pub fn transfer_details(&self, number: &str) -> Option<String> {
-        let is_payable = self.due.is_some() && self.amount_due.value() > Money(0) && !self.iban.is_empty();
+        let is_payable = self.due.is_some() && self.balance_due().value() > Money(0) && !self.iban.is_empty();
         let bic = if self.bic.is_empty() { String::new() } else { format!(", BIC {}", self.bic) };
         is_payable.then(|| format!("Bank transfer: IBAN {}{bic}, reference {number}.", self.iban))
     }
 
     /// The logo of the tenant's issuer, as a data URL. It is empty if the statement has another letterhead.
     pub fn logo<'a>(&self, state: &'a State, tenant: TenantId) -> &'a str {
-        let issuer = issuer_of(state, tenant).filter(|issuer| letterhead(issuer) == self.issuer);
+        let named = state.find::<Issuer>(TenantId::PROVIDER, &self.issuer_name);
+        let issuer =
+            named.or_else(|| issuer_of(state, tenant)).filter(|issuer| letterhead(issuer) == self.issuer);
         issuer.map_or("", |issuer| issuer.logo.as_str())
     }
 

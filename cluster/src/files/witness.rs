@@ -18,7 +18,7 @@ pub(super) fn kept_files(state: &State, role: Role) -> BTreeSet<FileHash> {
         .config()
         .invoices
         .values()
-        .flat_map(|invoice| invoice.pdf.into_iter().chain([invoice.document]));
+        .flat_map(|invoice| invoice.pdf.into_iter().chain(invoice.ubl).chain([invoice.document]));
     let porting =
         state.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file);
     rate_decks.chain(invoices).chain(porting).collect()

@@ -1,5 +1,5 @@
-//! Reconciles balances, the ledger and CDRs. The same Raft log entries produce all three, and each node sums its own
-//! records to verify them.
+//! Reconciles balances, invoices, the ledger and CDRs. The same Raft log entries produce them all, and each node sums
+//! its own records to verify them.
 //!
 //! A difference of even one unit is an alarm: `doctor` reports it, and the gauge `tandem_books_wrong` counts it.
 
@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{Audit, LedgerSums};
 use tandem_state::messaging::chat::ChatRecord;
 use tandem_state::{EntryKind, State, TenantId};
 use tokio::time::Instant;
@@ -66,7 +67,7 @@ impl ReconciliationResult {
             tracing::error!(
                 alert = "books_differ",
                 accounts = mismatches.join("; "),
-                "balances, ledger and CDRs do not match"
+                "balances, invoices, ledger and CDRs do not match"
             );
         }
         *known = Some(mismatches);
@@ -96,6 +97,7 @@ impl ReconciliationResult {
 struct Reconciler {
     tallies: [StreamTally; 3],
     sums: BTreeMap<TenantId, Sums>,
+    audit: Audit,
 }
 
 #[derive(Debug)]
@@ -113,12 +115,24 @@ struct Sums {
     entries: i128,
     /// The cost of its CDRs and SMS minus the ledger's charges for them. Must be zero.
     calls: i128,
+    /// Must agree with its invoices.
+    ledger: LedgerSums,
+}
+
+impl Sums {
+    fn of_calls(cost: Money) -> Sums {
+        Sums { calls: cost.0.into(), ..Sums::default() }
+    }
 }
 
 impl Default for Reconciler {
     fn default() -> Reconciler {
         let tally = |stream| StreamTally { stream, cursor: Cursor::at(0), pending: VecDeque::new() };
-        Reconciler { tallies: [Stream::Ledger, Stream::Cdrs, Stream::Chat].map(tally), sums: BTreeMap::new() }
+        Reconciler {
+            tallies: [Stream::Ledger, Stream::Cdrs, Stream::Chat].map(tally),
+            sums: BTreeMap::new(),
+            audit: Audit::default(),
+        }
     }
 }
 
@@ -150,6 +164,7 @@ impl Reconciler {
             {
                 let sum = self.sums.entry(tenant).or_default();
                 (sum.entries, sum.calls) = (sum.entries + sums.entries, sum.calls + sums.calls);
+                sum.ledger = sum.ledger.plus(sums.ledger);
             }
         }
         Ok(is_done.then(|| self.mismatches(state)))
@@ -166,20 +181,27 @@ impl Reconciler {
             tally.cursor = Cursor::at(first);
         }
         let costs = state.privacy.expired_costs().iter();
-        self.sums = costs.map(|(payer, cost)| (*payer, Sums { entries: 0, calls: cost.0.into() })).collect();
+        self.sums = costs.map(|(payer, cost)| (*payer, Sums::of_calls(*cost))).collect();
     }
 
-    fn mismatches(&self, state: &State) -> Vec<String> {
-        let check_account = |(tenant, account): (&TenantId, &tandem_state::Account)| {
-            let sums = self.sums.get(tenant).copied().unwrap_or_default();
-            let balance = i128::from(account.balance.0);
-            let name = state.tenant(*tenant).map_or_else(|| format!("#{tenant}"), |own| own.name.clone());
-            (sums != Sums { entries: balance, calls: 0 }).then(|| {
-                let off = sums.entries - balance;
-                format!("{name} (ledger {off:+}, CDRs {:+} millionths)", sums.calls)
-            })
-        };
-        state.billing.accounts().iter().filter_map(check_account).collect()
+    /// One text for each account that has a difference.
+    fn mismatches(&mut self, state: &State) -> Vec<String> {
+        let sums_of = |tenant: TenantId| self.sums.get(&tenant).copied().unwrap_or_default();
+        let mut found: BTreeMap<TenantId, Vec<String>> = BTreeMap::new();
+        for (tenant, account) in state.billing.accounts() {
+            let Sums { entries, calls, .. } = sums_of(*tenant);
+            let off = entries - i128::from(account.balance.0);
+            if (off, calls) != (0, 0) {
+                found.insert(*tenant, vec![format!("ledger {off:+}, CDRs {calls:+} millionths")]);
+            }
+        }
+        for (tenant, difference) in self.audit.differences(state, |tenant| sums_of(tenant).ledger) {
+            found.entry(tenant).or_default().push(difference);
+        }
+        found
+            .into_iter()
+            .map(|(tenant, all)| format!("{} ({})", state.tenant_name(tenant), all.join(", ")))
+            .collect()
     }
 }
 
@@ -194,10 +216,7 @@ impl StreamTally {
         for record in records {
             let (tenant, sums) = match StoredRecord(record.payload).decode()?.payload {
                 ArchivePayload::Cdr(cdr) => {
-                    let sums = |cost: Option<Money>| Sums {
-                        entries: 0,
-                        calls: cost.map_or(0, |cost| i128::from(cost.0)),
-                    };
+                    let sums = |cost: Option<Money>| Sums::of_calls(cost.unwrap_or_default());
                     let reseller_charges = cdr.charge.iter().flat_map(|charge| charge.reseller_charges());
                     let reseller_charges =
                         reseller_charges.map(|level| (record.number, level.reseller, sums(level.cost)));
@@ -206,10 +225,9 @@ impl StreamTally {
                 }
                 ArchivePayload::Entry(entry) => {
                     let amount = i128::from(entry.entry.amount.0);
-                    // A call entry with a reason is a charge beyond the cost in its CDR.
-                    let is_of_cdr = entry.entry.kind == EntryKind::Call && entry.entry.reason.is_empty();
+                    let is_of_cdr = entry.entry.is_cost_of_call();
                     let calls = if is_of_cdr || entry.entry.kind == EntryKind::Sms { amount } else { 0 };
-                    (entry.tenant, Sums { entries: amount, calls })
+                    (entry.tenant, Sums { entries: amount, calls, ledger: LedgerSums::of(&entry) })
                 }
                 ArchivePayload::Chat(chat) => {
                     let sms = match *chat {
@@ -217,11 +235,7 @@ impl StreamTally {
                         ChatRecord::Update(update) => Some(update.sms),
                     };
                     for (payer, cost) in sms.into_iter().flat_map(|sms| sms.bookings) {
-                        self.pending.push_back((
-                            record.number,
-                            payer,
-                            Sums { entries: 0, calls: cost.0.into() },
-                        ));
+                        self.pending.push_back((record.number, payer, Sums::of_calls(cost)));
                     }
                     continue;
                 }
@@ -262,6 +276,7 @@ mod tests {
             entry,
             balance,
             author,
+            booking: None,
         }));
         ArchiveRecord { stream: Stream::Ledger, seq, position: seq + 1, payload }
     }

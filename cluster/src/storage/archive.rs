@@ -15,6 +15,7 @@ mod endpoints;
 mod history;
 pub(crate) mod index;
 mod index_slot;
+mod ledger_source;
 mod periods;
 mod quality;
 mod queue;
@@ -144,11 +145,6 @@ const EVENTS_SCANNED_MAX: usize = 5_000;
 impl Archive {
     /// CDRs, newest start first.
     pub fn cdrs(&self, query: &CdrQuery) -> Result<Page<Cdr>, ArchiveError> {
-        self.cdrs_since_record(query, 0)
-    }
-
-    /// Like [`Archive::cdrs`], without the CDRs before the sequence number `first`. A page can then be short.
-    pub fn cdrs_since_record(&self, query: &CdrQuery, first: u64) -> Result<Page<Cdr>, ArchiveError> {
         let cursor = query.cursor.as_deref().map(parse_cursor).transpose()?;
         let index = self.shared.current_index()?;
         let range =
@@ -158,7 +154,7 @@ impl Archive {
         found.truncate(query.limit);
         let next_cursor = found.last().filter(|_| more).map(|(start, seq)| format!("{}.{seq}", start.0));
         let mut items = Vec::with_capacity(found.len());
-        for (_, seq) in found.into_iter().filter(|(_, seq)| *seq >= first) {
+        for (_, seq) in found {
             items.push(self.cdr(seq)?);
         }
         Ok(Page { items, next_cursor })

@@ -120,6 +120,7 @@ mod tests {
                 stage: Stage::Queued,
                 claim: 0,
                 accepted: Vec::new(),
+                entries: Vec::new(),
             };
             tables.edit().queue.insert((String::new(), tenant, sms.created, id), ());
             tables.edit().outbound.insert(id, Arc::new(sms));

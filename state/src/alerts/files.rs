@@ -15,7 +15,8 @@ pub fn name(state: &State, hash: FileHash) -> Option<String> {
         .chain(recordings.map(|((tenant, id), _)| (*tenant, format!("recording {id}"))));
     let prompts = config.system_prompts.iter().filter(|(_, one)| one.hash == hash);
     let decks = config.rate_tables.values().filter(|one| one.file == hash);
-    let invoices = config.invoices.values().filter(|one| one.document == hash || one.pdf == Some(hash));
+    let invoices =
+        config.invoices.values().filter(|one| [Some(one.document), one.pdf, one.ubl].contains(&Some(hash)));
     let transcripts = state.speech.transcripts().values().filter(|one| one.file == Some(hash));
     let ports =
         state.commerce.ports().values().filter(|one| one.documents.iter().any(|own| own.file == hash));

@@ -1,15 +1,14 @@
-//! Prepaid accounts: balances, spend counters, fraud blocks, plan subscriptions and ledger entries.
+//! Prepaid accounts: balances, spend counters, fraud blocks and plan subscriptions.
 
 use imbl::OrdMap;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use tandem_encoding::Record;
 
 use crate::billing::Fee;
 use crate::billing::money::Money;
 use crate::calls::Initiator;
-use crate::command::Principal;
 use crate::ids::*;
 
 /// A tenant's balance and billing counters.
@@ -55,42 +54,13 @@ pub struct Account {
     /// The part of unpaid invoices that refunds have settled before they became lines of a later invoice.
     #[n(13, since = 4)]
     pub settled_early: Money,
-    /// See [`EarlyUsage`].
-    #[n(14, since = 5)]
-    pub early_usage: Option<EarlyUsage>,
     #[n(15, since = 5)]
     pub calendar: super::BillingCalendar,
-}
-
-/// Calls and ledger entries that are dated before the month that bills them. They arise when an operator sets cluster
-/// time back into a month that is already invoiced.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
-pub struct EarlyUsage {
-    #[n(1)]
-    pub since: ClusterTime,
-    /// The sequence number of the first such CDR. Earlier CDRs of that period are on their own month's invoice.
-    #[n(2)]
-    pub first_cdr: u64,
-    /// Likewise, the number of the first ledger entry.
-    #[n(3)]
-    pub first_entry: u64,
+    #[n(16, since = 5)]
+    pub books: super::Books,
 }
 
 impl Account {
-    /// Extends the oldest month without an invoice back to `now`, if it begins later.
-    pub(crate) fn bill_early_usage(&mut self, now: ClusterTime, first_cdr: u64) {
-        let first_entry = self.entries.saturating_add(1);
-        self.calendar.note_set_back(EarlyUsage { since: now, first_cdr, first_entry });
-        let (from, early) = match self.closed_months.first_mut() {
-            Some(month) => (month.from, &mut month.early_usage),
-            None => (self.month_start, &mut self.early_usage),
-        };
-        if now < from {
-            let early = early.get_or_insert(EarlyUsage { since: now, first_cdr, first_entry });
-            early.since = early.since.min(now);
-        }
-    }
-
     /// A number's counters as of `now`.
     pub(crate) fn caller(&self, number: &str, initiator: Initiator, now: ClusterTime) -> CallerCounters {
         let all = if initiator == Initiator::Payer { &self.callers } else { &self.forwarded };
@@ -162,20 +132,6 @@ impl Spend {
     }
 }
 
-/// The price difference of a re-rated call.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct Correction {
-    /// The account that is credited or debited: the tenant's or its reseller's.
-    #[n(1)]
-    pub payer: TenantId,
-    /// The CDR's ID.
-    #[n(2)]
-    pub cdr: String,
-    /// Negative if the call was undercharged.
-    #[n(3)]
-    pub amount: Money,
-}
-
 /// A plan that a tenant has or had during a month.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct PlanSubscription {
@@ -206,8 +162,9 @@ pub struct ClosedMonth {
     /// The numbers, extensions and add-ons that the tenant pays for.
     #[n(4, since = 3)]
     pub fees: Vec<Fee>,
-    #[n(5, since = 5)]
-    pub early_usage: Option<EarlyUsage>,
+    /// The part of the month that is billed, and its ledger entries. `None` until the account's books are started.
+    #[n(6, since = 5)]
+    pub period: Option<super::BillingPeriod>,
 }
 
 impl ClosedMonth {
@@ -335,103 +292,6 @@ impl FraudReason {
             FraudReason::HighCost => "high cost in an hour",
         }
     }
-}
-
-/// A requested change of an account's balance.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct NewEntry {
-    #[n(1)]
-    pub kind: EntryKind,
-    /// Negative for a debit.
-    #[n(2)]
-    pub amount: Money,
-    /// The ID of the related CDR; empty if there is none.
-    #[n(3)]
-    pub cdr: String,
-    /// Free text.
-    #[n(4)]
-    pub reason: String,
-}
-
-/// The kind of a ledger entry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum EntryKind {
-    /// The opening balance.
-    #[n(1)]
-    Opening,
-    /// The cost of a call or, if the entry has a reason, the difference after re-rating.
-    #[n(2)]
-    Call,
-    /// A payment by the tenant.
-    #[n(3)]
-    TopUp,
-    /// A refund by the provider.
-    #[n(4)]
-    Refund,
-    /// A manual correction by the provider.
-    #[n(5)]
-    Adjustment,
-    /// The monthly fees for plans, numbers, extensions and add-ons.
-    #[n(6)]
-    Invoice,
-    /// A set-up or porting fee, or its refund.
-    #[n(7, since = 3)]
-    Order,
-    /// The tax that an invoice adds to net prices.
-    #[n(8, since = 3)]
-    Tax,
-    /// The difference between a month's exact amounts and its invoice's rounded total.
-    #[n(9, since = 3)]
-    Rounding,
-    #[n(10, since = 3)]
-    CreditNote,
-    /// A payment that went back to the tenant by a refund or a chargeback, or the undoing of that.
-    #[n(11, since = 3)]
-    PaymentReversal,
-    /// The price of an SMS, or its refund after a failure.
-    #[n(12, since = 4)]
-    Sms,
-}
-
-impl EntryKind {
-    /// The provider's side of such an entry in double-entry accounting. One record holds both sides, so they cannot
-    /// differ.
-    pub fn contra_account(self) -> &'static str {
-        match self {
-            EntryKind::Opening => "opening_balances",
-            EntryKind::Call => "call_revenue",
-            EntryKind::Sms => "sms_revenue",
-            EntryKind::TopUp => "payments",
-            EntryKind::Refund => "refunds",
-            EntryKind::Adjustment => "adjustments",
-            EntryKind::Invoice => "plan_revenue",
-            EntryKind::Order => "order_revenue",
-            EntryKind::Tax => "tax",
-            EntryKind::Rounding => "rounding",
-            EntryKind::CreditNote => "credit_notes",
-            EntryKind::PaymentReversal => "payments",
-        }
-    }
-}
-
-/// One change of an account's balance. Entries are immutable: a later entry corrects a mistake.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct LedgerEntry {
-    #[n(1)]
-    pub tenant: TenantId,
-    /// Counts up from 1 in each account.
-    #[n(2)]
-    pub number: u64,
-    #[n(3)]
-    pub at: ClusterTime,
-    #[n(4)]
-    pub entry: NewEntry,
-    /// The balance after this entry.
-    #[n(5)]
-    pub balance: Money,
-    #[n(6)]
-    pub author: Principal,
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 
 use tandem_encoding::Record;
 
-use super::account::{Account, EarlyUsage, PeriodBounds};
+use super::account::{Account, PeriodBounds};
 use crate::bounds::DAY_MS;
 use crate::ids::ClusterTime;
 use crate::tables::State;
@@ -11,8 +11,8 @@ use crate::tables::State;
 /// The state machine version from which an account keeps its calendar.
 const SINCE: u16 = 5;
 /// A change of the tenant's time zone moves the bounds of a month by less than this.
-const ZONE_SLACK_MS: u64 = 2 * DAY_MS;
-/// The most entries of each list. The earliest makes room.
+pub const ZONE_SLACK_MS: u64 = 2 * DAY_MS;
+/// The most entries of the list. The earliest makes room.
 const ENTRIES_MAX: usize = 24;
 const NEVER: ClusterTime = ClusterTime(u64::MAX);
 
@@ -22,12 +22,6 @@ pub struct BillingCalendar {
     /// In order of time, and the last has no end. If this is empty, they are all months after the running one.
     #[n(1)]
     unopened: Vec<Months>,
-    /// The months that were left unbilled because time was set back.
-    #[n(2)]
-    left: Vec<Months>,
-    /// The first records after the latest step back.
-    #[n(3)]
-    set_back: Option<EarlyUsage>,
 }
 
 /// One month, or several in a row.
@@ -40,16 +34,6 @@ struct Months {
 }
 
 impl BillingCalendar {
-    /// Whether the month that begins at `from` was open before. The ledger can then have entries of that month before
-    /// those of earlier months.
-    pub fn was_left(&self, from: ClusterTime) -> bool {
-        self.left.iter().any(|left| (left.from..left.until).contains(&from.plus_ms(ZONE_SLACK_MS)))
-    }
-
-    pub(super) fn note_set_back(&mut self, first_records: EarlyUsage) {
-        self.set_back = Some(first_records);
-    }
-
     fn open(&mut self, bounds: &PeriodBounds) {
         let around = |one: &Months| {
             let before = Months { until: one.until.min(bounds.month_begins), ..*one };
@@ -61,10 +45,8 @@ impl BillingCalendar {
     }
 
     fn leave(&mut self, month: Months) {
-        for list in [&mut self.unopened, &mut self.left] {
-            list.push(month);
-            keep_latest(list);
-        }
+        self.unopened.push(month);
+        keep_latest(&mut self.unopened);
     }
 }
 
@@ -87,18 +69,21 @@ impl Account {
     }
 }
 
+/// The start of the month that follows one that `ended`. After a change of time zone it is that end, so that no time is
+/// billed twice or never.
+pub(super) fn month_start(apply_version: u16, bounds: &PeriodBounds, ended: ClusterTime) -> ClusterTime {
+    let follows = ended > ClusterTime(0) && ended.0.abs_diff(bounds.month_begins.0) <= ZONE_SLACK_MS;
+    if apply_version >= SINCE && follows { ended } else { bounds.month_begins }
+}
+
 /// Notes that an account has rolled over from a month that ended at `ended`.
 pub(super) fn note_opened(state: &mut State, bounds: &PeriodBounds, ended: ClusterTime) {
-    let (is_kept, confirmed) = (state.apply_version >= SINCE, state.clock.confirmed(state.time));
+    let is_kept = state.apply_version >= SINCE;
     let Some(account) = state.billing.accounts.get_mut(&bounds.tenant).filter(|_| is_kept) else { return };
     if account.calendar.unopened.is_empty() {
         account.calendar.unopened.push(Months { from: ended, until: NEVER });
     }
     account.calendar.open(bounds);
-    // The months in between were invoiced before time was set back.
-    if let Some(first) = account.calendar.set_back.filter(|_| bounds.month_begins > confirmed) {
-        account.early_usage = Some(EarlyUsage { since: ended, ..first });
-    }
 }
 
 /// Makes an earlier month the running one. The months after it have charged no fee yet, and are opened again when they
@@ -107,13 +92,15 @@ pub(super) fn move_back(state: &mut State, bounds: &PeriodBounds) {
     let now = state.time;
     let Some(account) = state.billing.accounts.get_mut(&bounds.tenant) else { return };
     account.calendar.leave(Months { from: account.month_start, until: account.month.ends });
-    for month in account.closed_months.extract_if(.., |month| month.from > bounds.month_begins) {
+    let ahead: Vec<_> =
+        account.closed_months.extract_if(.., |month| month.from > bounds.month_begins).collect();
+    for month in ahead {
         account.calendar.leave(Months { from: month.from, until: month.until });
-        account.early_usage = month.early_usage.or(account.early_usage);
+        account.closed_months.extend(month.without_fees(now));
     }
     account.calendar.open(bounds);
     (account.month_start, account.month.ends) = (bounds.month_begins, bounds.month_ends);
-    account.early_usage = account.early_usage.filter(|early| early.since < bounds.month_begins);
+    account.books.since = ClusterTime(0);
     account.subscriptions.retain(|one| one.until.is_none());
     account.subscriptions.iter_mut().for_each(|one| one.since = now);
     state.billing.close_meters(&state.common, bounds.tenant, now);

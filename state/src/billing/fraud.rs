@@ -59,15 +59,20 @@ impl State {
         // The end of a month leads to an invoice, so it goes by confirmed time.
         let (now, confirmed) = (step.now, self.clock.confirmed(step.now));
         let fits = |now: ClusterTime, ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
+        // The first month in another time zone can be longer.
+        let apply_version = self.apply_version;
+        let month_ms_max =
+            MONTH_MS_MAX + if apply_version >= super::BOOKS_SINCE { super::ZONE_SLACK_MS } else { 0 };
         let is_current = |one: &PeriodBounds| {
             let due = self.billing.accounts.get(&one.tenant).and_then(|own| own.month_to_open(confirmed));
             fits(now, one.day_ends, DAY_MS_MAX)
-                && fits(due.unwrap_or(confirmed), one.month_ends, MONTH_MS_MAX)
+                && fits(due.unwrap_or(confirmed), one.month_ends, month_ms_max)
         };
         if !periods.iter().all(is_current) {
             return Err(invalid("periods", reason!(OutOfRange, "end before now, or last too long")));
         }
-        for bounds @ PeriodBounds { tenant, day_ends, month_ends, month_begins } in periods {
+        for bounds @ PeriodBounds { tenant, day_ends, month_ends, .. } in periods {
+            self.billing.start_books(&self.common, *tenant);
             let Some(account) = self.billing.accounts.get_mut(tenant) else { continue };
             if account.day.ends <= now && account.day.ends > ClusterTime(0) {
                 for callers in [&mut account.callers, &mut account.forwarded] {
@@ -81,7 +86,7 @@ impl State {
             let (begun, ends) = (account.month_start, account.month.ends);
             let is_due = account.month_to_open(confirmed).is_some();
             if ends <= confirmed {
-                account.month_start = *month_begins;
+                account.month_start = super::calendar::month_start(apply_version, bounds, ends);
             }
             account.month.roll_over(confirmed, *month_ends);
             if ends <= confirmed && begun > ClusterTime(0) {

@@ -6,15 +6,16 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
+use crate::billing::{Corrected, Coverage, TaxSum};
 use crate::bounds::INVOICES_MAX;
-use crate::config::{Kind, Reference, Resource, ValidationError};
+use crate::config::{Common, Kind, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 
 /// A tenant's invoice for one month. Its document is a file that is replicated to all nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Invoice {
-    /// Invoice number. Consecutive from 1 across all tenants, padded to eight digits. Example: `"00000017"`.
+    /// Invoice number. Eight digits, after the prefix of the issuer's series if it has one. Example: `"00000017"`.
     #[n(1)]
     pub number: String,
     /// Tenant ID. The tenant that is billed. Example: `1`.
@@ -57,12 +58,96 @@ pub struct Invoice {
     #[n(11, since = 3)]
     #[serde(skip)]
     pub corrects: String,
+    /// The stored e-invoice.
+    #[n(12, since = 5)]
+    #[serde(skip)]
+    pub ubl: Option<FileHash>,
+    /// The name of the issuer; empty if it is unknown.
+    #[n(13, since = 5)]
+    #[serde(skip)]
+    pub issuer: String,
+    /// Empty if they are unknown.
+    #[n(14, since = 5)]
+    #[serde(skip)]
+    pub taxes: Vec<TaxSum>,
+    /// The ledger entries of its lines. `None` before version 5; a credit note covers no entry.
+    #[n(15, since = 5)]
+    #[serde(skip)]
+    pub coverage: Option<Coverage>,
+    /// Earlier debt that was on no invoice. It is due with this one, in addition to the total.
+    #[n(16, since = 5)]
+    #[serde(skip)]
+    pub carried: Money,
 }
 
 impl Invoice {
-    /// Formats an invoice number. The padding makes the keys sort in numeric order.
-    pub(crate) fn number(number: u64) -> String {
-        format!("{number:08}")
+    pub fn tax(&self) -> Money {
+        self.taxes.iter().map(|one| one.tax).sum()
+    }
+
+    /// The total without tax.
+    pub fn net(&self) -> Money {
+        self.total.minus(self.tax())
+    }
+
+    fn has(&self, charge: &Corrected) -> bool {
+        match &self.coverage {
+            _ if !self.corrects.is_empty() => false,
+            Some(coverage) if charge.entry >= coverage.first => {
+                charge.entry <= coverage.last
+                    && charge.treatment.as_ref().is_none_or(|treatment| treatment.issuer == self.issuer)
+            }
+            Some(coverage) => coverage.legacy.as_ref().is_some_and(|legacy| legacy.contains(charge.at)),
+            None => (self.from..self.until).contains(&charge.at),
+        }
+    }
+}
+
+impl Common {
+    /// A tenant's invoices and credit notes, in the order of their issue.
+    pub fn invoices_of(&self, tenant: TenantId) -> impl DoubleEndedIterator<Item = &Invoice> {
+        let at = |time: u64| (tenant, ClusterTime(time), String::new());
+        let rows = self.index().invoices.range(at(0)..at(u64::MAX));
+        rows.filter_map(|((.., number), ())| self.find::<Invoice>(TenantId::PROVIDER, number))
+    }
+
+    /// The invoice that has a charge, once it is issued.
+    pub fn invoice_with(&self, tenant: TenantId, charge: &Corrected) -> Option<&Invoice> {
+        self.invoices_of(tenant).rev().find(|invoice| invoice.has(charge))
+    }
+
+    /// The number of the invoice or credit note that is issued after `skipped` others, in the common series.
+    pub fn next_invoice_number(&self, skipped: u64) -> String {
+        self.next_number_of("", skipped)
+    }
+
+    /// The number of an issuer's document that is issued after `skipped` others of the same series.
+    pub fn next_number_of(&self, issuer: &str, skipped: u64) -> String {
+        let series = self.series_of(issuer);
+        let key = |nth: u64| (TenantId::PROVIDER, series.number(nth));
+        let mut numbers =
+            self.config().invoices.range(key(0)..=key(99_999_999)).rev().map(|((_, number), _)| number);
+        let last =
+            numbers.find_map(|number| number.strip_prefix(series.prefix.as_str())?.parse::<u64>().ok());
+        let next = last.unwrap_or(0).saturating_add(1).max(u64::from(series.first));
+        series.number(next.saturating_add(skipped))
+    }
+
+    /// The sum of the credit notes for an invoice, as a positive amount.
+    pub fn credited(&self, invoice: &str) -> Money {
+        let own = Reference { kind: Kind::Invoice, key: invoice.to_owned() };
+        let notes = self.referring_to(TenantId::PROVIDER, &own).filter(|by| by.kind == Kind::Invoice);
+        notes
+            .filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key))
+            .map(|n| n.total.negated())
+            .sum()
+    }
+
+    /// Whether credit notes cancel the whole invoice that has the tenant's ledger entries of this time.
+    pub(crate) fn is_credited_in_full(&self, tenant: TenantId, at: ClusterTime) -> bool {
+        let later = self.invoices_of(tenant).rev().take_while(|one| one.made >= at);
+        let mut own = later.filter(|one| (one.from..one.until).contains(&at));
+        own.any(|one| one.total > Money(0) && self.credited(&one.number) >= one.total.rounded(&one.currency))
     }
 }
 
@@ -80,6 +165,10 @@ impl Resource for Invoice {
 
     fn refers_to(&self) -> Vec<Reference> {
         Reference::unless_empty(Kind::Invoice, &self.corrects).collect()
+    }
+
+    fn billed(&self) -> Option<(TenantId, ClusterTime)> {
+        Some((self.tenant, self.made))
     }
 
     /// Only `apply` creates invoices, so any attempt to configure one is refused.

@@ -5,9 +5,16 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::Treatment;
 use super::address::check_line;
+use super::money::Money;
+use super::rate_deck::check_currency;
 use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX};
-use crate::config::{PostalAddress, Resource, ValidationError, check_email, check_name, check_vat_id};
+use crate::config::{
+    Common, PostalAddress, Resource, ResourceEnv, ValidationError, check_email, check_name, check_vat_id,
+};
+use crate::emergency::location::complete_name;
+use crate::ids::TenantId;
 use crate::tenants::brand::check_logo;
 
 /// The company that issues invoices, as it appears in their header and footer.
@@ -54,6 +61,81 @@ pub struct Issuer {
     #[n(10, since = 3)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub logo: String,
+    /// Currency. The issuer's national currency. An invoice in another also states its tax in this one, which needs an
+    /// exchange rate. If omitted, the issuer keeps its currency; an empty string removes it. Example: `"GBP"`.
+    #[n(11, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub currency: Option<String>,
+    /// Number series. The issuer's own invoice numbers, in place of the common sequence. If omitted, the issuer keeps its
+    /// series; an empty object removes it.
+    #[n(12, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub series: Option<NumberSeries>,
+}
+
+/// Invoice numbers that consist of a prefix and eight digits.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct NumberSeries {
+    /// Prefix. Up to 16 letters, digits, hyphens and underscores. It begins with a letter, and does not end with a digit.
+    /// Example: `"INV-"`.
+    #[n(1)]
+    pub prefix: String,
+    /// First number. The lowest number of a new document, up to 90,000,000. If omitted, it is 1. Example: `1001`.
+    #[n(2)]
+    pub first: u32,
+}
+
+const PREFIX_MAX: usize = 16;
+/// Leaves room for more documents than a cluster can hold.
+const FIRST_NUMBER_MAX: u32 = 90_000_000;
+
+impl NumberSeries {
+    /// The padding makes the numbers of a series sort in numeric order.
+    pub fn number(&self, nth: u64) -> String {
+        format!("{}{nth:08}", self.prefix)
+    }
+
+    /// The digits at the end of a number.
+    pub(crate) fn nth_of(number: &str) -> Option<u64> {
+        number.rsplit(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
+    }
+
+    /// A number is a part of URLs and file names, and must split into its prefix and its digits in one way only.
+    fn check(&self) -> Result<(), ValidationError> {
+        let prefix = &self.prefix;
+        let is_plain = prefix.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-' || b == b'_');
+        let is_delimited = prefix.starts_with(|c: char| c.is_ascii_alphabetic())
+            && !prefix.ends_with(|c: char| c.is_ascii_digit());
+        if !is_plain || !is_delimited || prefix.len() > PREFIX_MAX {
+            let why = reason!(
+                BadFormat,
+                "needs a prefix of up to {PREFIX_MAX} letters, digits, - and _ that begins with a letter and does not \
+                 end with a digit"
+            );
+            return Err(ValidationError::new("series", why));
+        }
+        if self.first > FIRST_NUMBER_MAX {
+            let why = reason!(OutOfRange, "has a first number above {FIRST_NUMBER_MAX}");
+            return Err(ValidationError::new("series", why));
+        }
+        Ok(())
+    }
+}
+
+impl Common {
+    /// An issuer's own series, or else the common one, which has no prefix.
+    pub fn series_of(&self, issuer: &str) -> NumberSeries {
+        self.find::<Issuer>(TenantId::PROVIDER, issuer).and_then(|one| one.series.clone()).unwrap_or_default()
+    }
+
+    /// The pair of currencies for which an invoice with this treatment needs an exchange rate, if there is none.
+    pub fn missing_exchange_rate(&self, tenant: TenantId, treatment: &Treatment) -> Option<String> {
+        let own = self.find::<Issuer>(TenantId::PROVIDER, &treatment.issuer)?.currency.as_ref()?;
+        let invoiced = &self.tenant(tenant)?.currency;
+        let is_missing = !treatment.taxes.is_empty() && self.convert(Money(0), invoiced, own).is_none();
+        is_missing.then(|| format!("{invoiced}-{own}"))
+    }
 }
 
 /// The maximum number of lines in an address.
@@ -85,6 +167,8 @@ impl Issuer {
         check_vat_id("vat_id", &self.vat_id)?;
         check_line("registration_number", &self.registration_number)?;
         check_line("bic", &self.bic)?;
+        self.currency.as_deref().map_or(Ok(()), check_currency)?;
+        self.series.as_ref().map_or(Ok(()), NumberSeries::check)?;
         if !self.iban.is_empty() && !is_iban(&self.iban) {
             return Err(ValidationError::new(
                 "iban",
@@ -109,6 +193,7 @@ impl Resource for Issuer {
     const PROVIDER_OWNED: bool = true;
     const SERVES_TENANTS: bool = true;
     const MAX: usize = ISSUERS_MAX;
+    const CLAIM: &'static str = "invoice number prefix";
 
     fn key(&self) -> &str {
         &self.name
@@ -116,6 +201,22 @@ impl Resource for Issuer {
 
     fn is_operator_managed(_: &str) -> bool {
         true
+    }
+
+    fn complete(
+        &mut self,
+        former: Option<&Issuer>,
+        _domain: &str,
+        _edge: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        complete_name(&mut self.currency, former.and_then(|former| former.currency.as_ref()));
+        let series = self.series.take().or_else(|| former?.series.clone());
+        self.series = series.filter(|series| *series != NumberSeries::default());
+        Ok(())
+    }
+
+    fn claim(&self) -> Option<&str> {
+        self.series.as_ref().map(|series| series.prefix.as_str())
     }
 
     fn check(&self) -> Result<(), ValidationError> {

@@ -1,16 +1,32 @@
 //! The ledger: top-ups, refunds, adjustments and re-rating. A balance changes only through a ledger entry.
 
+use std::sync::Arc;
+
 use tandem_callflow::reason;
 
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{Account, Billing, Correction, EntryKind, LedgerEntry, NewEntry};
+use crate::billing::{
+    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, EntryKind, LedgerEntry,
+    NewEntry, Treatment,
+};
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
-use crate::config::Common;
+use crate::config::{Common, Issuer};
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
+
+/// What the author of an entry knows of its [`Booking`]. The entry and the account supply the rest.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Facts {
+    pub(super) treatment: Option<Arc<Treatment>>,
+    pub(super) product: Option<ChargeKind>,
+    pub(super) call: Option<CallUsage>,
+    pub(super) customer: String,
+    pub(super) corrects: Option<Corrected>,
+    pub(super) invoice: String,
+}
 
 impl State {
     /// Posts a top-up, refund or adjustment. It cannot take credit that active calls have reserved.
@@ -19,6 +35,7 @@ impl State {
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         requested: &NewEntry,
+        corrects: Option<Corrected>,
     ) -> Outcome {
         let name = self.tenant(tenant).map(|config| config.name.clone());
         let name = name.ok_or_else(|| Refusal::NoTenant(tenant.to_string()))?;
@@ -59,12 +76,23 @@ impl State {
         {
             return Err(Refusal::NoCredit);
         }
-        let (number, balance) = self.billing.post_entry(&self.common, step, tenant, requested.clone());
+        let facts = Facts { corrects, ..Facts::default() };
+        let (number, balance) = self.billing.post(&self.common, step, tenant, requested.clone(), facts);
         step.effects.push(Publication::Audit(format!("enter {} into account {name}", requested.amount)));
         if requested.kind == EntryKind::Refund {
             self.use_refund(step, tenant);
-        } else if requested.amount > Money(0) {
-            self.use_credit(step, tenant, "", requested.amount);
+            return Ok(Reply::Entered(number, balance));
+        }
+        let mut settled = requested.amount;
+        if requested.kind == EntryKind::Adjustment {
+            self.billing.add_goodwill(tenant, requested.amount);
+            // An adjustment may undo another one, so it first reduces the debt that is on no invoice.
+            if self.billing.knows_debt(tenant) {
+                settled = self.billing.covered(&self.common, tenant);
+            }
+        }
+        if requested.amount > Money(0) {
+            self.use_credit(step, tenant, "", settled);
         }
         Ok(Reply::Entered(number, balance))
     }
@@ -91,7 +119,7 @@ impl State {
         }
         check_non_blank_len("reason", reason, ACTION_MAX)?;
         let reseller = self.reseller(tenant);
-        for Correction { payer, cdr, amount } in corrections {
+        for Correction { payer, cdr, amount, .. } in corrections {
             check_non_blank_len("cdr", cdr, ACTION_MAX)?;
             let balance = self.billing.accounts.get(payer).map(|account| account.balance);
             let balance = balance.filter(|_| *payer == tenant || Some(*payer) == reseller);
@@ -101,14 +129,16 @@ impl State {
                 return Err(invalid("amount", reason!(OutOfRange, "can't be {amount}")));
             }
         }
-        for Correction { payer, cdr, amount } in corrections {
-            let (cdr, reason) = (cdr.clone(), reason.to_owned());
-            self.billing.post_entry(
-                &self.common,
-                step,
-                *payer,
-                NewEntry { kind: EntryKind::Call, amount: *amount, cdr, reason },
-            );
+        for Correction { payer, cdr, amount, corrects } in corrections {
+            let entry = NewEntry {
+                kind: EntryKind::Call,
+                amount: *amount,
+                cdr: cdr.clone(),
+                reason: reason.to_owned(),
+            };
+            let customer = if *payer == tenant { String::new() } else { name.clone() };
+            let facts = Facts { customer, corrects: corrects.clone(), ..Facts::default() };
+            self.billing.post(&self.common, step, *payer, entry, facts);
         }
         for payer in std::iter::once(tenant).chain(reseller) {
             self.use_refund(step, payer);
@@ -161,19 +191,97 @@ impl Billing {
         tenant: TenantId,
         entry: NewEntry,
     ) -> (u64, Money) {
-        let warn_below = common.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below);
+        self.post(common, step, tenant, entry, Facts::default())
+    }
+
+    /// Posts a charge, or the refund of the one that it `corrects`, unless its amount is zero. From version 5 on, returns
+    /// what a later refund needs.
+    pub(crate) fn book_charge(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        payer: TenantId,
+        entry: NewEntry,
+        product: ChargeKind,
+        corrects: Option<Corrected>,
+    ) -> Option<Corrected> {
+        if entry.amount.is_zero() {
+            return None;
+        }
+        let facts = Facts { product: Some(product), corrects, ..Facts::default() };
+        let (entry, _) = self.post(common, step, payer, entry, facts);
+        let treatment = self.accounts.get(&payer)?.books.treatment.clone()?;
+        Some(Corrected { entry, at: step.now, treatment: Some(treatment) })
+    }
+
+    /// Appends an entry, and warns if it makes the balance low.
+    pub(super) fn post(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        entry: NewEntry,
+        facts: Facts,
+    ) -> (u64, Money) {
+        if let Some(line) = common.tenant(tenant).and_then(|config| config.account.as_ref()?.warn_below) {
+            let (former, entries) =
+                self.accounts.get(&tenant).map_or((Money(0), 0), |one| (one.balance, one.entries));
+            let balance = former.plus(entry.amount);
+            if balance < line && (former >= line || entries == 0) {
+                step.event(Some(tenant), EventKind::AccountLow(balance));
+            }
+        }
+        self.append(common, step, tenant, entry, facts)
+    }
+
+    /// The only place where a balance changes. Returns the entry's number and the new balance.
+    pub(super) fn append(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        entry: NewEntry,
+        facts: Facts,
+    ) -> (u64, Money) {
+        self.start_books(common, tenant);
         let account = self.accounts.entry(tenant).or_default();
-        let former = account.balance;
-        account.balance = Money(former.0.saturating_add(entry.amount.0));
+        let booking = account.books.book(common, &entry, facts);
+        account.balance = account.balance.plus(entry.amount);
         account.entries = account.entries.saturating_add(1);
         let (number, balance) = (account.entries, account.balance);
-        if warn_below.is_some_and(|line| balance < line && (former >= line || number == 1)) {
-            step.event(Some(tenant), EventKind::AccountLow(balance));
-        }
         let author = step.principal.clone();
-        let entry = LedgerEntry { tenant, number, at: step.now, entry, balance, author };
+        let entry = LedgerEntry { tenant, number, at: step.now, entry, balance, author, booking };
         step.effects.push(Publication::LedgerEntry(Box::new(entry)));
         (number, balance)
+    }
+}
+
+impl Books {
+    /// Completes an entry's booking, and adds a charge to the running period. `None` until the books are started.
+    fn book(&mut self, common: &Common, entry: &NewEntry, facts: Facts) -> Option<Box<Booking>> {
+        let current = self.treatment.clone()?;
+        let Facts { treatment, product, call, customer, corrects, invoice } = facts;
+        let original = corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, one, &current));
+        let treatment = treatment.or(original).unwrap_or(current);
+        let product = product.or_else(|| entry.product());
+        if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
+            self.add_charge(&treatment, kind, entry.amount.negated());
+        }
+        Some(Box::new(Booking { treatment, product, call, customer, corrects, invoice }))
+    }
+
+    /// A correction has the taxes of its charge. If that charge's issuer is deleted, the current one takes its place.
+    fn treatment_of_corrected(
+        &self,
+        common: &Common,
+        corrected: &Corrected,
+        current: &Treatment,
+    ) -> Option<Arc<Treatment>> {
+        let original = corrected.treatment.as_ref().or(self.first_treatment.as_ref())?;
+        if !original.is_invoiced() || common.find::<Issuer>(TenantId::PROVIDER, &original.issuer).is_some() {
+            return Some(Arc::clone(original));
+        }
+        Some(Arc::new(Treatment { issuer: current.issuer.clone(), ..Treatment::clone(original) }))
     }
 }
 
@@ -278,7 +386,8 @@ mod tests {
     #[test]
     fn rerating_a_call_posts_the_difference_once() {
         let mut state = with_account("0.10");
-        let correction = Correction { payer: ACME, cdr: "1-1".into(), amount: Money(-250_000) };
+        let correction =
+            Correction { payer: ACME, cdr: "1-1".into(), amount: Money(-250_000), corrects: None };
         let rerate = |after| Command::Rerate {
             tenant: ACME,
             after,

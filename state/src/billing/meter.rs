@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
-use crate::billing::{Billing, ClosedMonth};
+use crate::billing::{Billing, ClosedMonth, SurchargeUnit};
 use crate::config::{Addon, Common, Extension, Number, Plan, Product};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -23,6 +23,8 @@ pub enum FeeKind {
     Number,
     #[n(4)]
     Addon,
+    #[n(5, since = 5)]
+    Surcharge,
 }
 
 /// A thing that has a monthly fee.
@@ -30,7 +32,7 @@ pub enum FeeKind {
 pub struct FeeItem {
     #[n(1)]
     pub kind: FeeKind,
-    /// The name of the plan or product.
+    /// The name of the plan, product or surcharge.
     #[n(2)]
     pub name: String,
     /// The DID, for a number.
@@ -120,21 +122,7 @@ impl Billing {
         self.meters.range((payer, user, FeeItem::FIRST)..)
     }
 
-    /// The running month as it would close if nothing changed. `None` until the account's first month is opened.
-    pub fn running_month(&self, tenant: TenantId) -> Option<ClosedMonth> {
-        let account = self.accounts.get(&tenant).filter(|one| one.month_start > ClusterTime(0))?;
-        let (from, until) = (account.month_start, account.month.ends);
-        let fees = self.fees_until(tenant, until);
-        Some(ClosedMonth {
-            from,
-            until,
-            subscriptions: account.subscriptions.clone(),
-            fees,
-            early_usage: account.early_usage,
-        })
-    }
-
-    fn fees_until(&self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
+    pub(super) fn fees_until(&self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
         let fees = self.meters_of(payer).map(|((.., item), meter)| meter.fee(item, until));
         fees.filter(|fee| fee.unit_ms > 0).collect()
     }
@@ -161,6 +149,18 @@ impl Billing {
         for user in users {
             self.set_meters(common, payer, user, billable_items(common, payer, user), begins.max(until));
         }
+        fees
+    }
+
+    /// Returns the fees up to `at`, and lets the meters continue from then at the same prices.
+    pub(super) fn split_meters(&mut self, payer: TenantId, at: ClusterTime) -> Vec<Fee> {
+        let fees = self.fees_until(payer, at);
+        let restart = |(key, meter): (&MeterKey, &Meter)| {
+            let first = meter.changed.max(at);
+            (key.clone(), Meter { first, changed: first, unit_ms: 0, ..meter.clone() })
+        };
+        let restarted: Vec<(MeterKey, Meter)> = self.meters_of(payer).map(restart).collect();
+        self.meters.extend(restarted);
         fees
     }
 
@@ -230,6 +230,18 @@ fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable 
         if let Some(product) = did.product.as_deref().and_then(product) {
             add(FeeKind::Number, &product.name, &did.number, 1, monthly(product));
         }
+    }
+    let surcharges =
+        terms.invoices.iter().filter(|_| payer == user).flat_map(|one| one.surcharges.iter().flatten());
+    for surcharge in surcharges {
+        let dids = common.all_of::<Number>(user).filter(|did| did.number.starts_with('+')).count();
+        let lines = match surcharge.per {
+            SurchargeUnit::Number => u32::try_from(dids).unwrap_or(u32::MAX),
+            // A terminated tenant keeps its extensions.
+            SurchargeUnit::Extension if dids == 0 && terms.plans.is_empty() => 0,
+            SurchargeUnit::Extension => extensions(),
+        };
+        add(FeeKind::Surcharge, &surcharge.name, "", lines, surcharge.monthly);
     }
     items
 }

@@ -4,14 +4,14 @@ use tandem_callflow::{Reason, reason};
 
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
-use crate::billing::{Billing, ClosedMonth, EntryKind, NewEntry, PlanSubscription};
+use crate::billing::{BOOKS_SINCE, Billing, ClosedMonth, EntryKind, NewEntry, PlanSubscription};
 use crate::commerce::{Commerce, OrderState};
 use crate::config::{Common, Invoice, Mail, Plan};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
-/// The maximum number of closed months that an account keeps until they are invoiced. Further months are not recorded.
+/// Before version 5, the most closed months that an account keeps until they are invoiced.
 const CLOSED_MAX: usize = 24;
 
 impl State {
@@ -25,6 +25,12 @@ impl State {
         document: Option<FileHash>,
         usage: Money,
     ) -> Outcome {
+        if self.apply_version >= BOOKS_SINCE {
+            return Err(Refusal::Conflict(reason!(
+                WrongState,
+                "an unrounded invoice does not follow the ledger"
+            )));
+        }
         let month = self.billing.take_closed_month(tenant, until)?;
         let plans = month.cost();
         let mut reason = "plans".to_owned();
@@ -139,7 +145,8 @@ impl Billing {
             was = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
                    `invoices` away"
         );
-        (gets_invoices && (is_used || !account.closed_months.is_empty())).then_some(why)
+        let is_used = is_used || !account.closed_months.is_empty();
+        ((gets_invoices && is_used) || account.awaits_invoice_of(|_| true)).then_some(why)
     }
 
     /// Closes a month, which then awaits its invoice. The next month starts with the active plans at their current
@@ -163,9 +170,11 @@ impl Billing {
         let fees = self.close_meters(common, tenant, until);
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         (account.subscriptions, account.free_s) = (continuing, 0);
-        if account.closed_months.len() < CLOSED_MAX {
-            let early_usage = account.early_usage.take();
-            account.closed_months.push(ClosedMonth { from, until, subscriptions: had, fees, early_usage });
+        let month = ClosedMonth { from, until, subscriptions: had, fees, period: None };
+        if account.has_books() {
+            account.close_period(month, until);
+        } else if account.closed_months.len() < CLOSED_MAX {
+            account.closed_months.push(month);
         }
     }
 
@@ -176,7 +185,9 @@ impl Billing {
     ) -> Result<ClosedMonth, Refusal> {
         let none = || Refusal::NoSuch(format!("month of tenant {tenant} that waits for its invoice"));
         let account = self.accounts.get_mut(&tenant).ok_or_else(none)?;
-        let at = account.closed_months.iter().position(|month| month.until == until).ok_or_else(none)?;
+        // Periods are billed in order, and several can be parts of one month.
+        let at = account.closed_months.iter().position(|month| month.until == until);
+        let at = at.filter(|at| *at == 0 || !account.has_books()).ok_or_else(none)?;
         Ok(account.closed_months.remove(at))
     }
 }
@@ -196,8 +207,7 @@ fn plan_fee(common: &Common, tenant: TenantId, name: &str) -> (String, Money) {
 }
 
 pub(super) fn mail_invoice(state: &mut State, tenant: TenantId, number: &str) {
-    let terms = state.tenant(tenant).and_then(|config| config.account.as_deref());
-    let to = terms.and_then(|terms| terms.invoices.as_ref()).map(|invoices| invoices.email.clone());
+    let to = state.billing.recipient(&state.common, tenant).map(|invoices| invoices.email.clone());
     let allowed =
         |to: String| crate::commerce::recipients::or_admin(state, tenant, Some(&to)).map(str::to_owned);
     if let Some(to) = to.filter(|to| !to.is_empty()).and_then(allowed) {

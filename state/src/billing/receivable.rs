@@ -1,21 +1,18 @@
-//! Issues invoices and credit notes, and tracks the unpaid part of each invoice.
+//! Tracks the unpaid part of each invoice.
 //!
 //! All money goes through the account's balance. An invoice is unpaid to the extent that the balance does not cover it
 //! when it is issued, so a prepaid account's invoices are paid from the start.
 
-use tandem_callflow::reason;
 use tandem_encoding::Record;
 
-use super::month::mail_invoice;
-use crate::apply::{ApplyStep, Publication};
+use crate::apply::ApplyStep;
 use crate::billing::money::Money;
-use crate::billing::{Billing, EntryKind};
-use crate::bounds::{ACTION_MAX, DAY_MS, check_non_blank_len, invalid};
+use crate::billing::{BOOKS_SINCE, Billing, InvoiceFiles};
+use crate::bounds::DAY_MS;
 use crate::commerce::{Commerce, CommerceEvent};
-use crate::config::{Common, Invoice, Kind, Reference};
+use crate::config::{Common, Invoice};
 use crate::ids::*;
 use crate::outbox::Outbox;
-use crate::outcome::Refusal;
 use crate::tables::State;
 
 /// The state machine version from which a refund is used at once.
@@ -33,75 +30,24 @@ pub struct Receivable {
     pub attempts: u32,
 }
 
-/// The result of invoicing a closed month.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct MonthBill {
-    #[n(1)]
-    pub tenant: TenantId,
-    /// The month's end.
-    #[n(2)]
-    pub until: ClusterTime,
-    /// The part of the total that the ledger already has: calls, set-up fees and corrections.
-    #[n(3)]
-    pub booked: Money,
-    /// The tax that is added to net prices; zero for gross prices.
-    #[n(4)]
-    pub added_tax: Money,
-    /// The rounded total, or `None` for a tenant that gets no invoices.
-    #[n(5)]
-    pub total: Option<Money>,
-    /// `None` if the total is zero.
-    #[n(6)]
-    pub files: Option<InvoiceFiles>,
-}
-
-/// The stored files of an invoice or credit note.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub struct InvoiceFiles {
-    /// The number that is printed in the PDF. It must be [`crate::config::Common::next_invoice_number`].
-    #[n(1)]
-    pub number: String,
-    #[n(2)]
-    pub document: FileHash,
-    #[n(3)]
-    pub pdf: FileHash,
-    #[n(4)]
-    pub due: ClusterTime,
+/// Whether an invoice is paid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PaymentStatus {
+    /// Nothing is to be paid, or the payment is not tracked.
+    Issued,
+    Open,
+    Overdue,
+    Paid,
+    /// Credit notes cancel all of it.
+    Credited,
+    /// Nothing is unpaid, but money has not covered all of it.
+    WrittenOff,
 }
 
 /// A reversed payment reopens invoices up to this age.
 const REOPENED_MS: u64 = 400 * DAY_MS;
 
 impl State {
-    /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
-    pub(crate) fn bill_month(&mut self, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
-        let (tenant, month) = (bill.tenant, self.billing.take_closed_month(bill.tenant, bill.until)?);
-        let reason = bill.files.as_ref().map_or("plans".into(), |files| format!("invoice {}", files.number));
-        let exact = bill.booked.plus(month.cost()).plus(bill.added_tax);
-        let rounding = bill.total.map_or(Money(0), |total| total.minus(exact));
-        let debits = [(EntryKind::Invoice, month.cost()), (EntryKind::Tax, bill.added_tax)];
-        for (kind, debit) in debits.into_iter().chain([(EntryKind::Rounding, rounding)]) {
-            self.billing.book(&self.common, step, tenant, kind, debit.negated(), &reason);
-        }
-        let Some((files, total)) = bill.files.as_ref().zip(bill.total) else { return Ok(()) };
-        let invoice = Invoice { tenant, from: month.from, until: month.until, total, ..Invoice::default() };
-        store_invoice(self, step, files, Invoice { due: Some(files.due), ..invoice })?;
-        if total > Money(0) {
-            let unpaid = Receivable { open: total, due: files.due, attempts: 0 };
-            self.billing.receivables.insert((tenant, files.number.clone()), unpaid);
-        }
-        self.billing.take_back_early_settlements(&self.common, tenant, files.due);
-        self.billing.settle_invoices(
-            &self.common,
-            &mut self.outbox,
-            &mut self.commerce,
-            step,
-            tenant,
-            ("", self.billing.covered(&self.common, tenant)),
-        );
-        Ok(())
-    }
-
     /// Uses a credit that is also a line of the next invoice: a refund of a call or a fee, or a re-rating.
     pub(crate) fn use_refund(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         if self.apply_version < REFUNDS_USED_SINCE {
@@ -112,94 +58,129 @@ impl State {
         account.settled_early = account.settled_early.plus(covered);
         self.use_credit(step, tenant, "", covered);
     }
-
-    /// Issues a credit note for a part or all of an invoice, and credits the amount.
-    pub(crate) fn issue_credit_note(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        invoice: &str,
-        (amount, reason): (Money, &str),
-        files: &InvoiceFiles,
-    ) -> Result<(), Refusal> {
-        check_non_blank_len("reason", reason, ACTION_MAX)?;
-        let known = self.find::<Invoice>(TenantId::PROVIDER, invoice);
-        let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
-        self.billing.account_of(&self.common, known.tenant)?;
-        let left = known.total.rounded(&known.currency).minus(self.credited(invoice)).max(Money(0));
-        if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
-            let why = reason!(
-                OutOfRange,
-                "must be a payable amount above zero, and at most {left} {}",
-                known.currency
-            );
-            return Err(invalid("amount", why));
-        }
-        let (tenant, corrects) = (known.tenant, invoice.to_owned());
-        store_invoice(self, step, files, Invoice { total: amount.negated(), corrects, due: None, ..known })?;
-        self.billing.book(
-            &self.common,
-            step,
-            tenant,
-            EntryKind::CreditNote,
-            amount,
-            &format!("credit note {}: {reason}", files.number),
-        );
-        self.use_credit(step, tenant, invoice, amount);
-        Ok(())
-    }
-}
-
-impl Common {
-    /// The number of the invoice or credit note that is issued after `skipped` others.
-    pub fn next_invoice_number(&self, skipped: u64) -> String {
-        let last = self.config().invoices.get_max().and_then(|((_, number), _)| number.parse::<u64>().ok());
-        Invoice::number(last.unwrap_or(0).saturating_add(skipped).saturating_add(1))
-    }
-
-    /// The sum of the credit notes for an invoice, as a positive amount.
-    pub fn credited(&self, invoice: &str) -> Money {
-        let own = Reference { kind: Kind::Invoice, key: invoice.to_owned() };
-        let notes = self.referring_to(TenantId::PROVIDER, &own).filter(|by| by.kind == Kind::Invoice);
-        notes
-            .filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key))
-            .map(|n| n.total.negated())
-            .sum()
-    }
-
-    /// Whether credit notes cancel the whole invoice that has the tenant's ledger entries of this time.
-    pub(crate) fn is_credited_in_full(&self, tenant: TenantId, at: ClusterTime) -> bool {
-        let later = self.config().invoices.values().rev().take_while(|one| one.made >= at);
-        let mut own = later.filter(|one| one.tenant == tenant && (one.from..one.until).contains(&at));
-        own.any(|one| one.total > Money(0) && self.credited(&one.number) >= one.total.rounded(&one.currency))
-    }
 }
 
 impl Billing {
-    /// A tenant's unpaid invoices by number, oldest first.
+    /// A tenant's unpaid invoices by number, which within a series is oldest first.
     pub fn receivables_of(&self, tenant: TenantId) -> impl Iterator<Item = (&str, &Receivable)> {
         let rows = self.receivables.range((tenant, String::new())..);
         rows.take_while(move |((of, _), _)| *of == tenant).map(|((_, number), one)| (number.as_str(), one))
     }
 
-    /// The amount that would be unpaid if a month were invoiced now with this total.
-    pub fn amount_due(&self, common: &Common, tenant: TenantId, booked: Money, total: Money) -> Money {
-        self.debt(common, tenant, total.minus(booked)).min(total).max(Money(0))
+    pub fn status_of(&self, common: &Common, invoice: &Invoice) -> PaymentStatus {
+        let (total, credited) = (invoice.total.rounded(&invoice.currency), common.credited(&invoice.number));
+        match self.receivables.get(&(invoice.tenant, invoice.number.clone())) {
+            Some(unpaid) if unpaid.due < common.time => PaymentStatus::Overdue,
+            Some(_) => PaymentStatus::Open,
+            None if self.written_off.contains_key(&invoice.number) => PaymentStatus::WrittenOff,
+            None if credited > Money(0) && credited >= total => PaymentStatus::Credited,
+            None if invoice.due.is_some() && (total >= Money(0) || invoice.carried > Money(0)) => {
+                PaymentStatus::Paid
+            }
+            None => PaymentStatus::Issued,
+        }
     }
 
-    /// The amount that the tenant owes after a further debit, without the calls of the running month.
-    fn debt(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {
+    /// The part of an invoice that neither credit notes nor write-offs have cancelled.
+    pub fn creditable(&self, common: &Common, invoice: &Invoice) -> Money {
+        invoice.total.rounded(&invoice.currency).minus(self.cancelled(common, invoice)).max(Money(0))
+    }
+
+    fn cancelled(&self, common: &Common, invoice: &Invoice) -> Money {
+        common
+            .credited(&invoice.number)
+            .plus(self.written_off.get(&invoice.number).copied().unwrap_or_default())
+    }
+
+    /// The payable amount that the tenant owes, without the charges that await an invoice.
+    pub fn debt(&self, common: &Common, tenant: TenantId) -> Money {
+        self.debt_after(common, tenant, Money(0))
+    }
+
+    /// The debt once the oldest closed month is billed with this total, of which the ledger already has `booked`.
+    pub fn debt_after_bill(&self, common: &Common, tenant: TenantId, booked: Money, total: Money) -> Money {
+        let period = self.accounts.get(&tenant).and_then(|one| one.closed_months.first()?.period.as_ref());
+        let due = period.map_or(Money(0), |period| {
+            period
+                .unbilled
+                .debits
+                .plus(period.coverage.legacy.as_ref().map_or(Money(0), |legacy| legacy.spent))
+        });
+        self.debt_after(common, tenant, total.minus(booked).plus(due))
+    }
+
+    /// Whether an invoice for the oldest closed month would carry a part of this debt, which is on no other invoice.
+    pub fn would_carry(&self, common: &Common, tenant: TenantId, debt: Money) -> bool {
+        let Some(account) = self.with_books(common, tenant) else { return false };
+        let period = account.closed_months.first().and_then(|month| month.period.as_ref());
+        let own_legacies = usize::from(period.is_some_and(|period| period.coverage.legacy.is_some()));
+        common.apply_version >= BOOKS_SINCE
+            && account.legacies().count() == own_legacies
+            && debt > self.total_open(tenant)
+    }
+
+    fn debt_after(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {
         let Some(account) = self.accounts.get(&tenant) else { return Money(0) };
         let currency = common.tenant(tenant).map_or("", |config| &config.currency);
-        debit.minus(account.balance).minus(account.month.spent).max(Money(0)).rounded_up(currency)
+        debit.minus(account.balance).minus(account.undue_debits()).max(Money(0)).rounded_up(currency)
     }
 
-    fn total_open(&self, tenant: TenantId) -> Money {
+    pub(super) fn total_open(&self, tenant: TenantId) -> Money {
         self.receivables_of(tenant).map(|(_, one)| one.open).sum()
     }
 
     /// The part of the unpaid invoices that the balance covers.
-    fn covered(&self, common: &Common, tenant: TenantId) -> Money {
-        self.total_open(tenant).minus(self.debt(common, tenant, Money(0))).max(Money(0))
+    pub(super) fn covered(&self, common: &Common, tenant: TenantId) -> Money {
+        self.total_open(tenant).minus(self.debt(common, tenant)).max(Money(0))
+    }
+
+    /// Whether the state knows which part of the balance awaits an invoice.
+    pub(super) fn knows_debt(&self, tenant: TenantId) -> bool {
+        self.accounts.get(&tenant).is_some_and(|one| one.has_books() && one.legacies().next().is_none())
+    }
+
+    /// Makes a new invoice unpaid. Returns the debt that was on no invoice, and that this one carries too.
+    pub(super) fn open_receivable(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        files: &InvoiceFiles,
+        total: Money,
+    ) -> Money {
+        self.add_receivable(tenant, files, total);
+        self.take_back_early_settlements(common, tenant, files.due);
+        if !self.knows_debt(tenant) {
+            return Money(0);
+        }
+        let carried = self.debt(common, tenant).minus(self.total_open(tenant)).max(Money(0));
+        self.add_receivable(tenant, files, carried);
+        carried
+    }
+
+    fn add_receivable(&mut self, tenant: TenantId, files: &InvoiceFiles, amount: Money) {
+        if amount > Money(0) {
+            let fresh = Receivable { open: Money(0), due: files.due, attempts: 0 };
+            let unpaid = self.receivables.entry((tenant, files.number.clone())).or_insert(fresh);
+            unpaid.open = unpaid.open.plus(amount);
+        }
+    }
+
+    /// Notes a credit that is no payment, or with a negative amount takes one back.
+    pub(super) fn add_goodwill(&mut self, tenant: TenantId, amount: Money) {
+        if let Some(account) = self.accounts.get_mut(&tenant).filter(|account| account.has_books()) {
+            account.books.goodwill = account.books.goodwill.plus(amount).max(Money(0));
+        }
+    }
+
+    /// Removes and returns the goodwill that is used up. Money is used first, so any credit that is left is goodwill.
+    fn take_used_goodwill(&mut self, tenant: TenantId) -> Money {
+        let Some(account) = self.accounts.get(&tenant).filter(|one| one.books.goodwill > Money(0)) else {
+            return Money(0);
+        };
+        let credit = account.balance.plus(account.undue_debits()).minus(account.unbilled().credits);
+        let used = account.books.goodwill.minus(credit.max(Money(0))).max(Money(0));
+        self.add_goodwill(tenant, used.negated());
+        used
     }
 
     /// A refund must not count twice. If it has settled an earlier invoice and now reduces the new one, the earlier
@@ -229,16 +210,24 @@ impl Billing {
     ) {
         let mut unpaid: Vec<_> =
             self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
-        unpaid.sort_by_key(|(number, _)| number != first);
-        let mut left = amount;
+        let issued = |number: &str| common.find::<Invoice>(TenantId::PROVIDER, number).map(|one| one.made);
+        unpaid.sort_by_cached_key(|(number, _)| (number != first, issued(number)));
+        let (mut left, mut goodwill) = (amount, self.take_used_goodwill(tenant));
         for (number, one) in unpaid {
             let paid = one.open.min(left.max(Money(0)));
-            left = left.minus(paid);
+            let unfunded = paid.min(goodwill);
+            (left, goodwill) = (left.minus(paid), goodwill.minus(unfunded));
+            if unfunded > Money(0) {
+                let sum = self.written_off.entry(number.clone()).or_default();
+                *sum = sum.plus(unfunded);
+            }
             if paid < one.open {
                 self.receivables.insert((tenant, number), Receivable { open: one.open.minus(paid), ..one });
             } else {
                 self.receivables.remove(&(tenant, number.clone()));
-                step.commerce_event(tenant, CommerceEvent::InvoicePaid { number });
+                if !self.written_off.contains_key(&number) {
+                    step.commerce_event(tenant, CommerceEvent::InvoicePaid { number });
+                }
             }
         }
         commerce.update_dunning(common, outbox, self, step, tenant);
@@ -257,18 +246,19 @@ impl Billing {
 
     /// Reopens up to `most` of the latest invoices. A paid one gets the attempts of `terms`, and no earlier due time.
     fn reopen(&mut self, common: &Common, tenant: TenantId, most: Money, terms: Receivable) {
-        let mut left = most.min(self.debt(common, tenant, Money(0)).minus(self.total_open(tenant)));
-        let latest = common.config().invoices.values().rev();
+        let mut left = most.min(self.debt(common, tenant).minus(self.total_open(tenant)));
+        let latest = common.invoices_of(tenant).rev();
         let recent = latest.take_while(|invoice| common.time.since_ms(invoice.made) < REOPENED_MS);
         let mut reopened = Vec::new();
-        for invoice in recent.filter(|invoice| invoice.tenant == tenant) {
+        for invoice in recent {
             if left <= Money(0) {
                 break;
             }
             let (key, Some(due)) = ((tenant, invoice.number.clone()), invoice.due) else { continue };
             let fresh = Receivable { due: due.max(terms.due), ..terms };
             let known = self.receivables.get(&key).copied().unwrap_or(fresh);
-            let more = invoice.total.minus(common.credited(&invoice.number)).minus(known.open).min(left);
+            let asked = invoice.total.max(Money(0)).plus(invoice.carried);
+            let more = asked.minus(self.cancelled(common, invoice)).minus(known.open).min(left);
             if more > Money(0) {
                 left = left.minus(more);
                 reopened.push((key, Receivable { open: known.open.plus(more), ..known }));
@@ -282,27 +272,4 @@ impl Billing {
             unpaid.attempts = unpaid.attempts.saturating_add(1);
         }
     }
-}
-
-fn store_invoice(
-    state: &mut State,
-    step: &mut ApplyStep<'_>,
-    files: &InvoiceFiles,
-    invoice: Invoice,
-) -> Result<(), Refusal> {
-    let (number, tenant, total) = (files.number.clone(), invoice.tenant, invoice.total);
-    if number != state.next_invoice_number(0) {
-        return Err(Refusal::Conflict(reason!(
-            WrongState,
-            "{number} is not the next invoice number; try again"
-        )));
-    }
-    let currency = state.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
-    let (document, pdf, made) = (files.document, Some(files.pdf), step.now);
-    let invoice = Invoice { number: number.clone(), currency, document, pdf, made, ..invoice };
-    state.put_resource(TenantId::PROVIDER, invoice);
-    mail_invoice(state, tenant, &number);
-    step.effects.push(Publication::Audit(format!("write invoice {number}")));
-    step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });
-    Ok(())
 }

@@ -5,10 +5,12 @@ use std::collections::BTreeMap;
 
 use tandem_callflow::reason;
 
+use super::ledger::Facts;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{
-    Account, Billing, Charge, EntryKind, Exposure, NewEntry, Period, ResellerCharge, Spend, WHOLE_TENANT,
+    Account, BOOKS_SINCE, Billing, CallUsage, Charge, ChargeKind, EntryKind, Exposure, NewEntry, Period,
+    ResellerCharge, Spend, WHOLE_TENANT,
 };
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
@@ -100,14 +102,17 @@ impl Billing {
         self.add_provider_spend(common, tenant, cost);
     }
 
-    /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders.
+    /// A tenant's available credit: its balance plus its credit limit, less reservations for calls and orders, and
+    /// less the tax that invoices will add to them and to its charges.
     pub fn available_credit(&self, common: &Common, commerce: &Commerce, tenant: TenantId) -> Money {
         let credit = common.tenant(tenant).and_then(|config| config.account.as_ref());
         let credit = credit.map_or(0, |account| account.credit_limit.0);
-        let balance = self.accounts.get(&tenant).map_or(0, |account| account.balance.0);
-        let reserved = self.reserved_by(tenant).credit.0;
-        let ordered = commerce.holds().get(&tenant).copied().unwrap_or_default();
-        Money(balance.saturating_add(credit).saturating_sub(reserved)).minus(ordered)
+        let funds =
+            self.accounts.get(&tenant).map(|one| one.balance.minus(one.books.added_tax.max(Money(0))));
+        let reserved = self.with_added_tax(tenant, ChargeKind::Calls, self.reserved_by(tenant).credit);
+        let ordered =
+            commerce.holds().get(&tenant).map(|held| self.with_added_tax(tenant, ChargeKind::OneTime, *held));
+        funds.unwrap_or_default().plus(Money(credit)).minus(reserved).minus(ordered.unwrap_or_default())
     }
 
     /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
@@ -125,8 +130,9 @@ impl Billing {
         let daily =
             daily.into_iter().chain(commerce.customer(tenant).probation.map(|one| one.daily_spend)).min();
         let [today, this_month] = self.spend_cap_budgets(common, tenant);
+        let credit = self.available_credit(common, commerce, tenant);
         [
-            (self.available_credit(common, commerce, tenant), Refusal::NoCredit),
+            (self.treatment_of(tenant).map_or(credit, |own| own.usage_within(credit)), Refusal::NoCredit),
             (left(daily, day, reserved), Refusal::SpendLimit("daily".to_owned())),
             (left(monthly, month, reserved), Refusal::SpendLimit("monthly".to_owned())),
             (today, Refusal::SpendLimit(format!("daily, {SPEND_CAP_SUFFIX}"))),
@@ -319,7 +325,14 @@ impl Billing {
         };
         let free_s = cdr.charge.as_ref().map_or(0, |charge| charge.free_s.min(cdr.billed_s));
         account.free_s = account.free_s.saturating_add(free_s);
+        let call =
+            cdr.charge.as_ref().map(|charge| CallUsage { class: charge.class, billed_s: cdr.billed_s });
+        let facts = Facts { call, ..Facts::default() };
         if cost == Money(0) {
+            // The invoice counts the calls that free minutes have covered.
+            if free_s > 0 && common.apply_version >= BOOKS_SINCE {
+                self.post(common, step, cdr.tenant, call_entry(cost, &cdr.id), facts);
+            }
             return;
         }
         let add = |sum: &mut Money| *sum = Money(sum.0.saturating_add(cost.0));
@@ -331,7 +344,7 @@ impl Billing {
             add(&mut payer.hour.spent);
         }
         self.add_provider_spend(common, cdr.tenant, cost);
-        self.post_entry(common, step, cdr.tenant, call_entry(cost, &cdr.id));
+        self.post(common, step, cdr.tenant, call_entry(cost, &cdr.id), facts);
     }
 
     /// Debits each reseller at its own rate.
@@ -348,7 +361,9 @@ impl Billing {
             });
             if let Some(paid) = cost.filter(|paid| *paid > Money(0)) {
                 self.add_provider_spend(common, *reseller, paid);
-                self.post_entry(common, step, *reseller, call_entry(paid, &cdr.id));
+                let call = Some(CallUsage { class: charge.class, billed_s: cdr.billed_s });
+                let facts = Facts { call, customer: common.tenant_name(cdr.tenant), ..Facts::default() };
+                self.post(common, step, *reseller, call_entry(paid, &cdr.id), facts);
             }
             level = charge.reseller_charge.as_deref_mut();
         }

@@ -8,6 +8,7 @@ use utoipa::ToSchema;
 use super::address::check_line;
 use super::issuer::check_address;
 use crate::billing::money::Money;
+use crate::billing::{Surcharge, Tax, TaxCategory};
 use crate::config::{
     Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id,
 };
@@ -128,10 +129,31 @@ pub struct InvoiceSettings {
     #[n(11, since = 3)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub buyer_reference: String,
+    /// Further taxes. Up to 16 taxes by kind of charge, each with its own line on the invoice. If omitted, the tenant
+    /// keeps its taxes; an empty list removes them.
+    #[n(12, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taxes: Option<Vec<Tax>>,
+    /// Surcharges. Up to 16 monthly fees for each DID or extension. If omitted, the tenant keeps its surcharges; an
+    /// empty list removes them.
+    #[n(13, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surcharges: Option<Vec<Surcharge>>,
+    /// Tax category. Why the invoices have no tax. If omitted, the tenant keeps its category; `standard` is the default.
+    #[n(14, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_category: Option<TaxCategory>,
+    /// Exemption reason. The legal reason for a category without tax, which `exempt` needs. If omitted, the tenant keeps
+    /// its reason; an empty string removes it. Example: `"Article 132 of the VAT Directive"`.
+    #[n(15, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_exemption_reason: Option<String>,
 }
 
 /// Whether prices include tax (`gross`) or not (`net`).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Record, Serialize, Deserialize, ToSchema,
+)]
 #[serde(rename_all = "snake_case")]
 pub enum Pricing {
     #[default]
@@ -163,7 +185,7 @@ impl InvoiceSettings {
                 reason!(OutOfRange, "has a payment term of more than 365 days"),
             ));
         }
-        Ok(())
+        self.check_taxes()
     }
 }
 

@@ -7,7 +7,7 @@ use super::customer::set_standing;
 use super::signup::sign_up;
 use super::*;
 use crate::apply::Publication;
-use crate::billing::{InvoiceFiles, MonthBill};
+use crate::billing::{InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
 use crate::bounds::CHANGES_MAX;
 use crate::commerce::order::fulfil::{cancel_order, report_delivery};
 use crate::commerce::payment::book::report_payment;
@@ -40,6 +40,9 @@ pub enum Action {
     /// Ends a number's ageing period now.
     #[n(7)]
     EndAging(#[n(1)] String),
+    /// Posts an entry to a tenant's ledger. Replies with its number and the balance.
+    #[n(80, since = 5)]
+    Ledger(#[n(1)] TenantId, #[n(2)] LedgerAction),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -202,21 +205,21 @@ impl TenantAction {
 
 impl State {
     pub(crate) fn commerce_action(&mut self, step: &mut ApplyStep<'_>, action: &Action) -> Outcome {
-        let id = self.atomically(step, |state, step| act(state, step, action))?;
-        Ok(id.map_or(Reply::Done, Reply::Placed))
+        self.atomically(step, |state, step| act(state, step, action))
     }
 }
 
-fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Result<Option<u64>, Refusal> {
+fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome {
     match action {
         Action::Tenant(tenant, action) => {
             let name = state.known_tenant(*tenant)?.name.clone();
             let id = act_for(state, step, *tenant, action)?;
             let text = action.audit_text(id.unwrap_or_default());
             step.effects.extend(text.map(|text| Publication::Audit(format!("{text} for tenant {name}"))));
-            return Ok(id);
+            return Ok(id.map_or(Reply::Done, Reply::Placed));
         }
-        Action::SignUp(signup) => return sign_up(state, step, signup).map(Some),
+        Action::SignUp(signup) => return sign_up(state, step, signup).map(Reply::Placed),
+        Action::Ledger(tenant, action) => return action.apply(state, step, *tenant),
         Action::BillMonths(bills) => bills.iter().try_for_each(|bill| state.bill_month(step, bill))?,
         Action::Review(tenants) => {
             tenants.iter().take(CHANGES_MAX).for_each(|tenant| state.review(step, *tenant))
@@ -231,7 +234,7 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Result<O
             step.effects.push(Publication::Audit(format!("end the ageing of {number}")));
         }
     }
-    Ok(None)
+    Ok(Reply::Done)
 }
 
 fn act_for(
@@ -298,7 +301,7 @@ fn act_for(
         }
         TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
             state.issue_credit_note(step, invoice, (*amount, reason), files)?;
-            return Ok(files.number.parse().ok());
+            return Ok(NumberSeries::nth_of(&files.number));
         }
     }
     Ok(None)

@@ -126,15 +126,15 @@ impl Shop {
 
     fn files(&self) -> InvoiceFiles {
         let (number, file) = (self.state.next_invoice_number(0), FileHash([7; 32]));
-        InvoiceFiles { number, document: file, pdf: file, due: self.state.time }
+        InvoiceFiles { number, document: file, pdf: file, due: self.state.time, ..InvoiceFiles::default() }
     }
 
     /// Invoices the tenant's monthly fees, due at once. Returns the invoice's number.
     fn invoice(&mut self, tenant: TenantId) -> String {
         let (month, files) = (&self.state.billing.accounts()[&tenant].closed_months[0], self.files());
         let (until, total, number) = (month.until, Some(month.cost().rounded("GBP")), files.number.clone());
-        let bill =
-            MonthBill { tenant, until, booked: Money(0), added_tax: Money(0), total, files: Some(files) };
+        let (nth, files) = (self.state.billing.accounts()[&tenant].books.next_bill(), Some(files));
+        let bill = MonthBill { tenant, until, booked: Money(0), added_tax: Money(0), total, files, nth };
         self.run(Action::BillMonths(vec![bill]).into()).unwrap();
         number
     }

@@ -237,9 +237,13 @@ fn put_one<T: ResourceTable>(
     if former.is_some_and(|former| former.ends_sessions(submitted)) {
         state.push.forget_browsers(&state.common, id, T::KIND, submitted.key());
     }
+    if T::IS_TENANT {
+        state.billing.start_books(&state.common, id);
+    }
     let former = state.put_resource(id, submitted.clone());
     if T::IS_TENANT {
         state.billing.open_account(&state.common, step, id);
+        state.billing.follow_invoice_settings(&state.common, id);
         state.billing.sync_plan_subscriptions(&state.common, step, id);
     }
     let effect = if former.is_some() { Effect::Changed } else { Effect::Created };

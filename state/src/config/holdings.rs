@@ -10,6 +10,8 @@ use crate::tables::{Effect, ResourceChange, State, Subject};
 
 /// The tables from which state machine versions before 5 remove a tenant's rows too.
 const ALWAYS_REMOVED: [u64; 13] = [16, 20, 23, 25, 26, 28, 30, 32, 36, 39, 45, 72, 91];
+/// The table of payments. From version 5 on they outlive their tenant, like its invoices and its ledger.
+const PAYMENTS: u64 = 26;
 
 /// The part of a change that matters here, noted before the change is made.
 pub(super) enum HoldingChange {
@@ -100,6 +102,7 @@ pub(super) fn release_holdings(state: &mut State, step: &mut ApplyStep<'_>, tena
     commerce.end_business(common, outbox, step, tenant);
     common.reseller(tenant).into_iter().for_each(|reseller| billing.stop_meters(common, reseller, tenant));
     billing.remove_meters(tenant);
+    billing.keep_former_tenant(common, tenant);
 }
 
 /// Lets every subject follow a change that was made.
@@ -114,7 +117,7 @@ pub(super) fn follow_resource(state: &mut State, step: &mut ApplyStep<'_>, chang
     if change.removes(Kind::Tenant) {
         let is_removed: fn(u64) -> bool = match state.apply_version {
             ..5 => |table| ALWAYS_REMOVED.contains(&table),
-            _ => |_| true,
+            _ => |table| table != PAYMENTS,
         };
         state.subjects_mut().1.for_each(|subject| subject.remove_rows_of(change.owner, is_removed));
     }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 
 use crate::config::*;
-use crate::ids::{FileHash, TenantId};
+use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::tables::State;
 
 /// The derived indexes of the configuration.
@@ -21,6 +21,8 @@ pub struct ConfigIndex {
     pub references: OrdMap<(TenantId, Reference, Reference), ()>,
     /// The customers of each reseller, by the reseller's name.
     pub customers: OrdMap<(String, TenantId), ()>,
+    /// The invoices and credit notes, by tenant, time of issue and number.
+    pub invoices: OrdMap<(TenantId, ClusterTime, String), ()>,
     /// How much of each share each tenant uses.
     pub usage: crate::shares::Usage,
 }
@@ -40,7 +42,7 @@ pub(crate) fn unmovable_files(state: &State) -> impl Iterator<Item = FileHash> {
         .chain(state.config.system_prompts.values().map(|prompt| prompt.hash))
         .chain(state.speech.transcripts().values().filter_map(|transcript| transcript.file))
         .chain(state.config.invoices.values().map(|invoice| invoice.document))
-        .chain(state.config.invoices.values().filter_map(|invoice| invoice.pdf))
+        .chain(state.config.invoices.values().flat_map(|invoice| invoice.pdf.into_iter().chain(invoice.ubl)))
         .chain(state.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file))
         .chain(state.trash.unmovable_files())
 }
@@ -119,6 +121,9 @@ impl Common {
         if let Some(reseller) = former.reseller() {
             self.index.customers.remove(&(reseller.to_owned(), tenant));
         }
+        if let Some((billed, issued)) = former.billed() {
+            self.index.invoices.remove(&(billed, issued, key.to_owned()));
+        }
         if let Some(hash) = former.secret_hash() {
             self.index.tokens.remove(&(hash, tenant, key.to_owned()));
         }
@@ -136,6 +141,9 @@ impl Common {
         }
         if let Some(reseller) = one.reseller() {
             self.index.customers.insert((reseller.to_owned(), tenant), ());
+        }
+        if let Some((billed, issued)) = one.billed() {
+            self.index.invoices.insert((billed, issued, one.key().to_owned()), ());
         }
         if let Some(hash) = one.secret_hash() {
             self.index.tokens.insert((hash, tenant, one.key().to_owned()), ());

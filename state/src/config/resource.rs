@@ -309,6 +309,11 @@ pub trait Resource:
         None
     }
 
+    /// The tenant that an invoice is for, and the time of its issue.
+    fn billed(&self) -> Option<(TenantId, ClusterTime)> {
+        None
+    }
+
     /// A resource that must not coexist with this one, because a dialled number would be ambiguous.
     fn conflicts_with(&self) -> Option<Reference> {
         None

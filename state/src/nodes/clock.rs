@@ -100,9 +100,6 @@ fn shift_running_times(state: &mut State, by_ms: i64) {
     let (common, subjects) = state.subjects_mut();
     subjects.for_each(|subject| subject.shift_times(common, by_ms));
     common.shift_resources(by_ms);
-    if by_ms < 0 {
-        state.billing.bill_early_usage(state.common.time, state.archive.count(crate::archive::Stream::Cdrs));
-    }
     state.rebuild_derived();
 }
 

@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::OutboundSms;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
-use crate::billing::{Billing, EntryKind, WHOLE_TENANT};
+use crate::billing::{Billing, ChargeKind, Corrected, EntryKind, NewEntry, WHOLE_TENANT};
 use crate::bounds::{RATES_MAX, excerpt, invalid};
 use crate::commerce::Commerce;
 use crate::config::{Common, Rate, RateDeck, ValidationError, check_e164};
@@ -101,13 +101,17 @@ pub(super) fn charge_sms(
     step: &mut ApplyStep<'_>,
     id: MessageId,
     sms: &OutboundSms,
-) {
+) -> Vec<(TenantId, Corrected)> {
     let parts = if sms.parts == 1 { "1 part".to_owned() } else { format!("{} parts", sms.parts) };
     let reason = format!("SMS {}-{}, {parts}", id.thread, id.number);
+    let mut entries = Vec::new();
     for &(payer, cost) in &sms.charges {
         billing.count_spending(common, payer, sms.spender(payer), cost, sms.created);
-        billing.book(common, step, payer, EntryKind::Sms, cost.negated(), &reason);
+        let entry = NewEntry::of(EntryKind::Sms, cost.negated(), reason.clone());
+        let booked = billing.book_charge(common, step, payer, entry, ChargeKind::Sms, None);
+        entries.extend(booked.map(|booked| (payer, booked)));
     }
+    entries
 }
 
 /// Refunds a failed message. Returns the negative charges.
@@ -123,7 +127,10 @@ pub(super) fn refund_sms(
     let refunds: Vec<(TenantId, Money)> = paid.map(|(payer, cost)| (*payer, cost.negated())).collect();
     for &(payer, cost) in &refunds {
         billing.count_spending(common, payer, sms.spender(payer), cost, sms.created);
-        billing.book(common, step, payer, EntryKind::Sms, cost.negated(), &reason);
+        let entry = NewEntry::of(EntryKind::Sms, cost.negated(), reason.clone());
+        let corrects = sms.entries.iter().find(|(of, _)| *of == payer).map(|(_, charge)| charge.clone());
+        let corrects = corrects.unwrap_or(Corrected { entry: 0, at: sms.created, treatment: None });
+        billing.book_charge(common, step, payer, entry, ChargeKind::Sms, Some(corrects));
     }
     refunds
 }

@@ -47,6 +47,7 @@ impl State {
             stage: Stage::Queued,
             claim: 0,
             accepted: Vec::new(),
+            entries: Vec::new(),
         };
         check_sms_sender(&self.common, &self.numbers, &sms)?;
         let recipient = self.numbers.find_hosted_did(&self.common, remote).map(|(recipient, _)| recipient);
@@ -56,7 +57,7 @@ impl State {
             self.sms.count_sms_parts(&self.common, &self.commerce, &sms)?;
         }
         match recipient {
-            Some(_) => deliver_sms_here(self, step, &sms),
+            Some(_) => deliver_sms_here(self, step, &mut sms),
             None => queue_sms(self, step, sms),
         }
     }
@@ -161,7 +162,7 @@ fn check_sms_destination(
 fn deliver_sms_here(
     state: &mut State,
     step: &mut ApplyStep<'_>,
-    sms: &OutboundSms,
+    sms: &mut OutboundSms,
 ) -> Result<MessageId, Refusal> {
     let recipient = sms_recipient(&state.common, &state.commerce, &sms.remote)
         .ok_or_else(|| invalid("to", reason!(Unavailable, "cannot receive SMS")))?;
@@ -185,7 +186,7 @@ fn queue_sms(
     if own.count() >= QUEUED_PER_TENANT_MAX as usize || tables.queue.len() >= ROWS_MAX {
         return Err(Refusal::LimitReached { name: "queued SMS".to_owned(), limit: QUEUED_PER_TENANT_MAX });
     }
-    let id = record_sms(state, step, &sms, DeliveryState::Queued)?;
+    let id = record_sms(state, step, &mut sms, DeliveryState::Queued)?;
     state.sms.put(id, sms);
     Ok(id)
 }
@@ -194,7 +195,7 @@ fn queue_sms(
 fn record_sms(
     state: &mut State,
     step: &mut ApplyStep<'_>,
-    sms: &OutboundSms,
+    sms: &mut OutboundSms,
     delivery: DeliveryState,
 ) -> Result<MessageId, Refusal> {
     let message = NewMessage {
@@ -213,7 +214,7 @@ fn record_sms(
         step,
         message,
     )?;
-    charge_sms(&state.common, &mut state.billing, step, id, sms);
+    sms.entries = charge_sms(&state.common, &mut state.billing, step, id, sms);
     sms.announce(step, id, sms.details(delivery, ""));
     Ok(id)
 }

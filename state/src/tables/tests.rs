@@ -32,7 +32,7 @@ const ZERO: ClusterTime = ClusterTime(0);
 const WITHOUT_TENANT: [(&[u64], &str); 4] = [
     (&[1, 2, 8, 9, 11, 62], "rows of nodes, hosts and streams"),
     (&[14, 15, 53, 54], "rows of the provider's trunks, currencies and gateways"),
-    (&[22, 65, 66, 81], "rows of DIDs, files and buckets"),
+    (&[22, 48, 65, 66, 81], "rows of DIDs, invoices, files and buckets"),
     (&[4, 5, 24, 34], "active calls and held credit, which prevent the deletion"),
 ];
 
@@ -41,7 +41,7 @@ const OUTLIVING: [(&[u64], &str); 4] = [
     (&[6, 7], "a repeated request gets its first outcome"),
     (&[21], "a DID ages before another tenant gets it"),
     (&[61], "an erasure must reach every node"),
-    (&[63], "the ledger stays, and is reconciled with these sums"),
+    (&[26, 47, 63], "the ledger and the payments stay, with the name and the sums that they need"),
 ];
 
 /// The tables whose rows go with a tenant, and that are not in `KEPT_TABLES`.
@@ -190,6 +190,7 @@ fn fill_messaging(state: &mut State) {
         stage: Stage::Queued,
         claim: 0,
         accepted: Vec::new(),
+        entries: Vec::new(),
     };
     let sms = state.sms.edit();
     sms.received_parts.insert(ID, (1, 1));
@@ -243,6 +244,8 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     assert_eq!(tables_with(&state, names_the_tenant), numbers(&OUTLIVING));
     // This covers the resources and the derived tables too.
     (state.nodes, state.numbers, state.privacy) = Default::default();
+    state.commerce.edit().payments.clear();
+    state.billing.edit().former_tenants.clear();
     state.last_tenant = TenantId(0);
     let rest = format!("{state:?}");
     assert!(!names_the_tenant(&rest), "{rest}");

@@ -306,6 +306,9 @@ impl Resource for Tenant {
         if let Some(terms) = &mut self.account {
             terms.strict_classes = terms.strict_classes.or_else(|| former?.account.as_ref()?.strict_classes);
         }
+        if let Some(invoices) = self.account.as_mut().and_then(|terms| terms.invoices.as_mut()) {
+            invoices.complete_taxes(former.and_then(|former| former.account.as_ref()?.invoices.as_ref()));
+        }
         if edge.is_time_zone(&self.timezone) {
             return Ok(());
         }

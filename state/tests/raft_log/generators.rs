@@ -403,7 +403,7 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
             Command::Invoice { tenant, until, document: Some(FileHash([1; 32])), usage: Money(usage) }
         }),
         1 => (tenant_id(), 0u64..3, -5i64..5).prop_map(|(tenant, after, amount)| {
-            let corrections = vec![Correction { payer: tenant, cdr: "1-1".into(), amount: Money(amount) }];
+            let corrections = vec![Correction { payer: tenant, cdr: "1-1".into(), amount: Money(amount), corrects: None }];
             Command::Rerate { tenant, after, corrections, reason: "a new list".into() }
         }),
         1 => (tenant_id(), call_id(), any::<bool>(), 0u8..3).prop_map(|(tenant, call, on, what)| {

@@ -85,6 +85,7 @@ pub(crate) fn commands() -> Vec<(u64, Command)> {
         document: file,
         pdf: file,
         due: ClusterTime(40_000),
+        ..InvoiceFiles::default()
     };
     let document = |kind| {
         let (name, media_type) = ("scan.pdf".into(), "application/pdf".into());
@@ -114,6 +115,7 @@ pub(crate) fn commands() -> Vec<(u64, Command)> {
         added_tax: Money(10_000_000),
         total,
         files: Some(files("00000001")),
+        nth: 0,
     };
     let (invoice, amount, reason) = ("00000001".into(), Money(1_000_000), "outage".to_owned());
     vec![

@@ -339,7 +339,8 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
             dialled: String::new(),
         },
     };
-    let correction = Correction { payer: TenantId(1), cdr: "700-1".into(), amount: Money(-5) };
+    let correction =
+        Correction { payer: TenantId(1), cdr: "700-1".into(), amount: Money(-5), corrects: None };
     let rerate = Command::Rerate {
         tenant: TenantId(1),
         after: 0,

@@ -5,9 +5,13 @@ use std::ops::Bound;
 use serde::Deserialize;
 use tandem_cluster::archive::{Archive, ArchiveError};
 use tandem_state::billing::money::Money;
-use tandem_state::{ClusterTime, Command, EntryKind, NewEntry, Reply, TenantId};
+use tandem_state::billing::{BOOKS_SINCE, Corrected, LedgerAction};
+use tandem_state::command::IdempotencyKey;
+use tandem_state::commerce::Action;
+use tandem_state::{ClusterTime, Command, EntryKind, LedgerEntry, NewEntry, Reply, TenantId};
 use utoipa::ToSchema;
 
+use super::corrections::OldRates;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
@@ -65,13 +69,13 @@ pub(crate) async fn list(list: Listing) -> Listed {
 
 /// List a tenant's ledger entries
 ///
-/// Returns every change of the balance, newest first.
+/// Returns every change of the balance, newest first. The ledger of a deleted tenant stays readable.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/ledger", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<LedgerEntryView>)))]
 pub(crate) async fn ledger(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
-        let (id, _) = session.tenant(&tenant)?;
+        let id = session.account(&tenant)?;
         let found = api.cluster.archive().ledger(id, page.cursor(), page.limit()?)?;
         let items = found.items.iter().map(|entry| LedgerEntryView::of(&session.view, entry)).collect();
         Ok(List { items, next_cursor: found.next_cursor })
@@ -115,26 +119,44 @@ pub(crate) async fn add_entry(
     session.require_reseller(id)?;
     let LedgerEntryBody { kind, amount, reason, cdr } = body;
     let cdr = cdr.unwrap_or_default();
-    let cost = if cdr.is_empty() { None } else { Some(cost_of(&api, id, cdr.clone()).await?) };
-    match cost {
-        Some(None) => {
-            return Err(Problem::invalid("cdr", format!("tenant {tenant} has no CDR with this ID")));
-        }
-        Some(Some(cost)) if kind == EntryKind::Refund && amount > cost => {
+    let mut original = None;
+    if !cdr.is_empty() {
+        let unknown = || Problem::invalid("cdr", format!("tenant {tenant} has no CDR with this ID"));
+        let (cost, charge) = cost_of(&api, id, cdr.clone()).await?.ok_or_else(unknown)?;
+        if kind == EntryKind::Refund && amount > cost {
             let why = format!("the refund exceeds the call's remaining cost of {cost}");
             return Err(Problem::invalid("amount", why));
         }
-        _ => {}
+        original = charge.filter(|_| kind == EntryKind::Refund && session.view.apply_version >= BOOKS_SINCE);
     }
-    let entry = NewEntry { kind, amount, cdr, reason };
-    let done = execute(&api, &session, key, Command::PostEntry { tenant: id, entry }).await?;
+    let command = match original {
+        Some(mut corrects) => {
+            OldRates::default().complete(&api, &session.view, id, &mut corrects).await?;
+            Command::from(Action::Ledger(id, LedgerAction::RefundCall { amount, cdr, reason, corrects }))
+        }
+        None => Command::PostEntry { tenant: id, entry: NewEntry { kind, amount, cdr, reason } },
+    };
+    post_entry(&api, &session, key, (id, command)).await
+}
+
+/// Executes a command that posts one entry to the tenant's ledger.
+pub(super) async fn post_entry(
+    api: &Api,
+    session: &Session,
+    key: Option<IdempotencyKey>,
+    (tenant, command): (TenantId, Command),
+) -> Result<JsonResponse<NewLedgerEntryView>, Problem> {
+    let done = execute(api, session, key, command).await?;
     let Reply::Entered(number, balance) = done.reply else { return Err(Problem::internal()) };
-    let view = NewLedgerEntryView { id: format!("{id}-{number}"), balance: balance.to_string() };
+    let view = NewLedgerEntryView { id: format!("{tenant}-{number}"), balance: balance.to_string() };
     Ok(JsonResponse::created(done.position, view))
 }
 
-/// The net cost of a call to the tenant, after refunds. `None` if the tenant has no CDR with this ID.
-async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<Money>, Problem> {
+/// The net cost of a call after refunds, and the entry that has charged it.
+type CallCost = (Money, Option<Corrected>);
+
+/// `None` if the tenant has no CDR with this ID.
+async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<CallCost>, Problem> {
     let Some(call) = id.split('-').next().and_then(|call| call.parse().ok()) else { return Ok(None) };
     let archive = api.cluster.archive();
     let read = move || {
@@ -142,15 +164,18 @@ async fn cost_of(api: &Api, tenant: TenantId, id: String) -> Result<Option<Money
         let Some(cdr) = cdrs.into_iter().find(|cdr| cdr.id == id && cdr.tenant == tenant) else {
             return Ok(None);
         };
-        let mut cost = 0_i64;
-        visit_entries_since(&archive, tenant, cdr.end, |entry| {
-            if entry.cdr == id {
-                cost = cost.saturating_sub(entry.amount.0);
+        let (mut cost, mut charge) = (Money(0), None);
+        visit_entries_since(&archive, tenant, cdr.end, |one| {
+            if one.entry.cdr == id {
+                cost = cost.minus(one.entry.amount);
+                if one.entry.is_cost_of_call() {
+                    charge = Some(Corrected { at: cdr.start, ..Corrected::of(&one) });
+                }
             }
         })?;
-        Ok(Some(Money(cost)))
+        Ok(Some((cost, charge)))
     };
-    let cost: Result<Option<Money>, ArchiveError> = crate::routes::blocking(read).await?;
+    let cost: Result<Option<CallCost>, ArchiveError> = crate::routes::blocking(read).await?;
     Ok(cost?)
 }
 
@@ -159,13 +184,13 @@ pub(crate) fn visit_entries_since(
     archive: &Archive,
     payer: TenantId,
     since: ClusterTime,
-    mut visit: impl FnMut(NewEntry),
+    mut visit: impl FnMut(LedgerEntry),
 ) -> Result<(), ArchiveError> {
     let mut cursor = None;
     loop {
         let page = archive.ledger(payer, cursor.as_deref(), LEDGER_PAGE)?;
         let is_before = page.items.last().is_none_or(|entry| entry.at < since);
-        page.items.into_iter().for_each(|entry| visit(entry.entry));
+        page.items.into_iter().for_each(&mut visit);
         cursor = page.next_cursor.filter(|_| !is_before);
         if cursor.is_none() {
             return Ok(());

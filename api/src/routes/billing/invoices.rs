@@ -55,18 +55,14 @@ pub(crate) async fn list_all(list: Listing) -> Listed {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| {
-        let (tenant, _) = session.tenant(&tenant)?;
-        read(session, Some(tenant), page)
-    })
-    .await
+    list.read(move |session, page| read(session, Some(session.account(&tenant)?), page)).await
 }
 
 fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoices {
     let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
     let following = session.view.config().invoices.range((from, Bound::Unbounded));
     let following = following.filter(|(_, one)| {
-        tenant.map_or_else(|| session.sells_to(one.tenant), |tenant| one.tenant == tenant)
+        tenant.map_or_else(|| session.sees_account(one.tenant), |tenant| one.tenant == tenant)
     });
     let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
     let items = found.into_iter().map(|(_, invoice)| InvoiceView::of(&session.view, invoice)).collect();
@@ -134,7 +130,7 @@ pub(crate) async fn ubl(
 }
 
 fn find_summary<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Invoice, Problem> {
-    let (id, _) = session.tenant(tenant)?;
+    let id = session.account(tenant)?;
     let found = session.view.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == id);
     found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))
 }
@@ -150,7 +146,7 @@ async fn find(
     Ok((invoice.clone(), StoredDocument::from_bytes(&bytes).ok_or_else(Problem::internal)?))
 }
 
-async fn read_file(api: &Api, file: FileHash) -> Result<Vec<u8>, Problem> {
+pub(super) async fn read_file(api: &Api, file: FileHash) -> Result<Vec<u8>, Problem> {
     let bytes = api.cluster.file(file).await.map_err(|_| Problem::internal())?;
     bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))
 }

@@ -6,11 +6,13 @@ use std::time::Duration;
 use serde::Deserialize;
 use tandem_cluster::archive::{ArchiveError, CdrQuery};
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{BOOKS_SINCE, Corrected};
 use tandem_state::bounds::CORRECTIONS_MAX;
 use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId};
 use utoipa::ToSchema;
 
 use super::account::visit_entries_since;
+use super::corrections::OldRates;
 use crate::api::Api;
 use crate::change::{JsonRequest, execute};
 use crate::idempotency::Repeatable;
@@ -19,7 +21,6 @@ use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
-use crate::session::Session;
 use crate::time::parse_rfc3339;
 use crate::views::{RerateAccountView, RerateView, RerateViewItem};
 
@@ -83,7 +84,7 @@ pub(crate) async fn rerate(
     let after = after.ok_or_else(none)?;
     let payers: Vec<TenantId> = std::iter::once(id).chain(session.view.reseller(id)).collect();
     for payer in &payers {
-        await_ledger(&api, &session, *payer).await?;
+        await_ledger(&api, &session.view, *payer).await?;
     }
     let (known, during) = (Api::clone(&api), (since, until));
     let found = blocking(move || rated(&known, id, &payers, during)).await??;
@@ -96,15 +97,22 @@ pub(crate) async fn rerate(
     if body.dry_run || changes.is_empty() {
         return Ok(session.respond(view));
     }
-    let corrections = changes.into_iter().map(|(correction, _)| correction).collect();
+    let (mut corrections, mut old_rates) = (Vec::new(), OldRates::default());
+    for (mut correction, _) in changes {
+        correction.corrects = correction.corrects.filter(|_| session.view.apply_version >= BOOKS_SINCE);
+        if let Some(charge) = &mut correction.corrects {
+            old_rates.complete(&api, &session.view, correction.payer, charge).await?;
+        }
+        corrections.push(correction);
+    }
     let command = Command::Rerate { tenant: id, after, corrections, reason: body.reason };
     let done = execute(&api, &session, key, command).await?;
     Ok(JsonResponse::ok(done.position, view))
 }
 
-/// Waits until the archive has all of the account's ledger entries that the session's view counts.
-async fn await_ledger(api: &Api, session: &Session, payer: TenantId) -> Result<(), Problem> {
-    let entries = session.view.billing.accounts().get(&payer).map_or(0, |account| account.entries);
+/// Waits until the archive has all of the account's ledger entries that the view counts.
+pub(super) async fn await_ledger(api: &Api, view: &State, payer: TenantId) -> Result<(), Problem> {
+    let entries = view.billing.accounts().get(&payer).map_or(0, |account| account.entries);
     let deadline = tokio::time::Instant::now() + ARCHIVE_TIMEOUT;
     loop {
         let archive = api.cluster.archive();
@@ -132,13 +140,17 @@ fn rated(
     (since, until): (ClusterTime, Option<ClusterTime>),
 ) -> Result<RerateResult, ArchiveError> {
     let archive = api.cluster.archive();
-    let mut charged: BTreeMap<(TenantId, String), i64> = BTreeMap::new();
+    let mut charged: BTreeMap<(TenantId, String), (i64, Option<Corrected>)> = BTreeMap::new();
     let mut refunded: BTreeSet<(TenantId, String)> = BTreeSet::new();
     for payer in payers {
-        visit_entries_since(&archive, *payer, since, |entry| {
-            let row = (*payer, entry.cdr);
-            match entry.kind {
-                EntryKind::Call => *charged.entry(row).or_default() -= entry.amount.0,
+        visit_entries_since(&archive, *payer, since, |one| {
+            let charge = one.entry.is_cost_of_call().then(|| Corrected::of(&one));
+            let row = (*payer, one.entry.cdr);
+            match one.entry.kind {
+                EntryKind::Call => {
+                    let (cost, known) = charged.entry(row).or_default();
+                    (*cost, *known) = (*cost - one.entry.amount.0, charge.or(known.take()));
+                }
                 // A refund has already corrected this call.
                 EntryKind::Refund => drop(refunded.insert(row)),
                 _ => {}
@@ -158,10 +170,11 @@ fn rated(
                 if refunded.contains(&row) {
                     continue;
                 }
-                let before = charged.get(&row).copied().unwrap_or(0);
+                let (before, charge) = charged.remove(&row).unwrap_or_default();
                 let amount = Money(before.saturating_sub(cost.0));
                 if amount != Money(0) {
-                    rated.changes.push((Correction { payer, cdr: cdr.id.clone(), amount }, cost));
+                    let corrects = charge.map(|charge| Corrected { at: cdr.start, ..charge });
+                    rated.changes.push((Correction { payer, cdr: cdr.id.clone(), amount, corrects }, cost));
                 }
             }
         }
@@ -174,7 +187,7 @@ fn rated(
 
 fn rerate_view(view: &State, examined: u64, changes: &[(Correction, Money)]) -> RerateView {
     let sum = changes.iter().fold(0_i64, |sum, (correction, _)| sum.saturating_add(correction.amount.0));
-    let item = |(Correction { payer, cdr, amount }, cost): &(Correction, Money)| RerateViewItem {
+    let item = |(Correction { payer, cdr, amount, .. }, cost): &(Correction, Money)| RerateViewItem {
         cdr: cdr.clone(),
         tenant: crate::views::tenant_name(view, *payer),
         before: Money(cost.0.saturating_add(amount.0)).to_string(),

@@ -53,7 +53,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<PaymentView>)))]
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
-        let (tenant, _) = session.tenant(&tenant)?;
+        let tenant = session.account(&tenant)?;
         page_of(
             session,
             page,
@@ -71,7 +71,8 @@ fn page_of<'a>(
     let last = page.after::<u64>()?;
     let following = newest_first.filter(|(_, payment)| last.is_none_or(|last| payment.id < last));
     let (found, next_cursor) = page.paginate(following, |(_, payment)| payment.id)?;
-    let view = |(tenant, payment)| PaymentView::of(&session.view, tenant, payment, session.sells_to(tenant));
+    let view =
+        |(tenant, payment)| PaymentView::of(&session.view, tenant, payment, session.sees_account(tenant));
     Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
 }
 
@@ -81,7 +82,7 @@ fn page_of<'a>(
         ("id" = String, Path, description = "The payment's ID.", example = "1768469400000"), ReadConsistency),
     responses((status = 200, body = PaymentView)))]
 pub(crate) async fn show(session: Session, Path((tenant, id)): Path<(String, String)>) -> PaymentResult {
-    let (tenant, _) = session.tenant(&tenant)?;
+    let tenant = session.account(&tenant)?;
     Ok(session.respond(find(&session, &session.view, tenant, parse_id(&id)?)?))
 }
 
@@ -92,7 +93,7 @@ fn parse_id(id: &str) -> Result<u64, Problem> {
 fn find(session: &Session, view: &State, tenant: TenantId, id: u64) -> Result<PaymentView, Problem> {
     let payment =
         view.commerce.payment(tenant, id).ok_or_else(|| Problem::not_found(format!("no payment {id}")))?;
-    Ok(PaymentView::of(view, tenant, payment, session.sells_to(tenant)))
+    Ok(PaymentView::of(view, tenant, payment, session.sees_account(tenant)))
 }
 
 /// Pay by card

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::commerce::Standing;
-use tandem_state::config::{Forward, VOICEMAIL};
+use tandem_state::config::{Forward, Pricing, VOICEMAIL};
 use tandem_state::{CallerCounters, LedgerEntry, State, TenantId};
 use utoipa::ToSchema;
 
@@ -81,14 +81,14 @@ pub struct LedgerEntryView {
     /// Time. When the entry was posted.
     #[schema(format = DateTime)]
     pub time: String,
-    /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment`, `invoice`, `order`, `tax`, `rounding`, `credit_note`
-    /// `payment_reversal` or `sms`. Example: `"top_up"`.
+    /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment`, `invoice`, `order`, `tax`, `rounding`, `credit_note`,
+    /// `payment_reversal`, `sms`, `charge`, `write_off`, `included_tax` or `surcharge`. Example: `"top_up"`.
     pub kind: String,
     /// Amount. Positive for a credit, and negative for a charge. Example: `"25.00"`.
     pub amount: String,
     /// Contra account. The provider's account for the other side of the entry: `opening_balances`, `call_revenue`,
-    /// `payments`, `refunds`, `adjustments`, `plan_revenue`, `order_revenue`, `tax`, `rounding` or `credit_notes`.
-    /// Example: `"payments"`.
+    /// `payments`, `refunds`, `adjustments`, `plan_revenue`, `order_revenue`, `tax`, `rounding`, `credit_notes`,
+    /// `sms_revenue`, `other_revenue`, `bad_debts`, `included_tax` or `surcharges`. Example: `"payments"`.
     #[serde(default)]
     pub contra_account: String,
     /// Balance. The balance after this entry. Example: `"31.55"`.
@@ -100,11 +100,23 @@ pub struct LedgerEntryView {
     /// Reason. The text given with a manual entry. Empty for automatic entries.
     /// Example: `"bank transfer 4711"`.
     pub reason: String,
+    /// Issuer. The issuer that the entry was booked for. It is null if the tenant got no invoices. Example: `"us"`.
+    pub issuer: Option<String>,
+    /// Document. The invoice or credit note that the entry was booked with, or that it writes off. A charge has none.
+    /// Example: `"00000017"`.
+    pub invoice: Option<String>,
+    /// Tax rate. For a charge, the sum of the rates that it was booked with, in percent. Example: `"20.00"`.
+    pub tax_percent: Option<String>,
+    /// Pricing. For a charge, whether its amount includes the tax.
+    pub pricing: Option<Pricing>,
 }
 
 impl LedgerEntryView {
     pub(crate) fn of(state: &State, entry: &LedgerEntry) -> LedgerEntryView {
-        let LedgerEntry { tenant, number, at, entry, balance, author } = entry;
+        let LedgerEntry { tenant, number, at, entry, balance, author, booking } = entry;
+        let named = |text: &String| Some(text.clone()).filter(|text| !text.is_empty());
+        let booking = booking.as_deref();
+        let taxed = booking.and_then(|booking| Some((&booking.treatment, booking.product?)));
         LedgerEntryView {
             id: format!("{tenant}-{number}"),
             time: rfc3339(*at),
@@ -115,6 +127,10 @@ impl LedgerEntryView {
             cdr: Some(entry.cdr.clone()).filter(|cdr| !cdr.is_empty()),
             author: principal(state, author),
             reason: entry.reason.clone(),
+            issuer: booking.and_then(|booking| named(&booking.treatment.issuer)),
+            invoice: booking.and_then(|booking| named(&booking.invoice)),
+            tax_percent: taxed.map(|(treatment, product)| treatment.percent_on(product).to_string()),
+            pricing: taxed.map(|(treatment, _)| treatment.pricing),
         }
     }
 }

@@ -1,14 +1,14 @@
 //! JSON types for invoices, credit notes and billing details.
 
 use serde::{Deserialize, Serialize};
-use tandem_billing::invoice::{Line, Statement, StoredDocument};
+use tandem_billing::invoice::{Line, Statement, StoredDocument, TaxLine};
+use tandem_state::billing::PaymentStatus;
 use tandem_state::billing::money::Money;
 use tandem_state::config::{Invoice, InvoiceSettings, PostalAddress, Pricing};
 use tandem_state::{ClosedMonth, State};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
-use crate::views::tenant_name;
 
 /// Whether a document charges (`invoice`) or corrects an earlier invoice (`credit_note`).
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -20,7 +20,8 @@ pub enum InvoiceKind {
 }
 
 /// The payment status. An invoice is `credited` if credit notes cancel all of it. A credit note is `issued`, and so is
-/// an invoice without a due date, whose payment is not tracked.
+/// a month with a negative total, and an invoice without a due date, whose payment is not tracked. An invoice is
+/// `written_off` if nothing is unpaid, but a write-off or an adjustment has settled a part of it.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum InvoiceStatus {
@@ -30,12 +31,13 @@ pub enum InvoiceStatus {
     Overdue,
     Paid,
     Credited,
+    WrittenOff,
 }
 
 /// The summary of a monthly invoice or a credit note.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct InvoiceView {
-    /// Invoice number. Numbers are consecutive across all tenants. Example: `"17"`.
+    /// Invoice number. Numbers are consecutive within the common series, or the issuer's own. Example: `"17"`.
     pub number: String,
     /// Tenant. The tenant that is invoiced. Example: `"acme"`.
     pub tenant: String,
@@ -63,7 +65,7 @@ pub struct InvoiceView {
     /// Due. When the invoice becomes overdue. It is null if the payment is not tracked.
     #[schema(format = DateTime)]
     pub due: Option<String>,
-    /// Open amount. The part of the total that is still unpaid. Example: `"28.45"`.
+    /// Open amount. The unpaid part of the total, and of earlier debt that was on no invoice. Example: `"28.45"`.
     #[serde(default)]
     #[schema(required = true)]
     pub open: String,
@@ -80,16 +82,17 @@ impl InvoiceView {
         let Invoice { number, currency, total, corrects, .. } = invoice;
         let unpaid = state.billing.receivables().get(&(invoice.tenant, number.clone()));
         let credited = state.credited(number);
-        let status = match unpaid {
-            Some(unpaid) if unpaid.due < state.time => InvoiceStatus::Overdue,
-            Some(_) => InvoiceStatus::Open,
-            None if credited > Money(0) && credited >= total.rounded(currency) => InvoiceStatus::Credited,
-            None if invoice.due.is_some() => InvoiceStatus::Paid,
-            None => InvoiceStatus::Issued,
+        let status = match state.billing.status_of(state, invoice) {
+            PaymentStatus::Issued => InvoiceStatus::Issued,
+            PaymentStatus::Open => InvoiceStatus::Open,
+            PaymentStatus::Overdue => InvoiceStatus::Overdue,
+            PaymentStatus::Paid => InvoiceStatus::Paid,
+            PaymentStatus::Credited => InvoiceStatus::Credited,
+            PaymentStatus::WrittenOff => InvoiceStatus::WrittenOff,
         };
         InvoiceView {
             number: number.clone(),
-            tenant: tenant_name(state, invoice.tenant),
+            tenant: state.billing.account_name(state, invoice.tenant),
             from: rfc3339(invoice.from),
             until: rfc3339(invoice.until),
             // An invoice without a stored PDF was issued with an unrounded total.
@@ -150,12 +153,16 @@ pub struct InvoicePreviewView {
     pub total: String,
     /// Reverse charge. The customer owes the tax, so the invoice has none.
     pub reverse_charge: bool,
+    /// Taxes. Each tax and rate, with its net amount.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub taxes: Vec<TaxLine>,
 }
 
 impl InvoicePreviewView {
     pub(crate) fn of(month: &ClosedMonth, statement: Statement) -> InvoicePreviewView {
         InvoicePreviewView {
-            from: rfc3339(month.from),
+            from: rfc3339(month.period.as_ref().map_or(month.from, |period| period.from)),
             until: rfc3339(month.until),
             pricing: statement.pricing,
             net: statement.net.to_string(),
@@ -165,6 +172,7 @@ impl InvoicePreviewView {
             reverse_charge: statement.reverse_charge,
             currency: statement.currency,
             lines: statement.lines,
+            taxes: statement.taxes,
         }
     }
 }

@@ -7,7 +7,6 @@ use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
 use crate::time::rfc3339;
-use crate::views::tenant_name;
 
 /// A payment by card or bank transfer, or the saving of a card.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -98,7 +97,7 @@ impl PaymentView {
         let is_used = |card: &&Card| card.id == request.card || card.id == payment.saved_card;
         PaymentView {
             id: payment.id.to_string(),
-            tenant: tenant_name(state, tenant),
+            tenant: state.billing.account_name(state, tenant),
             state: payment.state,
             method: request.method,
             amount: request.amount.in_currency(currency),

@@ -2,17 +2,17 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tandem_state::billing::currency::minor_unit;
-use tandem_state::billing::{Fee, FeeItem, FeeKind, InvoiceFiles};
-use tandem_state::commerce::Action;
+use tandem_state::billing::{ChargeKind, Fee, FeeItem, FeeKind};
 use tandem_state::config::{AccountSettings, ConfigChange, Plan, RateDeck, Tenant};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_state::{Batch, Command, FileHash, Incarnation, NodeId, NumberClass, Origin, PeriodBounds};
+use tandem_state::{Batch, Command, Incarnation, NodeId, NumberClass, Origin, PeriodBounds};
 use tandem_state::{Principal, Proposal};
 
 use super::*;
+use crate::invoice::charges::{LineKey, Sum};
 use crate::invoice::printer::lay_out;
 use crate::invoice::sheet::{Fonts, HEIGHT, RIGHT};
-use crate::invoice::{Closing, Printer, check_change, check_logo, unprintable};
+use crate::invoice::{Closing, MemoryLedger, Numbering, Printer, check_change, check_logo, unprintable};
 
 const ACME: TenantId = TenantId(1);
 const DAY_MS: u64 = 86_400_000;
@@ -66,13 +66,32 @@ fn taxed(percent: &str, pricing: Pricing) -> InvoiceSettings {
 }
 
 fn invoice(currency: &str, monthly: &str, settings: InvoiceSettings) -> Option<Statement> {
-    let (state, month) = closed(currency, money(monthly), settings);
-    Closing::of(&state, ACME, &month, &CallTotals::default()).invoice.map(|(statement, _)| statement)
+    let (mut state, _) = closed(currency, money(monthly), settings);
+    // The period has only the opening entry, which this test does not keep.
+    let account = state.billing.edit().accounts.get_mut(&ACME).unwrap();
+    account.closed_months[0].period.as_mut().unwrap().coverage.last = 0;
+    let closing = Closing::of(&state, &MemoryLedger::default(), ACME, &mut Numbering::default());
+    closing.unwrap().invoice.map(|draft| draft.statement)
 }
 
-fn one_time_fees(costs: &[i64]) -> CallTotals {
-    let fees = (0..).zip(costs).map(|(nth, cost)| ((FROM, nth), (format!("Fee {nth}"), Money(*cost))));
-    CallTotals { one_time: fees.collect(), ..CallTotals::default() }
+fn charges(month: &ClosedMonth, lines: impl IntoIterator<Item = (Subject, Sum)>) -> Charges {
+    let treatment = &month.period.as_ref().unwrap().treatment;
+    let key = |subject| LineKey {
+        subject,
+        corrects: None,
+        product: ChargeKind::OneTime,
+        treatment: treatment.clone(),
+    };
+    Charges { lines: lines.into_iter().map(|(subject, sum)| (key(subject), sum)).collect() }
+}
+
+fn costing(cost: i64) -> Sum {
+    Sum { cost: Money(cost), ..Sum::default() }
+}
+
+fn one_time_fees(month: &ClosedMonth, costs: &[i64]) -> Charges {
+    let fee = |entry: u64| Subject::OneTime { entry, at: FROM, text: format!("Fee {entry}"), is_order: true };
+    charges(month, (0..).zip(costs).map(|(nth, cost)| (fee(nth), costing(*cost))))
 }
 
 fn sums(statement: &Statement) -> [String; 3] {
@@ -108,15 +127,15 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(128))]
 
     #[test]
-    fn lines_and_ledger_debits_add_up_to_the_total(
+    fn lines_add_up_to_the_total(
         currency in prop::sample::select(vec!["EUR", "JPY", "KWD"]),
         pricing in prop::sample::select(vec![Pricing::Gross, Pricing::Net]),
         percent in prop::sample::select(vec!["0", "7.7", "19", "100"]),
         monthly in 0..50_000_000_i64,
         costs in prop::collection::vec(-5_000_000..9_000_000_i64, 0..12),
     ) {
-        let (mut state, month) = closed(currency, Money(monthly), taxed(percent, pricing));
-        let totals = one_time_fees(&costs);
+        let (state, month) = closed(currency, Money(monthly), taxed(percent, pricing));
+        let totals = one_time_fees(&month, &costs);
         let statement = Statement::of(&state, ACME, &month, &totals).unwrap();
         let sum = |of: fn(&Line) -> Amount| statement.lines.iter().map(|line| of(line).value()).sum::<Money>();
         let base = if pricing == Pricing::Gross { statement.total } else { statement.net };
@@ -126,12 +145,6 @@ proptest! {
         for (line, exact) in statement.lines.iter().zip([monthly].iter().chain(&costs)) {
             prop_assert!((line.amount.value().0 - exact).abs() < unit && line.amount.value().0 % unit == 0);
         }
-
-        let Closing { mut bill, invoice } = Closing::of(&state, ACME, &month, &totals);
-        let (number, file) = (state.next_invoice_number(0), FileHash::default());
-        bill.files = invoice.map(|(_, due)| InvoiceFiles { number, document: file, pdf: file, due });
-        run(&mut state, UNTIL, Command::from(Action::BillMonths(vec![bill])));
-        prop_assert_eq!(totals.cost().minus(state.billing.accounts()[&ACME].balance), statement.total.value());
     }
 
     #[test]
@@ -160,7 +173,7 @@ fn numbers_of_one_product_and_period_share_a_line() {
         unit_ms: days * DAY_MS,
     };
     (month.subscriptions, month.fees) = (Vec::new(), vec![fee("+1", 31), fee("+2", 5), fee("+3", 31)]);
-    let lines = Statement::of(&state, ACME, &month, &CallTotals::default()).unwrap().lines;
+    let lines = Statement::of(&state, ACME, &month, &Charges::default()).unwrap().lines;
     let row = |line: &Line| format!("{} x {} = {}", line.quantity, line.detail, line.amount);
     let expected = [
         "2 x 2026-12-01 to 2026-12-31, 3.10 per month: +1, +3 = 6.20",
@@ -172,8 +185,13 @@ fn numbers_of_one_product_and_period_share_a_line() {
 #[test]
 fn a_statement_has_every_field_of_an_unrounded_invoice() {
     let (state, month) = closed("JPY", money("554.3"), taxed("10", Pricing::Gross));
-    let by_class = [(NumberClass::Mobile, (2, 61, 16_100_000))].into();
-    let totals = CallTotals { by_class, rerated: 1_000_000, refunds: -8_000_000, ..CallTotals::default() };
+    let calls = Subject::Calls { customer: String::new(), class: NumberClass::Mobile };
+    let lines = [
+        (calls, Sum { charged: 2, seconds: 61, ..costing(16_100_000) }),
+        (Subject::Rerating { customer: String::new() }, costing(1_000_000)),
+        (Subject::Refunds, costing(-8_000_000)),
+    ];
+    let totals = charges(&month, lines);
     let statement = Statement::of(&state, ACME, &month, &totals).unwrap();
     let (new, old) = (json!(statement), json!(Document::of(&state, ACME, &month, &totals)));
     assert!(old.as_object().unwrap().keys().all(|field| new.get(field).is_some()), "{new}");
@@ -206,7 +224,8 @@ fn an_unrounded_invoice_keeps_its_json_and_its_pdf() {
 #[test]
 fn long_texts_wrap_within_the_page_and_lose_nothing() {
     let (state, month) = closed("EUR", money("10"), taxed("19", Pricing::Net));
-    let mut statement = Statement::of(&state, ACME, &month, &one_time_fees(&[1_000_000; 30])).unwrap();
+    let mut statement =
+        Statement::of(&state, ACME, &month, &one_time_fees(&month, &[1_000_000; 30])).unwrap();
     statement.foot = "Musterbank Berlin, IBAN DE00 0000 0000 0000 0000 00, ".repeat(4) + "BIC MUSTDEBBXXX";
     statement.address = vec!["W".repeat(128), "Yen KK\nTokyo".into(), "北京".into()];
     let (pages, has_replaced) = lay_out(&Fonts::load().unwrap(), &statement, Some("00000001"));

@@ -76,6 +76,7 @@ fn the_ledger_gets_the_tax_and_the_rounding() {
         added_tax,
         total,
         files,
+        nth: 0,
     }]);
     shop.ledger.clear();
     shop.run(bill.clone().into()).unwrap();
@@ -183,7 +184,8 @@ fn bill(shop: &mut Shop, booked: &str) -> String {
     let (month, files) = (&shop.state.billing.accounts()[&ACME].closed_months[0], shop.files());
     let (until, booked, number) = (month.until, money(booked), files.number.clone());
     let total = Some(month.cost().plus(booked).rounded("GBP"));
-    let bill = MonthBill { tenant: ACME, until, booked, added_tax: Money(0), total, files: Some(files) };
+    let bill =
+        MonthBill { tenant: ACME, until, booked, added_tax: Money(0), total, files: Some(files), nth: 0 };
     shop.run(Action::BillMonths(vec![bill]).into()).unwrap();
     number
 }
@@ -206,7 +208,7 @@ fn every_credit_settles_unpaid_invoices() {
         (open_amounts(&shop), shop.state.commerce.standing(&shop.state.common, ACME)),
         (vec!["2.00".to_owned()], Standing::Restricted)
     );
-    let corrections = vec![Correction { payer: ACME, cdr: "1-1".into(), amount: money("2") }];
+    let corrections = vec![Correction { payer: ACME, cdr: "1-1".into(), amount: money("2"), corrects: None }];
     shop.run(Command::Rerate { tenant: ACME, after: 0, corrections, reason: "new rates".into() }).unwrap();
     assert_eq!(
         (open_amounts(&shop).len(), shop.state.commerce.standing(&shop.state.common, ACME)),

@@ -1,8 +1,10 @@
 use serde_json::json;
 
 use super::*;
-use crate::billing::PeriodBounds;
+use crate::billing::money::Money;
+use crate::billing::{MonthBill, PeriodBounds};
 use crate::bounds::DAY_MS;
+use crate::commerce::Action;
 use crate::config::{ConfigChange, Retention};
 use crate::fixture::*;
 use crate::privacy::RetainedData;
@@ -56,8 +58,9 @@ impl Cluster {
         let mut due = self.account().closed_months.clone();
         due.retain(|month| month.until <= self.state.time);
         for until in due.iter().map(|month| month.until) {
-            let usage = crate::billing::money::Money(0);
-            self.run(stamp, Command::Invoice { tenant: ACME, until, document: None, usage });
+            let (nth, booked, added_tax) = (self.account().books.next_bill(), Money(0), Money(0));
+            let bill = MonthBill { tenant: ACME, until, booked, added_tax, total: None, files: None, nth };
+            self.run(stamp, Action::BillMonths(vec![bill]).into());
         }
         due.iter().map(|month| month.from.0 / MONTH_MS).collect()
     }
@@ -135,14 +138,13 @@ fn a_short_downtime_needs_no_confirmation() {
 }
 
 #[test]
-fn a_month_that_was_invoiced_early_is_not_closed_again_and_its_rest_goes_to_the_next() {
+fn a_month_that_was_invoiced_early_is_not_closed_again() {
     let mut cluster = Cluster::new();
     let (december, january) = (T - 28 * DAY_MS..T + 2 * DAY_MS, T + 2 * DAY_MS..T + 33 * DAY_MS);
     cluster.open_periods(T, T + 1, december.clone());
     cluster.step(T, TimeStep::Set, T + 4 * DAY_MS);
     cluster.open_periods(T, T + 5 * DAY_MS, january.clone());
-    let (until, usage) = (ClusterTime(december.end), crate::billing::money::Money(0));
-    cluster.run(T, Command::Invoice { tenant: ACME, until, document: None, usage });
+    assert_eq!(cluster.invoice(T).len(), 1);
 
     cluster.step(T, TimeStep::Set, T);
     cluster.open_periods(T, T + 1, december);
@@ -151,7 +153,7 @@ fn a_month_that_was_invoiced_early_is_not_closed_again_and_its_rest_goes_to_the_
     assert_eq!(cluster.account().closed_months, []);
     cluster.open_periods(january.end, january.end + 1, january.end..january.end + 28 * DAY_MS);
     let closed = &cluster.account().closed_months[0];
-    assert_eq!((closed.from, closed.early_usage.map(|early| early.since)), (until, Some(ClusterTime(T))));
+    assert_eq!(closed.from, ClusterTime(january.start));
 }
 
 #[test]
@@ -178,12 +180,9 @@ fn each_month_is_billed_once_and_in_time_after_a_long_step_back() {
         cluster.step(T, TimeStep::Set, T);
         assert_eq!(cluster.open_due(T), 4);
         assert_eq!(cluster.account().month_to_open(ClusterTime(T)), None);
-        assert!(cluster.account().calendar.was_left(ClusterTime(ahead.last().unwrap() * MONTH_MS)));
         for month in 4..=10 {
             let is_skipped = billed.contains(&month);
             assert_eq!(cluster.open_due(month * MONTH_MS), month + u64::from(is_skipped));
-            let early = cluster.account().early_usage.map(|early| early.since.0);
-            assert!(!is_skipped || early == Some(month * MONTH_MS), "its calls go on the next invoice");
             billed.extend(cluster.invoice(month * MONTH_MS));
         }
         assert_eq!(billed, expected);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use axum::body::Body;
 use axum::response::Response;
 use futures_util::{StreamExt, stream};
-use tandem_billing::invoice::{billed_tenants, itemised};
+use tandem_billing::invoice::{CoveredEntries, billed_tenants, itemised};
 use tandem_cluster::archive::{Archive, ArchiveError, CdrQuery};
 use tandem_state::{Cdr, ClusterTime, State, TenantId};
 
@@ -18,33 +18,28 @@ use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 
-pub(super) const PAGE: usize = 1_000;
+const PAGE: usize = 1_000;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(itemised_calls), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
-/// Reads the CDRs of a payer's month page by page: its own and, for a reseller, those of its customers. It blocks.
-pub(super) struct BilledCalls {
+/// Reads the CDRs of an invoice from before version 5 page by page: the payer's own and, for a reseller, those of its
+/// customers. It blocks.
+struct BilledCalls {
     archive: Archive,
     /// The unfinished query of each tenant.
     queries: Vec<CdrQuery>,
 }
 
 impl BilledCalls {
-    pub(super) fn of(
-        archive: Archive,
-        view: &State,
-        payer: TenantId,
-        from: ClusterTime,
-        until: ClusterTime,
-    ) -> Self {
+    fn of(archive: Archive, view: &State, payer: TenantId, from: ClusterTime, until: ClusterTime) -> Self {
         let (since, until) = (Some(from), Some(until));
         let query = |tenant| CdrQuery { tenant: Some(tenant), since, until, cursor: None, limit: PAGE };
         BilledCalls { archive, queries: billed_tenants(view, payer).into_iter().rev().map(query).collect() }
     }
 
-    pub(super) fn next_page(&mut self) -> Result<Option<Vec<Cdr>>, ArchiveError> {
+    fn next_page(&mut self) -> Result<Option<Vec<Cdr>>, ArchiveError> {
         let Some(query) = self.queries.pop() else { return Ok(None) };
         let page = self.archive.cdrs(&query)?;
         self.queries.extend(page.next_cursor.map(|cursor| CdrQuery { cursor: Some(cursor), ..query }));
@@ -54,7 +49,7 @@ impl BilledCalls {
 
 /// Download an invoice's calls as CSV
 ///
-/// Returns one row for each charged call that started in the invoiced month, with its unrounded cost. A reseller's
+/// Returns one row for each call on the invoice, with its unrounded cost. A reseller's
 /// invoice also has the calls of its customers, at the reseller's prices.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/calls", tag = "money",
     params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
@@ -73,8 +68,15 @@ pub(crate) async fn itemised_calls(
     }
     let calls =
         BilledCalls::of(api.cluster.archive(), &session.view, invoice.tenant, invoice.from, invoice.until);
-    let rows =
-        Rows { calls, view: Arc::clone(&session.view), payer: invoice.tenant, currency: invoice.currency };
+    let covered =
+        invoice.coverage.as_ref().map(|all| CoveredEntries::new(invoice.tenant, &invoice.issuer, all));
+    let rows = Rows {
+        calls,
+        covered,
+        view: Arc::clone(&session.view),
+        payer: invoice.tenant,
+        currency: invoice.currency,
+    };
     // A later error aborts the transfer, so that nobody takes a part for the whole.
     let (first, rows) = rows.next_page().await?;
     let rest = stream::try_unfold(rows, async |rows: Rows| {
@@ -88,6 +90,8 @@ pub(crate) async fn itemised_calls(
 
 struct Rows {
     calls: BilledCalls,
+    /// Takes the place of `calls` if the invoice covers ledger entries.
+    covered: Option<CoveredEntries>,
     view: Arc<State>,
     payer: TenantId,
     currency: String,
@@ -97,6 +101,13 @@ impl Rows {
     /// The next CSV lines, or `None` at the end.
     async fn next_page(mut self) -> Result<(Option<String>, Rows), Problem> {
         let read = move || -> Result<(Option<String>, Rows), ArchiveError> {
+            if let Some(covered) = &mut self.covered {
+                let archive = &self.calls.archive;
+                let page = covered.next_page(&self.view, archive).map_err(ArchiveError::Storage)?;
+                let text =
+                    page.map(|charges| itemised::lines_of(&self.view, archive, &charges, &self.currency));
+                return Ok((text.transpose().map_err(ArchiveError::Storage)?, self));
+            }
             let page = self.calls.next_page()?;
             let line = |cdr: &Cdr| itemised::line(&self.view, cdr, self.payer, &self.currency);
             let text = page.map(|cdrs| cdrs.iter().filter_map(line).collect());

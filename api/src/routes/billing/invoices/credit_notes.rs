@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use tandem_billing::invoice::{StoredDocument, check_printable};
-use tandem_state::billing::InvoiceFiles;
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{BOOKS_SINCE, InvoiceFiles};
 use tandem_state::bounds::ACTION_MAX;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, TenantAction};
 use tandem_state::config::Invoice;
-use tandem_state::{Command, Refusal, Reply, State, TenantId};
+use tandem_state::{Command, Refusal, Reply, State};
 
 use super::{find, print};
 use crate::api::Api;
@@ -52,7 +52,7 @@ pub(crate) async fn issue_credit_note(
             api.cluster.propose(session.principal(), key_of(key.as_ref(), attempt), command).await?;
         session.view = api.consistent_view().await?;
         if !matches!(committed.outcome, Err(Refusal::Conflict(_))) {
-            let view = issued(&session.view, &committed.outcome?).ok_or_else(Problem::internal)?;
+            let view = issued(&session.view, &invoice, &committed.outcome?).ok_or_else(Problem::internal)?;
             return Ok(JsonResponse::created(committed.position, view));
         }
     }
@@ -97,18 +97,29 @@ async fn prepare(
     body: &CreditNoteBody,
 ) -> Result<Command, Problem> {
     let view = &session.view;
-    let left = invoice.total.rounded(&invoice.currency).minus(view.credited(&invoice.number));
+    let left = view.billing.creditable(&view.common, invoice);
     let amount = body.amount.unwrap_or(left);
     let note = document.credit_note(view, invoice, amount.min(left).max(Money(0)), &body.reason);
-    let (number, json) = (view.next_invoice_number(0), note.to_bytes());
+    let (number, json) = (view.next_number_of(&invoice.issuer, 0), note.to_bytes());
+    let (mut ubl, mut taxes) = (None, Vec::new());
+    if view.apply_version >= BOOKS_SINCE {
+        taxes = note.tax_sums();
+        if let Ok(xml) = note.ubl(&number) {
+            ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
+        }
+    }
     let pdf = print(Arc::clone(view), invoice.tenant, note, Some(number.clone())).await?;
     let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
-    let (files, reason) = (InvoiceFiles { number, document, pdf, due: view.time }, body.reason.clone());
+    let (files, reason) =
+        (InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes }, body.reason.clone());
     let action = TenantAction::IssueCreditNote { invoice: invoice.number.clone(), amount, reason, files };
     Ok(Command::from(Action::Tenant(invoice.tenant, action)))
 }
 
-fn issued(view: &State, reply: &Reply) -> Option<InvoiceView> {
-    let Reply::Placed(number) = reply else { return None };
-    Some(InvoiceView::of(view, view.find::<Invoice>(TenantId::PROVIDER, &format!("{number:08}"))?))
+/// The reply has the digits of the note's number.
+fn issued(view: &State, invoice: &Invoice, reply: &Reply) -> Option<InvoiceView> {
+    let Reply::Placed(nth) = reply else { return None };
+    let digits = format!("{nth:08}");
+    let mut notes = view.invoices_of(invoice.tenant).rev().filter(|one| one.corrects == invoice.number);
+    Some(InvoiceView::of(view, notes.find(|one| one.number.ends_with(&digits))?))
 }

@@ -4,11 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::response::Response;
-use tandem_billing::invoice::{CallTotals, Statement};
-use tandem_cluster::archive::{Archive, ArchiveError};
+use tandem_billing::invoice::{Charges, Statement};
 use tandem_state::{ClosedMonth, State, TenantId};
 
-use super::calls::{BilledCalls, PAGE};
 use super::{pdf_response, print};
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
@@ -16,6 +14,7 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::billing::rerate::await_ledger;
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::InvoicePreviewView;
@@ -66,9 +65,10 @@ async fn running(api: &Api, session: &Session, name: &str) -> Result<(ClosedMont
         || Problem::not_found(format!("tenant {name} has no account: its calls are not charged"));
     tenant.account.as_ref().ok_or_else(no_account)?;
     let (archive, (view, month)) = (api.cluster.archive(), open_month(api, id).await?);
-    let build = move || -> Result<Option<(ClosedMonth, Statement)>, ArchiveError> {
-        let totals = read_totals(&archive, &view, id, &month)?;
-        Ok(Statement::of(&view, id, &month, &totals).map(|statement| (month, statement)))
+    await_ledger(api, &view, id).await?;
+    let build = move || -> Result<Option<(ClosedMonth, Statement)>, Problem> {
+        let charges = Charges::read(&view, &archive, id, &month).map_err(Problem::unavailable)?;
+        Ok(Statement::of(&view, id, &month, &charges).map(|statement| (month, statement)))
     };
     blocking(build).await??.ok_or_else(no_account)
 }
@@ -76,32 +76,10 @@ async fn running(api: &Api, session: &Session, name: &str) -> Result<(ClosedMont
 async fn open_month(api: &Api, tenant: TenantId) -> Result<(Arc<State>, ClosedMonth), Problem> {
     for _ in 0..OPENING_POLLS {
         let view = api.cluster.view();
-        if let Some(month) = view.billing.running_month(tenant) {
+        if let Some(month) = view.billing.running_month(&view.common, tenant) {
             return Ok((view, month));
         }
         tokio::time::sleep(OPENING_POLL).await;
     }
     Err(Problem::unavailable("the account's first month is not open yet"))
-}
-
-fn read_totals(
-    archive: &Archive,
-    view: &State,
-    payer: TenantId,
-    month: &ClosedMonth,
-) -> Result<CallTotals, ArchiveError> {
-    let mut totals = CallTotals::default();
-    let mut calls = BilledCalls::of(archive.clone(), view, payer, month.from, month.until);
-    while let Some(page) = calls.next_page()? {
-        page.iter().for_each(|cdr| totals.add(cdr, payer));
-    }
-    let mut cursor = None;
-    loop {
-        let page = archive.ledger(payer, cursor.as_deref(), PAGE)?;
-        page.items.iter().filter(|entry| entry.at >= month.from).for_each(|entry| totals.add_entry(entry));
-        cursor = page.next_cursor.filter(|_| page.items.last().is_some_and(|entry| entry.at >= month.from));
-        if cursor.is_none() {
-            return Ok(totals);
-        }
-    }
 }

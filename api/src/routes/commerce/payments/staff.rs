@@ -33,7 +33,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 pub(crate) async fn list_all(list: Listing) -> Listed {
     list.read(move |session, page| {
         let all = session.view.commerce.payments().iter().map(|((tenant, _), payment)| (*tenant, &**payment));
-        let mut visible: Vec<_> = all.filter(|(tenant, _)| session.sells_to(*tenant)).collect();
+        let mut visible: Vec<_> = all.filter(|(tenant, _)| session.sees_account(*tenant)).collect();
         visible.sort_unstable_by_key(|(_, payment)| Reverse(payment.id));
         page_of(session, page, visible.into_iter())
     })

@@ -1,0 +1,172 @@
+//! The identities between the ledger, the invoices and the accounts. `tandem doctor` and the alert `books_differ` report
+//! each that does not hold.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+
+use super::money::Money;
+use super::{Account, EntryKind, LedgerEntry};
+use crate::config::Invoice;
+use crate::ids::TenantId;
+use crate::tables::State;
+
+/// The sums of an account's ledger entries.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct LedgerSums {
+    /// The cost of all that is on a document, or waits for one.
+    invoiced: Money,
+    tax: Money,
+    /// Payments, and the other credits that count as money.
+    money: Money,
+}
+
+impl LedgerSums {
+    pub fn of(entry: &LedgerEntry) -> LedgerSums {
+        let (kind, cost) = (entry.entry.kind, entry.entry.amount.negated());
+        let as_money = LedgerSums { money: entry.entry.amount.max(Money(0)), ..LedgerSums::default() };
+        let Some(booking) = &entry.booking else { return as_money };
+        let has_document = booking.treatment.is_invoiced() || !booking.invoice.is_empty();
+        match kind {
+            EntryKind::Adjustment | EntryKind::WriteOff => LedgerSums::default(),
+            EntryKind::Opening | EntryKind::TopUp | EntryKind::PaymentReversal => as_money,
+            _ if !has_document => as_money,
+            EntryKind::Tax => LedgerSums { invoiced: cost, tax: cost, money: Money(0) },
+            _ => LedgerSums { invoiced: cost, ..LedgerSums::default() },
+        }
+    }
+
+    #[must_use]
+    pub fn plus(self, other: LedgerSums) -> LedgerSums {
+        LedgerSums {
+            invoiced: self.invoiced.plus(other.invoiced),
+            tax: self.tax.plus(other.tax),
+            money: self.money.plus(other.money),
+        }
+    }
+}
+
+/// The sums of an account's documents that have a coverage.
+#[derive(Debug, Clone, Default)]
+struct DocumentSums {
+    total: Money,
+    tax: Money,
+    /// Two invoices of one issuer that cover the same entry.
+    overlap: Option<(String, String)>,
+}
+
+/// Checks the identities. It sums the invoices again only after they have changed.
+#[derive(Debug, Default)]
+pub struct Audit {
+    invoices: OrdMap<(TenantId, String), Arc<Invoice>>,
+    documents: BTreeMap<TenantId, DocumentSums>,
+}
+
+impl Audit {
+    /// Each identity that does not hold, with its account. `ledger` sums exactly the entries that `state` has made.
+    pub fn differences(
+        &mut self,
+        state: &State,
+        ledger: impl Fn(TenantId) -> LedgerSums,
+    ) -> Vec<(TenantId, String)> {
+        if !self.invoices.ptr_eq(&state.config().invoices) {
+            self.invoices = state.config().invoices.clone();
+            self.documents = sum_documents(self.invoices.values().map(|invoice| &**invoice));
+        }
+        let (mut found, none, written_off) =
+            (Vec::new(), DocumentSums::default(), written_off_by_tenant(state));
+        for (&tenant, account) in state.billing.accounts().iter().filter(|(_, one)| one.has_books()) {
+            let documents = self.documents.get(&tenant).unwrap_or(&none);
+            let written_off = written_off.get(&tenant).copied().unwrap_or_default();
+            let check = Check { state, tenant, account, documents, ledger: ledger(tenant), written_off };
+            let own =
+                [check.charges(), check.overlap(), check.tax(), check.payments(), check.exchange_rate()];
+            found.extend(own.into_iter().flatten().map(|text| (tenant, text)));
+        }
+        found
+    }
+}
+
+fn written_off_by_tenant(state: &State) -> BTreeMap<TenantId, Money> {
+    let mut sums: BTreeMap<TenantId, Money> = BTreeMap::new();
+    for (number, amount) in state.billing.written_off() {
+        let Some(invoice) = state.find::<Invoice>(TenantId::PROVIDER, number) else { continue };
+        let sum = sums.entry(invoice.tenant).or_default();
+        *sum = sum.plus(*amount);
+    }
+    sums
+}
+
+fn sum_documents<'a>(invoices: impl Iterator<Item = &'a Invoice>) -> BTreeMap<TenantId, DocumentSums> {
+    let (mut sums, mut ranges) = (BTreeMap::<TenantId, DocumentSums>::new(), Vec::new());
+    for invoice in invoices {
+        let Some(coverage) = &invoice.coverage else { continue };
+        let own = sums.entry(invoice.tenant).or_default();
+        (own.total, own.tax) = (own.total.plus(invoice.total), own.tax.plus(invoice.tax()));
+        if invoice.corrects.is_empty() && coverage.first <= coverage.last {
+            ranges.push(((invoice.tenant, &invoice.issuer), coverage.first, coverage.last, &invoice.number));
+        }
+    }
+    ranges.sort_unstable();
+    for ((of, _, last, earlier), (next_of, first, _, later)) in ranges.iter().zip(ranges.iter().skip(1)) {
+        if of == next_of && first <= last {
+            sums.entry(of.0).or_default().overlap = Some(((*earlier).clone(), (*later).clone()));
+        }
+    }
+    sums
+}
+
+/// The identities of one account. Each method returns the difference, if there is one.
+struct Check<'a> {
+    state: &'a State,
+    tenant: TenantId,
+    account: &'a Account,
+    documents: &'a DocumentSums,
+    ledger: LedgerSums,
+    written_off: Money,
+}
+
+impl Check<'_> {
+    /// Each charge is on a document, or waits for one. As the ledger adds up to the balance, so do the invoices less
+    /// payments, credit notes and write-offs.
+    fn charges(&self) -> Option<String> {
+        let expected = self.ledger.invoiced.plus(self.account.books.billed_legacy);
+        let off = self.documents.total.plus(self.account.unbilled().cost()).minus(expected);
+        (!off.is_zero()).then(|| format!("its invoices differ from the ledger's charges by {off}"))
+    }
+
+    fn overlap(&self) -> Option<String> {
+        let (earlier, later) = self.documents.overlap.as_ref()?;
+        Some(format!("invoices {earlier} and {later} cover the same ledger entries"))
+    }
+
+    fn tax(&self) -> Option<String> {
+        let off = self.documents.tax.minus(self.ledger.tax);
+        (!off.is_zero()).then(|| format!("the tax on its invoices differs from the ledger's by {off}"))
+    }
+
+    /// No more is unpaid than is owed, and money has covered what is paid. While a month has entries without a booking,
+    /// the state does not know the exact debt.
+    fn payments(&self) -> Option<String> {
+        if self.account.legacies().next().is_some() {
+            return None;
+        }
+        let (billing, unbilled) = (&self.state.billing, self.account.unbilled());
+        let (open, currency) =
+            (billing.total_open(self.tenant), billing.account_currency(self.state, self.tenant));
+        let owed = self.account.balance.plus(unbilled.cost()).negated().max(Money(0)).rounded_up(currency);
+        if open > owed {
+            return Some(format!("its invoices have {} more unpaid than it owes", open.minus(owed)));
+        }
+        let paid = self.documents.total.minus(open).minus(self.written_off);
+        let uncovered = paid.minus(self.ledger.money).minus(unbilled.credits);
+        (uncovered > Money(0)).then(|| format!("{uncovered} of its invoices count as paid without a payment"))
+    }
+
+    fn exchange_rate(&self) -> Option<String> {
+        let period = self.account.closed_months.first()?.period.as_ref()?;
+        let pair = self.state.missing_exchange_rate(self.tenant, &period.treatment)?;
+        Some(format!("its invoice waits for the exchange rate {pair}"))
+    }
+}

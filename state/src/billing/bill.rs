@@ -1,0 +1,262 @@
+//! Books a closed period and issues its invoice, and issues credit notes.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use tandem_callflow::reason;
+use tandem_encoding::Record;
+
+use super::currency::minor_unit;
+use super::ledger::Facts;
+use super::money::Money;
+use super::month::mail_invoice;
+use super::{BOOKS_SINCE, Billing, ClosedMonth, Coverage, EntryKind, FeeKind, NewEntry, TaxSum, Treatment};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::{ACTION_MAX, check_non_blank_len, invalid};
+use crate::commerce::CommerceEvent;
+use crate::config::{Common, Invoice};
+use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::outcome::Refusal;
+use crate::tables::State;
+
+/// The result of invoicing a closed month.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct MonthBill {
+    #[n(1)]
+    pub tenant: TenantId,
+    /// The month's end.
+    #[n(2)]
+    pub until: ClusterTime,
+    /// The part of the total that the ledger already has: calls, set-up fees and corrections.
+    #[n(3)]
+    pub booked: Money,
+    /// The tax that is added to net prices; zero for gross prices.
+    #[n(4)]
+    pub added_tax: Money,
+    /// The rounded total. Without one, nothing is rounded.
+    #[n(5)]
+    pub total: Option<Money>,
+    /// `None` if there is no invoice.
+    #[n(6)]
+    pub files: Option<InvoiceFiles>,
+    /// Counts the account's bills, so that none is applied twice. See [`super::Books::next_bill`].
+    #[n(7, since = 5)]
+    pub nth: u64,
+}
+
+/// The stored files of an invoice or credit note, and the facts that are printed in them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct InvoiceFiles {
+    /// It must be the next of its series: [`crate::config::Common::next_number_of`].
+    #[n(1)]
+    pub number: String,
+    #[n(2)]
+    pub document: FileHash,
+    #[n(3)]
+    pub pdf: FileHash,
+    #[n(4)]
+    pub due: ClusterTime,
+    /// `None` if the settings lack something that an e-invoice needs.
+    #[n(5, since = 5)]
+    pub ubl: Option<FileHash>,
+    #[n(6, since = 5)]
+    pub taxes: Vec<TaxSum>,
+}
+
+impl State {
+    /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
+    pub(crate) fn bill_month(&mut self, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
+        let (tenant, month) = (bill.tenant, self.billing.take_billed_month(&self.common, bill)?);
+        self.billing.book_closing_entries(&self.common, step, bill, &month)?;
+        let issued = bill.files.as_ref().zip(bill.total);
+        if let Some((files, total)) = issued {
+            let invoice = Invoice { tenant, total, due: Some(files.due), ..invoice_of(month) };
+            store_invoice(self, step, files, invoice)?;
+            let carried = self.billing.open_receivable(&self.common, tenant, files, total);
+            let stored = self.find::<Invoice>(TenantId::PROVIDER, &files.number);
+            if let Some(invoice) = stored.filter(|_| carried > Money(0)).cloned() {
+                self.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
+            }
+        }
+        let covered = self.billing.covered(&self.common, tenant);
+        if issued.is_some() || (self.apply_version >= BOOKS_SINCE && covered > Money(0)) {
+            let State { common, outbox, commerce, billing, .. } = self;
+            billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
+        }
+        Ok(())
+    }
+
+    /// Issues a credit note for a part or all of an invoice, and credits the amount.
+    pub(crate) fn issue_credit_note(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        invoice: &str,
+        (amount, reason): (Money, &str),
+        files: &InvoiceFiles,
+    ) -> Result<(), Refusal> {
+        check_non_blank_len("reason", reason, ACTION_MAX)?;
+        let known = self.find::<Invoice>(TenantId::PROVIDER, invoice);
+        let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
+        self.billing.account_of(&self.common, known.tenant)?;
+        let left = self.billing.creditable(&self.common, &known);
+        if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
+            let why = reason!(
+                OutOfRange,
+                "must be a payable amount above zero, and at most {left} {}",
+                known.currency
+            );
+            return Err(invalid("amount", why));
+        }
+        let Invoice { tenant, from, until, issuer, .. } = known;
+        let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
+        let facts = Facts { invoice: files.number.clone(), treatment, ..Facts::default() };
+        let (total, corrects) = (amount.negated(), invoice.to_owned());
+        let coverage = (self.apply_version >= BOOKS_SINCE).then(Coverage::default);
+        let note = Invoice { tenant, from, until, total, corrects, issuer, coverage, ..Invoice::default() };
+        store_invoice(self, step, files, note)?;
+        let name = format!("credit note {}", files.number);
+        let entry = NewEntry::of(EntryKind::CreditNote, amount, format!("{name}: {reason}"));
+        self.billing.post(&self.common, step, tenant, entry, facts.clone());
+        for TaxSum { name: tax, tax: amount, .. } in &files.taxes {
+            self.billing.book_included_tax(
+                &self.common,
+                step,
+                tenant,
+                (*amount, format!("{name}: {tax}")),
+                &facts,
+            );
+        }
+        self.use_credit(step, tenant, invoice, amount);
+        Ok(())
+    }
+}
+
+fn invoice_of(month: ClosedMonth) -> Invoice {
+    let Some(period) = month.period else {
+        return Invoice { from: month.from, until: month.until, ..Invoice::default() };
+    };
+    let (issuer, coverage) = (period.treatment.issuer.clone(), Some(period.coverage));
+    Invoice { from: period.from, until: period.until, issuer, coverage, ..Invoice::default() }
+}
+
+fn mismatch(what: &str) -> Refusal {
+    Refusal::Conflict(reason!(Mismatch, "the bill does not have the period's {what}; try again"))
+}
+
+impl Billing {
+    /// Removes the month that a bill is for. The bill must have all of the period's charges.
+    fn take_billed_month(&mut self, common: &Common, bill: &MonthBill) -> Result<ClosedMonth, Refusal> {
+        self.start_books(common, bill.tenant);
+        let month = self.take_closed_month(bill.tenant, bill.until)?;
+        let Some((period, account)) = month.period.as_ref().zip(self.accounts.get_mut(&bill.tenant)) else {
+            return Ok(month);
+        };
+        if bill.nth != account.books.next_bill() {
+            return Err(mismatch("number"));
+        }
+        let legacy = bill.booked.minus(period.unbilled.cost());
+        if period.coverage.legacy.is_none() {
+            if !legacy.is_zero() {
+                return Err(mismatch("charges"));
+            }
+            // Only a refund that is a line of an invoice can count twice.
+            if account.legacies().next().is_none() {
+                account.settled_early =
+                    account.settled_early.min(period.unbilled.credits.plus(account.unbilled().credits));
+            }
+        }
+        let books = &mut account.books;
+        (books.bills, books.billed_legacy) = (bill.nth, books.billed_legacy.plus(legacy));
+        books.added_tax = books.added_tax.minus(period.unbilled.added_tax);
+        Ok(month)
+    }
+
+    fn book_closing_entries(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        bill: &MonthBill,
+        month: &ClosedMonth,
+    ) -> Result<(), Refusal> {
+        let (tenant, files) = (bill.tenant, bill.files.as_ref());
+        let reason = files.map_or("plans".into(), |files| format!("invoice {}", files.number));
+        let exact = bill.booked.plus(month.cost()).plus(bill.added_tax);
+        let rounding = bill.total.map_or(Money(0), |total| total.minus(exact));
+        let taxes = files.map_or(&[][..], |files| files.taxes.as_slice());
+        let mut debits = fee_debits(month, &reason);
+        if month.period.is_none() {
+            debits.push((EntryKind::Tax, bill.added_tax, reason.clone()));
+        } else if rounding.max(rounding.negated()) > minor_unit(self.account_currency(common, tenant))
+            || taxes.iter().map(|one| one.tax.minus(one.included)).sum::<Money>() != bill.added_tax
+        {
+            return Err(mismatch("fees and taxes"));
+        }
+        let reason_of = |tax: &TaxSum| format!("{reason}: {}", tax.name);
+        debits.extend(taxes.iter().map(|one| (EntryKind::Tax, one.tax.minus(one.included), reason_of(one))));
+        debits.push((EntryKind::Rounding, rounding, reason.clone()));
+        let invoice = files.map(|files| files.number.clone()).unwrap_or_default();
+        let treatment = month.period.as_ref().map(|period| Arc::clone(&period.treatment));
+        let facts = Facts { invoice, treatment, ..Facts::default() };
+        for (kind, debit, reason) in debits.into_iter().filter(|(_, debit, _)| !debit.is_zero()) {
+            self.post(common, step, tenant, NewEntry::of(kind, debit.negated(), reason), facts.clone());
+        }
+        for one in taxes {
+            self.book_included_tax(common, step, tenant, (one.included, reason_of(one)), &facts);
+        }
+        Ok(())
+    }
+
+    /// Moves tax that gross amounts include from the revenue to the account `tax`. The balance stays as it is.
+    fn book_included_tax(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        (tax, reason): (Money, String),
+        facts: &Facts,
+    ) {
+        if tax.is_zero() {
+            return;
+        }
+        for (kind, amount) in [(EntryKind::IncludedTax, tax), (EntryKind::Tax, tax.negated())] {
+            self.append(common, step, tenant, NewEntry::of(kind, amount, reason.clone()), facts.clone());
+        }
+    }
+}
+
+/// The debit for the monthly fees, and one for each surcharge.
+fn fee_debits(month: &ClosedMonth, reason: &str) -> Vec<(EntryKind, Money, String)> {
+    let mut surcharges: BTreeMap<&str, Money> = BTreeMap::new();
+    for fee in month.fees.iter().filter(|fee| fee.item.kind == FeeKind::Surcharge) {
+        let sum = surcharges.entry(fee.item.name.as_str()).or_default();
+        *sum = sum.plus(month.cost_of_fee(fee));
+    }
+    let fees =
+        (EntryKind::Invoice, month.cost().minus(surcharges.values().copied().sum()), reason.to_owned());
+    let surcharges = surcharges.into_iter().map(|(name, cost)| (EntryKind::Surcharge, cost, name.to_owned()));
+    std::iter::once(fees).chain(surcharges).collect()
+}
+
+fn store_invoice(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    files: &InvoiceFiles,
+    invoice: Invoice,
+) -> Result<(), Refusal> {
+    let (number, tenant, total) = (files.number.clone(), invoice.tenant, invoice.total);
+    if number != state.next_number_of(&invoice.issuer, 0) {
+        return Err(Refusal::Conflict(reason!(
+            WrongState,
+            "{number} is not the next invoice number; try again"
+        )));
+    }
+    let currency = state.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
+    let (document, pdf, ubl, taxes) = (files.document, Some(files.pdf), files.ubl, files.taxes.clone());
+    let invoice =
+        Invoice { number: number.clone(), currency, document, pdf, ubl, taxes, made: step.now, ..invoice };
+    state.put_resource(TenantId::PROVIDER, invoice);
+    mail_invoice(state, tenant, &number);
+    step.effects.push(Publication::Audit(format!("write invoice {number}")));
+    step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });
+    Ok(())
+}

@@ -1,0 +1,53 @@
+//! What remains of a deleted tenant, so that its invoices, ledger and payments stay readable.
+
+use tandem_encoding::Record;
+
+use super::{BOOKS_SINCE, Billing};
+use crate::config::Common;
+use crate::ids::TenantId;
+
+/// A deleted tenant that had an account.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct FormerTenant {
+    #[n(1)]
+    pub name: String,
+    #[n(2)]
+    pub currency: String,
+    #[n(3)]
+    pub reseller: Option<TenantId>,
+}
+
+impl Billing {
+    /// Notes a tenant that is about to be removed.
+    pub(crate) fn keep_former_tenant(&mut self, common: &Common, tenant: TenantId) {
+        let is_kept = common.apply_version >= BOOKS_SINCE && self.accounts.contains_key(&tenant);
+        let Some(config) = common.tenant(tenant).filter(|_| is_kept) else { return };
+        let (name, currency) = (config.name.clone(), config.currency.clone());
+        self.former_tenants
+            .insert(tenant, FormerTenant { name, currency, reseller: common.reseller(tenant) });
+    }
+
+    /// A tenant's name. That of a deleted one ends with its ID, as in `acme#2`, because another can take the name.
+    pub fn account_name(&self, common: &Common, tenant: TenantId) -> String {
+        let former = self.former_tenants.get(&tenant);
+        former.map_or_else(|| common.tenant_name(tenant), |former| format!("{}#{tenant}", former.name))
+    }
+
+    /// The currency of a tenant, also of a deleted one. Empty if it is unknown.
+    pub fn account_currency<'a>(&'a self, common: &'a Common, tenant: TenantId) -> &'a str {
+        let own = common.tenant(tenant).map(|config| config.currency.as_str());
+        own.or_else(|| self.former_tenants.get(&tenant).map(|former| former.currency.as_str()))
+            .unwrap_or_default()
+    }
+
+    /// The deleted tenant that has this [`Billing::account_name`], or else the last that had this plain name.
+    pub fn former_tenant_by_name(&self, common: &Common, name: &str) -> Option<TenantId> {
+        let Some((_, id)) = name.rsplit_once('#') else {
+            return self.former_tenants.iter().rev().find(|(_, one)| one.name == name).map(|(id, _)| *id);
+        };
+        let id = TenantId(id.parse().ok()?);
+        // A tenant that was deleted before version 5 has left only its invoices and its ledger.
+        let is_known = self.former_tenants.contains_key(&id) || common.invoices_of(id).next().is_some();
+        (is_known && self.account_name(common, id) == name).then_some(id)
+    }
+}

@@ -1,0 +1,152 @@
+//! One-off charges, write-offs, and refunds of calls.
+
+use tandem_callflow::reason;
+use tandem_encoding::Record;
+
+use super::ledger::Facts;
+use super::money::Money;
+use super::{Billing, ChargeKind, Corrected, EntryKind, NewEntry};
+use crate::apply::{ApplyStep, Publication};
+use crate::bounds::{ACTION_MAX, check_non_blank_len, excerpt, invalid};
+use crate::config::{Common, Invoice};
+use crate::ids::TenantId;
+use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tables::State;
+
+/// The largest one-off charge: above any real one in any currency, and far below an overflow.
+const AMOUNT_MAX: Money = Money(1_000_000_000_000_000);
+
+/// An entry that staff post. Each replies with [`Reply::Entered`].
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum LedgerAction {
+    /// Debits an amount that becomes an invoice line. Like a monthly fee, it needs no credit.
+    #[n(1)]
+    Charge {
+        /// Negative for a discount.
+        #[n(1)]
+        amount: Money,
+        #[n(2)]
+        text: String,
+        #[n(3)]
+        product: ChargeKind,
+    },
+    #[n(2)]
+    WriteOff {
+        /// Empty for the account's debt.
+        #[n(1)]
+        invoice: String,
+        /// `None` for all that is unpaid.
+        #[n(2)]
+        amount: Option<Money>,
+        #[n(3)]
+        reason: String,
+    },
+    /// A refund with the treatment of its call.
+    #[n(3)]
+    RefundCall {
+        #[n(1)]
+        amount: Money,
+        #[n(2)]
+        cdr: String,
+        #[n(3)]
+        reason: String,
+        #[n(4)]
+        corrects: Corrected,
+    },
+}
+
+impl LedgerAction {
+    pub(crate) fn apply(&self, state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) -> Outcome {
+        let config = state.known_tenant(tenant)?;
+        if config.account.is_none() {
+            return Err(Refusal::NoSuch(format!("account {}", config.name)));
+        }
+        state.billing.start_books(&state.common, tenant);
+        match self {
+            LedgerAction::Charge { amount, text, product } => {
+                charge(state, step, tenant, (*amount, text, *product))
+            }
+            LedgerAction::WriteOff { invoice, amount, reason } => {
+                write_off(state, step, tenant, (invoice, *amount, reason))
+            }
+            LedgerAction::RefundCall { amount, cdr, reason, corrects } => {
+                let entry =
+                    NewEntry { cdr: cdr.clone(), ..NewEntry::of(EntryKind::Refund, *amount, reason.clone()) };
+                state.post_manual_entry(step, tenant, &entry, Some(corrects.clone()))
+            }
+        }
+    }
+}
+
+fn charge(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    (amount, text, product): (Money, &str, ChargeKind),
+) -> Outcome {
+    check_non_blank_len("text", text, ACTION_MAX)?;
+    if amount.is_zero() || amount.max(amount.negated()) > AMOUNT_MAX {
+        return Err(invalid("amount", reason!(OutOfRange, "must not be zero, and at most 1,000,000,000")));
+    }
+    check_payable(amount, &state.known_tenant(tenant)?.currency)?;
+    let entry = NewEntry::of(EntryKind::Charge, amount.negated(), text.to_owned());
+    let facts = Facts { product: Some(product), ..Facts::default() };
+    let (number, balance) = state.billing.post(&state.common, step, tenant, entry, facts);
+    step.effects
+        .push(Publication::Audit(format!("charge {amount} to account {}", state.tenant_name(tenant))));
+    if amount < Money(0) {
+        state.use_refund(step, tenant);
+    }
+    Ok(Reply::Entered(number, balance))
+}
+
+fn write_off(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    (invoice, amount, reason): (&str, Option<Money>, &str),
+) -> Outcome {
+    check_non_blank_len("reason", reason, ACTION_MAX)?;
+    let unpaid = state.billing.unpaid(&state.common, tenant, invoice)?;
+    let amount = amount.unwrap_or(unpaid);
+    if amount <= Money(0) || amount > unpaid {
+        return Err(invalid("amount", reason!(OutOfRange, "must be above zero, and at most {unpaid}")));
+    }
+    if amount < unpaid {
+        check_payable(amount, &state.known_tenant(tenant)?.currency)?;
+    }
+    let facts = Facts { invoice: invoice.to_owned(), ..Facts::default() };
+    let entry = NewEntry::of(EntryKind::WriteOff, amount, reason.to_owned());
+    let (number, balance) = state.billing.post(&state.common, step, tenant, entry, facts);
+    step.effects
+        .push(Publication::Audit(format!("write off {amount} of account {}", state.tenant_name(tenant))));
+    state.billing.add_goodwill(tenant, amount);
+    let settled = if invoice.is_empty() { state.billing.covered(&state.common, tenant) } else { amount };
+    state.use_credit(step, tenant, invoice, settled);
+    Ok(Reply::Entered(number, balance))
+}
+
+fn check_payable(amount: Money, currency: &str) -> Result<(), Refusal> {
+    if amount != amount.rounded(currency) {
+        return Err(invalid("amount", reason!(BadFormat, "has more decimal places than {currency}")));
+    }
+    Ok(())
+}
+
+impl Billing {
+    /// The unpaid part of an invoice, or without a number the account's exact debt. It is above zero.
+    fn unpaid(&self, common: &Common, tenant: TenantId, invoice: &str) -> Result<Money, Refusal> {
+        let unpaid = if invoice.is_empty() {
+            self.accounts.get(&tenant).map(|account| account.balance.plus(account.undue_debits()).negated())
+        } else if common.find::<Invoice>(TenantId::PROVIDER, invoice).is_some_and(|one| one.tenant == tenant)
+        {
+            self.receivables.get(&(tenant, invoice.to_owned())).map(|one| one.open)
+        } else {
+            let why = reason!(UnknownReference, "{} is not an invoice of this account", excerpt(invoice));
+            return Err(invalid("invoice", why));
+        };
+        let none =
+            || Refusal::Conflict(reason!(WrongState, "nothing is unpaid, so nothing can be written off"));
+        unpaid.filter(|unpaid| *unpaid > Money(0)).ok_or_else(none)
+    }
+}

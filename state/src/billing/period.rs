@@ -1,0 +1,373 @@
+//! Billing periods: the ranges of ledger entries that invoices cover (decision 0100).
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use tandem_encoding::Record;
+
+use super::money::Money;
+use super::{Account, Billing, ChargeKind, ClosedMonth, PlanSubscription, Treatment};
+use crate::config::{Common, InvoiceSettings};
+use crate::ids::{ClusterTime, TenantId};
+
+/// The state machine version from which invoices follow the ledger.
+pub const BOOKS_SINCE: u16 = 5;
+
+/// An account's running billing period, and what its invoices leave to the next.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Books {
+    /// The treatment of new entries. `None` until the books are started.
+    #[n(1)]
+    pub(super) treatment: Option<Arc<Treatment>>,
+    /// The treatment when the books were started. It stands in for that of earlier entries.
+    #[n(2)]
+    pub(super) first_treatment: Option<Arc<Treatment>>,
+    /// The latest invoice settings. The last invoice needs them after their removal.
+    #[n(3)]
+    recipient: Option<Arc<InvoiceSettings>>,
+    /// The end of the last period.
+    #[n(4)]
+    pub(super) since: ClusterTime,
+    /// The last entry of the last period.
+    #[n(5)]
+    closed_entries: u64,
+    /// The running period's charges, by issuer.
+    #[n(6)]
+    unbilled: OrdMap<String, Unbilled>,
+    #[n(7)]
+    legacy: Option<Arc<Legacy>>,
+    /// The tax that invoices will add to the charges of the running and the closed periods.
+    #[n(8)]
+    pub(super) added_tax: Money,
+    /// The number of periods that were billed.
+    #[n(9)]
+    pub(super) bills: u64,
+    /// The invoiced cost of the entries that have no booking.
+    #[n(10)]
+    pub(super) billed_legacy: Money,
+    /// The part of the account's credit that adjustments have given, and no payment.
+    #[n(11)]
+    pub(super) goodwill: Money,
+}
+
+/// The sums of charges that await their invoice.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+pub(super) struct Unbilled {
+    #[n(1)]
+    pub(super) debits: Money,
+    /// Refunds and other negative charges, as a positive amount.
+    #[n(2)]
+    pub(super) credits: Money,
+    #[n(3)]
+    pub(super) added_tax: Money,
+}
+
+/// A month, or the part of it that one issuer invoices.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct BillingPeriod {
+    #[n(1)]
+    pub from: ClusterTime,
+    #[n(2)]
+    pub until: ClusterTime,
+    /// The issuer, and the taxes on the monthly fees.
+    #[n(3)]
+    pub treatment: Arc<Treatment>,
+    #[n(4)]
+    pub coverage: Coverage,
+    #[n(5)]
+    pub(super) unbilled: Unbilled,
+}
+
+/// The ledger entries from which an invoice takes the charges of its issuer.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Coverage {
+    #[n(1)]
+    pub first: u64,
+    #[n(2)]
+    pub last: u64,
+    /// Selects further entries, from before `first`.
+    #[n(3)]
+    pub legacy: Option<Arc<Legacy>>,
+}
+
+/// A month's entries from before the account's books were started. They have no booking, so time selects them: a call
+/// by its start, and any other entry by its own time.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct Legacy {
+    #[n(1)]
+    pub since: ClusterTime,
+    #[n(2)]
+    pub until: ClusterTime,
+    /// When the books were started.
+    #[n(3)]
+    pub ended: ClusterTime,
+    #[n(4)]
+    pub treatment: Arc<Treatment>,
+    /// The cost of its calls and SMS, as far as the state knows it.
+    #[n(5)]
+    pub(super) spent: Money,
+}
+
+impl Legacy {
+    pub fn contains(&self, at: ClusterTime) -> bool {
+        (self.since..self.until).contains(&at)
+    }
+}
+
+impl Unbilled {
+    pub(super) fn cost(self) -> Money {
+        self.debits.minus(self.credits)
+    }
+
+    fn plus(self, other: Unbilled) -> Unbilled {
+        Unbilled {
+            debits: self.debits.plus(other.debits),
+            credits: self.credits.plus(other.credits),
+            added_tax: self.added_tax.plus(other.added_tax),
+        }
+    }
+}
+
+impl Books {
+    /// The `nth` of the account's next [`super::MonthBill`].
+    pub fn next_bill(&self) -> u64 {
+        self.bills.saturating_add(1)
+    }
+
+    pub(super) fn add_charge(&mut self, treatment: &Treatment, kind: ChargeKind, cost: Money) {
+        let (debits, credits) = (cost.max(Money(0)), cost.negated().max(Money(0)));
+        let charge = Unbilled { debits, credits, added_tax: treatment.added_tax(kind, cost) };
+        self.added_tax = self.added_tax.plus(charge.added_tax);
+        let sums = self.unbilled.entry(treatment.issuer.clone()).or_default();
+        *sums = sums.plus(charge);
+    }
+
+    fn follow(&mut self, settings: Option<&InvoiceSettings>) {
+        self.treatment = Some(Arc::new(Treatment::of(settings)));
+        self.recipient = settings.cloned().map(Arc::new).or(self.recipient.take());
+    }
+}
+
+impl ClosedMonth {
+    /// The end of its period.
+    pub fn ends(&self) -> ClusterTime {
+        self.period.as_ref().map_or(self.until, |period| period.until)
+    }
+
+    /// The rest of a month that lies ahead after time was set back: its charges are due now, and it has no fees.
+    pub(super) fn without_fees(self, now: ClusterTime) -> Option<ClosedMonth> {
+        let has_charges =
+            |one: &BillingPeriod| one.unbilled != Unbilled::default() || one.coverage.legacy.is_some();
+        let period = self.period.filter(|one| one.treatment.is_invoiced() && has_charges(one))?;
+        let period = Some(BillingPeriod { from: now, until: now, ..period });
+        Some(ClosedMonth { from: now, until: now, subscriptions: Vec::new(), fees: Vec::new(), period })
+    }
+}
+
+impl Account {
+    pub(super) fn has_books(&self) -> bool {
+        self.books.treatment.is_some()
+    }
+
+    fn closed_periods(&self) -> impl Iterator<Item = &BillingPeriod> {
+        self.closed_months.iter().filter_map(|month| month.period.as_ref())
+    }
+
+    /// The booked charges of the running and the closed periods.
+    pub(super) fn unbilled(&self) -> Unbilled {
+        let closed = self.closed_periods().map(|period| period.unbilled);
+        self.books.unbilled.values().copied().chain(closed).fold(Unbilled::default(), Unbilled::plus)
+    }
+
+    /// The months that have entries without a booking, and are not billed yet.
+    pub(super) fn legacies(&self) -> impl Iterator<Item = &Legacy> {
+        let closed = self.closed_periods().filter_map(|period| period.coverage.legacy.as_deref());
+        closed.chain(self.books.legacy.as_deref())
+    }
+
+    /// The debits that are not due before they are invoiced. A refund counts at once.
+    pub(super) fn undue_debits(&self) -> Money {
+        match self.has_books() {
+            true => self.unbilled().debits.plus(self.legacies().map(|legacy| legacy.spent).sum()),
+            false => self.month.spent,
+        }
+    }
+
+    /// Whether the issuer has a closed period or a charge to invoice.
+    pub(super) fn awaits_invoice_of(&self, is_issuer: impl Fn(&str) -> bool) -> bool {
+        let running = self.books.unbilled.iter().filter(|(_, sums)| **sums != Unbilled::default());
+        let closed = self.closed_periods().map(|period| &period.treatment.issuer);
+        running.map(|(issuer, _)| issuer).chain(closed).any(|issuer| !issuer.is_empty() && is_issuer(issuer))
+    }
+
+    /// Gives the uninvoiced months the current treatment, and windows of time that do not overlap.
+    fn start_books(&mut self, common: &Common, tenant: TenantId) {
+        self.books.follow(common.invoice_settings(tenant));
+        let treatment = self.books.treatment.clone().unwrap_or_default();
+        let invoiced = common.invoices_of(tenant).map(|invoice| invoice.until).max().unwrap_or_default();
+        let legacy = |since: ClusterTime, until: ClusterTime, spent: Money| {
+            let (since, treatment) = (since.max(invoiced), Arc::clone(&treatment));
+            Some(Arc::new(Legacy { since, until, ended: common.time, treatment, spent }))
+        };
+        let (first, last, mut previous) = (self.entries.saturating_add(1), self.entries, None);
+        for month in &mut self.closed_months {
+            let since = previous.replace(month.until).unwrap_or(month.from);
+            month.period = Some(BillingPeriod {
+                from: month.from.max(since).max(invoiced).min(month.until),
+                until: month.until,
+                treatment: Arc::clone(&treatment),
+                coverage: Coverage { first, last, legacy: legacy(since, month.until, Money(0)) },
+                unbilled: Unbilled::default(),
+            });
+        }
+        if self.entries > 0 {
+            let spent = if treatment.is_invoiced() { self.month.spent } else { Money(0) };
+            self.books.legacy = legacy(previous.unwrap_or(self.month_start), ClusterTime(u64::MAX), spent);
+            self.books.unbilled.insert(treatment.issuer.clone(), Unbilled::default());
+        }
+        self.books.since = previous.unwrap_or_default().max(invoiced);
+        (self.books.closed_entries, self.books.first_treatment) = (last, Some(treatment));
+    }
+
+    /// The running period of an issuer, if it ends at `until`.
+    fn running_period(
+        &self,
+        treatment: Arc<Treatment>,
+        month: &ClosedMonth,
+        until: ClusterTime,
+    ) -> BillingPeriod {
+        let books = &self.books;
+        let legacy = books.legacy.clone().filter(|legacy| legacy.treatment.issuer == treatment.issuer);
+        BillingPeriod {
+            from: month.from.max(books.since).min(until),
+            until,
+            coverage: Coverage { first: books.closed_entries.saturating_add(1), last: self.entries, legacy },
+            unbilled: books.unbilled.get(&treatment.issuer).copied().unwrap_or_default(),
+            treatment,
+        }
+    }
+
+    /// Closes the running period with the fees of `month`. A former issuer whose charges were corrected gets a period of
+    /// its own.
+    pub(super) fn close_period(&mut self, month: ClosedMonth, until: ClusterTime) {
+        let treatment = self.books.treatment.clone().unwrap_or_default();
+        let of_former = |issuer: &String| {
+            let treatment = Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() });
+            let period = Some(self.running_period(treatment, &month, until));
+            ClosedMonth {
+                from: month.from,
+                until: month.until,
+                subscriptions: Vec::new(),
+                fees: Vec::new(),
+                period,
+            }
+        };
+        let former = self.books.unbilled.keys().filter(|issuer| **issuer != treatment.issuer);
+        let former: Vec<ClosedMonth> = former.map(of_former).collect();
+        let period = Some(self.running_period(treatment, &month, until));
+        self.closed_months.push(ClosedMonth { period, ..month });
+        self.closed_months.extend(former);
+        (self.books.unbilled, self.books.legacy) = (OrdMap::new(), None);
+        (self.books.closed_entries, self.books.since) = (self.entries, until);
+    }
+
+    /// Returns the subscriptions up to `at`, and lets those that continue begin then.
+    fn split_subscriptions(&mut self, at: ClusterTime) -> Vec<PlanSubscription> {
+        let mut ended = self.subscriptions.clone();
+        ended.iter_mut().for_each(|one| one.until = Some(one.until.unwrap_or(at).min(at)));
+        self.subscriptions.retain(|one| one.until.is_none_or(|until| until > at));
+        self.subscriptions.iter_mut().for_each(|one| one.since = one.since.max(at));
+        ended
+    }
+}
+
+impl Common {
+    pub(super) fn invoice_settings(&self, tenant: TenantId) -> Option<&InvoiceSettings> {
+        self.tenant(tenant)?.account.as_ref()?.invoices.as_ref()
+    }
+}
+
+impl Billing {
+    /// Starts an account's books if version 5 is active. This must precede each change of its ledger, its months or its
+    /// tenant's settings.
+    pub(crate) fn start_books(&mut self, common: &Common, tenant: TenantId) {
+        let is_due = common.apply_version >= BOOKS_SINCE
+            && self.accounts.get(&tenant).is_some_and(|account| !account.has_books())
+            && common.tenant(tenant).is_some();
+        if is_due && let Some(account) = self.accounts.get_mut(&tenant) {
+            account.start_books(common, tenant);
+        }
+    }
+
+    /// An account as it is once its books are started.
+    pub(super) fn with_books(&self, common: &Common, tenant: TenantId) -> Option<Cow<'_, Account>> {
+        let mut account = Cow::Borrowed(self.accounts.get(&tenant)?);
+        if !account.has_books() {
+            account.to_mut().start_books(common, tenant);
+        }
+        Some(account)
+    }
+
+    /// Gives later entries the treatment of the tenant's new settings. Another issuer ends the period.
+    pub(crate) fn follow_invoice_settings(&mut self, common: &Common, tenant: TenantId) {
+        self.former_tenants.remove(&tenant);
+        self.start_books(common, tenant);
+        let Some(former) = self.accounts.get(&tenant).and_then(|one| one.books.treatment.clone()) else {
+            return;
+        };
+        let settings = common.invoice_settings(tenant);
+        if former.issuer != settings.map_or("", |settings| settings.issuer.as_str()) {
+            self.end_period_early(common, tenant);
+        }
+        if let Some(account) = self.accounts.get_mut(&tenant) {
+            account.books.follow(settings);
+        }
+    }
+
+    /// Closes the period now. The month goes on, with its prices and its free minutes.
+    fn end_period_early(&mut self, common: &Common, tenant: TenantId) {
+        let Some(account) = self.accounts.get(&tenant).filter(|one| one.month_start > ClusterTime(0)) else {
+            return;
+        };
+        let (from, until) = (account.month_start, account.month.ends);
+        let at = common.time.max(from).max(account.books.since).min(until);
+        let fees = self.split_meters(tenant, at);
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        let subscriptions = account.split_subscriptions(at);
+        let is_empty = fees.is_empty() && subscriptions.is_empty() && account.books.unbilled.is_empty();
+        account.close_period(ClosedMonth { from, until, subscriptions, fees, period: None }, at);
+        if is_empty {
+            account.closed_months.pop();
+        }
+    }
+
+    /// The running month as it would close if nothing changed. `None` until the account's first month is opened.
+    pub fn running_month(&self, common: &Common, tenant: TenantId) -> Option<ClosedMonth> {
+        let account = self.with_books(common, tenant).filter(|one| one.month_start > ClusterTime(0))?;
+        let (from, until) = (account.month_start, account.month.ends);
+        let (subscriptions, fees) = (account.subscriptions.clone(), self.fees_until(tenant, until));
+        let month = ClosedMonth { from, until, subscriptions, fees, period: None };
+        let period = Some(account.running_period(account.books.treatment.clone()?, &month, until));
+        Some(ClosedMonth { period, ..month })
+    }
+
+    /// The month that is billed next. It has a period, also before version 5.
+    pub fn oldest_closed_month(&self, common: &Common, tenant: TenantId) -> Option<ClosedMonth> {
+        self.with_books(common, tenant)?.closed_months.first().cloned()
+    }
+
+    /// The settings with the address of a tenant's invoices: the current ones, or the last that it had.
+    pub fn recipient<'a>(&'a self, common: &'a Common, tenant: TenantId) -> Option<&'a InvoiceSettings> {
+        common.invoice_settings(tenant).or_else(|| self.accounts.get(&tenant)?.books.recipient.as_deref())
+    }
+
+    pub(super) fn treatment_of(&self, tenant: TenantId) -> Option<&Treatment> {
+        self.accounts.get(&tenant)?.books.treatment.as_deref()
+    }
+
+    /// A price together with the tax that the tenant's invoice adds to it.
+    pub fn with_added_tax(&self, tenant: TenantId, kind: ChargeKind, amount: Money) -> Money {
+        self.treatment_of(tenant).map_or(amount, |treatment| amount.plus(treatment.added_tax(kind, amount)))
+    }
+}
