@@ -4,6 +4,7 @@
 //! A reseller pays for each call of its customers by its own account. Their prices and credit are therefore its own
 //! risk, and [`terms`] restricts only the settings that could cost the provider something.
 
+pub(crate) mod owned;
 mod terms;
 
 use serde_json::{Map, Value};
@@ -14,8 +15,12 @@ use crate::problem::Problem;
 use crate::session::Session;
 
 /// A customer's CDRs reveal its deck's prices. A deck is therefore offered only if the reseller, one of its customers or
-/// a direct customer pays by it: never a trunk's deck, another reseller's, or one that is not in use yet.
+/// a direct customer pays by it: never a trunk's deck, another reseller's, or one that is not in use yet. A deck
+/// that a reseller owns is offered to it alone.
 pub(crate) fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) -> bool {
+    if !deck.reseller.is_empty() {
+        return deck.reseller == seller.name;
+    }
     let own = Reference { kind: Kind::RateDeck, key: deck.name.clone() };
     let users = || view.referring_to(TenantId::PROVIDER, &own);
     let tenants = users().filter(|by| by.kind == Kind::Tenant).filter_map(|by| view.tenant_by_name(&by.key));
@@ -28,7 +33,7 @@ pub(crate) fn is_deck_offered(view: &State, seller: &Tenant, deck: &RateDeck) ->
 }
 
 pub(crate) fn is_plan_offered(seller: &Tenant, plan: &Plan) -> bool {
-    plan.currency == seller.currency
+    plan.currency == seller.currency && plan.is_sold_by(&seller.name)
 }
 
 /// A tenant that a reseller creates or changes.
@@ -42,10 +47,7 @@ pub(crate) struct Customer<'a> {
 impl<'a> Customer<'a> {
     /// Fails with 403 unless `name` is unused, or a customer of the session's reseller.
     pub(crate) fn of(session: &'a Session, name: &str) -> Result<Customer<'a>, Problem> {
-        let view = &*session.view;
-        let seller =
-            view.tenant(session.identity.owner).filter(|_| session.identity.role == UserRole::Reseller);
-        let seller = seller.ok_or_else(|| Problem::forbidden("this operation requires the role reseller"))?;
+        let (view, seller) = (&*session.view, owned::seller(session)?);
         let former = view.tenant_by_name(name).map(|(_, tenant)| tenant);
         if name == seller.name {
             return Err(Problem::forbidden("only the provider can change the settings of your own tenant"));

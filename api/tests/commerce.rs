@@ -2,5 +2,6 @@
 
 mod inventory;
 mod orders;
+mod plans;
 mod ports;
 mod resale;

@@ -75,6 +75,7 @@ fn notice(reader: &Reader<'_>, topic: &Topic) -> Option<Notice> {
     Some(match *topic {
         Topic::OrderCompleted(id) => orders::completed(reader, view.commerce.order(tenant, id)?),
         Topic::OrderFailed(id) => orders::failed(reader, view.commerce.order(tenant, id)?),
+        Topic::OrderShipped(id) => orders::shipped(reader, view.commerce.order(tenant, id)?)?,
         Topic::PortChanged(id, state) => ports::changed(reader, view.commerce.port_order(tenant, id)?, state),
         Topic::PortComment(id, index) => {
             let port = view.commerce.port_order(tenant, id)?;

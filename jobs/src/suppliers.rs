@@ -128,7 +128,7 @@ impl Numbers {
 
 /// A repeated mail has the same `Message-ID`.
 fn release_mail(view: &State, supplier: &NumberSupplier, number: &str, released_ms: u64) -> TextMail {
-    let issuer = view.all_of::<Issuer>(TenantId::PROVIDER).next();
+    let issuer = view.all_of::<Issuer>(TenantId::PROVIDER).find(|one| one.reseller.is_empty());
     let provider = issuer
         .and_then(|one| one.postal_address.as_ref().map(|address| &address.name).or(one.address.first()));
     TextMail {

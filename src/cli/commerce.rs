@@ -12,7 +12,7 @@ pub(crate) enum CommerceCommand {
     /// List the number inventory, or search for and release numbers
     #[command(subcommand, after_help = "Example:\n  tandem numbers list --state aging")]
     Numbers(NumbersCommand),
-    /// Place, list and cancel orders
+    /// Place, list, ship and cancel orders
     #[command(
         subcommand,
         after_help = "Example:\n  tandem orders place acme --number +442079460100 --extension 101"
@@ -131,6 +131,37 @@ pub(crate) enum OrdersCommand {
     /// Cancel a pending order, or take back a completed one and refund its set-up fees
     #[command(after_help = "Example:\n  tandem orders cancel acme 1798313115123")]
     Cancel(OneRecord),
+    /// Cancel the downgrade that would start with the tenant's next month
+    #[command(after_help = "Example:\n  tandem orders keep-plan acme")]
+    KeepPlan(OfTenant),
+    /// List the orders whose handsets have not been sent yet
+    #[command(after_help = "Example:\n  tandem orders to-ship")]
+    ToShip(Remote),
+    /// Record that an order's handsets have been sent, and notify the customer
+    #[command(
+        after_help = "Example:\n  tandem orders ship acme 1798313115123 --courier DHL --tracking-number 0034"
+    )]
+    Ship {
+        #[command(flatten)]
+        order: OneRecord,
+        /// The parcel service
+        #[arg(long, value_name = "NAME")]
+        courier: Option<String>,
+        /// The courier's number of the parcel
+        #[arg(long, value_name = "NUMBER")]
+        tracking_number: Option<String>,
+        /// The courier's page for the parcel
+        #[arg(long, value_name = "URL")]
+        tracking_url: Option<String>,
+    },
+    /// Set the address to which an order's handsets go
+    #[command(after_help = "Example:\n  tandem orders deliver-to acme 1798313115123 address.yaml")]
+    DeliverTo {
+        #[command(flatten)]
+        order: OneRecord,
+        /// A YAML or JSON file with `name`, `street`, `postcode`, `city` and `country`
+        file: PathBuf,
+    },
 }
 
 #[derive(Debug, Args)]
@@ -144,14 +175,17 @@ pub(crate) struct NewOrder {
     /// An add-on or a handset; can be repeated
     #[arg(long, value_name = "NAME")]
     pub(crate) product: Vec<String>,
-    /// A public plan, which replaces the tenant's other public plan
+    /// A public plan, which replaces the tenant's other public plan. A cheaper one starts with the next month
     #[arg(long, value_name = "NAME")]
     pub(crate) plan: Option<String>,
     /// The extension that gets the numbers' calls and the handsets
     #[arg(long, value_name = "NUMBER")]
     pub(crate) extension: Option<String>,
+    /// A YAML or JSON file with the handsets' delivery address. Default: the postal address of the invoices
+    #[arg(long, value_name = "FILE")]
+    pub(crate) deliver_to: Option<PathBuf>,
     /// A YAML or JSON file with the body of the API request, for other destinations and for regulatory requirements
-    #[arg(long, short, conflicts_with_all = ["number", "product", "plan", "extension"])]
+    #[arg(long, short, conflicts_with_all = ["number", "product", "plan", "extension", "deliver_to"])]
     pub(crate) file: Option<PathBuf>,
 }
 

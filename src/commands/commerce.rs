@@ -31,6 +31,7 @@ const SHARE: Fields = &[
 const OFFER: Fields = &["number", "locality", "product", "setup", "monthly", "currency", "in_stock"];
 const ORDER: Fields =
     &["id", "tenant", "created", "state", "setup", "monthly", "currency", "summary", "failure"];
+const TO_SHIP: Fields = &["id", "tenant", "finished", "summary", "shipment"];
 const ORDER_ITEM: Fields = &["kind", "title", "number", "mac", "setup", "monthly", "note"];
 const PORT: Fields = &["id", "tenant", "direction", "state", "foc", "supplier", "missing"];
 const PORT_NUMBER: Fields = &["number", "state", "foc", "reason"];
@@ -41,7 +42,16 @@ const TASK: Fields = &["kind", "tenant", "subject", "destination", "since", "err
 /// The tables of one record: its own fields, and then some of its lists.
 struct Layout(Fields, &'static [(&'static str, Fields)]);
 
-const ONE_ORDER: Layout = Layout(ORDER, &[("items", ORDER_ITEM)]);
+const ONE_ORDER: Layout = Layout(
+    ORDER,
+    &[
+        ("items", ORDER_ITEM),
+        ("shipment", &["state", "address", "courier", "tracking_number"]),
+        ("next_plan", &["name", "starts"]),
+    ],
+);
+const SUBSCRIPTIONS: Layout =
+    Layout(&["monthly", "currency"], &[("items", &["kind", "title", "number", "quantity", "monthly"])]);
 const ONE_PORT: Layout = Layout(
     PORT,
     &[
@@ -106,15 +116,27 @@ fn orders(command: OrdersCommand) -> anyhow::Result<()> {
         OrdersCommand::Place(NewOrder { of, file: Some(file), .. }) => {
             of.post("orders", &read_body(&file)?, &ONE_ORDER)
         }
-        OrdersCommand::Place(NewOrder { of, number, product, plan, extension, .. }) => {
+        OrdersCommand::Place(NewOrder { of, number, product, plan, extension, deliver_to, .. }) => {
+            let address = deliver_to.as_deref().map(read_body).transpose()?;
             let extension = extension.unwrap_or_default();
             let numbers =
                 number.iter().map(|number| json!({"number": number, "to": {"extension": extension}}));
             let products = product.iter().map(|product| json!({"product": product, "extension": extension}));
             let items: Vec<Value> =
                 plan.map(|plan| json!({"plan": plan})).into_iter().chain(numbers).chain(products).collect();
-            of.post("orders", &json!({"items": items}), &ONE_ORDER)
+            of.post("orders", &json!({"items": items, "delivery_address": address}), &ONE_ORDER)
         }
+        OrdersCommand::KeepPlan(of) => of.post("subscriptions/keep-plan", &json!({}), &SUBSCRIPTIONS),
+        OrdersCommand::ToShip(remote) => list(&remote, "/v1/shipments", &[], usize::MAX, TO_SHIP),
+        OrdersCommand::Ship { order, courier, tracking_number, tracking_url } => {
+            let body =
+                json!({"courier": courier, "tracking_number": tracking_number, "tracking_url": tracking_url});
+            order.of.post(&order.path("orders", "/ship"), &body, &ONE_ORDER)
+        }
+        OrdersCommand::DeliverTo { order, file } => with_client(&order.of.remote, async |client| {
+            let path = order.of.path(&order.path("orders", "/delivery-address"));
+            ONE_ORDER.show(&order.of.remote, &client.put(&path, &read_body(&file)?).await?)
+        }),
     }
 }
 
@@ -241,8 +263,13 @@ fn list(
     })
 }
 
+/// The items of a list field. An object counts as a list of one.
 fn elements<'a>(record: &'a Value, list: &str) -> &'a [Value] {
-    record.get(list).and_then(Value::as_array).map_or(&[], Vec::as_slice)
+    match record.get(list) {
+        Some(Value::Array(items)) => items,
+        Some(one @ Value::Object(_)) => std::slice::from_ref(one),
+        _ => &[],
+    }
 }
 
 fn rows(items: &[Value], fields: Fields) -> String {

@@ -14,6 +14,7 @@ pub(crate) mod exchange_rate;
 pub(crate) mod features;
 mod former_tenant;
 pub(crate) mod fraud;
+pub(crate) mod free_minutes;
 mod inbound_cost;
 pub(crate) mod invoice;
 pub(crate) mod issuer;
@@ -59,6 +60,7 @@ pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use entry::{Booking, CallUsage, Corrected, Correction, EntryKind, LedgerEntry, NewEntry};
 pub use former_tenant::FormerTenant;
+pub use free_minutes::PlanStart;
 pub use inbound_cost::InboundUsage;
 pub use issuer::NumberSeries;
 pub use ledger_action::LedgerAction;
@@ -168,7 +170,7 @@ impl Common {
         if self.config().plans.is_empty() && self.config().products.is_empty() {
             return None;
         }
-        let has = |plan: &Plan, feature: &str| plan.features.iter().any(|sold| sold == feature);
+        let has = |plan: &Plan, feature: &str| plan.has_feature(self, feature);
         let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
         let own = || terms.into_iter().flat_map(|terms| &terms.plans);
         let is_missing = |feature: &&str| {

@@ -12,6 +12,7 @@ mod event;
 mod freeze;
 mod order;
 pub(crate) mod payment;
+pub(crate) mod plan_change;
 mod port;
 pub mod recipients;
 mod review;
@@ -39,15 +40,19 @@ pub use crate::numbers::inventory::{
 };
 pub use action::{Action, TenantAction};
 pub use allowance::{Allowance, DailyUse};
-pub use catalog::Price;
+pub use catalog::{Price, ownership};
 pub use customer::{Customer, Hold, Probation, Standing};
 pub use dunning::{Dunning, DunningAction};
 pub use event::CommerceEvent;
 pub use freeze::Freeze;
-pub use order::{Delivery, DeliveryReport, ItemKind, Order, OrderItem, OrderLine, OrderState, SupplierOffer};
+pub use order::shipment::{Shipment, Tracking};
+pub use order::{
+    BookedFee, Delivery, DeliveryReport, ItemKind, Order, OrderItem, OrderLine, OrderState, SupplierOffer,
+};
 pub use payment::{
     AutoTopUp, Card, Dispute, GatewayReport, NewPayment, Payment, PaymentMethod, PaymentState, Refund,
 };
+pub use plan_change::{NextPlan, PlanChange};
 pub use port::{
     PortComment, PortDirection, PortDocument, PortDocumentKind, PortForm, PortHolder, PortNumber, PortOrder,
     PortParty, PortState, PortUpdate,
@@ -64,7 +69,7 @@ subject_tables! {
     pub struct Commerce {
         stored {
             23 orders: Records<Order> => Owner::Key(|tenant| (tenant, 0)),
-            /// The credit that pending orders have reserved, by payer.
+            /// The credit that pending orders and port orders have reserved, by payer.
             24 holds: OrdMap<TenantId, Money> => Owner::Key(|tenant| tenant),
             25 ports: Records<PortOrder> => Owner::Key(|tenant| (tenant, 0)),
             26 payments: Records<Payment> => Owner::Key(|tenant| (tenant, 0)),
@@ -86,7 +91,9 @@ impl Subject for Commerce {
         match kind {
             Kind::Product => state.find::<Product>(owner, key)?.removal_blocker(state),
             Kind::PaymentGateway => state.find::<PaymentGateway>(owner, key)?.removal_blocker(state),
-            Kind::Tenant if state.apply_version >= 5 => sales_channel_of(state, key),
+            Kind::Tenant if state.apply_version >= 5 => {
+                sales_channel_of(state, key).or_else(|| ownership::removal_blocker(state, key))
+            }
             _ => None,
         }
     }

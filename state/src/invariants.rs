@@ -87,11 +87,12 @@ fn inventory_matches_the_dids(common: &Common, numbers: &Numbers) -> Checked {
     })
 }
 
-/// 14: the held credit is the sum of the set-up fees of the pending orders.
+/// 14: the held credit is the sum of the set-up fees of the pending orders, and of the fees of the running ports.
 fn held_credit_matches_the_orders(commerce: &Commerce) -> Checked {
     let mut left = commerce.holds().clone();
     let holding = commerce.orders().iter().filter(|(_, order)| order.holds_credit());
-    for (payer, fees) in holding.flat_map(|((tenant, _), order)| order.fees(*tenant)) {
+    let ports = commerce.ports().values().flat_map(|port| port.held.iter().copied());
+    for (payer, fees) in holding.flat_map(|((tenant, _), order)| order.fees(*tenant)).chain(ports) {
         let held = left.entry(payer).or_default();
         *held = held.minus(fees);
     }

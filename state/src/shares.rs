@@ -19,7 +19,7 @@ use tandem_callflow::reason;
 
 use crate::apply::ApplyStep;
 use crate::bounds::excerpt;
-use crate::commerce::Commerce;
+use crate::commerce::{Commerce, ownership};
 use crate::config::{Common, ValidationError};
 use crate::event::EventKind;
 use crate::ids::TenantId;
@@ -120,6 +120,9 @@ impl Share {
         match self {
             Share::Calls => state.calls.count_of(tenant) as usize,
             Share::Customers => state.tenant(tenant).map_or(0, |one| state.resold_by(&one.name).count()),
+            Share::Issuers | Share::Plans | Share::RateDecks => {
+                state.tenant(tenant).map_or(0, |one| ownership::count(state, self, &one.name))
+            }
             Share::IdempotencyKeys => state.nodes.keys_of(tenant),
             Share::PendingTranscripts | Share::PendingNotices | Share::SkippedDeliveries => {
                 state.outbox.used_by(tenant, self)
@@ -136,6 +139,7 @@ impl Share {
     pub fn in_cluster(self, state: &State) -> Option<(usize, u32)> {
         let limit = self.terms_in(state).cluster.filter(|_| state.apply_version >= SHARES_SINCE)?;
         let rows = match self {
+            Share::Issuers | Share::Plans | Share::RateDecks => ownership::total(state, self),
             Share::IdempotencyKeys => state.nodes.client_keys(),
             Share::PendingTranscripts | Share::PendingNotices | Share::SkippedDeliveries => {
                 state.outbox.total(self)

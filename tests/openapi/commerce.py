@@ -29,6 +29,23 @@ def orders(api: Api) -> None:
     api.call("post_inventory_number_end_aging", number)
 
 
+def plans_and_shipments(api: Api) -> None:
+    def order(item: dict[str, str]) -> str:
+        return str(api.call("post_tenants_tenant_orders", TENANT, body={"items": [item]})["id"])
+
+    top_up = {"kind": "top_up", "amount": "500.00", "reason": "For a plan and a handset"}
+    api.call("post_tenants_tenant_ledger", TENANT, body=top_up)
+    order({"plan": "team-sandbox"})
+    downgrade = order({"plan": "solo-sandbox"})
+    assert api.call("get_tenants_tenant_subscriptions", TENANT)["next_plan"]["order"] == downgrade
+    assert not api.call("post_tenants_tenant_subscriptions_keep_plan", TENANT)["next_plan"]
+    handset = order({"product": "t54w-sandbox"})
+    api.call("put_tenants_tenant_orders_id_delivery_address", TENANT, handset, body=ADDRESS)
+    assert handset in [one["id"] for one in api.items("get_shipments")]
+    shipped = api.call("post_tenants_tenant_orders_id_ship", TENANT, handset, body=api.example("TrackingBody"))
+    assert shipped["shipment"]["state"] == "shipped"
+
+
 def ports(api: Api) -> None:
     """The supplier takes orders by e-mail, so only this scenario changes the port order."""
     supplier = {"kind": "email", "email": "porting@carrier.example", "prefixes": ["+44113"]}

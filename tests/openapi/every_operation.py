@@ -41,6 +41,7 @@ SCENARIOS = [
     commerce.cards,
     commerce.webhook,
     commerce.invoices,
+    commerce.plans_and_shipments,
     commerce.customer,
     line_tests.link,
     logins.tokens,

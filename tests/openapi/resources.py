@@ -60,16 +60,16 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
     microsoft = example("MicrosoftApp", "name", login_url=SANDBOX, graph_url=SANDBOX)
     tenant = "example"
     return [
-        ("rate_decks_key", ("carrier-a",), example("RateDeck", "name markup")),
-        ("rate_decks_key", ("retail-gbp",), example("RateDeck", "name rates")),
+        ("rate_decks_key", ("carrier-a",), example("RateDeck", "name reseller markup")),
+        ("rate_decks_key", ("retail-gbp",), example("RateDeck", "name reseller rates")),
         ("trunks_key", ("carrier-a",), example("Trunk", "name srtp teams", auth=example("Login"))),
         ("cdr_feeds_key", ("billing",), example("CdrFeed", "name table ca")),
         ("area_codes_key", ("465",), example("AreaCode", "npa")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
-        ("issuers_key", ("tandem-ltd",), example("Issuer", "name", postal_address=ADDRESS)),
+        ("issuers_key", ("tandem-ltd",), example("Issuer", "name reseller", postal_address=ADDRESS)),
         ("mail_relays_key", ("main",), example("MailRelay", "name oauth", auth=example("Login", "register"))),
-        ("plans_key", ("basic",), example("Plan", "name")),
+        ("plans_key", ("basic",), example("Plan", "name reseller base")),
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),
         ("retention_key", ("cdrs",), example("Retention", "name")),
         ("default_shares_key", ("trash_mb",), example("DefaultShare", "name")),
@@ -113,7 +113,7 @@ def commerce_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("handsets_key", ("00:15:65:aa:bb:dd",), example("Handset", "mac")),
         ("redirect_services_key", ("ymcs",), example("RedirectService", "name", url=f"{SANDBOX}/yealink")),
         ("payment_gateways_key", ("spare",), example("PaymentGateway", "name reseller", url=f"{SANDBOX}/stripe")),
-        ("dunning_policies_key", ("strict",), example("DunningPolicy", "name")),
+        ("dunning_policies_key", ("strict",), example("DunningPolicy", "name on_balance")),
         ("denied_phones_key", ("t46s-old",), example("DeniedPhone", "name")),
         ("signup_pages_key", ("main",), page),
     ]

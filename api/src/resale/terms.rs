@@ -3,7 +3,7 @@
 
 use std::net::IpAddr;
 
-use tandem_state::config::{AccountSettings, Limits, Plan, RateDeck, RecordingQuota, Tenant};
+use tandem_state::config::{AccountSettings, Issuer, Limits, Plan, RateDeck, RecordingQuota, Tenant};
 use tandem_state::{NumberClass, TenantId};
 
 use super::{Customer, is_deck_offered, is_plan_offered};
@@ -72,8 +72,16 @@ impl Customer<'_> {
         self.view.find(TenantId::PROVIDER, name)
     }
 
-    /// An issuer is a legal entity, so a reseller may use only one that an operator has given to one of its customers.
+    /// An issuer is a legal entity, so a reseller may use only its own, or one that an operator has given to one of its
+    /// customers.
     fn has_issuer(&self, issuer: &str) -> bool {
+        if self
+            .view
+            .find::<Issuer>(TenantId::PROVIDER, issuer)
+            .is_some_and(|one| one.reseller == self.seller.name)
+        {
+            return true;
+        }
         let accounts =
             self.view.resold_by(&self.seller.name).filter_map(|(_, customer)| customer.account.as_deref());
         accounts.filter_map(|account| account.invoices.as_ref()).any(|invoices| invoices.issuer == issuer)

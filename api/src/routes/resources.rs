@@ -11,6 +11,7 @@ use std::ops::Bound;
 
 use serde_json::{Map, Value};
 use tandem_state::command::IdempotencyKey;
+use tandem_state::commerce::ownership::is_ownable;
 use tandem_state::config::*;
 use tandem_state::{State, TenantId};
 
@@ -42,9 +43,11 @@ type Fields = Map<String, Value>;
 const PROVIDER: &str = "";
 
 /// Checks access to a tenant or the provider, and returns its ID and SIP domain.
-fn owner<'a>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
+fn owner<'a, T: ResourceTable>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
     if tenant == PROVIDER {
-        session.require_operator()?;
+        if !is_ownable(T::KIND) || resale::owned::seller(session).is_err() {
+            session.require_operator()?;
+        }
         return Ok((TenantId::PROVIDER, ""));
     }
     session.tenant(tenant).map(|(id, tenant)| (id, tenant.domain.as_str()))
@@ -55,7 +58,7 @@ pub(super) fn list<'a, T: ResourceTable>(
     tenant: &str,
     page: &PageQuery,
 ) -> Result<Page<'a>, Problem> {
-    let (tenant, _) = owner(session, tenant)?;
+    let (tenant, _) = owner::<T>(session, tenant)?;
     let List { items, next_cursor } =
         list_with(session, tenant, page, |one: &'a T| ResourceRow { session, tenant, one })?;
     Ok(Page::new(items, next_cursor))
@@ -82,6 +85,7 @@ pub(super) fn list_with<'a, T: ResourceTable, V>(
 pub(super) fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {
     session.only_extension().is_none_or(|extension| one.concerns_extension(extension))
         && one.queue().is_none_or(|queue| session.identity.can_see_queue(queue))
+        && (!is_ownable(T::KIND) || resale::owned::manages(session, one))
 }
 
 /// Finds a resource that the session may see. Any other gets 404.
@@ -90,7 +94,7 @@ pub(super) fn find<'a, T: ResourceTable>(
     tenant: &str,
     key: &str,
 ) -> Result<&'a T, Problem> {
-    let (tenant, _) = owner(session, tenant)?;
+    let (tenant, _) = owner::<T>(session, tenant)?;
     let one = session.view.find::<T>(tenant, &T::normalize_key(key)).filter(|one| is_visible(session, *one));
     one.ok_or_else(|| Problem::not_found(format!("no {} {key}", T::NOUN)))
 }
@@ -102,7 +106,7 @@ pub(super) fn show<T: ResourceTable>(
 ) -> Result<JsonResponse<Value>, Problem> {
     let one = find::<T>(session, tenant, key)?;
     let etag = session.preconditions.etag(tenant, one);
-    let (tenant, _) = owner(session, tenant)?;
+    let (tenant, _) = owner::<T>(session, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
     let sees_private = session.only_extension().is_none_or(|own| own == one.key());
@@ -160,14 +164,18 @@ fn whole_body<T: ResourceTable>(
     if !session.preconditions.is_patch() {
         return Ok(body);
     }
-    MergePatch(body).apply_to(find::<T>(session, tenant, key)?, owner(session, tenant)?.1)
+    MergePatch(body).apply_to(find::<T>(session, tenant, key)?, owner::<T>(session, tenant)?.1)
 }
 
 pub(super) async fn replace<T: ResourceTable>(
     api: &Api,
-    Replacement { session, idempotency_key, tenant, key, mut body }: Replacement,
+    Replacement { mut session, idempotency_key, tenant, key, mut body }: Replacement,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    let known = match owner(&session, &tenant) {
+    if is_ownable(T::KIND) && !session.is_operator() && !session.preconditions.is_conditional() {
+        // On a stale view, a name that somebody else has taken could look free. A conditional write has caught up.
+        session.view = api.consistent_view().await?;
+    }
+    let known = match owner::<T>(&session, &tenant) {
         // The tenant is being created.
         Err(_) if T::IS_TENANT && session.require_operator().is_ok() => None,
         known => Some(known?),
@@ -186,7 +194,11 @@ pub(super) async fn replace<T: ResourceTable>(
     let is_resold_did = is_granted && T::KIND == Kind::Number && session.identity.role == UserRole::Reseller;
     let resold_to = known.filter(|_| is_resold_did);
     let released = resold_to.map(|(to, _)| resale::release_did(&session, to, &key, &mut body)).transpose()?;
-    let one: T = parse_body(body, key)?;
+    let mut one: T = parse_body(body, key)?;
+    if is_ownable(T::KIND) && !session.is_operator() {
+        resale::owned::admit(&session, &mut one, existing)?;
+        return store(api, &session, idempotency_key, (tenant, one), None).await;
+    }
     if is_granted && T::KIND == Kind::Addon && !session.is_operator() {
         return Err(Problem::forbidden(
             "only the provider can add an add-on directly; place an order for it",
@@ -226,7 +238,7 @@ pub(super) async fn store<T: ResourceTable>(
     (tenant, mut one): (String, T),
     before: Option<ConfigChange>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    let known = owner(session, &tenant).ok();
+    let known = owner::<T>(session, &tenant).ok();
     let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
     let domain = known.map_or("", |(_, domain)| domain);
     if let (Some((id, _)), Some(user)) = (known, (&mut one as &mut dyn std::any::Any).downcast_mut::<User>())
@@ -276,9 +288,16 @@ async fn try_remove<T: ResourceTable>(
 ) -> Result<Warned<NoContent>, Problem> {
     // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
     if !T::IS_TENANT || session.require_operator().is_err() {
-        let (id, _) = owner(&session, &tenant)?;
+        let (id, _) = owner::<T>(&session, &tenant)?;
         if T::KIND == Kind::ResalePrice {
             resale::check_price_owner(&session, id)?;
+        }
+    }
+    let is_own = is_ownable(T::KIND) && !session.is_operator();
+    if is_own {
+        session.view = api.consistent_view().await?;
+        if !is_repeated(&session, idempotency_key.as_ref()) {
+            find::<T>(&session, &tenant, &key)?;
         }
     }
     let is_sold = matches!(T::KIND, Kind::Number | Kind::Addon) && T::is_operator_managed(&key);
@@ -298,7 +317,7 @@ async fn try_remove<T: ResourceTable>(
     if known.is_some_and(|known| !is_visible(&session, known)) {
         return Err(Problem::not_found(format!("no {} {key}", T::NOUN)));
     }
-    if (T::is_operator_managed(&T::normalize_key(&key)) && !is_sold)
+    if (T::is_operator_managed(&T::normalize_key(&key)) && !is_sold && !is_own)
         || known.is_some_and(|known| known.needs_operator(None))
     {
         session.require_operator()?;

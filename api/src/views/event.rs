@@ -241,7 +241,9 @@ impl EventView {
 
     fn fill_commerce(&mut self, event: &CommerceEvent) {
         match event {
-            CommerceEvent::Order { id, .. } => self.order = Some(id.to_string()),
+            CommerceEvent::Order { id, .. } | CommerceEvent::Shipment { id, .. } => {
+                self.order = Some(id.to_string());
+            }
             CommerceEvent::Port { id, state } => {
                 (self.port_order, self.state) = (Some(id.to_string()), Some(variant_name(state)));
             }

@@ -61,7 +61,7 @@ async fn a_refused_order_names_its_cause_and_changes_nothing() {
     shop.order(&shop.acme, "acme", json!([{"product": "t54w"}])).await.assert_problem(409, "out of stock");
     let spend = json!({"kind": "adjustment", "amount": "-99.50", "reason": "test"});
     assert_eq!(shop.send("POST", &shop.operator, "acme/ledger", spend).await.status, 201);
-    shop.order(&shop.acme, "acme", json!([did(FIRST)])).await.assert_problem(402, "1.50 GBP");
+    shop.order(&shop.acme, "acme", json!([did(FIRST)])).await.assert_problem(402, "2.50 GBP");
     assert!(shop.node.get("/v1/orders").await.column("id").is_empty());
     assert_eq!(shop.node.get("/v1/inventory?state=available").await.column("number").len(), 10);
     shop.node.stop().await;

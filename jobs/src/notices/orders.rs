@@ -1,13 +1,49 @@
 //! The texts about orders.
 
-use tandem_state::commerce::{Order, OrderItem};
+use tandem_state::commerce::{ItemKind, Order, OrderItem};
 
 use super::reader::{Notice, Reader, amount_in, labelled, list};
 
 pub(super) fn completed(reader: &Reader<'_>, order: &Order) -> Notice {
     let items = list(order.items.iter().map(|item| priced(item, &order.currency)));
     let opening = format!("Your order {} is complete:", order.id);
-    Notice::new("Your order is complete", [opening, items, link(reader, order)])
+    let notes = [next_plan(reader, order), delivery(order)].into_iter().flatten();
+    Notice::new(
+        "Your order is complete",
+        [opening, items].into_iter().chain(notes).chain([link(reader, order)]),
+    )
+}
+
+fn next_plan(reader: &Reader<'_>, order: &Order) -> Option<String> {
+    let view = reader.view;
+    view.commerce.next_plan(&view.common, reader.id).filter(|next| next.order == order.id)?;
+    let starts = reader.date(view.billing.accounts().get(&reader.id)?.month.ends);
+    Some(format!(
+        "The new plan starts on {starts}. Until then you keep your plan, and can cancel the change."
+    ))
+}
+
+fn delivery(order: &Order) -> Option<String> {
+    Some(match &order.shipment.as_ref().filter(|_| order.is_to_ship())?.address {
+        Some(address) => format!("We will send the phones to: {}", address.lines().join(", ")),
+        None => "We have no delivery address for the phones. Please add one to the order.".to_owned(),
+    })
+}
+
+pub(super) fn shipped(reader: &Reader<'_>, order: &Order) -> Option<Notice> {
+    let shipment = order.shipment.as_ref()?;
+    let opening = format!("The phones of your order {} are on their way:", order.id);
+    let items = list(order.items.iter().filter(|item| item.kind == ItemKind::Hardware).map(name));
+    let address = shipment.address.as_ref().map(|address| address.lines().join(", ")).unwrap_or_default();
+    let details = [
+        ("Delivery address", &address),
+        ("Courier", &shipment.tracking.courier),
+        ("Tracking number", &shipment.tracking.number),
+        ("Track the parcel", &shipment.tracking.url),
+    ];
+    let details = details.map(|(label, value)| labelled(label, value));
+    let paragraphs = [opening, items].into_iter().chain(details).chain([link(reader, order)]);
+    Some(Notice::new("Your order has been shipped", paragraphs))
 }
 
 pub(super) fn failed(reader: &Reader<'_>, order: &Order) -> Notice {

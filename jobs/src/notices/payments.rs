@@ -35,9 +35,18 @@ pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Noti
     reader.view.commerce.customer(reader.id).dunning.action?;
     let overdue =
         reader.view.billing.receivables_of(reader.id).filter(|(_, one)| one.due <= reader.view.time);
-    let invoices = list(overdue.map(|(number, one)| {
+    let invoices = overdue.map(|(number, one)| {
         format!("Invoice {number}: {}, due on {}", reader.amount(one.open), reader.date(one.due))
-    }));
+    });
+    let overdraft = reader.view.billing.dunned_overdraft(&reader.view.common, reader.id);
+    let overdraft = overdraft.map(|amount| {
+        let currency = reader.view.tenant(reader.id).map_or("", |tenant| tenant.currency.as_str());
+        format!(
+            "Your account's balance: {} beyond its credit limit",
+            reader.amount(amount.rounded_up(currency))
+        )
+    });
+    let invoices = list(invoices.chain(overdraft));
     let (subject, consequence) = dunning_step(action);
     let opening = "We have not received your payment for:".to_owned();
     let link = reader.link("Pay now", BILLING_PAGE);

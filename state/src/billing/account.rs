@@ -58,6 +58,9 @@ pub struct Account {
     pub calendar: super::BillingCalendar,
     #[n(16, since = 5)]
     pub books: super::Books,
+    /// Set if the tenant has ordered a plan, or signed up, in this month.
+    #[n(30, since = 5)]
+    pub plan_start: Option<super::PlanStart>,
 }
 
 impl Account {

@@ -15,6 +15,7 @@ use crate::config::{
 };
 use crate::emergency::location::complete_name;
 use crate::ids::TenantId;
+use crate::tables::State;
 use crate::tenants::brand::check_logo;
 
 /// The company that issues invoices, as it appears in their header and footer.
@@ -71,6 +72,11 @@ pub struct Issuer {
     #[n(12, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub series: Option<NumberSeries>,
+    /// Reseller. The tenant that manages the issuer. Only its customers can have it. Once set, it stays. Example:
+    /// `"partner"`.
+    #[n(30, since = 5)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub reseller: String,
 }
 
 /// Invoice numbers that consist of a prefix and eight digits.
@@ -219,8 +225,21 @@ impl Resource for Issuer {
         self.series.as_ref().map(|series| series.prefix.as_str())
     }
 
+    fn keep_runtime_fields(&mut self, former: &Self) {
+        if self.reseller.is_empty() {
+            self.reseller.clone_from(&former.reseller);
+        }
+    }
+
+    fn is_ordered(&self, _: &State, _: TenantId) -> bool {
+        !self.reseller.is_empty()
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
+        if !self.reseller.is_empty() {
+            check_name("reseller", &self.reseller)?;
+        }
         check_address("address", &self.address)?;
         self.check_details()?;
         if self.address.is_empty() && self.postal_address.is_none() {

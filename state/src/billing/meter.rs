@@ -92,6 +92,12 @@ impl Meter {
         (self.unit_ms, self.changed) = (self.unit_ms.saturating_add(more), until.max(self.changed));
     }
 
+    /// Counts the whole month as used, so that a later use in it costs nothing more.
+    fn fill(&mut self, from: ClusterTime, until: ClusterTime) {
+        self.unit_ms = self.unit_ms.max(until.since_ms(from).saturating_mul(self.quantity.into()));
+        (self.first, self.changed) = (self.first.min(from), self.changed.max(until));
+    }
+
     /// The fee if the month ends at `until`.
     fn fee(&self, item: &FeeItem, until: ClusterTime) -> Fee {
         let mut meter = self.clone();
@@ -181,12 +187,16 @@ impl Billing {
         let ends = self.accounts.get(&payer).map(|account| account.month.ends);
         let now = ends.filter(|ends| *ends > ClusterTime(0)).map_or(now, |ends| now.min(ends));
         let own = self.meters_from(payer, user).take_while(|((by, of, _), _)| (*by, *of) == (payer, user));
+        let account = self.accounts.get(&payer).filter(|account| account.month_start > ClusterTime(0));
         let mut changed = Vec::new();
         for (key, meter) in own {
             let quantity = wanted.remove(&key.2).map_or(0, |(quantity, _)| quantity);
             if quantity != meter.quantity {
                 let mut meter = meter.clone();
                 meter.accrue(now);
+                if let Some(account) = account.filter(|_| has_left_quota(common, user, &key.2)) {
+                    meter.fill(account.month_start.max(account.books.since), account.month.ends);
+                }
                 changed.push((key.clone(), Meter { quantity, ..meter }));
             }
         }
@@ -197,6 +207,16 @@ impl Billing {
         }));
         self.meters.extend(changed);
     }
+}
+
+/// Whether the item is an add-on with a monthly quota, which `user` has given up. A day is enough to use up the quota,
+/// so such an add-on is billed for the whole month in which it ends.
+fn has_left_quota(common: &Common, user: TenantId, item: &FeeItem) -> bool {
+    let quota = || common.find::<Product>(TenantId::PROVIDER, &item.name)?.recording?.minutes_monthly;
+    common.apply_version >= super::free_minutes::PAID_SERVICE_SINCE
+        && item.kind == FeeKind::Addon
+        && common.find::<Addon>(user, &item.name).is_none()
+        && quota().is_some()
 }
 
 /// The items that `user` has now, at the prices of `payer`.
@@ -211,7 +231,9 @@ fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable 
         }
     };
     let extensions = || u32::try_from(common.all_of::<Extension>(user).count()).unwrap_or(u32::MAX);
-    for plan in terms.plans.iter().filter_map(|name| common.find::<Plan>(TenantId::PROVIDER, name)) {
+    let plans = terms.plans.iter().filter_map(|name| common.find::<Plan>(TenantId::PROVIDER, name));
+    // Only the reseller pays for a base plan.
+    for plan in plans.flat_map(|plan| plan.with_base(common).take(if payer == user { 1 } else { 2 })) {
         let each = if payer == user { common.plan_price(user, plan).1 } else { plan.reseller_per_extension };
         if each > Money(0) {
             let beyond = extensions().saturating_sub(plan.included_extensions);

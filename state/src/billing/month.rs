@@ -95,12 +95,12 @@ impl Billing {
 
     /// The free seconds left this month for calls to numbers of this class.
     pub fn free_seconds_left(&self, common: &Common, tenant: TenantId, class: crate::NumberClass) -> u32 {
-        let Some(plan) = common.free_plan(tenant).filter(|plan| plan.free_classes.contains(&class)) else {
+        if !common.free_plan(tenant).is_some_and(|plan| plan.free_classes.contains(&class)) {
             return 0;
-        };
+        }
         let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
         let reserved = self.reserved_by(tenant).free_s;
-        (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved))
+        self.free_seconds(common, tenant).saturating_sub(used.saturating_add(reserved))
     }
 
     /// The reason why a tenant's account cannot yet be deleted, alone or with the tenant, or change its currency: money
@@ -169,7 +169,10 @@ impl Billing {
             .collect();
         let fees = self.close_meters(common, tenant, until);
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
-        (account.subscriptions, account.free_s) = (continuing, 0);
+        (account.subscriptions, account.free_s, account.plan_start) = (continuing, 0, None);
+        // A plan that starts with the next month gets no line in this one.
+        let had =
+            had.into_iter().filter(|one| one.since < until || common.apply_version < BOOKS_SINCE).collect();
         let month = ClosedMonth { from, until, subscriptions: had, fees, period: None };
         if account.has_books() {
             account.close_period(month, until);

@@ -11,7 +11,7 @@ use super::terms::is_default;
 use crate::billing::money::Money;
 use crate::bounds::{PLANS_MAX, excerpt};
 use crate::commerce::catalog::product::check_prices;
-use crate::config::{Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
+use crate::config::{Common, Kind, Reference, ResaleItem, Resource, ValidationError, check_name};
 use crate::ids::TenantId;
 use crate::numbers::class::NumberClass;
 use crate::tables::{NEWEST_APPLY_VERSION, State};
@@ -75,6 +75,16 @@ pub struct Plan {
     #[serde(default, skip_serializing_if = "Money::is_zero")]
     #[schema(value_type = String)]
     pub reseller_per_extension: Money,
+    /// Reseller. The tenant that manages the plan. Only its customers can have it. Once set, it stays. Example:
+    /// `"partner"`.
+    #[n(14, since = 5)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub reseller: String,
+    /// Base plan. For a reseller's plan: the provider's plan that it resells. The reseller pays that plan's reseller
+    /// prices for each customer, and can include only its paid features. Example: `"office"`.
+    #[n(15, since = 5)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub base: String,
 }
 
 impl Default for Plan {
@@ -93,14 +103,65 @@ impl Default for Plan {
             included_extensions: 0,
             reseller_monthly: Money(0),
             reseller_per_extension: Money(0),
+            reseller: String::new(),
+            base: String::new(),
         }
     }
 }
 
 impl Plan {
     pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        if let Some(plan) = self.resold_as(state) {
+            return Some(format!("is the base of plan {}", plan.name));
+        }
+        if let Some(tenant) = state.commerce.tenant_with_next_plan(&state.common, &self.name) {
+            return Some(format!("is the next plan of tenant {}", state.tenant_name(tenant)));
+        }
         let reseller = state.reseller_with_price(ResaleItem::Plan, &self.name)?;
         Some(format!("has a price at the reseller {}", state.tenant_name(reseller)))
+    }
+
+    /// A reseller's plan that has this one as its base.
+    fn resold_as<'a>(&self, common: &'a Common) -> Option<&'a Plan> {
+        common.all_of::<Plan>(TenantId::PROVIDER).find(|plan| plan.base == self.name)
+    }
+
+    /// Whether the customers of this reseller can have the plan. An empty name stands for direct customers.
+    pub fn is_sold_by(&self, reseller: &str) -> bool {
+        self.reseller.is_empty() || self.reseller == reseller
+    }
+
+    /// The plan, and its base plan. A reseller pays for both.
+    pub fn with_base<'a>(&'a self, common: &'a Common) -> impl Iterator<Item = &'a Plan> {
+        std::iter::once(self).chain(common.find::<Plan>(TenantId::PROVIDER, &self.base))
+    }
+
+    /// Whether the plan includes a paid feature. A reseller's plan does so only while its base plan does.
+    pub fn has_feature(&self, common: &Common, feature: &str) -> bool {
+        let lists = |plan: &Plan| plan.features.iter().any(|sold| sold == feature);
+        lists(self) && self.with_base(common).any(|plan| plan.reseller.is_empty() && lists(plan))
+    }
+
+    /// A base plan need not exist yet, because an apply file can list it later.
+    fn check_base(&self, common: &Common) -> Result<(), ValidationError> {
+        let former = common.find::<Plan>(TenantId::PROVIDER, &self.name);
+        let is_resold = !self.reseller.is_empty() || former.is_some_and(|former| !former.reseller.is_empty());
+        let mut derived = common.all_of::<Plan>(TenantId::PROVIDER).filter(|plan| plan.base == self.name);
+        if let Some(plan) = derived.find(|plan| is_resold || plan.currency != self.currency) {
+            let field = if is_resold { "reseller" } else { "currency" };
+            return Err(ValidationError::new(
+                field,
+                reason!(InUse, "can't change: plan {} is based on it", plan.name),
+            ));
+        }
+        let base = common.find::<Plan>(TenantId::PROVIDER, &self.base);
+        let fits = base.is_none_or(|base| base.reseller.is_empty() && base.currency == self.currency);
+        if self.base.is_empty() || (is_resold && fits && self.base != self.name) {
+            return Ok(());
+        }
+        let why =
+            reason!(Mismatch, "is only for a reseller's plan, and must be a provider's plan in its currency");
+        Err(ValidationError::new("base", why))
     }
 
     /// The name for customers.
@@ -127,6 +188,16 @@ impl Resource for Plan {
         true
     }
 
+    fn keep_runtime_fields(&mut self, former: &Self) {
+        if self.reseller.is_empty() {
+            self.reseller.clone_from(&former.reseller);
+        }
+    }
+
+    fn is_ordered(&self, _: &State, _: TenantId) -> bool {
+        !self.reseller.is_empty()
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
         self.check_at(NEWEST_APPLY_VERSION)
     }
@@ -134,6 +205,11 @@ impl Resource for Plan {
     fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
         check_currency(&self.currency)?;
+        for (field, name) in [("reseller", &self.reseller), ("base", &self.base)] {
+            if !name.is_empty() {
+                check_name(field, name)?;
+            }
+        }
         if self.monthly < Money(0) {
             return Err(ValidationError::new("monthly", reason!(OutOfRange, "is below zero")));
         }
@@ -167,6 +243,7 @@ impl Resource for Plan {
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         state.check_features_in_force(&self.features)?;
+        self.check_base(state)?;
         let own = Reference { kind: Kind::Plan, key: self.name.clone() };
         check_currency_of_payers(state, &own, &self.currency)
     }

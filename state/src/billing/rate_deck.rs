@@ -60,6 +60,11 @@ pub struct RateDeck {
     #[n(8, since = 4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sms: Option<Vec<crate::config::SmsRate>>,
+    /// Reseller. The tenant that manages the deck. Only its customers can have it. Once set, it stays. Example:
+    /// `"partner"`.
+    #[n(79, since = 5)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub reseller: String,
 }
 
 /// The most pairs in `import_map`, and the most bytes of each.
@@ -118,8 +123,21 @@ impl Resource for RateDeck {
         true
     }
 
+    fn keep_runtime_fields(&mut self, former: &Self) {
+        if self.reseller.is_empty() {
+            self.reseller.clone_from(&former.reseller);
+        }
+    }
+
+    fn is_ordered(&self, _: &State, _: TenantId) -> bool {
+        !self.reseller.is_empty()
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
         check_name("name", &self.name)?;
+        if !self.reseller.is_empty() {
+            check_name("reseller", &self.reseller)?;
+        }
         check_currency(&self.currency)?;
         if self.rates.len() > RATES_MAX {
             return Err(ValidationError::new("rates", reason!(BadList, "are more than {RATES_MAX}")));

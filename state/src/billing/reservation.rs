@@ -299,7 +299,7 @@ impl Billing {
         let Some(plan) = common.free_plan(call.tenant) else { return };
         let used = self.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
         let reserved = self.reserved_by(call.tenant).free_s;
-        let mut left = (plan.free_minutes * 60).saturating_sub(used.saturating_add(reserved));
+        let mut left = self.free_seconds(common, call.tenant).saturating_sub(used.saturating_add(reserved));
         for attempt in call.attempts.values_mut() {
             let is_open = attempt.end.is_none() || !former.attempts.contains_key(&attempt.number);
             let charge = attempt.charge.as_mut().filter(|charge| plan.free_classes.contains(&charge.class));

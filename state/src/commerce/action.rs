@@ -157,6 +157,13 @@ pub enum TenantAction {
     /// Counts one use towards a daily limit, and is refused at the limit.
     #[n(22, since = 5)]
     Take(#[n(1)] Allowance),
+    /// Withdraws the downgrade that waits for the next month.
+    #[n(89, since = 5)]
+    CancelNextPlan,
+    #[n(90, since = 5)]
+    ShipOrder(#[n(1)] u64, #[n(2)] Tracking),
+    #[n(91, since = 5)]
+    SetDeliveryAddress(#[n(1)] u64, #[n(2)] Box<crate::config::PostalAddress>),
 }
 
 impl TenantAction {
@@ -165,6 +172,9 @@ impl TenantAction {
         Some(match self {
             TenantAction::PlaceOrder(_) => format!("place order {new_id}"),
             TenantAction::CancelOrder { order, .. } => format!("cancel order {order}"),
+            TenantAction::CancelNextPlan => "cancel the change of plan".to_owned(),
+            TenantAction::ShipOrder(id, _) => format!("ship order {id}"),
+            TenantAction::SetDeliveryAddress(id, _) => format!("set the delivery address of order {id}"),
             TenantAction::CreatePort(_) => format!("create port order {new_id}"),
             TenantAction::EditPort(id, _) | TenantAction::AddPortDocument(id, _) => {
                 format!("edit port order {id}")
@@ -248,6 +258,11 @@ fn act_for(
         TenantAction::CancelOrder { order, undo } => cancel_order(state, step, tenant, *order, *undo)?,
         TenantAction::ReportDelivery { order, item, report } => {
             report_delivery(state, step, (tenant, *order, *item), report)?;
+        }
+        TenantAction::CancelNextPlan => plan_change::cancel(state, step, tenant)?,
+        TenantAction::ShipOrder(id, tracking) => order::shipment::ship(state, step, (tenant, *id), tracking)?,
+        TenantAction::SetDeliveryAddress(id, address) => {
+            state.commerce.set_delivery_address(tenant, *id, address)?
         }
         TenantAction::CreatePort(form) => {
             return state.commerce.create_port(&state.common, &state.numbers, tenant, form).map(Some);

@@ -2,6 +2,7 @@
 
 pub(crate) mod addon;
 pub(crate) mod handset;
+pub mod ownership;
 pub(crate) mod product;
 pub(crate) mod redirect_service;
 pub(crate) mod resale_price;
@@ -45,6 +46,15 @@ impl Common {
         let own = resale_price(self, reseller, ResaleItem::Plan, &plan.name);
         let per_extension = own.and_then(|own| own.per_extension).unwrap_or(plan.per_extension);
         (own.and_then(|own| own.monthly).unwrap_or(plan.monthly), per_extension)
+    }
+
+    /// The plans that a tenant has.
+    pub fn plans_of(&self, tenant: TenantId) -> impl Iterator<Item = &Plan> {
+        let terms = self.tenant(tenant).and_then(|config| config.account.as_deref());
+        terms
+            .into_iter()
+            .flat_map(|terms| &terms.plans)
+            .filter_map(|name| self.find(TenantId::PROVIDER, name))
     }
 
     /// The products that can be ordered in a currency.

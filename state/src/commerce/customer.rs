@@ -5,7 +5,7 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{AutoTopUp, Card, CommerceEvent, DailyUse, Dunning, Freeze, OrderState};
+use super::{AutoTopUp, Card, CommerceEvent, DailyUse, Dunning, Freeze, NextPlan, OrderState};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, DAY_MS, check_len};
@@ -86,6 +86,12 @@ pub struct Customer {
     /// Time alone has ended the probation, so no member of staff has vouched for the tenant.
     #[n(16, since = 5)]
     pub is_unvetted: bool,
+    /// Read it with [`Commerce::next_plan`].
+    #[n(17, since = 5)]
+    pub next_plan: Option<NextPlan>,
+    /// Since when the balance of an account without invoices is beyond its credit limit, if dunning acts on that.
+    #[n(18, since = 5)]
+    pub overdrawn_since: Option<ClusterTime>,
 }
 
 /// A restriction, suspension or termination by staff.
@@ -132,6 +138,8 @@ static NEW_CUSTOMER: Customer = Customer {
     freeze: None,
     daily_use: None,
     is_unvetted: false,
+    next_plan: None,
+    overdrawn_since: None,
 };
 
 impl Customer {
@@ -265,5 +273,6 @@ fn end_subscriptions(state: &mut State, step: &mut ApplyStep<'_>, tenant: Tenant
     changes.push(ConfigChange::tenant(config));
     state.change_all(step, changes.iter())?;
     state.commerce.update_customer(step, tenant, |customer| customer.auto_top_up = None);
+    state.commerce.forget_next_plan(tenant);
     Ok(())
 }

@@ -1,4 +1,4 @@
-//! Dunning: the steps that follow when an invoice is overdue.
+//! Dunning: the steps that follow when an invoice is overdue, or an account without invoices is overdrawn.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::reason;
@@ -68,6 +68,11 @@ pub struct DunningPolicy {
     #[serde(skip_serializing_if = "Money::is_zero")]
     #[schema(value_type = String)]
     pub tolerance: Money,
+    /// Act on balances. For the policy `default`: the steps also apply to accounts without invoices, from the day on
+    /// which the balance goes beyond the credit limit.
+    #[n(4, since = 5)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub on_balance: bool,
 }
 
 impl Resource for DunningPolicy {
@@ -91,6 +96,15 @@ impl Resource for DunningPolicy {
             return Err(ValidationError::new(
                 "steps",
                 reason!(BadList, "must be at most {STEPS_MAX}, in order of their days"),
+            ));
+        }
+        if self.on_balance && self.name != DEFAULT_POLICY {
+            return Err(ValidationError::new(
+                "on_balance",
+                reason!(
+                    NotApplicable,
+                    "is only for the policy `default`: an account without invoices names no policy"
+                ),
             ));
         }
         check_prices(&[("tolerance", self.tolerance)])
@@ -129,7 +143,34 @@ impl Common {
     }
 }
 
+impl Billing {
+    /// The amount beyond the credit limit that dunning asks of an account without invoices.
+    pub fn dunned_overdraft(&self, common: &Common, tenant: TenantId) -> Option<Money> {
+        let overdraft = Some(self.overdraft(common, tenant)).filter(|amount| *amount > Money(0))?;
+        let has_invoices = common.tenant(tenant)?.account.as_ref()?.invoices.is_some();
+        (!has_invoices && common.dunning_policy(tenant)?.on_balance).then_some(overdraft)
+    }
+
+    /// The tenants that have a [`Billing::dunned_overdraft`].
+    pub(super) fn overdrawn_tenants(&self, common: &Common) -> Vec<TenantId> {
+        if !common.find::<DunningPolicy>(TenantId::PROVIDER, DEFAULT_POLICY).is_some_and(|one| one.on_balance)
+        {
+            return Vec::new();
+        }
+        self.accounts()
+            .keys()
+            .copied()
+            .filter(|tenant| self.dunned_overdraft(common, *tenant).is_some())
+            .collect()
+    }
+}
+
 impl Commerce {
+    /// Whether an overdraft has begun or ended since the last [`Commerce::update_dunning`].
+    pub(super) fn has_overdraft_changed(&self, common: &Common, billing: &Billing, tenant: TenantId) -> bool {
+        self.customer(tenant).overdrawn_since.is_some() != billing.dunned_overdraft(common, tenant).is_some()
+    }
+
     /// The steps that should have been taken by `now`.
     pub(crate) fn dunning_at(
         &self,
@@ -139,13 +180,15 @@ impl Commerce {
         now: ClusterTime,
     ) -> Dunning {
         let now = common.clock.confirmed(now);
-        let overdue = || billing.receivables_of(tenant).map(|(_, one)| one).filter(|one| one.due <= now);
+        let overdraft = self.customer(tenant).overdrawn_since.zip(billing.dunned_overdraft(common, tenant));
+        let unpaid = || billing.receivables_of(tenant).map(|(_, one)| (one.due, one.open)).chain(overdraft);
+        let overdue = || unpaid().filter(|(due, _)| *due <= now);
         let is_postponed = self.customer(tenant).postponed_until.is_some_and(|until| now < until);
-        let oldest = overdue().map(|one| one.due).min().filter(|_| !is_postponed);
+        let oldest = overdue().map(|(due, _)| due).min().filter(|_| !is_postponed);
         let Some((due, policy)) = oldest.and_then(|due| Some((due, common.dunning_policy(tenant)?))) else {
             return Dunning::default();
         };
-        let is_tolerated = overdue().map(|one| one.open).sum::<Money>() <= policy.tolerance;
+        let is_tolerated = overdue().map(|(_, open)| open).sum::<Money>() <= policy.tolerance;
         let is_taken =
             |step: &&DunningStep| !is_tolerated && now.since_ms(due) / DAY_MS >= step.after_days.into();
         let taken = policy.steps.iter().filter(is_taken);
@@ -164,6 +207,10 @@ impl Commerce {
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
     ) {
+        if self.has_overdraft_changed(common, billing, tenant) {
+            let since = billing.dunned_overdraft(common, tenant).map(|_| common.clock.confirmed(step.now));
+            self.update_customer(step, tenant, |customer| customer.overdrawn_since = since);
+        }
         let (former, now) =
             (self.customer(tenant).dunning, self.dunning_at(common, billing, tenant, step.now));
         if former == now {

@@ -66,6 +66,14 @@ pub enum CommerceEvent {
     /// Staff have frozen the tenant, or with `false` unfrozen it.
     #[n(9, since = 5)]
     Frozen(#[n(1)] bool),
+    /// An order's handsets wait for staff, or have been sent.
+    #[n(83, since = 5)]
+    Shipment {
+        #[n(1)]
+        id: u64,
+        #[n(2)]
+        is_shipped: bool,
+    },
 }
 
 impl CommerceEvent {
@@ -76,6 +84,8 @@ impl CommerceEvent {
             CommerceEvent::Order { state: OrderState::Completed, .. } => "order.completed",
             CommerceEvent::Order { state: OrderState::Failed, .. } => "order.failed",
             CommerceEvent::Order { state: OrderState::Cancelled, .. } => "order.cancelled",
+            CommerceEvent::Shipment { is_shipped: false, .. } => "order.to_ship",
+            CommerceEvent::Shipment { is_shipped: true, .. } => "order.shipped",
             CommerceEvent::Port { .. } => "port.changed",
             CommerceEvent::Payment { state: PaymentState::Pending, .. } => "payment.created",
             CommerceEvent::Payment { state: PaymentState::Succeeded, .. } => "payment.succeeded",

@@ -3,7 +3,10 @@
 
 mod failure;
 pub(super) mod fulfil;
+mod funds;
 mod place;
+mod setup_fees;
+pub(super) mod shipment;
 
 use std::collections::BTreeMap;
 
@@ -11,6 +14,8 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+pub use self::setup_fees::BookedFee;
+use self::shipment::Shipment;
 use crate::billing::address::PostalAddress;
 use crate::billing::money::Money;
 use crate::command::Principal;
@@ -73,6 +78,9 @@ pub struct OrderLine {
     /// order takes the first that is still free, and keeps it until it ends.
     #[n(8)]
     pub devices: Vec<Device>,
+    /// Where the order's handsets go. The first line that has one decides.
+    #[n(9, since = 5)]
+    pub delivery_address: Option<PostalAddress>,
 }
 
 /// A supplier's offer of a number.
@@ -160,6 +168,11 @@ pub struct Order {
     /// While set, the order has reserved no money and waits for a payment. It is cancelled at this time.
     #[n(10)]
     pub awaits_payment_until: Option<ClusterTime>,
+    #[n(11, since = 5)]
+    pub shipment: Option<Shipment>,
+    /// The ledger entries of the set-up fees, which a refund corrects.
+    #[n(12, since = 5)]
+    pub booked: Vec<BookedFee>,
 }
 
 /// A job's news about one item.

@@ -2,6 +2,7 @@
 //! the losing carriers can differ.
 
 mod edit;
+mod fees;
 pub(super) mod progress;
 
 use serde::{Deserialize, Serialize};
@@ -230,6 +231,9 @@ pub struct PortOrder {
     /// A cancellation waits for the supplier.
     #[n(13)]
     pub is_cancelling: bool,
+    /// The credit that is reserved for the porting fees, by payer.
+    #[n(79, since = 5)]
+    pub held: Vec<(TenantId, crate::billing::money::Money)>,
 }
 
 impl PortOrder {

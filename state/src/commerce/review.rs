@@ -16,10 +16,12 @@ impl State {
     /// The tenants for which an [`Action::Review`](super::Action::Review) would change something at `now`.
     pub fn due_reviews(&self, now: ClusterTime) -> Vec<TenantId> {
         let debtors = self.billing.receivables().keys().map(|(tenant, _)| *tenant);
+        let debtors = debtors.chain(self.billing.overdrawn_tenants(&self.common));
         let all: BTreeSet<TenantId> = self.commerce.customers.keys().copied().chain(debtors).collect();
         let is_due = |tenant: &TenantId| {
             self.commerce.is_probation_over(*tenant, now)
                 || self.commerce.unpaid_order(&self.common, *tenant, now).is_some()
+                || self.commerce.has_overdraft_changed(&self.common, &self.billing, *tenant)
                 || self.commerce.customer(*tenant).dunning
                     != self.commerce.dunning_at(&self.common, &self.billing, *tenant, now)
                 || self.commerce.due_payment(&self.common, &self.billing, *tenant, now).is_some()

@@ -6,8 +6,10 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use super::catalog::product::check_prices;
+use super::plan_change::monthly_cost;
 use super::{NewPayment, OrderLine, Probation};
 use crate::apply::ApplyStep;
+use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX, invalid};
 use crate::commerce::Commerce;
@@ -272,6 +274,15 @@ fn default_limits() -> Limits {
     }
 }
 
+/// A page's fixed plan comes without an order. Its free minutes are pro rata too, and need credit for its fee.
+fn start_fixed_plan(state: &mut State, tenant: TenantId, now: ClusterTime) {
+    let Some(fee) = state.free_plan(tenant).map(|plan| monthly_cost(&state.common, tenant, plan)) else {
+        return;
+    };
+    let is_covered = fee <= state.billing.available_credit(&state.common, &state.commerce, tenant);
+    state.billing.start_free_minutes(tenant, now, if is_covered { Money(0) } else { fee });
+}
+
 /// Creates a tenant on probation, with its first order and payment. Returns the payment's ID, or 0.
 pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Signup) -> Result<u64, Refusal> {
     let page = state.find::<SignupPage>(TenantId::PROVIDER, &signup.page);
@@ -305,6 +316,9 @@ pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Sign
         customer.probation =
             Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
     });
+    if state.apply_version >= PAID_SERVICE_SINCE {
+        start_fixed_plan(state, tenant, now);
+    }
     if !signup.lines.is_empty() {
         state.place_order(step, tenant, &signup.lines, signup.payment.is_some())?;
     }

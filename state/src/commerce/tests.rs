@@ -4,9 +4,12 @@ mod guards;
 mod inventory;
 mod invoices;
 mod orders;
+mod ownership;
 mod payments;
+mod plans;
 mod ports;
 mod random;
+mod shipments;
 
 use serde_json::{Value, json};
 use tandem_encoding::ApplyVersion;

@@ -102,6 +102,8 @@ pub enum Topic {
     /// A restriction or suspension for non-payment has ended.
     #[n(10)]
     ServiceRestored,
+    #[n(89, since = 5)]
+    OrderShipped(#[n(1)] u64),
 }
 
 impl Commerce {

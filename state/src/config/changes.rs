@@ -216,7 +216,8 @@ fn put_one<T: ResourceTable>(
     submitted
         .check_against_state(state, id)
         .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
-    let has_share = crate::shares::admit(state, step, id, submitted)?;
+    let has_room = crate::commerce::ownership::admit(state, step, &name, submitted)?;
+    let has_share = crate::shares::admit(state, step, id, submitted)? || has_room;
     let former = state.find::<T>(id, submitted.key());
     let kept = former.map(|former| {
         let mut kept = submitted.clone();

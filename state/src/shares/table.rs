@@ -90,6 +90,9 @@ shares! {
     IncompleteSms "incomplete_sms" 1_000 50 (Some(10_000)) 0 false "Inbound SMS that wait for further parts",
     Calls "calls" 10_000 30 (None) 0 false "Concurrent calls",
     Customers "customers" 10_000 10 (None) 0 false "A reseller's customers",
+    Issuers "issuers" 5 1 (Some(2_000)) 0 false "A reseller's own issuers",
+    Plans "plans" 50 5 (Some(2_000)) 0 false "A reseller's own plans",
+    RateDecks "rate_decks" 10 1 (Some(1_000)) 0 false "A reseller's own rate decks",
     TrashMb "trash_mb" 64 4 (Some(512)) 0 false "The trash, in MiB",
 }
 

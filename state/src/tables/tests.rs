@@ -133,6 +133,8 @@ fn fill_commerce(state: &mut State) {
         finished: Some(ZERO),
         failure: String::new(),
         awaits_payment_until: None,
+        shipment: None,
+        booked: Vec::new(),
     };
     let payment = Payment {
         id: 2,

@@ -59,6 +59,8 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.completed",
     "order.created",
     "order.failed",
+    "order.shipped",
+    "order.to_ship",
     "payment.cancelled",
     "payment.created",
     "payment.failed",

@@ -86,6 +86,8 @@ fn relatives(kind: &EventKind) -> Vec<EventKind> {
                 CommerceEvent::Payment { id, amount, state: PaymentState::Failed },
                 CommerceEvent::Payment { id, amount, state: PaymentState::Cancelled },
                 CommerceEvent::PaymentReversed { id, amount },
+                CommerceEvent::Shipment { id, is_shipped: false },
+                CommerceEvent::Shipment { id, is_shipped: true },
                 CommerceEvent::Frozen(true),
                 CommerceEvent::Frozen(false),
                 CommerceEvent::InvoicePaid { number: "00000017".into() },

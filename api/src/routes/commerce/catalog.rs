@@ -1,25 +1,29 @@
 //! A tenant's catalogue, and the things that it pays for monthly.
 
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{FeeKind, Meter, MeterKey};
-use tandem_state::commerce::Standing;
-use tandem_state::config::{Addon, Extension, Number, Plan, Pricing, Product, Resource, Tenant, UserRole};
+use tandem_state::billing::{ChargeKind, FeeKind, Meter, MeterKey, Treatment};
+use tandem_state::commerce::{PlanChange, Standing, TenantAction};
+use tandem_state::config::{Addon, Extension, Number, Plan, Product, Resource, Tenant, UserRole};
 use tandem_state::{State, TenantId};
 
+use crate::change::WriteRequest;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::routes::commerce::act;
 use crate::session::Session;
 use crate::views::commerce::catalog::{
-    CatalogPlanView, CatalogProductView, CatalogView, SubscriptionKind, SubscriptionView, SubscriptionsView,
-    price_text,
+    CatalogPlanView, CatalogProductView, CatalogView, NextPlanView, SubscriptionKind, SubscriptionView,
+    SubscriptionsView, price_text,
 };
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(catalog), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(subscriptions), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(cancel_next_plan), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 /// Get a tenant's catalogue
@@ -39,6 +43,7 @@ async fn catalog(session: Session, Path(tenant): Path<String>) -> Result<JsonRes
         can_order: has_account && state.commerce.standing(&state.common, id) == Standing::Active,
         extensions: u32::try_from(state.all_of::<Extension>(id).count()).unwrap_or(u32::MAX),
         plans: public_plans(state, id, tenant),
+        next_plan: NextPlanView::of(state, id),
         products: state
             .products_on_sale(&tenant.currency)
             .map(|one| product_view(&session, id, one))
@@ -48,17 +53,25 @@ async fn catalog(session: Session, Path(tenant): Path<String>) -> Result<JsonRes
 
 fn is_tax_added(tenant: &Tenant) -> bool {
     let invoices = tenant.account.as_ref().and_then(|terms| terms.invoices.as_ref());
-    invoices.is_some_and(|one| {
-        one.pricing == Some(Pricing::Net) && !one.reverse_charge && !one.tax_percent.is_zero()
-    })
+    let treatment = Treatment::of(invoices);
+    let kinds = [
+        ChargeKind::Plan,
+        ChargeKind::Extensions,
+        ChargeKind::Number,
+        ChargeKind::Addon,
+        ChargeKind::OneTime,
+        ChargeKind::Hardware,
+    ];
+    kinds.into_iter().any(|kind| !treatment.added_tax(kind, Money(100_000_000)).is_zero())
 }
 
 fn public_plans(state: &State, id: TenantId, tenant: &Tenant) -> Vec<CatalogPlanView> {
-    let all = state.all_of::<Plan>(TenantId::PROVIDER);
+    let all = state.all_of::<Plan>(TenantId::PROVIDER).filter(|plan| plan.is_sold_by(&tenant.reseller));
     let mut plans: Vec<&Plan> = all.filter(|plan| plan.public && plan.currency == tenant.currency).collect();
     plans.sort_by_key(|plan| state.plan_price(id, plan));
     let view = |plan: &Plan| CatalogPlanView {
         subscribed: tenant.account.as_ref().is_some_and(|terms| terms.plans.contains(&plan.name)),
+        starts_next_month: PlanChange::of(&state.common, &state.billing, id, plan) == PlanChange::NextMonth,
         ..CatalogPlanView::of(state, state.reseller(id), plan)
     };
     plans.into_iter().map(view).collect()
@@ -82,15 +95,36 @@ async fn subscriptions(
     session: Session,
     Path(tenant): Path<String>,
 ) -> Result<JsonResponse<SubscriptionsView>, Problem> {
-    let ((id, tenant), state) = (session.tenant(&tenant)?, &*session.view);
+    Ok(session.respond(subscriptions_of(&session, &tenant)?))
+}
+
+/// Cancel a change of plan
+///
+/// Withdraws the downgrade that would start with the next month, so the tenant keeps its plan. Fails with 409 if there
+/// is none.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/subscriptions/keep-plan", tag = "orders",
+    params(("tenant" = String, Path)), responses((status = 200, body = SubscriptionsView)))]
+async fn cancel_next_plan(
+    api: Shared,
+    Path(tenant): Path<String>,
+    WriteRequest { mut session, key }: WriteRequest,
+) -> Result<JsonResponse<SubscriptionsView>, Problem> {
+    let (id, _) = session.tenant(&tenant)?;
+    act(&api, &mut session, key, id, Ok(TenantAction::CancelNextPlan)).await?;
+    Ok(session.respond(subscriptions_of(&session, &tenant)?))
+}
+
+fn subscriptions_of(session: &Session, tenant: &str) -> Result<SubscriptionsView, Problem> {
+    let ((id, tenant), state) = (session.tenant(tenant)?, &*session.view);
     let names = tenant.account.iter().flat_map(|terms| &terms.plans);
     let plans = names.filter_map(|name| state.find::<Plan>(TenantId::PROVIDER, name));
     let plans = plans.map(|plan| plan_subscription(state, id, plan));
     let meters = state.billing.meters_of(id).filter(|(_, meter)| meter.quantity > 0);
-    let meters = meters.map(|(key, meter)| metered_subscription(&session, key, meter, &tenant.currency));
+    let meters = meters.map(|(key, meter)| metered_subscription(session, key, meter, &tenant.currency));
     let (items, fees): (Vec<SubscriptionView>, Vec<Money>) = plans.chain(meters).unzip();
     let (currency, monthly) = (tenant.currency.clone(), price_text(fees.into_iter().sum(), &tenant.currency));
-    Ok(session.respond(SubscriptionsView { currency, tax_is_added: is_tax_added(tenant), monthly, items }))
+    let next_plan = NextPlanView::of(state, id);
+    Ok(SubscriptionsView { currency, tax_is_added: is_tax_added(tenant), monthly, items, next_plan })
 }
 
 fn plan_subscription(state: &State, tenant: TenantId, plan: &Plan) -> (SubscriptionView, Money) {

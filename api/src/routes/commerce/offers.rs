@@ -39,7 +39,7 @@ pub(crate) struct OfferedDeckView {
 /// List what you may assign to customers
 ///
 /// An operator gets all rate decks, plans and products. A reseller gets those in its own currency, without the decks of
-/// trunks.
+/// trunks and without what other resellers own.
 #[utoipa::path(get, path = "/v1/offers", tag = "money", params(ReadConsistency),
     responses((status = 200, body = OffersView)))]
 pub(crate) async fn list(session: Session) -> JsonResponse<OffersView> {

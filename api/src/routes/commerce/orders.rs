@@ -1,10 +1,11 @@
 //! Orders of numbers, handsets, add-ons and plans.
 
 pub(crate) mod lines;
+mod shipments;
 
 use serde::Deserialize;
 use tandem_state::commerce::{ItemKind, Order, OrderState, TenantAction};
-use tandem_state::config::{Callflow, Conference, Extension, NumberTarget, Queue};
+use tandem_state::config::{Callflow, Conference, Extension, NumberTarget, PostalAddress, Queue};
 use tandem_state::{State, TenantId};
 use utoipa::IntoParams;
 
@@ -28,6 +29,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(place), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
     table.route(handler!(cancel), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    shipments::add_to(table);
 }
 
 fn view_of(session: &Session, tenant: TenantId, order: &Order) -> OrderView {
@@ -81,7 +83,8 @@ async fn show(
 ///
 /// An order from the provider's own stock is `completed` at once. With a supplier's number, it is `pending` until the
 /// supplier delivers. The set-up fees are charged on completion, and the monthly fees with each month's invoice. An
-/// order that fails costs nothing.
+/// order that fails costs nothing. The account needs credit for the set-up fees and a whole month. A plan that costs
+/// less than the present one needs none, and starts with the next month.
 ///
 /// Fails with 409 if a number is taken or a handset is out of stock, with 402 if the credit is too low or the tenant is
 /// restricted, and with 503 if a supplier does not answer. Send an `Idempotency-Key` header, so that a repeated request
@@ -100,6 +103,13 @@ async fn place(
         Ok(()) => lines::order_lines(&api, &Buyer::of(&session.view, tenant, config), &body.items).await,
         Err(problem) => Err(problem),
     };
+    let lines = lines.map(|mut lines| {
+        if let Some(first) = lines.first_mut() {
+            first.delivery_address =
+                body.delivery_address.clone().filter(|given| *given != PostalAddress::default());
+        }
+        lines
+    });
     let id = act(&api, &mut session, key, tenant, lines.map(TenantAction::PlaceOrder)).await;
     let id = id.map_err(|problem| lines::locate(problem, &body.items))?;
     let order = find(&session, tenant, id.ok_or_else(Problem::internal)?)?;
@@ -151,7 +161,8 @@ struct CancelOptions {
 
 /// Cancel an order
 ///
-/// Cancels a pending order, which then costs nothing. A completed order gets 409, unless staff `undo` it.
+/// Cancels a pending order, which then costs nothing, or the order of a plan that has not started yet. Any other
+/// completed order gets 409, unless staff `undo` it.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/orders/{id}/cancel", tag = "orders",
     params(("tenant" = String, Path), ("id" = String, Path), CancelOptions),
     responses((status = 200, body = OrderView)))]

@@ -59,7 +59,7 @@ pub(super) fn expected_version<T: ResourceTable>(
     if !conditions.is_conditional() || is_repeated(session, idempotency_key) {
         return Ok(None);
     }
-    let stored = owner(session, tenant).ok().and_then(|(id, _)| session.view.find::<T>(id, key));
+    let stored = owner::<T>(session, tenant).ok().and_then(|(id, _)| session.view.find::<T>(id, key));
     let current = stored.map(|one| conditions.etag(tenant, one));
     conditions.check(&format!("{} {key}", T::NOUN), current.as_deref())?;
     // The console must be able to save during an upgrade, so the check above has to do until then. A patch is refused.

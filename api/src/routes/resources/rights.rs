@@ -6,7 +6,7 @@ use tandem_state::config::*;
 use crate::route_table::BodyLimit;
 
 /// A resource type that the generic routes serve. The roles apply to a tenant's resources. Those of the provider are
-/// always for operators only.
+/// for operators only, except that a reseller manages its own issuers, plans and rate decks.
 pub(crate) trait Served: ResourceTable {
     const READ: UserRole;
     const WRITE: UserRole;
@@ -52,16 +52,16 @@ served! {
     Handset: read Operator, write Operator, body JSON;
     HepCollector: read Operator, write Operator, body JSON;
     InnerNetwork: read Operator, write Operator, body JSON;
-    Issuer: read Operator, write Operator, body JSON;
+    Issuer: read Reseller, write Reseller, body JSON;
     MailRelay: read Operator, write Operator, body JSON;
     NumberRange: read Operator, write Operator, body JSON;
     NumberSupplier: read Operator, write Operator, body JSON;
     ObjectStore: read Operator, write Operator, body JSON;
     PaymentGateway: read Operator, write Operator, body JSON;
-    Plan: read Operator, write Operator, body JSON;
+    Plan: read Reseller, write Reseller, body JSON;
     Product: read Operator, write Operator, body JSON;
     PushService: read Operator, write Operator, body JSON;
-    RateDeck: read Operator, write Operator, body Bulk;
+    RateDeck: read Reseller, write Reseller, body Bulk;
     RedirectService: read Operator, write Operator, body JSON;
     Retention: read Operator, write Operator, body JSON;
     SignupPage: read Operator, write Operator, body JSON;

@@ -6,6 +6,7 @@
 use axum::routing::{MethodFilter, MethodRouter, on};
 use futures_util::future::BoxFuture;
 use serde_json::Value;
+use tandem_state::commerce::ownership::is_ownable;
 use tandem_state::config::*;
 use utoipa::__dev::{SchemaReferences, Tags};
 
@@ -121,7 +122,8 @@ fn add<T: Served, P: utoipa::Path + SchemaReferences + Tags<'static>>(
             (Handler::of::<P>(|method| operations.for_tenants(verb, method)), Access::Role(role))
         }
         Owner::Provider => {
-            (Handler::of::<P>(|method| operations.for_provider(verb, method)), Access::OPERATOR)
+            let access = if is_ownable(T::KIND) { Access::RESELLER } else { Access::OPERATOR };
+            (Handler::of::<P>(|method| operations.for_provider(verb, method)), access)
         }
     };
     // A list's name has dashes in its path: `/v1/rate-decks`.

@@ -28,6 +28,9 @@ pub struct CatalogView {
     pub extensions: u32,
     /// Plans. The public plans, cheapest first.
     pub plans: Vec<CatalogPlanView>,
+    /// Next plan. The downgrade that starts with the next month, if the tenant has ordered one.
+    #[serde(default)]
+    pub next_plan: Option<NextPlanView>,
     /// Products. The numbers, hardware and add-ons that are on sale.
     pub products: Vec<CatalogProductView>,
 }
@@ -55,6 +58,40 @@ pub struct CatalogPlanView {
     pub features: Vec<String>,
     /// Subscribed. The tenant has this plan.
     pub subscribed: bool,
+    /// Starts next month. The plan costs less than the tenant's, so an order for it takes effect at the month's end.
+    #[serde(default)]
+    pub starts_next_month: bool,
+}
+
+/// A downgrade that starts with the next month.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct NextPlanView {
+    /// Name. The name of the plan. Example: `"basic"`.
+    pub name: String,
+    /// Title. The name for customers. Example: `"Basic"`.
+    pub title: String,
+    /// Monthly fee. The price of a whole month. Example: `"5.00"`.
+    pub monthly: String,
+    /// Starts. The end of the running month. Null until the account's first month is opened.
+    #[schema(format = DateTime)]
+    pub starts: Option<String>,
+    /// Order ID. The order of the plan. Example: `"1795353382000"`.
+    pub order: String,
+}
+
+impl NextPlanView {
+    pub(crate) fn of(state: &State, tenant: TenantId) -> Option<NextPlanView> {
+        let next = state.commerce.next_plan(&state.common, tenant)?;
+        let plan = state.find::<Plan>(TenantId::PROVIDER, &next.plan)?;
+        let ends = state.billing.accounts().get(&tenant).map(|account| account.month.ends);
+        Some(NextPlanView {
+            name: plan.name.clone(),
+            title: plan.label().to_owned(),
+            monthly: price_text(state.plan_price(tenant, plan).0, &plan.currency),
+            starts: ends.filter(|ends| ends.0 > 0).map(crate::time::rfc3339),
+            order: next.order.to_string(),
+        })
+    }
 }
 
 impl CatalogPlanView {
@@ -72,6 +109,7 @@ impl CatalogPlanView {
             free_classes: plan.free_classes.iter().copied().map(variant_name).collect(),
             features: plan.features.clone(),
             subscribed: false,
+            starts_next_month: false,
         }
     }
 }
@@ -199,4 +237,7 @@ pub struct SubscriptionsView {
     pub monthly: String,
     /// Subscriptions. The plans, further extensions, numbers and add-ons.
     pub items: Vec<SubscriptionView>,
+    /// Next plan. The downgrade that starts with the next month, if the tenant has ordered one.
+    #[serde(default)]
+    pub next_plan: Option<NextPlanView>,
 }

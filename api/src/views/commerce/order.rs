@@ -8,7 +8,7 @@ use tandem_state::config::{NumberTarget, PostalAddress};
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
-use super::catalog::price_text;
+use super::catalog::{NextPlanView, price_text};
 use crate::time::rfc3339;
 use crate::views::{non_empty, principal};
 
@@ -19,6 +19,70 @@ pub struct OrderBody {
     /// Items. The numbers, handsets, add-ons and plan to order.
     /// Example: `[{"product": "uk-did", "number": "+442079460100", "to": {"extension": "101"}}]`.
     pub items: Vec<OrderItemBody>,
+    /// Delivery address. Where the handsets go. If omitted, it is the postal address of the tenant's invoices; without
+    /// one, add it to the order later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub delivery_address: Option<PostalAddress>,
+}
+
+/// How the customer can follow a parcel. Leave all out for handsets that are handed over in person.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub struct TrackingBody {
+    /// Courier. The parcel service. Example: `"DHL"`.
+    pub courier: String,
+    /// Tracking number. The courier's number of the parcel. Example: `"00340434161094015902"`.
+    pub tracking_number: String,
+    /// Tracking URL. The courier's page for the parcel. Example: `"https://courier.example/00340434161094015902"`.
+    pub tracking_url: String,
+}
+
+/// The state of a shipment: `waiting` for its order to complete, `to_ship`, `shipped`, or `cancelled` with its order.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ShipmentState {
+    Waiting,
+    ToShip,
+    Shipped,
+    Cancelled,
+}
+
+/// The parcel with an order's handsets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ShipmentView {
+    /// State. Staff send the parcels that are `to_ship`.
+    pub state: ShipmentState,
+    /// Delivery address. Null if the customer has given none.
+    pub address: Option<PostalAddress>,
+    /// Shipped. When staff sent the parcel.
+    #[schema(format = DateTime)]
+    pub shipped: Option<String>,
+    /// Courier. The parcel service. Example: `"DHL"`.
+    pub courier: Option<String>,
+    /// Tracking number. The courier's number of the parcel. Example: `"00340434161094015902"`.
+    pub tracking_number: Option<String>,
+    /// Tracking URL. The courier's page for the parcel. Example: `"https://courier.example/00340434161094015902"`.
+    pub tracking_url: Option<String>,
+}
+
+impl ShipmentView {
+    fn of(order: &Order) -> Option<ShipmentView> {
+        let shipment = order.shipment.as_ref()?;
+        let state = match order.state {
+            _ if shipment.shipped.is_some() => ShipmentState::Shipped,
+            OrderState::Pending => ShipmentState::Waiting,
+            OrderState::Completed => ShipmentState::ToShip,
+            OrderState::Failed | OrderState::Cancelled => ShipmentState::Cancelled,
+        };
+        Some(ShipmentView {
+            state,
+            address: shipment.address.clone(),
+            shipped: shipment.shipped.map(rfc3339),
+            courier: non_empty(&shipment.tracking.courier),
+            tracking_number: non_empty(&shipment.tracking.number),
+            tracking_url: non_empty(&shipment.tracking.url),
+        })
+    }
 }
 
 /// One item of a new order: a number, a handset, an add-on or a plan.
@@ -35,7 +99,8 @@ pub struct OrderItemBody {
     /// Destination. Required for a number: the extension, call flow, queue or conference room that gets its calls.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub to: Option<NumberTarget>,
-    /// Plan. A public plan, in place of a product. It replaces the tenant's other public plan. Example: `"office"`.
+    /// Plan. A public plan, in place of a product. It replaces the tenant's other public plan: at once, or if it costs
+    /// less with the next month. Example: `"office"`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub plan: String,
     /// Extension. For a handset: the extension that it registers as. If omitted, assign the device later.
@@ -83,6 +148,12 @@ pub struct OrderView {
     /// Payment deadline. The first order of a new customer waits for its payment until this time.
     #[schema(format = DateTime)]
     pub awaits_payment_until: Option<String>,
+    /// Shipment. The parcel, if the order has handsets.
+    #[serde(default)]
+    pub shipment: Option<ShipmentView>,
+    /// Next plan. Set while the order's plan waits for the next month.
+    #[serde(default)]
+    pub next_plan: Option<NextPlanView>,
 }
 
 /// One item of an order.
@@ -138,6 +209,8 @@ impl OrderView {
                 .awaits_payment_until
                 .filter(|_| order.finished.is_none())
                 .map(rfc3339),
+            shipment: ShipmentView::of(order),
+            next_plan: NextPlanView::of(state, tenant).filter(|next| next.order == order.id.to_string()),
         }
     }
 }

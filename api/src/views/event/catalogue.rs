@@ -312,6 +312,8 @@ const COMMERCE: &[Event] = &[
     ("order.completed", "An order was delivered, and its set-up fees were booked.", &["order"]),
     ("order.failed", "An order could not be delivered. It costs nothing.", &["order"]),
     ("order.cancelled", "An order was cancelled, or taken back.", &["order"]),
+    ("order.to_ship", "An order with handsets is completed, and staff must send them.", &["order"]),
+    ("order.shipped", "Staff sent an order's handsets, or corrected the tracking number.", &["order"]),
     ("port.changed", "Some numbers of a port order have a new state or FOC date.", &["port_order", "state"]),
     ("number.released", "A number of the inventory left its tenant, and is ageing.", &["number"]),
     ("payment.created", "A card payment was started.", &["payment", "amount"]),

@@ -76,7 +76,10 @@ impl Resource for ResalePrice {
             ResaleItem::Product => {
                 state.find::<Product>(TenantId::PROVIDER, &self.name).map(|one| &one.currency)
             }
-            ResaleItem::Plan => state.find::<Plan>(TenantId::PROVIDER, &self.name).map(|one| &one.currency),
+            ResaleItem::Plan => {
+                let plan = state.find::<Plan>(TenantId::PROVIDER, &self.name);
+                plan.filter(|one| one.is_sold_by(&state.tenant_name(tenant))).map(|one| &one.currency)
+            }
         };
         if currency.is_some_and(|currency| state.pays_in(tenant, currency)) {
             return Ok(());

@@ -7,9 +7,10 @@ use tandem_callflow::reason;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
+use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::bounds::{ACTION_MAX, invalid, truncate};
-use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
-use crate::config::{Addon, Common, ConfigChange, Number, Plan};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work, plan_change};
+use crate::config::{Addon, Common, ConfigChange, Number};
 use crate::numbers::inventory::NumberState;
 use crate::outbox::Outbox;
 use crate::outcome::{Refusal, stored};
@@ -19,7 +20,7 @@ use crate::tables::State;
 const SKIPS_CREDITED_SINCE: u16 = 4;
 
 impl Commerce {
-    fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
+    pub(super) fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
         self.order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("order {id}")))
     }
 
@@ -38,6 +39,9 @@ impl Commerce {
         (order.state, order.finished, order.awaits_payment_until) = (state, Some(step.now), None);
         order.items.iter_mut().for_each(|item| item.line.devices.clear());
         step.commerce_event(tenant, CommerceEvent::Order { id: order.id, state });
+        if order.is_to_ship() {
+            step.commerce_event(tenant, CommerceEvent::Shipment { id: order.id, is_shipped: false });
+        }
         match state {
             OrderState::Completed => {
                 self.queue_mail(common, outbox, step, tenant, Topic::OrderCompleted(order.id))
@@ -95,7 +99,7 @@ fn give_back(state: &mut State, tenant: TenantId, order: u64, item: &OrderItem) 
 
 /// Completes a pending order whose items are all delivered, or has its numbers bought.
 pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, id: u64) {
-    let Some(order) = state.commerce.order(tenant, id).filter(|one| one.holds_credit()).cloned() else {
+    let Some(mut order) = state.commerce.order(tenant, id).filter(|one| one.holds_credit()).cloned() else {
         return;
     };
     if order.awaits_supplier() {
@@ -103,7 +107,13 @@ pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant:
     }
     match state.atomically(step, |state, step| deliver_items(state, step, tenant, &order)) {
         Ok(()) => {
-            book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| fee.negated());
+            if state.apply_version >= PAID_SERVICE_SINCE {
+                order.booked = setup_fees::charge(&state.common, &mut state.billing, step, tenant, &order);
+            } else {
+                book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| {
+                    fee.negated()
+                });
+            }
             state.commerce.close_order(
                 &state.common,
                 &mut state.outbox,
@@ -120,8 +130,12 @@ pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant:
     }
 }
 
-/// Starts the orders that waited for a payment, as far as the credit allows.
+/// Starts the orders and free minutes that waited for a payment, as far as the credit allows.
 pub(crate) fn resume_orders(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    let credit = || state.billing.available_credit(&state.common, &state.commerce, tenant);
+    if state.billing.awaited_credit(tenant).is_some_and(|awaited| awaited <= credit()) {
+        state.billing.release_free_minutes(tenant);
+    }
     let waiting: Vec<Order> =
         state.commerce.orders_of(tenant).filter(|one| one.awaits_payment_until.is_some()).cloned().collect();
     for order in waiting {
@@ -153,15 +167,10 @@ pub(super) fn deliver_items(
     for OrderItem { line, kind, .. } in &order.items {
         let name = config.name.as_str();
         changes.push(match kind {
-            ItemKind::Plan => {
-                let mut config = config.clone();
-                let is_kept =
-                    |plan: &String| state.find::<Plan>(TenantId::PROVIDER, plan).is_some_and(|p| !p.public);
-                let terms = config.account.get_or_insert_default();
-                terms.plans.retain(is_kept);
-                terms.plans.push(line.plan.clone());
-                ConfigChange::tenant(config)
-            }
+            ItemKind::Plan => match plan_change::deliver(state, tenant, &line.plan, order.id)? {
+                Some(change) => change,
+                None => continue,
+            },
             ItemKind::Number => {
                 state
                     .numbers
@@ -184,7 +193,7 @@ pub(super) fn deliver_items(
     state.change_all(step, changes.iter()).map(drop)
 }
 
-/// Books one ledger entry for each item and payer. `signed` turns a payer's fee into the entry's amount.
+/// Books one ledger entry for each item and payer, before version 5. `signed` turns a payer's fee into the entry's amount.
 fn book_setup_fees(
     common: &Common,
     billing: &mut Billing,
@@ -194,11 +203,9 @@ fn book_setup_fees(
     signed: impl Fn(TenantId, Money) -> Money,
 ) {
     for item in &order.items {
-        let subject = [&item.title, &item.line.number, &item.mac].map(String::as_str);
-        let subject = subject.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
         let resold = order.reseller.map(|by| (by, signed(by, item.reseller_setup)));
         let fees = (signed(tenant, item.setup), resold);
-        billing.book_one_time_fee(common, step, tenant, fees, &format!("{subject}, order {}", order.id));
+        billing.book_one_time_fee(common, step, tenant, fees, &setup_fees::entry_reason(order, item));
     }
 }
 
@@ -214,6 +221,9 @@ pub(crate) fn cancel_order(
     match order.state {
         OrderState::Pending => abandon_order(state, step, tenant, order, None),
         OrderState::Completed if undo => undo_order(state, step, tenant, order)?,
+        OrderState::Completed if order.items.len() == 1 && has_next_plan(state, tenant, id) => {
+            undo_order(state, step, tenant, order)?;
+        }
         OrderState::Completed => {
             let why = reason!(
                 WrongState,
@@ -226,7 +236,28 @@ pub(crate) fn cancel_order(
     Ok(())
 }
 
-/// Takes back a completed order. A payer whose invoice for it was credited in full already has its refund.
+/// Whether this order has a downgrade that has not started yet.
+fn has_next_plan(state: &State, tenant: TenantId, order: u64) -> bool {
+    state.commerce.next_plan(&state.common, tenant).is_some_and(|next| next.order == order)
+}
+
+/// Before version 5, only a credit note for the whole invoice counts. Returns the payers that get a refund.
+fn refund_unless_credited(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: &Order,
+) -> Vec<TenantId> {
+    let charged = order.finished.filter(|_| state.apply_version >= SKIPS_CREDITED_SINCE);
+    let is_owed = |payer: &TenantId| charged.is_none_or(|at| !state.is_credited_in_full(*payer, at));
+    let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
+    book_setup_fees(&state.common, &mut state.billing, step, tenant, order, |payer, fee| {
+        if owed.contains(&payer) { fee } else { Money(0) }
+    });
+    owed
+}
+
+/// Takes back a completed order, and refunds what credit notes have not returned already.
 fn undo_order(
     state: &mut State,
     step: &mut ApplyStep<'_>,
@@ -234,12 +265,15 @@ fn undo_order(
     order: Order,
 ) -> Result<(), Refusal> {
     take_back_items(state, step, tenant, &order)?;
-    let charged = order.finished.filter(|_| state.apply_version >= SKIPS_CREDITED_SINCE);
-    let is_owed = |payer: &TenantId| charged.is_none_or(|at| !state.is_credited_in_full(*payer, at));
-    let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
-    book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |payer, fee| {
-        if owed.contains(&payer) { fee } else { Money(0) }
-    });
+    if has_next_plan(state, tenant, order.id) {
+        state.commerce.forget_next_plan(tenant);
+    }
+    let owed: Vec<TenantId> = if state.apply_version >= PAID_SERVICE_SINCE {
+        setup_fees::refund(&state.common, &mut state.billing, step, tenant, &order);
+        std::iter::once(tenant).chain(order.reseller).collect()
+    } else {
+        refund_unless_credited(state, step, tenant, &order)
+    };
     state.commerce.close_order(&state.common, &mut state.outbox, step, tenant, order, OrderState::Cancelled);
     for payer in owed {
         state.use_refund(step, payer);

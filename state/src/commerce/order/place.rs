@@ -5,9 +5,11 @@ use std::sync::Arc;
 use tandem_callflow::reason;
 
 use super::fulfil::{advance_order, deliver_items};
+use super::funds::Funds;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
+use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::bounds::{ACTION_MAX, ORDER_ITEMS_MAX, PENDING_MAX, excerpt, invalid};
 use crate::commerce::{Commerce, CommerceEvent, Standing, field_refusal, make_room};
 use crate::config::{Addon, Common, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
@@ -51,6 +53,8 @@ impl State {
             finished: None,
             failure: String::new(),
             awaits_payment_until: awaits_payment.then(|| step.now.plus_ms(PAYMENT_WAIT_MS)),
+            shipment: None,
+            booked: Vec::new(),
         };
         for line in lines {
             let item = self.commerce.reserve_item(
@@ -63,6 +67,8 @@ impl State {
             )?;
             order.items.push(item);
         }
+        let address = lines.iter().find_map(|line| line.delivery_address.as_ref());
+        order.shipment = Shipment::of(&self.common, tenant, &order, address)?;
         self.commerce.check_number_allowance(&self.common, tenant, &order)?;
         if !awaits_payment {
             self.commerce.reserve_money(&self.common, &self.billing, tenant, &order)?;
@@ -73,6 +79,7 @@ impl State {
         let outbox = &self.outbox;
         make_room(&mut self.commerce.orders, tenant, |old| {
             old.state != OrderState::Pending
+                && !old.is_to_ship()
                 && !outbox.has_work(&crate::commerce::Work::Order(tenant, old.id))
         });
         step.commerce_event(tenant, CommerceEvent::Order { id, state: order.state });
@@ -116,7 +123,7 @@ impl Commerce {
             sent: None,
         };
         if !line.plan.is_empty() {
-            let plan = ordered_plan(common, order, line)?;
+            let plan = ordered_plan(common, tenant, order, line)?;
             return Ok(OrderItem {
                 title: plan.label().into(),
                 monthly: common.plan_price(tenant, plan).0,
@@ -174,7 +181,7 @@ impl Commerce {
             (held.supplier, held.monthly_cost, held.currency) = (supplier, monthly_cost, currency);
             item.delivery = Delivery::Queued;
         }
-        item.line = OrderLine { offer, devices: Vec::new(), ..line.clone() };
+        item.line = OrderLine { offer, devices: Vec::new(), delivery_address: None, ..line.clone() };
         Ok(ItemKind::Number)
     }
 
@@ -214,7 +221,7 @@ impl Commerce {
         Ok(())
     }
 
-    /// Reserves the set-up fees. A product that has only a monthly fee needs some credit.
+    /// Reserves the set-up fees. Before version 5, any credit is enough for a monthly fee, and a plan needs none.
     pub(super) fn reserve_money(
         &mut self,
         common: &Common,
@@ -222,10 +229,14 @@ impl Commerce {
         tenant: TenantId,
         order: &Order,
     ) -> Result<(), Refusal> {
-        let is_recurring =
-            order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
-        for (payer, fees) in order.fees(tenant).filter(|(_, fees)| is_recurring || *fees > Money(0)) {
-            self.check_funds(common, billing, tenant, payer, fees.max(Money(1)))?;
+        if common.apply_version >= PAID_SERVICE_SINCE {
+            Funds { common, billing, commerce: self, tenant }.check(order)?;
+        } else {
+            let is_recurring =
+                order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
+            for (payer, fees) in order.fees(tenant).filter(|(_, fees)| is_recurring || *fees > Money(0)) {
+                self.check_funds(common, billing, tenant, payer, fees.max(Money(1)))?;
+            }
         }
         order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees));
         Ok(())
@@ -259,7 +270,7 @@ impl Commerce {
         Err(Refusal::PaymentRequired(why))
     }
 
-    pub(super) fn add_hold(&mut self, payer: TenantId, amount: Money) {
+    pub(crate) fn add_hold(&mut self, payer: TenantId, amount: Money) {
         let sum = self.holds.remove(&payer).unwrap_or_default().plus(amount);
         if !sum.is_zero() {
             self.holds.insert(payer, sum);
@@ -267,7 +278,12 @@ impl Commerce {
     }
 }
 
-fn ordered_plan<'a>(common: &'a Common, order: &Order, line: &OrderLine) -> Result<&'a Plan, Refusal> {
+fn ordered_plan<'a>(
+    common: &'a Common,
+    tenant: TenantId,
+    order: &Order,
+    line: &OrderLine,
+) -> Result<&'a Plan, Refusal> {
     if !line.product.is_empty()
         || !line.number.is_empty()
         || order.items.iter().any(|i| i.kind == ItemKind::Plan)
@@ -278,7 +294,9 @@ fn ordered_plan<'a>(common: &'a Common, order: &Order, line: &OrderLine) -> Resu
         ));
     }
     let plan = common.find::<Plan>(TenantId::PROVIDER, &line.plan);
-    let plan = plan.filter(|plan| plan.public && plan.currency == order.currency);
+    let reseller = &common.known_tenant(tenant)?.reseller;
+    let plan =
+        plan.filter(|plan| plan.public && plan.currency == order.currency && plan.is_sold_by(reseller));
     plan.ok_or_else(|| invalid("plan", reason!(Unavailable, "{} is not on sale", excerpt(&line.plan))))
 }
 

@@ -34,6 +34,9 @@ impl State {
             };
         }
         if port.direction == PortDirection::In {
+            // The check covers the numbers that are submitted, so their earlier reservation must not count.
+            let is_accepted = |state: PortState| state.is_in_progress() && state > PortState::ActionRequired;
+            self.commerce.hold_port_fees(&self.common, tenant, &mut port, is_accepted);
             self.commerce.check_port_in(&self.common, &self.billing, tenant, &port)?;
         }
         let due: Vec<&PortNumber> =
@@ -116,7 +119,16 @@ impl Commerce {
         let resold =
             common.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
         let mut fees = std::iter::once((tenant, own)).chain(resold).filter(|(_, fees)| *fees > Money(0));
-        fees.try_for_each(|(payer, fees)| self.check_funds(common, billing, tenant, payer, fees))
+        fees.try_for_each(|(payer, fees)| {
+            let taxed = billing.with_added_tax(payer, crate::billing::ChargeKind::OneTime, fees);
+            self.check_funds(
+                common,
+                billing,
+                tenant,
+                payer,
+                if common.apply_version >= super::fees::SINCE { taxed } else { fees },
+            )
+        })
     }
 
     /// Queues the job for a supplier with an API, or else the e-mail. Returns whether the supplier has an API.
@@ -209,6 +221,7 @@ fn apply_port_updates(
         (port.is_cancelling, port.holder.pin) = Default::default();
         state.outbox.remove_work(Work::Port(tenant, port.id));
     }
+    state.commerce.hold_port_fees(&state.common, tenant, &mut port, PortState::is_in_progress);
     state.commerce.store_port(&state.common, tenant, port);
     Ok(())
 }

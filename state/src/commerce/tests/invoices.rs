@@ -237,6 +237,18 @@ fn undoing_an_order_refunds_nothing_if_its_invoice_is_credited_in_full() {
 }
 
 #[test]
+fn undoing_an_order_refunds_the_share_of_its_fee_that_is_not_credited() {
+    let (mut shop, order, invoice) = in_debt_for_an_order();
+    let (amount, files) = (money("6"), shop.files());
+    shop.act(ACME, TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files })
+        .unwrap();
+    shop.state.apply_version = 5;
+    undo(&mut shop, order);
+    // The note has returned 6 of 15, so 9 fifteenths of the fee of 2.00 are left.
+    assert_eq!(shop.ledger.last().unwrap().entry.amount, money("1.20"));
+}
+
+#[test]
 fn only_a_card_that_will_be_charged_collects_invoices() {
     let (mut shop, _) = in_debt();
     assert!(shop.state.commerce.collecting_card(&shop.state.common, ACME).is_none());

@@ -5,7 +5,7 @@ fn state_of(shop: &Shop, id: u64) -> OrderState {
     shop.state.commerce.order(ACME, id).unwrap().state
 }
 
-fn handset() -> OrderLine {
+pub(super) fn handset() -> OrderLine {
     let device = json!({"mac": "001565000001", "vendor": "yealink", "model": "t54w", "extension": "101"});
     let mut device: Device = serde_json::from_value(device).unwrap();
     device.complete(None, "acme.example", &FakeEnv).unwrap();

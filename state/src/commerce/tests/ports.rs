@@ -67,3 +67,23 @@ fn a_ported_out_number_is_neither_billed_nor_sold_again() {
     );
     assert!(shop.order(PARTNER, &[number(OWN)]).is_err() && shop.state.find_did(OWN).is_none());
 }
+
+#[test]
+fn porting_fees_are_reserved_from_the_submission_until_each_number_has_moved_or_stays() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let credit =
+        |shop: &Shop| shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME);
+    let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST, SECOND])).unwrap();
+    assert_eq!(credit(&shop), money("4"));
+    let more = submit(&mut shop, ACME, form(PortDirection::In, &["+441134960003", "+441134960004"]));
+    assert!(matches!(more, Err(Refusal::PaymentRequired(_))));
+    for number in [FIRST, SECOND] {
+        shop.act(ACME, news(id, number, PortState::ActionRequired)).unwrap();
+    }
+    shop.act(ACME, TenantAction::SubmitPort(id)).expect("its own reservation covers it");
+    shop.act(ACME, news(id, FIRST, PortState::Completed)).unwrap();
+    assert_eq!((credit(&shop), shop.balance(ACME)), (money("4"), "7.00".into()));
+    shop.act(ACME, news(id, SECOND, PortState::Rejected)).unwrap();
+    assert_eq!((credit(&shop), shop.state.commerce.holds().len()), (money("7"), 0));
+}

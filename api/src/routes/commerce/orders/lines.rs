@@ -42,7 +42,9 @@ pub(crate) async fn order_lines(
 
 /// Points a refusal of the state machine at its item, which it identifies only by quoting a value.
 pub(super) fn locate(problem: Problem, items: &[OrderItemBody]) -> Problem {
-    let is_unlocated = |name: &&str| problem.code == ErrorCode::InvalidValue && !name.starts_with("items");
+    let is_unlocated = |name: &&str| {
+        problem.code == ErrorCode::InvalidValue && !name.starts_with("items") && *name != "delivery_address"
+    };
     let Some(name) = problem.field.as_deref().filter(is_unlocated) else { return problem };
     let text = format!("{name} {}", problem.detail);
     let is_meant = |item: &OrderItemBody| {

@@ -1,17 +1,18 @@
 //! A sign-up page's plans and prices, and the amount of the first payment.
 
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{ChargeKind, Treatment};
 use tandem_state::bounds::truncate;
 use tandem_state::commerce::Price;
-use tandem_state::config::{Brand, Plan, Pricing, SignupPage};
+use tandem_state::config::{Brand, Plan, SignupPage};
 use tandem_state::{State, TenantId};
 
 use crate::problem::Problem;
 use crate::views::commerce::catalog::price_text;
 use crate::views::commerce::signup::{SignupOfferView, SignupPlanView, SignupQuoteView};
 
-/// 100 percent, in the millionths of a [`Money`].
-const HUNDRED_PERCENT: i128 = 100_000_000;
+/// 100 units of a currency. The tax on them is the rate in percent.
+const HUNDRED: Money = Money(100_000_000);
 
 pub(super) fn reseller(view: &State, page: &SignupPage) -> Option<TenantId> {
     view.tenant_by_name(&page.reseller).map(|(id, _)| id)
@@ -23,7 +24,9 @@ pub(super) fn brand<'a>(view: &'a State, page: &'a SignupPage) -> Option<&'a Bra
 
 /// The plans to choose from, cheapest first.
 pub(super) fn plans<'a>(view: &'a State, page: &SignupPage) -> Vec<&'a Plan> {
-    let is_listed = |plan: &Plan| page.plans.is_empty() || page.plans.contains(&plan.name);
+    let is_listed = |plan: &Plan| {
+        plan.is_sold_by(&page.reseller) && (page.plans.is_empty() || page.plans.contains(&plan.name))
+    };
     let all = view.all_of::<Plan>(TenantId::PROVIDER);
     let mut plans: Vec<&Plan> =
         all.filter(|plan| plan.public && plan.currency == page.currency && is_listed(plan)).collect();
@@ -31,11 +34,13 @@ pub(super) fn plans<'a>(view: &'a State, page: &SignupPage) -> Vec<&'a Plan> {
     plans
 }
 
-/// The tax rate that invoices add to the prices.
+fn added_tax(page: &SignupPage, kind: ChargeKind, amount: Money) -> Money {
+    Treatment::of(page.account.invoices.as_ref()).added_tax(kind, amount)
+}
+
+/// The tax rate that invoices add to the prices of plans.
 fn added_tax_percent(page: &SignupPage) -> Option<Money> {
-    let settings = page.account.invoices.as_ref()?;
-    let is_added = settings.pricing == Some(Pricing::Net) && !settings.reverse_charge;
-    Some(settings.tax_percent).filter(|percent| is_added && !percent.is_zero())
+    Some(added_tax(page, ChargeKind::Plan, HUNDRED)).filter(|percent| !percent.is_zero())
 }
 
 fn without_trailing_zeros(rate: Money) -> String {
@@ -86,18 +91,23 @@ impl Quote {
     /// Prices a plan and a number, either of which may be empty.
     pub(super) fn new(view: &State, page: &SignupPage, plan: &str, number: &str) -> Result<Quote, Problem> {
         let Price { setup, monthly, .. } = number_price(view, page, number)?;
-        let monthly = monthly.plus(plan_fees(view, page, plan)?);
-        let fees = Quote { setup, monthly, ..Quote::default() };
+        let plans = plan_fees(view, page, plan)?;
+        let parts = [
+            (ChargeKind::OneTime, setup),
+            (ChargeKind::Number, monthly),
+            (ChargeKind::Plan, plans),
+            (ChargeKind::Calls, page.first_credit),
+        ];
+        let tax: Money = parts.into_iter().map(|(kind, amount)| added_tax(page, kind, amount)).sum();
+        let fees = Quote { setup, monthly: monthly.plus(plans), ..Quote::default() };
         let gateway = view.gateway_of_seller(&page.reseller, &page.currency);
-        Ok(gateway.map_or(fees, |gateway| fees.with_payment(page, gateway.minimum)))
+        Ok(gateway.map_or(fees, |gateway| fees.with_payment(page, tax, gateway.minimum)))
     }
 
     /// Adds the first payment. An amount below the gateway's minimum is raised, and the rest is credit.
-    fn with_payment(self, page: &SignupPage, minimum: Money) -> Quote {
+    fn with_payment(self, page: &SignupPage, tax: Money, minimum: Money) -> Quote {
         let net = self.setup.plus(self.monthly).plus(page.first_credit).rounded_up(&page.currency);
-        let tax =
-            i128::from(net.0) * i128::from(added_tax_percent(page).unwrap_or_default().0) / HUNDRED_PERCENT;
-        let tax = Money(i64::try_from(tax).unwrap_or(i64::MAX)).rounded(&page.currency);
+        let tax = tax.rounded_up(&page.currency);
         let due = net.plus(tax);
         let total = if due.is_zero() { due } else { due.max(minimum.rounded_up(&page.currency)) };
         Quote { credit: page.first_credit.plus(total.minus(due)), tax, total, ..self }

@@ -1,0 +1,111 @@
+//! The credit that an order needs for its monthly fees.
+
+use super::{ItemKind, Order, OrderItem, OrderState};
+use crate::billing::money::Money;
+use crate::billing::{Billing, ChargeKind};
+use crate::commerce::Commerce;
+use crate::commerce::plan_change::{PlanChange, billed_extensions, monthly_cost};
+use crate::config::{Addon, Common, Number, Plan, Product};
+use crate::ids::TenantId;
+use crate::outcome::Refusal;
+
+/// Prices the orders of one tenant.
+pub(super) struct Funds<'a> {
+    pub(super) common: &'a Common,
+    pub(super) billing: &'a Billing,
+    pub(super) commerce: &'a Commerce,
+    pub(super) tenant: TenantId,
+}
+
+impl Funds<'_> {
+    /// Refuses an order unless each payer has credit for its set-up fees and a whole month, with tax. The tenant's
+    /// other orders of this month count too: they are not debited yet, and the same credit must not cover them all.
+    pub(super) fn check(&self, order: &Order) -> Result<(), Refusal> {
+        let items: Vec<&OrderItem> = order.items.iter().filter(|item| self.adds_service(item)).collect();
+        for payer in std::iter::once(self.tenant).chain(order.reseller) {
+            let setup = |item: &&OrderItem| {
+                let fee = if payer == self.tenant { item.setup } else { item.reseller_setup };
+                self.billing.with_added_tax(payer, item.setup_kind(), fee)
+            };
+            let setup: Money = items.iter().map(setup).sum();
+            let monthly: Money = items.iter().map(|item| self.monthly(payer, item)).sum();
+            let earlier =
+                if monthly.is_zero() { Money(0) } else { self.earlier_monthly(payer, order, &items) };
+            let needed = setup.plus(monthly).plus(earlier);
+            if needed > Money(0) {
+                self.commerce.check_funds(self.common, self.billing, self.tenant, payer, needed)?;
+            }
+        }
+        Ok(())
+    }
+
+    fn plan(&self, item: &OrderItem) -> Option<&Plan> {
+        self.common.find(TenantId::PROVIDER, &item.line.plan)
+    }
+
+    /// A tenant without credit can still keep its plan, or choose a cheaper one.
+    fn adds_service(&self, item: &OrderItem) -> bool {
+        let change = |plan: &Plan| PlanChange::of(self.common, self.billing, self.tenant, plan);
+        self.plan(item).is_none_or(|plan| change(plan) == PlanChange::Immediate)
+    }
+
+    /// The monthly fees of what the tenant has ordered this month, and still has or waits for.
+    fn earlier_monthly(&self, payer: TenantId, order: &Order, new: &[&OrderItem]) -> Money {
+        let start =
+            self.billing.accounts().get(&self.tenant).map(|account| account.month_start).unwrap_or_default();
+        let replaces_plan = new.iter().any(|item| item.kind == ItemKind::Plan);
+        let mut seen = std::collections::BTreeSet::new();
+        let mut sum = Money(0);
+        for other in self.commerce.orders_of(self.tenant).filter(|other| other.id != order.id) {
+            let is_recent =
+                other.state == OrderState::Completed && other.finished.is_some_and(|at| at >= start);
+            for item in other.items.iter().filter(|item| !(replaces_plan && item.kind == ItemKind::Plan)) {
+                let counts = other.holds_credit() || (is_recent && self.has(item));
+                if counts && seen.insert((&item.line.plan, &item.line.product, &item.line.number)) {
+                    sum = sum.plus(self.monthly(payer, item));
+                }
+            }
+        }
+        sum
+    }
+
+    fn has(&self, item: &OrderItem) -> bool {
+        match item.kind {
+            ItemKind::Plan => self.common.plans_of(self.tenant).any(|plan| plan.name == item.line.plan),
+            ItemKind::Number => self.common.find::<Number>(self.tenant, &item.line.number).is_some(),
+            ItemKind::Addon => self.common.find::<Addon>(self.tenant, &item.line.product).is_some(),
+            ItemKind::Hardware => false,
+        }
+    }
+
+    /// The payer's price of a whole month of the item, with tax.
+    fn monthly(&self, payer: TenantId, item: &OrderItem) -> Money {
+        let (common, tenant) = (self.common, self.tenant);
+        let times = |price: Money, quantity: u32| Money(price.0.saturating_mul(quantity.into()));
+        let wholesale = |plan: &Plan| {
+            let beyond = billed_extensions(common, tenant).saturating_sub(plan.included_extensions);
+            plan.reseller_monthly.plus(times(plan.reseller_per_extension, beyond))
+        };
+        let (kind, fee) =
+            match (self.plan(item), common.find::<Product>(TenantId::PROVIDER, &item.line.product)) {
+                (Some(plan), _) if payer == tenant => (ChargeKind::Plan, monthly_cost(common, tenant, plan)),
+                (Some(plan), _) => (ChargeKind::Plan, plan.with_base(common).map(wholesale).sum()),
+                (None, Some(product)) => {
+                    let price = if payer == tenant { item.monthly } else { product.wholesale().monthly };
+                    let quantity = if product.per_extension { billed_extensions(common, tenant) } else { 1 };
+                    let kind =
+                        if item.kind == ItemKind::Number { ChargeKind::Number } else { ChargeKind::Addon };
+                    (kind, times(price, quantity))
+                }
+                (None, None) => return Money(0),
+            };
+        self.billing.with_added_tax(payer, kind, fee)
+    }
+}
+
+impl OrderItem {
+    /// The kind of the set-up fee, which decides its taxes.
+    pub(super) fn setup_kind(&self) -> ChargeKind {
+        if self.kind == ItemKind::Hardware { ChargeKind::Hardware } else { ChargeKind::OneTime }
+    }
+}

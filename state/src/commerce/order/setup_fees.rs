@@ -1,0 +1,110 @@
+//! Books an order's set-up fees, and refunds them when it is taken back.
+
+use tandem_encoding::Record;
+
+use super::{Order, OrderItem};
+use crate::apply::ApplyStep;
+use crate::billing::money::Money;
+use crate::billing::{Billing, Corrected, EntryKind, NewEntry};
+use crate::config::Common;
+use crate::ids::TenantId;
+
+/// The ledger entry of one item's set-up fee.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct BookedFee {
+    #[n(1)]
+    payer: TenantId,
+    /// The item's index.
+    #[n(2)]
+    item: u32,
+    #[n(3)]
+    entry: Corrected,
+}
+
+/// One payer's set-up fee for one item.
+struct SetupFee<'a> {
+    payer: TenantId,
+    index: u32,
+    item: &'a OrderItem,
+    amount: Money,
+    reason: String,
+}
+
+impl SetupFee<'_> {
+    fn entry(&self, amount: Money) -> NewEntry {
+        NewEntry { kind: EntryKind::Order, amount, cdr: String::new(), reason: self.reason.clone() }
+    }
+}
+
+/// The item in the words of a ledger entry.
+pub(super) fn entry_reason(order: &Order, item: &OrderItem) -> String {
+    let parts = [&item.title, &item.line.number, &item.mac].map(String::as_str);
+    let subject = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
+    format!("{subject}, order {}", order.id)
+}
+
+fn fees_of<'a>(common: &Common, tenant: TenantId, order: &'a Order) -> Vec<SetupFee<'a>> {
+    let mut fees = Vec::new();
+    for (item, index) in order.items.iter().zip(0..) {
+        let reason = entry_reason(order, item);
+        let resold = format!("{}: {reason}", common.tenant_name(tenant));
+        fees.push(SetupFee { payer: tenant, index, item, amount: item.setup, reason });
+        let amount = item.reseller_setup;
+        fees.extend(order.reseller.map(|payer| SetupFee { payer, index, item, amount, reason: resold }));
+    }
+    fees.retain(|fee| !fee.amount.is_zero());
+    fees
+}
+
+/// Debits the fees, and returns their entries.
+pub(super) fn charge(
+    common: &Common,
+    billing: &mut Billing,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: &Order,
+) -> Vec<BookedFee> {
+    let book = |fee: SetupFee<'_>| {
+        let debit = fee.entry(fee.amount.negated());
+        let entry = billing.book_charge(common, step, fee.payer, debit, fee.item.setup_kind(), None)?;
+        Some(BookedFee { payer: fee.payer, item: fee.index, entry })
+    };
+    fees_of(common, tenant, order).into_iter().filter_map(book).collect()
+}
+
+/// Refunds the fees, at the tax rate at which they were charged.
+pub(super) fn refund(
+    common: &Common,
+    billing: &mut Billing,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+    order: &Order,
+) {
+    for fee in fees_of(common, tenant, order) {
+        let booked = order.booked.iter().find(|one| (one.payer, one.item) == (fee.payer, fee.index));
+        let unknown = || Corrected { entry: 0, at: order.finished.unwrap_or(order.created), treatment: None };
+        let charge = booked.map_or_else(unknown, |one| one.entry.clone());
+        let amount = not_credited(common, billing, &fee, &charge);
+        if amount > Money(0) {
+            billing.book_charge(
+                common,
+                step,
+                fee.payer,
+                fee.entry(amount),
+                fee.item.setup_kind(),
+                Some(charge),
+            );
+        }
+    }
+}
+
+/// A credit note or write-off names no line, so it has returned the same share of each line of its invoice.
+fn not_credited(common: &Common, billing: &Billing, fee: &SetupFee<'_>, charge: &Corrected) -> Money {
+    let Some(invoice) = common.invoice_with(fee.payer, charge) else { return fee.amount };
+    let (total, left) = (invoice.total.rounded(&invoice.currency), billing.creditable(common, invoice));
+    if total <= Money(0) || left >= total {
+        return fee.amount;
+    }
+    let share = i128::from(fee.amount.0) * i128::from(left.0) / i128::from(total.0);
+    Money(i64::try_from(share).unwrap_or(0)).rounded(&invoice.currency).min(fee.amount)
+}
