@@ -39,6 +39,8 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/plans/{key}",
     "/v1/rate-decks",
     "/v1/rate-decks/{key}",
+    "/v1/rate-decks/{key}/rates",
+    "/v1/rate-decks/{key}/versions",
     "/v1/offers",
     "/v1/orders",
     "/v1/payments",

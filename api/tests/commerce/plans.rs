@@ -104,6 +104,13 @@ async fn a_reseller_neither_sees_nor_uses_what_another_owns() {
         assert_eq!(get(&shop, &rival, path).await.status, 404, "{path}");
         assert_eq!(shop.node.request("DELETE", path, &rival, None, &[]).await.status, 404, "{path}");
     }
+    for list in ["rates", "versions"] {
+        let status = async |token: &str, deck: &str| {
+            get(&shop, token, &format!("/v1/rate-decks/{deck}/{list}")).await.status
+        };
+        assert_eq!(status(&shop.rita, "globex.own").await, 200, "{list}");
+        assert_eq!([status(&rival, "globex.own").await, status(&rival, "retail").await], [404; 2], "{list}");
+    }
     for name in ["globex.own", "globex.unused", "team"] {
         shop.node
             .send("PUT", &format!("/v1/plans/{name}"), &rival, plan())

@@ -16,7 +16,7 @@ use tandem_state::{ClusterTime, FileHash, State};
 use tokio::sync::Mutex;
 use utoipa::IntoParams;
 
-use super::rates::{find_deck, rates_before};
+use super::rates::{check_managed, find_deck, rates_before};
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
 use crate::page::PageQuery;
@@ -32,7 +32,7 @@ use crate::workers;
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(
         handler!(list).also_returns(&["text/csv"]),
-        Access::OPERATOR,
+        Access::RESELLER,
         BodyLimit::None,
         ListKind::Indexed,
     );
@@ -77,6 +77,7 @@ pub(crate) async fn list(
     Query(filter): Query<RateFilter>,
     Query(page): Query<PageQuery>,
 ) -> Result<Response, Problem> {
+    check_managed(&session, &deck)?;
     let bad_time = || Problem::bad_parameter("at", "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
     let at = filter.at.as_deref().map_or(Some(api.cluster.now()), parse_rfc3339).ok_or_else(bad_time)?;
     let prices = Prices::load(&api, &session.view, &deck, at).await?;

@@ -18,15 +18,17 @@ use crate::lists::{Listed, Listing};
 use crate::page::List;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
+use crate::resale::owned;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
+use crate::session::Session;
 use crate::time::{parse_rfc3339, rfc3339};
 use crate::views::{ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(import), Access::OPERATOR, BodyLimit::Table, ListKind::No);
-    table.route(handler!(versions), Access::OPERATOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(versions), Access::RESELLER, BodyLimit::None, ListKind::Whole);
     table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
 }
 
@@ -291,6 +293,15 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
     view
 }
 
+/// Fails with 404 unless the session manages the deck. A reseller manages only its own.
+pub(super) fn check_managed(session: &Session, deck: &str) -> Result<(), Problem> {
+    match find_deck(&session.view, deck) {
+        Ok(found) if owned::manages(session, found) => Ok(()),
+        Err(missing) if session.is_operator() => Err(missing),
+        Ok(_) | Err(_) => Err(Problem::not_found(format!("no rate deck {deck}"))),
+    }
+}
+
 /// List a rate deck's versions
 ///
 /// Returns the imported versions, latest first.
@@ -298,7 +309,7 @@ fn diff(rates: &Rates, previous: &Rates) -> RateImportView {
     params(("key" = String, Path), ReadConsistency), responses((status = 200, body = List<RateVersionView>)))]
 pub(crate) async fn versions(api: Shared, list: Listing, Path(deck): Path<String>) -> Listed {
     list.read(move |session, _| {
-        find_deck(&session.view, &deck)?;
+        check_managed(session, &deck)?;
         let (mut has_begun, now) = (false, api.cluster.now());
         let version = |table: &RateTable| {
             let is_over = has_begun;
