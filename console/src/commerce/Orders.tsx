@@ -1,15 +1,15 @@
 import { ShoppingCart } from "lucide-react";
 import type { Schemas } from "../api";
 import { DataTable, Page, StatusBadge, formatAmount, formatDateTime, formatMoney, tenantPath } from "../kit";
-import { ORDER_STATES, StateBadge, stateOptions } from "../shop/states";
+import { ORDER_STATES, OrderBadge, stateOptions } from "../shop/states";
 
 type Order = Schemas["OrderView"];
 
-const stateOf = ({ state, awaits_payment_until: deadline }: Order) =>
-  state === "pending" && deadline ? (
+const stateOf = (order: Order) =>
+  order.state === "pending" && order.awaits_payment_until ? (
     <StatusBadge tone="warning">Awaiting payment</StatusBadge>
   ) : (
-    <StateBadge of={ORDER_STATES} state={state} />
+    <OrderBadge order={order} />
   );
 
 export default function Orders() {

@@ -1,6 +1,7 @@
 import { ArrowRightLeft, Boxes, CreditCard, Hash, Landmark, Send, ShoppingBag } from "lucide-react";
-import { ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
+import { Building2, PackageCheck, ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
+import { lazy } from "react";
 import type { Operation } from "../api";
 import type { NavGroup, PageRoute } from "../shell/route";
 
@@ -14,6 +15,15 @@ const signupForm = () => import("./signup/SignupPageForm");
 
 export const routes: PageRoute[] = [
   { ...page("/orders", "GET /v1/orders", () => import("./Orders")), ...entry("sales", 10, "Orders", ShoppingCart) },
+  {
+    ...page("/shipments", "GET /v1/shipments", () => import("./Shipments")),
+    nav: { ...entry("sales", 15, "To ship", PackageCheck).nav, badge: lazy(() => import("./ShipmentCount")) },
+  },
+  {
+    ...page("/issuers", "GET /v1/issuers", () => import("./OwnIssuers")),
+    when: ({ role }) => role === "reseller",
+    ...entry("sales", 37, "Invoicing", Building2),
+  },
   {
     ...page("/products", "GET /v1/products", () => import("./catalog/Products")),
     ...entry("sales", 20, "Products", ShoppingBag),

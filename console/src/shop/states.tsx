@@ -13,6 +13,13 @@ export const ORDER_STATES: States<Schemas["OrderState"]> = {
   cancelled: [t("Cancelled"), "neutral"],
 };
 
+export const SHIPMENT_STATES: States<Schemas["ShipmentState"]> = {
+  waiting: [t("Pending"), "info"],
+  to_ship: [t("To ship"), "warning"],
+  shipped: [t("Shipped"), "good"],
+  cancelled: [t("Cancelled"), "neutral"],
+};
+
 export const PORT_STATES: States<Schemas["PortState"]> = {
   draft: [t("Draft"), "neutral"],
   action_required: [t("Action required"), "warning"],
@@ -41,6 +48,15 @@ export const INVOICE_STATES: States<Schemas["InvoiceStatus"]> = {
 export function StateBadge<State extends string>({ of, state }: { of: States<State>; state: State }) {
   const [label, tone] = of[state];
   return <StatusBadge tone={tone}>{label}</StatusBadge>;
+}
+
+/** A completed order with desk phones shows the state of its parcel. */
+export function OrderBadge({ order: { state, shipment } }: { order: Schemas["OrderView"] }) {
+  return state === "completed" && shipment ? (
+    <StateBadge of={SHIPMENT_STATES} state={shipment.state} />
+  ) : (
+    <StateBadge of={ORDER_STATES} state={state} />
+  );
 }
 
 export const stateOptions = (states: States<string>) =>

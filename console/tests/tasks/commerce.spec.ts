@@ -55,3 +55,25 @@ test("a reseller suspends and resumes its customer", async ({ page, api, makeTen
   await expect(page.getByText("The account is suspended")).toBeHidden();
   expect(await standing()).toMatchObject({ standing: "active" });
 });
+
+test("a reseller adds a plan and a rate deck of its own", async ({ page, api, makeTenant, logIn }) => {
+  const deck = unique("wholesale");
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "GBP" });
+  const reseller = await makeTenant({ currency: "GBP", account: { rate_deck: deck } });
+  await logIn("reseller", { tenant: reseller, path: "/plans" });
+
+  await press(page, "Add plan");
+  await fill(page, "Name", "plus");
+  await choose(page, "Currency", "GBP");
+  await fill(page, "Monthly fee", "29");
+  await press(page, "Save");
+  await expect(page.getByRole("row", { name: `${reseller}.plus` })).toContainText("£29.00");
+
+  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Rate decks" }).click();
+  await page.getByRole("button", { name: "Add rate deck" }).first().click();
+  await fill(page, "Name", "retail");
+  await choose(page, "Currency", "GBP");
+  await press(page, "Create rate deck");
+  await expect(page.getByRole("button", { name: "Add rate", exact: true })).toBeVisible();
+  expect(await api.get(`/v1/rate-decks/${reseller}.retail`)).toMatchObject({ reseller });
+});

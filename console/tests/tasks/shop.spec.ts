@@ -64,3 +64,54 @@ test("an administrator ports two numbers, and replaces a refused document", asyn
   const numbers = [1, 2].map((last) => ({ number: `${block}${last}`, to: { extension: "101" } }));
   expect(items).toMatchObject([{ numbers, documents: [{ name: "loa.pdf" }, { name: "bill.pdf" }] }]);
 });
+
+test("an administrator orders a cheaper plan, and then keeps the present one", async ({
+  page,
+  api,
+  makeTenant,
+  logIn,
+}) => {
+  const [deck, big, small, currency] = [unique("retail"), unique("big"), unique("small"), "NOK"];
+  await api.put(`/v1/rate-decks/${deck}`, { currency });
+  await api.put(`/v1/plans/${big}`, { currency, monthly: "300", public: true });
+  await api.put(`/v1/plans/${small}`, { currency, monthly: "10", public: true });
+  const tenant = await makeTenant({ currency, account: { rate_deck: deck, plans: [big] } });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/shop` });
+
+  await press(page, `Choose plan: ${small}`);
+  await expect(page.getByRole("dialog")).toContainText(`${small} starts with the next month.`);
+  await press(page, "Change plan");
+  await expect(page.getByRole("group", { name: small })).toContainText("From next month");
+  await expect(page.getByRole("dialog")).toBeHidden();
+  await press(page, "Keep my plan");
+  await page.getByRole("dialog").getByRole("button", { name: "Keep my plan" }).click();
+  await expect(page.getByRole("button", { name: `Choose plan: ${small}` })).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}/subscriptions`)).toMatchObject({ next_plan: null });
+});
+
+test("an administrator orders a desk phone, and an operator ships it", async ({ page, api, makeTenant, logIn }) => {
+  const [name, currency] = [unique("phone"), "SEK"];
+  await api.put(`/v1/rate-decks/${name}`, { currency });
+  await api.put(`/v1/products/${name}`, { kind: "hardware", currency, setup: "90", vendor: "yealink", model: "t54w" });
+  await api.put(`/v1/handsets/001565${String(Math.random()).slice(2, 8)}`, { product: name });
+  const tenant = await makeTenant({ currency, account: { balance: "100", rate_deck: name } });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/shop` });
+
+  await press(page, `Order: ${name}`);
+  await field(page, "Legal name").fill("Acme Ltd");
+  await field(page, "Street").fill("2 Main Street");
+  await field(page, "City").fill("Leeds");
+  await choose(page, "Country", "United Kingdom");
+  await press(page, "Order phone");
+  await expect(page.getByText("Acme Ltd, 2 Main Street, Leeds, United Kingdom")).toBeVisible();
+
+  await logIn("operator", { path: "/shipments" });
+  await page.getByRole("row", { name: tenant }).getByRole("link").first().click();
+  await press(page, "Record shipment");
+  await field(page, "Tracking number").fill("JD0123");
+  await press(page, "Notify the customer");
+  await expect(page.getByText("Shipment recorded")).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}/orders`)).toMatchObject({
+    items: [{ shipment: { state: "shipped", tracking_number: "JD0123" } }],
+  });
+});

@@ -2,6 +2,7 @@ import { Button } from "@mantine/core";
 import { useDisclosure } from "@mantine/hooks";
 import { Plus, TableProperties } from "lucide-react";
 import { api, useAll } from "../../api";
+import { useOwnPrefix } from "../../customers/ownPrefix";
 import { DataTable, FormDialog, Page, PickerField } from "../../kit";
 import { formatDate, plural, useForm, useNavigate } from "../../kit";
 import { badName, tidyName } from "../checks";
@@ -12,12 +13,12 @@ import { type Deck, useVersions } from "./rates";
 const BLANK: Deck = {};
 
 function NewDeckDialog({ onClose }: { onClose: () => void }) {
-  const navigate = useNavigate();
+  const [navigate, prefix] = [useNavigate(), useOwnPrefix()];
   const form = useForm({
     initial: BLANK,
     validate: ({ name }) => ({ name: badName(name) }),
     onSubmit: (deck) => {
-      const name = tidyName(deck.name);
+      const name = prefix + tidyName(deck.name);
       return api.create("/v1/rate-decks/{key}", { path: { key: name }, body: { ...deck, name } });
     },
     success: "Rate deck created",
@@ -39,7 +40,11 @@ function RateSource({ deck }: { deck: Deck }) {
 
 export default function DeckList() {
   const [isAdding, adding] = useDisclosure();
-  const { data: trunks = [] } = useAll("/v1/trunks", { live: false });
+  const isReseller = useOwnPrefix() !== "";
+  const { data: trunks = [] } = useAll("/v1/trunks", { enabled: !isReseller, live: false });
+  const description = isReseller
+    ? "What you charge your customers for calls."
+    : "What your carriers charge you, and what you charge customers.";
   const trunksOf = (deck: Deck) => trunks.filter((trunk) => trunk.rate_deck === deck.name).map(({ name }) => name);
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={adding.open}>
@@ -47,7 +52,7 @@ export default function DeckList() {
     </Button>
   );
   return (
-    <Page title="Rate decks" description="What your carriers charge you, and what you charge customers." actions={add}>
+    <Page title="Rate decks" description={description} actions={add}>
       <DataTable
         list="/v1/rate-decks"
         label="Rate decks"
@@ -62,12 +67,14 @@ export default function DeckList() {
           { header: "Currency", sort: "currency", cell: (deck) => deck.currency },
           { header: "Own rates", cell: (deck) => <RateSource deck={deck} /> },
           { header: "Markup", cell: ({ markup }) => markup && `${Number(markup.percent)}% on ${markup.on}` },
-          { header: "Trunks", secondary: true, cell: (deck) => trunksOf(deck).join(", ") },
+          !isReseller && { header: "Trunks", secondary: true, cell: (deck) => trunksOf(deck).join(", ") },
         ]}
         empty={{
           icon: TableProperties,
           title: "No rate decks yet",
-          description: "Create a rate deck, and then import a carrier's rate sheet or enter your own prices.",
+          description: isReseller
+            ? "Create a rate deck, and then set a markup or enter your own prices."
+            : "Create a rate deck, and then import a carrier's rate sheet or enter your own prices.",
           action: add,
         }}
       />

@@ -1,7 +1,7 @@
 import { Button } from "@mantine/core";
 import { Upload } from "lucide-react";
 import { Link } from "wouter";
-import { api, useGet } from "../../api";
+import { api, useGet, useMay } from "../../api";
 import { ConfirmButton, Loaded, Page, PageTabs, StatusBadge, useNavigate, useParam } from "../../kit";
 import { SmsPrices } from "../../sms/SmsPrices";
 import { DECKS, deckPath } from "../paths";
@@ -12,21 +12,24 @@ import { Versions } from "./Versions";
 export default function DeckPage() {
   const name = useParam("name");
   const navigate = useNavigate();
+  const mayImport = useMay()("POST /v1/rate-decks/{key}/versions");
   const query = useGet("/v1/rate-decks/{key}", { path: { key: name } });
   const { currency, markup } = query.data ?? {};
   const actions = query.data && (
     <>
       <ConfirmButton
         title={`Delete rate deck ${name}?`}
-        message="You can restore it and its rates from the trash. A deck that is in use cannot be deleted."
+        message="Operators can restore it and its rates from the trash. A deck that is in use cannot be deleted."
         success="Rate deck deleted"
         onConfirm={() => api.delete("/v1/rate-decks/{key}", { path: { key: name } }).then(() => navigate(DECKS.href))}
       >
         Delete
       </ConfirmButton>
-      <Button component={Link} href={`${deckPath(name)}/import`} leftSection={<Upload size={15} />}>
-        Import rate sheet
-      </Button>
+      {mayImport && (
+        <Button component={Link} href={`${deckPath(name)}/import`} leftSection={<Upload size={15} />}>
+          Import rate sheet
+        </Button>
+      )}
     </>
   );
   return (
@@ -42,7 +45,9 @@ export default function DeckPage() {
           <PageTabs
             tabs={[
               { value: "rates", label: "Rates", content: <RateTable name={name} deck={deck} /> },
-              { value: "versions", label: "Versions", content: <Versions name={name} deck={deck} /> },
+              ...(mayImport
+                ? [{ value: "versions", label: "Versions", content: <Versions name={name} deck={deck} /> }]
+                : []),
               { value: "sms", label: "SMS prices", content: <SmsPrices name={name} deck={deck} /> },
               { value: "settings", label: "Settings", content: <DeckSettings name={name} deck={deck} /> },
             ]}

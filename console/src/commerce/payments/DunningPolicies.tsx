@@ -2,7 +2,7 @@ import { ActionIcon, Button, Group } from "@mantine/core";
 import { BellRing, Plus, Trash2 } from "lucide-react";
 import { type Schemas, api, useAll } from "../../api";
 import { amountError, nameError } from "../../customers/account";
-import { type FormState, MoneyField, NumberField, SelectField, formatMoney, plural } from "../../kit";
+import { type FormState, MoneyField, NumberField, SelectField, SwitchField, formatMoney, plural } from "../../kit";
 import { ResourceTable } from "../../system/ResourceTable";
 import { NameField, toOptions } from "../fields";
 
@@ -95,6 +95,13 @@ export function DunningPolicies() {
             label="Tolerance"
             description="No step is taken while at most this amount is overdue, in the customer's currency."
           />
+          {form.values.name === "default" && (
+            <SwitchField
+              name="on_balance"
+              label="Also for customers without invoices"
+              description="The days count from when the balance goes beyond the credit limit."
+            />
+          )}
         </>
       )}
     />

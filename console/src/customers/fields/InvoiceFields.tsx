@@ -7,15 +7,15 @@ import { t } from "../../i18n";
 import { FieldRow, type FormErrors, NumberField, SelectField, SwitchField, TextField, useField } from "../../kit";
 import { AddressFields } from "../../kit/form/AddressFields";
 import { vatIdError } from "../account";
+import { useOwnPrefix } from "../ownPrefix";
 import { nameOptions, withAssigned } from "./PricingFields";
 
-/** A reseller may use only the issuers that the provider has given to one of its customers. */
+/** A reseller may use its own issuers, and those that the provider has given to one of its customers. */
 export function useIssuers(): string[] {
-  const mayList = useMay()("GET /v1/issuers");
-  const issuers = useAll("/v1/issuers", { enabled: mayList, live: false }).data ?? [];
-  const customers = useAll("/v1/tenants", { enabled: !mayList, live: false }).data ?? [];
+  const issuers = useAll("/v1/issuers", { enabled: useMay()("GET /v1/issuers"), live: false }).data ?? [];
+  const customers = useAll("/v1/tenants", { enabled: useOwnPrefix() !== "", live: false }).data ?? [];
   const inUse = customers.map((one) => (one.reseller ? one.account?.invoices?.issuer : undefined));
-  return [...new Set(mayList ? issuers.map((one) => one.name) : inUse)].filter((name) => name !== undefined);
+  return [...new Set([...issuers.map((one) => one.name), ...inUse])].filter((name) => name !== undefined);
 }
 
 export function invoiceErrors(settings?: Schemas["Billing"] | null): FormErrors {

@@ -1,8 +1,9 @@
 import { Divider } from "@mantine/core";
 import { api, useCurrent } from "../../api";
 import { FieldRow, FormDialog, MoneyField, MultiSelectField, NumberField, PickerField, TextField } from "../../kit";
-import { SwitchField, useForm } from "../../kit";
-import { CLASS_OPTIONS, type Plan, amountErrors, nameError } from "../account";
+import { SelectField, SwitchField, useForm } from "../../kit";
+import { CLASS_OPTIONS, type Plan, amountErrors, nameError, useOffers } from "../account";
+import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
 
 export const FREE_CLASSES = [...CLASS_OPTIONS, { value: "stream", label: "Audio streams" }];
@@ -11,17 +12,24 @@ export const NEW_PLAN: Plan = { free_classes: ["domestic"] };
 
 export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void }) {
   const isNew = plan.name === undefined;
+  const prefix = useOwnPrefix();
   const form = useForm({
     initial: useCurrent("/v1/plans/{key}", { key: plan.name }, plan),
     validate: (values) => ({
       name: isNew && nameError(values.name),
       ...amountErrors(values, "monthly", "per_extension", "reseller_monthly", "reseller_per_extension"),
     }),
-    onSubmit: (body) => (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: body.name ?? "" }, body }),
+    onSubmit: (values) => {
+      const name = `${isNew ? prefix : ""}${values.name ?? ""}`;
+      return (isNew ? api.create : api.put)("/v1/plans/{key}", { path: { key: name }, body: { ...values, name } });
+    },
     success: "Plan saved",
     onSuccess: onClose,
   });
-  const { currency } = form.values;
+  const { currency, base } = form.values;
+  const bases = useOffers(currency).plans.filter((one) => !one.reseller);
+  const isResold = Boolean(prefix || plan.reseller);
+  const included = bases.find((one) => one.name === base)?.features ?? [];
   return (
     <FormDialog form={form} size="lg" title={isNew ? "Add plan" : `Plan ${plan.name}`} onClose={onClose}>
       <FieldRow>
@@ -33,11 +41,25 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         <MoneyField name="per_extension" label="Price per further extension" currency={currency} />
       </FieldRow>
       <MultiSelectField name="free_classes" label="Free minutes apply to" options={FREE_CLASSES} />
+      {isResold && (
+        <SelectField
+          name="base"
+          label="Base plan"
+          description="The provider charges this plan's wholesale prices for each customer, and all calls."
+          placeholder="None"
+          options={bases.map(({ name = "" }) => ({ value: name, label: name }))}
+          clearable
+        />
+      )}
       <MultiSelectField
         name="features"
         label="Paid features"
-        description="Once any plan lists a feature, every customer without such a plan loses that feature."
-        options={FEATURES}
+        description={
+          isResold
+            ? "Only features of the base plan can be included."
+            : "Once any plan lists a feature, every customer without such a plan loses that feature."
+        }
+        options={isResold ? FEATURES.filter(({ value }) => included.includes(value)) : FEATURES}
       />
       <Divider label="Shop" labelPosition="left" />
       <SwitchField
@@ -49,11 +71,15 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
         <TextField name="title" label="Title" placeholder={form.values.name} />
         <TextField name="description" label="Description" placeholder="For teams of up to 20" />
       </FieldRow>
-      <Divider label="Prices for resellers, per customer" labelPosition="left" />
-      <FieldRow>
-        <MoneyField name="reseller_monthly" label="Wholesale per month" currency={currency} />
-        <MoneyField name="reseller_per_extension" label="Wholesale per further extension" currency={currency} />
-      </FieldRow>
+      {!prefix && (
+        <>
+          <Divider label="Prices for resellers, per customer" labelPosition="left" />
+          <FieldRow>
+            <MoneyField name="reseller_monthly" label="Wholesale per month" currency={currency} />
+            <MoneyField name="reseller_per_extension" label="Wholesale per further extension" currency={currency} />
+          </FieldRow>
+        </>
+      )}
     </FormDialog>
   );
 }

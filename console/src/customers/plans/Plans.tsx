@@ -1,11 +1,12 @@
 import { Button } from "@mantine/core";
 import { Package, Plus } from "lucide-react";
 import { useState } from "react";
-import { api, useGet, useMay } from "../../api";
+import { api, useGet } from "../../api";
 import { SetupSteps } from "../../commerce/SetupSteps";
-import { type Column, ConfirmButton, DataTable, Loaded, Page, SimpleTable, StatusBadge } from "../../kit";
+import { type Column, ConfirmButton, DataTable, Loaded, Page, Section, SimpleTable, StatusBadge } from "../../kit";
 import { formatMoney, formatNumber, humanize } from "../../kit";
 import { CLASS_OPTIONS, type Plan } from "../account";
+import { useOwnPrefix } from "../ownPrefix";
 import { FEATURES } from "../planFeatures";
 import { NEW_PLAN, PlanDialog } from "./PlanDialog";
 
@@ -51,7 +52,28 @@ function DeletePlan({ name = "" }: Plan) {
   );
 }
 
-function ProviderPlans() {
+/** The provider's plans, as a reseller sees them. */
+function OfferedPlans() {
+  const empty = { icon: Package, title: "No plans yet", description: "Your provider has no plan in your currency." };
+  return (
+    <Section title="Your provider's plans" description="Assign them as they are, or use one as the base of your own.">
+      <Loaded query={useGet("/v1/offers")}>
+        {({ plans }) => (
+          <SimpleTable
+            label="Your provider's plans"
+            rows={plans.filter((one) => !one.reseller)}
+            rowKey={(one) => one.name}
+            columns={COLUMNS}
+            empty={empty}
+          />
+        )}
+      </Loaded>
+    </Section>
+  );
+}
+
+export default function Plans() {
+  const isReseller = useOwnPrefix() !== "";
   const [open, setOpen] = useState<Plan>();
   const add = (
     <Button leftSection={<Plus size={16} />} onClick={() => setOpen(NEW_PLAN)}>
@@ -60,7 +82,7 @@ function ProviderPlans() {
   );
   return (
     <Page title="Plans" description={DESCRIPTION} actions={add}>
-      <SetupSteps />
+      {!isReseller && <SetupSteps />}
       <DataTable
         list="/v1/plans"
         label="Plans"
@@ -70,24 +92,8 @@ function ProviderPlans() {
         columns={[...COLUMNS, { header: "", cell: (plan) => <DeletePlan name={plan.name} /> }]}
         empty={{ icon: Package, title: "No plans yet", description: "Without a plan, a customer pays only for calls." }}
       />
+      {isReseller && <OfferedPlans />}
       {open && <PlanDialog plan={open} onClose={() => setOpen(undefined)} />}
     </Page>
   );
-}
-
-function OfferedPlans() {
-  const empty = { icon: Package, title: "No plans yet", description: "Your provider has no plan in your currency." };
-  return (
-    <Page title="Plans" description={`${DESCRIPTION} Your provider defines the plans that you can assign.`}>
-      <Loaded query={useGet("/v1/offers")}>
-        {({ plans }) => (
-          <SimpleTable label="Plans" rows={plans} rowKey={(one) => one.name} columns={COLUMNS} empty={empty} />
-        )}
-      </Loaded>
-    </Page>
-  );
-}
-
-export default function Plans() {
-  return useMay()("GET /v1/plans") ? <ProviderPlans /> : <OfferedPlans />;
 }

@@ -7,6 +7,7 @@ import { Loaded, Section, SimpleTable, TextLink, formatAmount, formatPhone, tena
 import { CancelAddon } from "../CancelAddon";
 import { useSubscriptions } from "../catalog";
 import { Detail } from "../Detail";
+import { NextPlan } from "../NextPlan";
 
 type Subscription = Schemas["SubscriptionView"];
 
@@ -41,6 +42,7 @@ export function Subscriptions() {
     kind === "addon" && can_cancel && !customer && <CancelAddon size="xs" {...{ tenant, name, title }} />;
   return (
     <Section title={t("Subscriptions")} description={!!items?.length && total} actions={shop}>
+      <NextPlan tenant={tenant} next={query.data?.next_plan} />
       <Loaded query={query}>
         {({ items: rows }) => (
           <SimpleTable

@@ -4,7 +4,7 @@ import { Link } from "wouter";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatAmount, formatDateTime, tenantPath } from "../../kit";
-import { ORDER_STATES, StateBadge, stateOptions } from "../states";
+import { ORDER_STATES, OrderBadge, stateOptions } from "../states";
 
 export default function OrderList() {
   const tenant = useTenant();
@@ -26,7 +26,7 @@ export default function OrderList() {
         columns={[
           { header: t("Order"), cell: ({ id }) => t("Order {id}", { id }) },
           { header: t("Items"), cell: ({ summary }) => summary },
-          { header: t("Status"), cell: ({ state }) => <StateBadge of={ORDER_STATES} state={state} /> },
+          { header: t("Status"), cell: (order) => <OrderBadge order={order} /> },
           { header: t("Placed"), sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
           { header: t("One-time"), align: "right", cell: (one) => formatAmount(one.setup, one.currency) },
           { header: t("Monthly"), align: "right", cell: (one) => formatAmount(one.monthly, one.currency) },

@@ -6,8 +6,10 @@ import { formatAmount, formatDateTime, formatMac, formatPhone, tenantPath, usePa
 import { DestinationLink } from "../../pbx/numbers/fields";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
+import { NextPlan } from "../NextPlan";
 import { Notice } from "../Notice";
-import { ORDER_STATES, StateBadge } from "../states";
+import { ORDER_STATES, OrderBadge } from "../states";
+import { Shipment } from "./Shipment";
 
 type Order = Schemas["OrderView"];
 
@@ -76,6 +78,7 @@ function Content({ order }: { order: Order }) {
   return (
     <>
       <Outcome order={order} />
+      <NextPlan tenant={order.tenant} next={order.next_plan} />
       <SimpleTable
         label={t("Items")}
         rows={items}
@@ -90,6 +93,7 @@ function Content({ order }: { order: Order }) {
           { header: t("Monthly"), align: "right", cell: ({ monthly }) => formatAmount(monthly, currency) },
         ]}
       />
+      {order.shipment && <Shipment path={{ tenant: order.tenant, id: order.id }} shipment={order.shipment} />}
       <Section title={t("Details")}>
         <DescriptionList
           items={[
@@ -131,8 +135,7 @@ function Cancellation({ order: { tenant, id, state, items } }: { order: Order })
       title={t("Undo order {id}?", { id })}
       message={t(
         "Its numbers, add-ons and desk phones are removed, and its one-time fees go back to the balance, " +
-          "unless their invoice is credited in full. A credit note for a part of the invoice is not " +
-          "deducted.",
+          "less the share of their invoice that is already credited.",
       )}
       success={t("Order undone")}
       onConfirm={() => cancel(true)}
@@ -152,7 +155,7 @@ export default function OrderPage() {
       width="narrow"
       title={t("Order {id}", { id: path.id })}
       breadcrumbs={[{ label: t("Orders"), href: tenantPath(path.tenant, "orders") }]}
-      badge={order && <StateBadge of={ORDER_STATES} state={order.state} />}
+      badge={order && <OrderBadge order={order} />}
       actions={order && <Cancellation order={order} />}
     >
       <Loaded query={query}>{(data) => <Content order={data} />}</Loaded>

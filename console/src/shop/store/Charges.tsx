@@ -15,11 +15,18 @@ export interface Price {
   monthly: string | number;
 }
 
-/** The credit that is lacking for an order. An item with only a monthly fee needs the smallest amount. */
-function missingCredit({ available_credit, currency }: Catalog, { setup, monthly }: Price): number {
+/** The tax rate that invoices add to the prices, in percent. */
+function useAddedTax({ tax_is_added }: Catalog): number {
+  const path = { tenant: useTenant() };
+  const preview = useGet("/v1/tenants/{tenant}/invoice-preview", { path, enabled: tax_is_added, live: false });
+  return tax_is_added ? Number(preview.data?.tax_percent ?? 0) : 0;
+}
+
+/** The credit that is lacking for an order's set-up fee and a whole month, with tax. */
+function missingCredit({ available_credit, currency }: Catalog, { setup, monthly }: Price, rate: number): number {
   const unit = 10 ** -decimalsOf(currency);
   if (!isPositive(setup) && !isPositive(monthly)) return 0;
-  const missing = (Number(setup) || 1e-6) - Number(available_credit);
+  const missing = (Number(setup) + Number(monthly)) * (1 + rate / 100) - Number(available_credit);
   return Math.max(0, Math.ceil(Math.round(missing * 1e6) / Math.round(unit * 1e6)) * unit);
 }
 
@@ -32,7 +39,7 @@ interface Props {
 
 export function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
   const canPay = useGet(PAYMENT_SETTINGS, { path: { tenant: useTenant() } }).data?.available;
-  const missing = missingCredit(catalog, price);
+  const missing = missingCredit(catalog, price, useAddedTax(catalog));
   if (missing === 0) return null;
   const topUp = (
     <Button size="xs" onClick={() => onTopUp(missing)}>
@@ -53,9 +60,7 @@ export function CreditNotice({ catalog, price, onTopUp }: Required<Props>) {
 export function Charges({ catalog, price, onTopUp }: Props) {
   const { currency, available_credit, tax_is_added } = catalog;
   const isRecurring = isPositive(price.monthly);
-  const path = { tenant: useTenant() };
-  const preview = useGet("/v1/tenants/{tenant}/invoice-preview", { path, enabled: tax_is_added, live: false });
-  const rate = tax_is_added ? Number(preview.data?.tax_percent ?? 0) : 0;
+  const rate = useAddedTax(catalog);
   const gross = (net: string | number) => (Number(net) * (1 + rate / 100)).toFixed(decimalsOf(currency));
   const fee = (net: string | number) => (
     <>
@@ -66,7 +71,7 @@ export function Charges({ catalog, price, onTopUp }: Props) {
     </>
   );
   const notes = [
-    isRecurring && t("The monthly fee is on each month's invoice, pro rata for this month."),
+    isRecurring && onTopUp && t("The monthly fee is on each month's invoice, pro rata for this month."),
     tax_is_added && t("The invoice adds tax to these prices."),
   ].filter(Boolean);
   return (

@@ -1,7 +1,8 @@
-import { Text } from "@mantine/core";
-import { type Schemas, useTenant } from "../../api";
+import { Divider, Text } from "@mantine/core";
+import { type Schemas, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, PickerField, tenantPath, useForm, useNavigate } from "../../kit";
+import { AddressFields } from "../../kit/form/AddressFields";
 import { PaymentResult } from "../billing/PaymentResult";
 import type { Catalog } from "../catalog";
 import { Charges, type Price } from "./Charges";
@@ -9,7 +10,7 @@ import { placeOrder } from "./placeOrder";
 
 /** A plan, add-on or handset that the user is about to order. */
 export interface Choice {
-  kind: "plan" | "addon" | "hardware";
+  kind: "plan" | "downgrade" | "addon" | "hardware";
   name: string;
   title: string;
   price: Price;
@@ -19,9 +20,12 @@ export interface Choice {
 
 const WORDING = {
   plan: { verb: t("Change to"), submit: t("Change plan"), success: t("Plan changed") },
+  downgrade: { verb: t("Change to"), submit: t("Change plan"), success: t("Your plan changes next month") },
   addon: { verb: t("Add"), submit: t("Add to account"), success: t("Add-on added") },
   hardware: { verb: t("Order|verb"), submit: t("Order phone"), success: undefined },
 };
+
+type Values = Schemas["OrderItemBody"] & { delivery_address?: Schemas["PostalAddress"] };
 
 interface Props {
   catalog: Catalog;
@@ -33,25 +37,32 @@ interface Props {
 export function OrderDialog({ catalog, choice: { kind, name, title, price, note }, onTopUp, onClose }: Props) {
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const { verb, submit, success } = WORDING[kind];
-  const form = useForm<Schemas["OrderItemBody"], Schemas["OrderView"]>({
-    initial: kind === "plan" ? { plan: name } : { product: name },
-    onSubmit: (item) => placeOrder(tenant, item),
+  const isHandset = kind === "hardware";
+  const billed = useGet("/v1/tenants/{tenant}/billing-details", { path: { tenant }, enabled: isHandset, live: false });
+  const address = (isHandset && billed.data?.postal_address) || undefined;
+  const form = useForm<Values, Schemas["OrderView"]>({
+    initial: isHandset || kind === "addon" ? { product: name, delivery_address: address } : { plan: name },
+    onSubmit: ({ delivery_address: to, ...item }) => placeOrder(tenant, item, to),
     success,
-    onSuccess: ({ id }) => (kind === "hardware" ? navigate(tenantPath(tenant, "orders", id)) : onClose()),
+    onSuccess: ({ id }) => (isHandset ? navigate(tenantPath(tenant, "orders", id)) : onClose()),
   });
   return (
     <FormDialog form={form} title={`${verb} ${title}`} submitLabel={submit} onClose={onClose}>
       <Text size="sm">{note}</Text>
-      {kind === "hardware" && (
-        <PickerField
-          name="extension"
-          kind="extension"
-          label={t("Extension")}
-          description={t("Leave it empty to assign the phone later.")}
-        />
+      {isHandset && (
+        <>
+          <PickerField
+            name="extension"
+            kind="extension"
+            label={t("Extension")}
+            description={t("Leave it empty to assign the phone later.")}
+          />
+          <Divider label={t("Delivery address")} labelPosition="left" />
+          <AddressFields name="delivery_address" required />
+        </>
       )}
       <PaymentResult />
-      <Charges catalog={catalog} price={price} onTopUp={kind === "plan" ? undefined : onTopUp} />
+      <Charges catalog={catalog} price={price} onTopUp={kind === "downgrade" ? undefined : onTopUp} />
     </FormDialog>
   );
 }

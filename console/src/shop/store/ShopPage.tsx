@@ -8,6 +8,7 @@ import { EmptyState, Loaded, Page, Section, TextLink, tenantPath } from "../../k
 import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
 import { type Catalog, productsOf, sellsNumbers, useCatalog } from "../catalog";
+import { NextPlan } from "../NextPlan";
 import { AddonCard, HandsetCard, PlanCard } from "./cards";
 import { OrderBlocker } from "./Charges";
 import { type Choice, OrderDialog } from "./OrderDialog";
@@ -52,6 +53,7 @@ function Shelves({ catalog }: { catalog: Catalog }) {
     <>
       {!choice && <PaymentResult />}
       <OrderBlocker catalog={catalog} />
+      <NextPlan tenant={tenant} next={catalog.next_plan} />
       <Shelf title={t("Plans")}>
         {catalog.plans.map((item) => (
           <PlanCard key={item.name} {...{ catalog, item, onChoose }} />
@@ -86,7 +88,7 @@ export default function ShopPage() {
   return (
     <Page
       title={t("Shop")}
-      description={t("Changes apply at once, and monthly fees are charged pro rata.{tax}", { tax })}
+      description={t("Monthly fees are charged pro rata. A cheaper plan starts with the next month.{tax}", { tax })}
       actions={sellsNumbers(catalog.data) && buy}
     >
       <Loaded query={catalog}>{(data) => <Shelves catalog={data} />}</Loaded>

@@ -99,10 +99,13 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
   const isContracted = ({ kind, name: own, customer }: Schemas["SubscriptionView"]) =>
     kind === "plan" && !customer && !catalog.plans.some((one) => one.name === own);
   const kept = useSubscriptions().data?.items.filter(isContracted) ?? [];
+  const [isLater, isNext] = [plan.starts_next_month, catalog.next_plan?.name === name];
+  const now = current
+    ? t("{title} replaces {title2} now.", { title, title2: current.title })
+    : t("{title} starts now.", { title });
   const note = [
-    current
-      ? t("{title} replaces {title2} now.", { title, title2: current.title })
-      : t("{title} starts now.", { title }),
+    isLater ? t("{title} starts with the next month. Until then you keep your plan.", { title }) : now,
+    !isLater && plan.free_minutes > 0 && t("This month's free minutes are pro rata."),
     ...kept.map((one) =>
       t("You also keep and pay for {title}, which only your provider can end.", { title: one.title }),
     ),
@@ -110,11 +113,23 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
       t("The fee is for your {count, plural, one {# extension} other {# extensions}}.", { count: catalog.extensions }),
     lost.length > 0 && t("These features end, unless an add-on has them: {lost}.", { lost: lost.join(", ") }),
   ];
-  const choice: Choice = { kind: "plan", name, title, price, note: note.filter(Boolean).join(" ") };
+  const choice: Choice = {
+    kind: isLater ? "downgrade" : "plan",
+    name,
+    title,
+    price,
+    note: note.filter(Boolean).join(" "),
+  };
   return (
     <OfferCard
       {...{ title, description }}
-      badge={subscribed && <StatusBadge tone="good">{t("Your plan")}</StatusBadge>}
+      badge={
+        subscribed ? (
+          <StatusBadge tone="good">{t("Your plan")}</StatusBadge>
+        ) : (
+          isNext && <StatusBadge tone="info">{t("From next month")}</StatusBadge>
+        )
+      }
       price={formatAmount(plan.monthly, catalog.currency)}
       unit={t("a month")}
       points={[
@@ -128,7 +143,8 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
         ...plan.features.map(featureLabel),
       ]}
       action={
-        !subscribed && (
+        !subscribed &&
+        !isNext && (
           <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order}>
             {t("Choose plan")}
           </ChooseButton>

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { type Schemas, api } from "../../api";
 import { vatIdError } from "../../customers/account";
 import { LogoField } from "../../customers/brand/LogoField";
+import { useOwnPrefix } from "../../customers/ownPrefix";
 import { FieldRow, TextField, useField } from "../../kit";
 import { AddressFields, addressLine } from "../../kit/form/AddressFields";
 import { ResourceTable } from "../ResourceTable";
@@ -47,6 +48,7 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
 }
 
 export function Issuers() {
+  const prefix = useOwnPrefix();
   return (
     <ResourceTable<Schemas["Issuer"]>
       list="/v1/issuers"
@@ -66,8 +68,9 @@ export function Issuers() {
       ]}
       blank={{}}
       save={(issuer, isNew) => {
-        const body = { ...issuer, address: issuer.address?.filter((line) => line.trim()) };
-        return (isNew ? api.create : api.put)(PATH, { path: { key: issuer.name ?? "" }, body });
+        const name = `${isNew ? prefix : ""}${issuer.name ?? ""}`;
+        const body = { ...issuer, name, address: issuer.address?.filter((line) => line.trim()) };
+        return (isNew ? api.create : api.put)(PATH, { path: { key: name }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
       absence="Add your company's address before you invoice a customer."
