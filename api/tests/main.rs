@@ -15,6 +15,7 @@ mod http;
 mod idempotency;
 mod imports;
 mod isolation;
+mod ledger;
 mod limits;
 mod line_tests;
 mod lists;

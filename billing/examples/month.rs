@@ -98,7 +98,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         reseller_charge: None,
     };
     Cdr {
-        id: format!("{nth}-1"),
+        id: format!("{}-1", CallId(nth.into())),
         interaction: InteractionId(nth.into()),
         call: CallId(nth.into()),
         attempt: 1,

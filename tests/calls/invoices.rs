@@ -82,17 +82,21 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let (rounding, entries): (Vec<Value>, Vec<Value>) =
         entries.into_iter().partition(|one| one["kind"] == "rounding");
     let kinds: Vec<&Value> = entries.iter().map(|entry| &entry["kind"]).collect();
-    assert_eq!(kinds, ["invoice", "refund", "call", "opening"]);
+    assert_eq!(kinds, ["tax", "included_tax", "invoice", "refund", "call", "opening"]);
     let others: Vec<&Value> = entries.iter().map(|entry| &entry["contra_account"]).collect();
-    assert_eq!(others, ["plan_revenue", "refunds", "call_revenue", "opening_balances"]);
+    assert_eq!(
+        others,
+        ["tax", "included_tax", "plan_revenue", "refunds", "call_revenue", "opening_balances"]
+    );
     assert_eq!(
         (&document["refunds"], &invoices[0]["total"]),
         (&"-0.06".into(), &document["plans"][0]["cost"])
     );
     let money =
         |amount: &Value| amount.as_str().and_then(|text| text.parse::<Money>().ok()).expect("an amount");
-    let debits = rounding.iter().chain(&entries[..3]).map(|entry| money(&entry["amount"]).negated());
+    let debits = rounding.iter().chain(&entries[..5]).map(|entry| money(&entry["amount"]).negated());
     assert_eq!(debits.sum::<Money>(), money(&invoices[0]["total"]));
+    assert_eq!(money(&entries[0]["amount"]).negated(), money(&document["tax"]));
     let (_, calls) =
         demo.get(survivor, "/v1/tenants/acme/invoices/00000001/calls").expect("the node answers");
     let rows: Vec<&str> = calls.lines().collect();

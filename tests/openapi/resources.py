@@ -150,6 +150,11 @@ def billing(api: Api) -> None:
     api.call("get_tenants_tenant_invoices_number", TENANT, number)
     assert api.call("get_tenants_tenant_invoices_number_pdf", TENANT, number).payload.read(4) == b"%PDF"
     api.call("post_tenants_tenant_ledger", TENANT, body=api.example("EntryBody", "cdr"))
+    api.call("post_tenants_tenant_charges", TENANT, body=api.example("ChargeBody", "product"))
+    deck = api.call("get_tenants_tenant_account", TENANT)["rate_deck"]
+    indebted = {"balance": "-5.00", "credit_limit": "5.00", "rate_deck": deck}
+    api.call("put_tenants_tenant", "debtor", body={"domain": "debtor.example", "currency": "GBP", "account": indebted})
+    api.call("post_tenants_tenant_write_offs", "debtor", body=api.example("WriteOffBody", "invoice"))
     since = datetime.datetime.now(datetime.UTC) - datetime.timedelta(days=3)
     api.call("post_tenants_tenant_rerate", TENANT, body=api.example("RerateBody", "until", since=since.isoformat()))
     api.call("put_tenants_tenant_brand", TENANT, body=api.example("Brand"))

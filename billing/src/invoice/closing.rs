@@ -124,3 +124,6 @@ impl Closing {
         MonthBill { files: self.invoice.map(files), ..self.bill }
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -78,7 +78,7 @@ impl ReconciliationResult {
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         match known.as_deref() {
             None => Finding::ok("books", "reconciliation is in progress"),
-            Some([]) => Finding::ok("books", "balances, ledger and CDRs agree"),
+            Some([]) => Finding::ok("books", "balances, invoices, ledger and CDRs agree"),
             Some(mismatches) => {
                 let named = mismatches.iter().take(LISTED_MAX).cloned().collect::<Vec<_>>().join("; ");
                 Finding::bad(
@@ -253,7 +253,12 @@ impl StreamTally {
 mod tests {
     use tandem_state::alerts::AlertKind;
     use tandem_state::archive::{ArchiveRecord, StreamHead};
-    use tandem_state::{Account, ClusterTime, LedgerEntry, NewEntry, NodeId, Principal};
+    use tandem_state::billing::{BOOKS_SINCE, Receivable};
+    use tandem_state::config::{AccountSettings, ConfigChange, RateDeck, Tenant};
+    use tandem_state::{
+        Account, Batch, ClusterTime, Command, Incarnation, LedgerEntry, NewEntry, NodeId, Origin, Principal,
+        Proposal,
+    };
 
     use super::*;
     use crate::storage::archive::store::ArchiveStore;
@@ -321,6 +326,38 @@ mod tests {
         assert_eq!(result.finding().level, Level::Failure);
         assert_raised(&result, AlertKind::BooksDiffer);
         result.publish(run_to_end(&mut reconciler, &archive, &state(3, 300)));
+        assert_cleared(&result, AlertKind::BooksDiffer);
+        store.sync_handle().close().await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn an_unpaid_invoice_that_the_ledger_does_not_explain_is_reported() {
+        let deck = RateDeck { name: "retail".into(), currency: "GBP".into(), ..RateDeck::default() };
+        let account =
+            Some(Box::new(AccountSettings { rate_deck: "retail".into(), ..AccountSettings::default() }));
+        let (name, domain, currency) = ("acme".into(), "acme.example".into(), "GBP".into());
+        let tenant = Tenant { name, domain, currency, account, ..Tenant::default() };
+        let command =
+            Command::Configure { changes: vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)] };
+        let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
+        let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+        let mut sound = State::default().at_version(BOOKS_SINCE);
+        let applied = sound.apply(1, &Batch { stamp: ClusterTime(1), proposals: vec![proposal] });
+        let mut wrong = sound.clone();
+        let unpaid = Receivable { open: Money(10_000), due: ClusterTime(1), attempts: 0 };
+        wrong.billing.edit().receivables.insert((ACME, "00000001".into()), unpaid);
+
+        let dir = tempfile::tempdir().unwrap();
+        let mut store = ArchiveStore::open(&system(), &Arc::default(), dir.path(), 64 * 1024).unwrap();
+        store.append(&applied.archive).unwrap();
+        let (archive, mut reconciler, result) =
+            (store.reader(), Reconciler::default(), ReconciliationResult::default());
+        archive.shared.wait_indexed();
+        let mismatches = run_to_end(&mut reconciler, &archive, &wrong);
+        assert_eq!(mismatches, ["acme (its invoices have 0.01 more unpaid than it owes)"]);
+        result.publish(mismatches);
+        assert_raised(&result, AlertKind::BooksDiffer);
+        result.publish(run_to_end(&mut reconciler, &archive, &sound));
         assert_cleared(&result, AlertKind::BooksDiffer);
         store.sync_handle().close().await;
     }

@@ -42,6 +42,7 @@ export const INVOICE_STATES: States<Schemas["InvoiceStatus"]> = {
   overdue: [t("Overdue"), "bad"],
   paid: [t("Paid"), "good"],
   credited: [t("Credited"), "neutral"],
+  written_off: [t("Written off"), "neutral"],
   issued: [t("Issued"), "neutral"],
 };
 

@@ -111,7 +111,7 @@ kinds! {
     DataDamaged "data_damaged" "TandemDataDamaged" Page 0 "disk-rot"
         "A node has damaged data that it has not repaired",
     BooksDiffer "books_differ" "TandemBooksDiffer" Page 0 "books-differ"
-        "Balances, ledger and CDRs do not agree",
+        "Balances, invoices, ledger and CDRs do not agree",
     ClusterForked "cluster_forked" "TandemTwoForks" Page 0 "quorum-lost"
         "Two survivors were forced apart, and both run",
     ErasureStalled "erasure_stalled" "TandemErasureStalled" Ticket 0 "erasure-stalled"

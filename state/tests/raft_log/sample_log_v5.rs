@@ -225,6 +225,59 @@ fn deletions() -> Vec<Command> {
     ]
 }
 
+/// The snapshot has an invoice that covers ledger entries and is written off, and a period with an unbilled charge.
+fn ledger() -> Vec<Command> {
+    use tandem_state::billing::money::Money;
+    use tandem_state::billing::{
+        ChargeKind, InvoiceFiles, LedgerAction, MonthBill, PeriodBounds, TaxCategory, TaxSum,
+    };
+    use tandem_state::commerce::Action;
+
+    let (tenant, until) = (TenantId(2), ClusterTime(86_400_000));
+    let invoiced_by = |issuer: &str| {
+        let invoices = json!({"issuer": issuer, "pricing": "net", "taxes": [{"name": "State", "percent": "10",
+            "on": ["one_time"]}], "surcharges": [{"name": "E911", "monthly": "1", "per": "number"}]});
+        put::<Tenant>(
+            "hooli",
+            json!({"name": "hooli", "domain": "hooli.example", "currency": "GBP",
+                "account": {"rate_deck": "ledger", "invoices": invoices}}),
+        )
+    };
+    let issuer = |name: &str| {
+        let issuer = json!({"name": name, "address": [name], "currency": "GBP", "series": {"prefix": name}});
+        put::<tandem_state::config::Issuer>("", issuer)
+    };
+    let (booked, tax) = (Money(10_000_000), Money(1_000_000));
+    let charge = || {
+        let charge =
+            LedgerAction::Charge { amount: booked, text: "Visit".into(), product: ChargeKind::OneTime };
+        Command::from(Action::Ledger(tenant, charge))
+    };
+    let (name, category) = ("State".into(), TaxCategory::Standard);
+    let taxes =
+        vec![TaxSum { name, percent: Money(10_000_000), category, net: booked, tax, included: Money(0) }];
+    let files =
+        Some(InvoiceFiles { number: "east00000001".into(), due: until, taxes, ..InvoiceFiles::default() });
+    let bill =
+        MonthBill { tenant, until, booked, added_tax: tax, total: Some(booked.plus(tax)), files, nth: 1 };
+    let periods =
+        vec![PeriodBounds { tenant, day_ends: until, month_ends: until, month_begins: ClusterTime(1) }];
+    let write_off =
+        LedgerAction::WriteOff { invoice: String::new(), amount: None, reason: "insolvent".into() };
+    vec![
+        put::<RateDeck>("", json!({"name": "ledger", "currency": "GBP"})),
+        issuer("east"),
+        issuer("west"),
+        invoiced_by("east"),
+        Command::OpenPeriods { periods },
+        charge(),
+        invoiced_by("west"),
+        Action::BillMonths(vec![bill]).into(),
+        Action::Ledger(tenant, write_off).into(),
+        charge(),
+    ]
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -240,6 +293,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(tasks())
         .chain(timelines())
         .chain(sources())
+        .chain(ledger())
         .zip(7..)
         .map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));

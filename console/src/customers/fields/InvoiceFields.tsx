@@ -9,6 +9,7 @@ import { AddressFields } from "../../kit/form/AddressFields";
 import { vatIdError } from "../account";
 import { useOwnPrefix } from "../ownPrefix";
 import { nameOptions, withAssigned } from "./PricingFields";
+import { TaxFields } from "./TaxFields";
 
 /** A reseller may use its own issuers, and those that the provider has given to one of its customers. */
 export function useIssuers(): string[] {
@@ -128,6 +129,7 @@ export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
         onChange={(issuer) => onChange(issuer ? { ...value, issuer } : undefined)}
       />
       {value && <Terms settings={value} />}
+      {value && <TaxFields settings={value} />}
       {value && !isTemplate && <Recipient settings={value} />}
     </>
   );

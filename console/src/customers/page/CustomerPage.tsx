@@ -10,6 +10,7 @@ import { type Customer, balanceTone, useManages } from "../account";
 import { StandingBadge, useStanding } from "../standing/StandingBadge";
 import { StandingCard } from "../standing/StandingCard";
 import { StandingNotice } from "../standing/StandingNotice";
+import { ChargeDialog, WriteOffDialog } from "./chargeDialogs";
 import { ENTRY_KINDS, EntryDialog, type EntryKind } from "./EntryDialog";
 import { Ledger } from "./Ledger";
 import { Notices } from "./Notices";
@@ -20,10 +21,22 @@ import { Usage } from "./Usage";
 
 type Account = Schemas["AccountView"];
 
-function EntryButtons({ tenant, currency }: { tenant: string; currency: string }) {
+function EntryButtons({ tenant, account: { currency, balance } }: { tenant: string; account: Account }) {
   const [open, setOpen] = useState<EntryKind>();
+  const [task, setTask] = useState<"charge" | "write-off">();
+  const onClose = () => setTask(undefined);
   return (
     <>
+      {Number(balance) < 0 && (
+        <Button variant="default" onClick={() => setTask("write-off")}>
+          {t("Write off")}
+        </Button>
+      )}
+      <Button variant="default" onClick={() => setTask("charge")}>
+        {t("Add charge")}
+      </Button>
+      {task === "charge" && <ChargeDialog {...{ tenant, currency, onClose }} />}
+      {task === "write-off" && <WriteOffDialog {...{ tenant, currency, onClose }} />}
       {(["adjustment", "refund", "top_up"] as const).map((kind) => (
         <Button key={kind} variant={kind === "top_up" ? "filled" : "default"} onClick={() => setOpen(kind)}>
           {ENTRY_KINDS[kind].verb}
@@ -141,7 +154,7 @@ export default function CustomerPage() {
       badge={standing !== "active" && <StandingBadge standing={standing} />}
       description={facts.filter(Boolean).join(" · ")}
       breadcrumbs={isProvider(session) ? [{ label: t("Customers"), href: "/customers" }] : undefined}
-      actions={manages && account && <EntryButtons tenant={tenant} currency={account.currency} />}
+      actions={manages && account && <EntryButtons tenant={tenant} account={account} />}
     >
       <Loaded query={customer}>{(data) => <Content customer={data} account={account} />}</Loaded>
     </Page>

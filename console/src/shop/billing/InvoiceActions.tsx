@@ -26,7 +26,7 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
   const saving = useAction((format: keyof typeof ENDINGS) => save(invoice, format));
   const isInvoice = kind === "invoice";
   const what = isInvoice ? t("invoice {number}", { number }) : t("credit note {number}", { number });
-  const mayCredit = manages && isInvoice && status !== "credited" && isPositive(total);
+  const mayCredit = manages && isInvoice && status !== "credited" && status !== "written_off" && isPositive(total);
   return (
     <Group gap="xs" justify="flex-end" wrap="nowrap">
       {canPay && isPositive(open) && (
@@ -58,6 +58,7 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
             <Menu.Item onClick={() => setTask("transfer")}>{t("Enter bank transfer")}</Menu.Item>
           )}
           {mayCredit && <Menu.Item onClick={() => setTask("credit")}>{t("Issue credit note")}</Menu.Item>}
+          {manages && isPositive(open) && <Menu.Item onClick={() => setTask("write-off")}>{t("Write off")}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
       <Suspense>{task && <InvoiceDialog {...{ task, invoice }} onClose={() => setTask(undefined)} />}</Suspense>

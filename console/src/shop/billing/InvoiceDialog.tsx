@@ -1,8 +1,9 @@
+import { WriteOffDialog } from "../../customers/page/chargeDialogs";
 import { PayDialog } from "./PayDialog";
 import type { Invoice } from "./payment";
 import { CreditNoteDialog, TransferDialog } from "./staffDialogs";
 
-export type InvoiceTask = "pay" | "transfer" | "credit";
+export type InvoiceTask = "pay" | "transfer" | "credit" | "write-off";
 
 /** The dialogs of an invoice's row. They load on demand. */
 export default function InvoiceDialog(props: { task: InvoiceTask; invoice: Invoice; onClose: () => void }) {
@@ -10,5 +11,6 @@ export default function InvoiceDialog(props: { task: InvoiceTask; invoice: Invoi
   const { tenant, currency } = invoice;
   if (task === "pay") return <PayDialog {...{ tenant, invoice, onClose }} />;
   if (task === "transfer") return <TransferDialog {...{ tenant, currency, invoice, onClose }} />;
+  if (task === "write-off") return <WriteOffDialog {...{ tenant, currency, onClose }} invoice={invoice.number} />;
   return <CreditNoteDialog {...{ invoice, onClose }} />;
 }

@@ -12,12 +12,15 @@ import classes from "../shop.module.css";
 type Statement = Schemas["InvoicePreviewView"];
 
 function Totals({ preview }: { preview: Statement }) {
-  const { net, tax, tax_percent, total, currency, reverse_charge } = preview;
-  const taxLabel = reverse_charge ? t("Tax (reverse charge)") : t("Tax ({taxPercent}%)", { taxPercent: tax_percent });
-  const taxed = reverse_charge || isPositive(tax_percent) ? { "Net amount": net, [taxLabel]: tax } : {};
+  const { net, tax, taxes, total, currency, reverse_charge } = preview;
+  const rates = taxes
+    .filter(({ percent }) => isPositive(percent))
+    .map((one) => ({ label: `${one.name} (${formatNumber(one.percent, 6)}%)`, amount: one.tax }));
+  const rows = reverse_charge && rates.length === 0 ? [{ label: t("Tax (reverse charge)"), amount: tax }] : rates;
+  const taxed = rows.length > 0 ? [{ label: t("Net amount"), amount: net }, ...rows] : [];
   return (
     <dl className={classes.totals}>
-      {Object.entries({ ...taxed, Total: total }).map(([label, amount]) => (
+      {[...taxed, { label: t("Total"), amount: total }].map(({ label, amount }) => (
         <Fragment key={label}>
           <dt>{label}</dt>
           <dd>{formatAmount(amount, currency)}</dd>

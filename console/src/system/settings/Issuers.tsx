@@ -5,7 +5,8 @@ import { type Schemas, api } from "../../api";
 import { vatIdError } from "../../customers/account";
 import { LogoField } from "../../customers/brand/LogoField";
 import { useOwnPrefix } from "../../customers/ownPrefix";
-import { FieldRow, TextField, useField } from "../../kit";
+import { t } from "../../i18n";
+import { FieldRow, NumberField, TextField, useField } from "../../kit";
 import { AddressFields, addressLine } from "../../kit/form/AddressFields";
 import { ResourceTable } from "../ResourceTable";
 
@@ -39,6 +40,21 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
         <TextField name="registration_number" label="Company registration number" />
         <TextField name="iban" label="IBAN" />
         <TextField name="bic" label="BIC" />
+      </FieldRow>
+      <FieldRow>
+        <TextField
+          name="series.prefix"
+          label={t("Prefix of invoice numbers")}
+          description={t("Gives the issuer a number series of its own.")}
+          placeholder="INV-"
+        />
+        {issuer.series?.prefix && <NumberField name="series.first" label={t("First number")} placeholder="1" />}
+        <TextField
+          name="currency"
+          label={t("National currency")}
+          description={t("An invoice in another currency also states its tax in this one.")}
+          placeholder="EUR"
+        />
       </FieldRow>
       <TextField name="email" label="E-mail address for questions" type="email" />
       <TextField name="foot" label="Footer" description="Further text at the bottom of each invoice." />

@@ -1,0 +1,529 @@
+//! Runs a provider through its months. The books' identities are checked after each command.
+
+use serde_json::{Value, json};
+use tandem_state::billing::money::Tariff;
+use tandem_state::billing::{
+    Audit, ChargeKind, Corrected, LedgerAction, LedgerSums, PaymentStatus, Receivable,
+};
+use tandem_state::commerce::{Action, TenantAction};
+use tandem_state::config::{ConfigChange, ExchangeRate, Invoice, Issuer, Plan, RateDeck, Tenant};
+use tandem_state::nodes::clock::TimeStep;
+use tandem_state::*;
+
+use super::*;
+use crate::invoice::{CoveredEntries, MemoryLedger, StoredDocument, itemised};
+
+const ACME: TenantId = TenantId(1);
+
+fn money(text: &str) -> Money {
+    text.parse().unwrap()
+}
+
+/// An hour of 2027 in UTC, such as `01-31T23`.
+fn hour(text: &str) -> ClusterTime {
+    let time: jiff::Timestamp = format!("2027-{text}:00:00Z").parse().unwrap();
+    ClusterTime(time.as_millisecond().try_into().unwrap())
+}
+
+fn of<T: serde::de::DeserializeOwned>(value: Value) -> T {
+    serde_json::from_value(value).unwrap()
+}
+
+struct Provider {
+    state: State,
+    ledger: MemoryLedger,
+    /// The invoices, in the order of their issue.
+    issued: Vec<Draft>,
+}
+
+impl Provider {
+    /// Opens January for the tenant acme. The plan `basic` costs 1.00 for each of its days.
+    fn open(apply_version: u16, account: Value) -> Provider {
+        let state = State::default().at_version(apply_version);
+        let mut provider = Provider { state, ledger: MemoryLedger::default(), issued: Vec::new() };
+        provider.travel(hour("01-01T00"));
+        provider
+            .configure(ConfigChange::put("", of::<RateDeck>(json!({"name": "retail", "currency": "USD"}))));
+        let plan = of::<Plan>(json!({"name": "basic", "currency": "USD", "monthly": "31"}));
+        provider.configure(ConfigChange::put("", plan));
+        provider.put_issuer(json!({"name": "us"}));
+        provider.put("acme", account, json!({}));
+        provider.travel(hour("01-01T00"));
+        provider
+    }
+
+    fn try_at(&mut self, time: ClusterTime, command: Command) -> Outcome {
+        let (seq, stamp) = (self.state.position + 1, self.state.clock.stamp_at(time));
+        let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
+        let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
+        let mut applied = self.state.apply(seq, &Batch { stamp, proposals: vec![proposal] });
+        self.ledger.add(&applied);
+        assert_eq!(self.differences().iter().find(|text| !text.contains("exchange rate")), None);
+        applied.outcomes.remove(0)
+    }
+
+    fn try_run(&mut self, command: impl Into<Command>) -> Outcome {
+        self.try_at(self.state.time, command.into())
+    }
+
+    fn run(&mut self, command: impl Into<Command>) {
+        self.try_run(command).unwrap();
+    }
+
+    fn differences(&self) -> Vec<String> {
+        let sums = |tenant: TenantId| {
+            self.ledger
+                .entries(tenant)
+                .iter()
+                .map(LedgerSums::of)
+                .fold(LedgerSums::default(), LedgerSums::plus)
+        };
+        Audit::default().differences(&self.state, sums).into_iter().map(|(_, text)| text).collect()
+    }
+
+    fn configure(&mut self, change: ConfigChange) {
+        self.run(Command::Configure { changes: vec![change] });
+    }
+
+    fn put_issuer(&mut self, mut issuer: Value) {
+        issuer["address"] = json!(["Provider Ltd"]);
+        self.configure(ConfigChange::put("", of::<Issuer>(issuer)));
+    }
+
+    fn put(&mut self, name: &str, mut account: Value, more: Value) {
+        (account["rate_deck"], account["credit_limit"]) = ("retail".into(), "1000".into());
+        let mut tenant = json!({"name": name, "domain": format!("{name}.example"), "currency": "USD",
+            "timezone": "UTC", "account": account});
+        tenant.as_object_mut().unwrap().extend(more.as_object().cloned().unwrap());
+        self.configure(ConfigChange::tenant(of::<Tenant>(tenant)));
+    }
+
+    fn travel(&mut self, time: ClusterTime) {
+        let periods = crate::periods::due(&self.state, time);
+        self.try_at(time, Command::OpenPeriods { periods }).unwrap();
+    }
+
+    fn bill(&mut self) {
+        loop {
+            let Some(tenant) = due_months(&self.state).map(|(tenant, _)| tenant).next() else { return };
+            let closing = Closing::of(&self.state, &self.ledger, tenant, &mut Numbering::default()).unwrap();
+            self.issued.extend(closing.invoice.clone());
+            self.run(Action::BillMonths(vec![closing.into_bill(
+                FileHash::default(),
+                FileHash::default(),
+                None,
+            )]));
+        }
+    }
+
+    fn bill_at(&mut self, time: &str) {
+        self.travel(hour(time));
+        self.bill();
+    }
+
+    /// Books a call of one minute. One that costs nothing has used a free minute, and a reseller pays 0.30.
+    fn call_since(&mut self, tenant: TenantId, start: ClusterTime, cost: &str) {
+        let charge = |per_minute: Money| Charge {
+            deck: "retail".into(),
+            prefix: "+1".into(),
+            tariff: Tariff { per_minute, ..Tariff::default() },
+            paid_s: 60,
+            class: NumberClass::Domestic,
+            since: ClusterTime(0),
+            price_steps: Vec::new(),
+            free_s: if per_minute.is_zero() { 60 } else { 0 },
+            reseller_charge: None,
+        };
+        let resold =
+            |reseller| Box::new(ResellerCharge { reseller, charge: charge(money("0.30")), cost: None });
+        let (call, party) =
+            (CallId(self.state.position.into()), Party { number: "101".into(), name: String::new() });
+        let cdr = Cdr {
+            id: format!("{call}-1"),
+            interaction: InteractionId(call.0),
+            call,
+            attempt: 1,
+            tenant,
+            direction: CallDirection::Outbound,
+            from: party.clone(),
+            to: party,
+            start,
+            answer: Some(start),
+            end: self.state.time,
+            duration_s: 60,
+            billed_s: 60,
+            cost: Some(money(cost)),
+            currency: "USD".into(),
+            cause: Cause::NormalClearing,
+            faults: Vec::new(),
+            trunk: "carrier".into(),
+            node: NodeId(1),
+            epoch: CallEpoch(1),
+            quality: None,
+            charge: Some(Charge {
+                reseller_charge: self.state.reseller(tenant).map(resold),
+                ..charge(money(cost))
+            }),
+            carriers: Vec::new(),
+            carrier_cost: None,
+            endpoints: Vec::new(),
+            summary: None,
+            verification: None,
+        };
+        self.run(Command::Salvage { cdr: Box::new(cdr) });
+    }
+
+    fn call(&mut self, cost: &str) {
+        self.call_since(ACME, self.state.time, cost);
+    }
+
+    /// Credits a part of the tenant's first call.
+    fn rerate(&mut self, amount: &str) {
+        let call = self.ledger.entries(ACME).iter().find(|one| one.entry.is_cost_of_call()).unwrap();
+        let (cdr, corrects) = (call.entry.cdr.clone(), Some(Corrected::of(call)));
+        let corrections = vec![Correction { payer: ACME, cdr, amount: money(amount), corrects }];
+        self.run(Command::Rerate { tenant: ACME, after: 0, corrections, reason: "new rates".into() });
+    }
+
+    fn charge(&mut self, amount: &str, product: ChargeKind) {
+        let charge = LedgerAction::Charge { amount: money(amount), text: "Installation".into(), product };
+        self.run(Action::Ledger(ACME, charge));
+    }
+
+    fn post(&mut self, kind: EntryKind, amount: &str) {
+        let entry = NewEntry { kind, amount: money(amount), cdr: String::new(), reason: "by staff".into() };
+        self.run(Command::PostEntry { tenant: ACME, entry });
+    }
+
+    fn totals(&self) -> Vec<String> {
+        self.issued.iter().map(|one| one.statement.total.to_string()).collect()
+    }
+
+    fn taxes(&self, nth: usize) -> Vec<String> {
+        let taxes = self.issued[nth].statement.taxes.iter();
+        taxes.map(|one| format!("{} of {}: {}", one.label(), one.net, one.tax)).collect()
+    }
+
+    fn invoice(&self, nth: usize) -> &Invoice {
+        self.state.find::<Invoice>(TenantId::PROVIDER, &self.issued[nth].number).unwrap()
+    }
+
+    fn status(&self, nth: usize) -> PaymentStatus {
+        self.state.billing.status_of(&self.state, self.invoice(nth))
+    }
+
+    fn balance(&self) -> String {
+        self.state.billing.accounts()[&ACME].balance.to_string()
+    }
+
+    fn tax_in_ledger(&self) -> String {
+        let entries = self.ledger.entries(ACME).iter().filter(|one| one.entry.kind.contra_account() == "tax");
+        entries.map(|one| one.entry.amount.negated()).sum::<Money>().to_string()
+    }
+
+    /// The cost in each row of an invoice's itemised calls.
+    fn itemised(&self, nth: usize) -> Vec<String> {
+        let Invoice { tenant, issuer, coverage, .. } = self.invoice(nth);
+        let mut entries = CoveredEntries::new(*tenant, issuer, coverage.as_ref().unwrap());
+        let mut text = String::new();
+        while let Some(page) = entries.next_page(&self.state, &self.ledger).unwrap() {
+            text += &itemised::lines_of(&self.state, &self.ledger, &page, "USD").unwrap();
+        }
+        text.lines().map(|row| row.split(',').nth(7).unwrap().to_owned()).collect()
+    }
+}
+
+fn invoiced() -> Value {
+    json!({"invoices": {"issuer": "us"}})
+}
+
+fn taxed(percent: &str, pricing: &str) -> Value {
+    json!({"invoices": {"issuer": "us", "tax_percent": percent, "pricing": pricing}})
+}
+
+#[test]
+fn a_change_of_time_zone_repeats_no_call_and_no_fee() {
+    for zone in ["America/New_York", "Pacific/Kiritimati", "Pacific/Pago_Pago"] {
+        let account = json!({"plans": ["basic"], "invoices": {"issuer": "us"}});
+        let mut provider = Provider::open(5, account.clone());
+        provider.call("0.60");
+        provider.put("acme", account, json!({"timezone": zone}));
+        provider.bill_at("02-01T00");
+        provider.call("0.20");
+        for time in ["02-01T05", "02-01T12", "03-02T00"] {
+            provider.bill_at(time);
+        }
+        assert_eq!(provider.totals(), ["31.60", "31.20"], "{zone}");
+        assert_eq!(provider.invoice(0).until, provider.invoice(1).from);
+    }
+}
+
+#[test]
+fn each_charge_keeps_its_tax_and_a_correction_names_its_invoice() {
+    let mut provider = Provider::open(5, taxed("20", "net"));
+    provider.call("6.00");
+    provider.bill_at("02-01T00");
+    provider.call("10.00");
+    provider.put("acme", taxed("25", "gross"), json!({}));
+    provider.call("10.00");
+    provider.rerate("5.40");
+    provider.bill_at("03-01T00");
+    let mut taxes = provider.taxes(1);
+    taxes.sort();
+    assert_eq!(taxes, ["Tax, 20 % of 4.60: 0.92", "Tax, 25 % of 8.00: 2.00"]);
+    let correction = provider.issued[1].statement.lines.last().unwrap();
+    assert_eq!(
+        (correction.detail.as_str(), correction.net.value()),
+        ("Corrects invoice 00000001", money("-5.40"))
+    );
+    assert_eq!(provider.totals(), ["7.20", "15.52"]);
+    assert_eq!([provider.balance(), provider.tax_in_ledger()], ["-22.72", "4.12"]);
+}
+
+#[test]
+fn each_issuer_invoices_its_part_of_a_month_in_its_own_series() {
+    let by = |issuer: &str| json!({"plans": ["basic"], "invoices": {"issuer": issuer}});
+    let mut provider = Provider::open(5, by("us"));
+    provider.put_issuer(json!({"name": "them", "series": {"prefix": "T-", "first": 1001}}));
+    provider.call("0.60");
+    provider.travel(hour("01-11T00"));
+    provider.put("acme", by("them"), json!({}));
+    let removal = Command::Configure { changes: vec![ConfigChange::remove::<Issuer>("", "us")] };
+    assert!(provider.try_run(removal).unwrap_err().to_string().contains("still has to invoice"));
+    provider.call("0.20");
+    provider.rerate("0.10");
+    provider.travel(hour("01-21T00"));
+    provider.put("acme", json!({"plans": ["basic"]}), json!({}));
+    provider.call("0.40");
+    provider.bill_at("02-01T00");
+    let numbers: Vec<&str> = provider.issued.iter().map(|one| one.number.as_str()).collect();
+    assert_eq!(numbers, ["00000001", "T-00001001", "00000002"]);
+    assert_eq!(provider.totals(), ["10.60", "10.20", "-0.10"]);
+    assert_eq!(provider.issued[2].statement.title(), "Credit note");
+    assert_eq!([provider.itemised(0), provider.itemised(1)], [["0.60"], ["0.20"]]);
+    assert_eq!(provider.balance(), "-32.10");
+}
+
+#[test]
+fn the_month_of_the_upgrade_repeats_and_skips_nothing() {
+    let mut provider = Provider::open(4, taxed("20", "net"));
+    provider.call("1.00");
+    provider.travel(hour("02-01T00"));
+    provider.call_since(ACME, hour("01-31T23"), "2.00");
+    provider.call("4.00");
+    provider.call("0");
+    provider.post(EntryKind::Refund, "0.50");
+    provider.state.apply_version = 5;
+    provider.call_since(ACME, hour("01-31T23"), "8.00");
+    provider.call("0");
+    provider.put("acme", taxed("10", "net"), json!({}));
+    provider.call("16.00");
+    provider.bill();
+    provider.bill_at("03-01T00");
+    assert_eq!(provider.totals(), ["3.60", "31.40"]);
+    assert_eq!(provider.itemised(0), ["2.00", "1.00"]);
+    assert_eq!(provider.itemised(1), ["16.00", "0.00", "8.00", "4.00", "0.00"]);
+    assert_eq!((provider.issued[1].statement.usage[0].calls, provider.balance()), (5, "-35.00".into()));
+}
+
+#[test]
+fn before_version_5_a_call_belongs_to_the_month_of_its_start() {
+    let mut provider = Provider::open(4, invoiced());
+    provider.travel(hour("02-01T00"));
+    provider.call_since(ACME, hour("01-31T23"), "2.00");
+    provider.bill();
+    provider.call("0.50");
+    provider.state.apply_version = 5;
+    provider.bill_at("03-01T00");
+    assert_eq!(provider.totals(), ["2.00", "0.50"]);
+}
+
+#[test]
+fn a_clock_that_is_set_back_loses_no_call() {
+    let mut provider = Provider::open(5, invoiced());
+    provider.call("1.00");
+    provider.bill_at("05-02T00");
+    provider.call("2.00");
+    provider.travel(hour("06-02T00"));
+    provider.call("4.00");
+    provider.run(Command::Time(TimeStep::Set(hour("01-10T00"))));
+    provider.bill_at("01-10T00");
+    provider.call("8.00");
+    for time in ["02-01T00", "03-01T00", "04-01T00", "05-01T00", "06-01T00", "07-01T00"] {
+        provider.bill_at(time);
+    }
+    assert_eq!(provider.totals(), ["1.00", "2.00", "12.00"]);
+}
+
+#[test]
+fn no_month_is_dropped_however_many_wait() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    for _ in 0..30 {
+        provider.travel(provider.state.billing.accounts()[&ACME].month.ends);
+    }
+    provider.bill();
+    assert_eq!(provider.totals(), ["31.00"; 30]);
+}
+
+#[test]
+fn a_bill_that_lacks_a_charge_or_is_repeated_is_refused() {
+    let mut provider = Provider::open(5, invoiced());
+    let lagging = provider.ledger.clone();
+    provider.call("1.00");
+    provider.travel(hour("02-01T00"));
+    let close = |ledger: &MemoryLedger| Closing::of(&provider.state, ledger, ACME, &mut Numbering::default());
+    assert!(close(&lagging).unwrap_err().contains("not archived yet"));
+    let bill = close(&provider.ledger).unwrap().into_bill(FileHash::default(), FileHash::default(), None);
+    let short = MonthBill { booked: Money(0), total: Some(Money(0)), ..bill.clone() };
+    let accepted =
+        [short, bill.clone(), bill].map(|bill| provider.try_run(Action::BillMonths(vec![bill])).is_ok());
+    assert_eq!(accepted, [false, true, false]);
+}
+
+#[test]
+fn a_reseller_pays_for_each_customer_also_one_that_has_left() {
+    let mut provider = Provider::open(5, invoiced());
+    for (name, id) in [("north", 2), ("south", 3)] {
+        provider.put(name, json!({}), json!({"reseller": "acme"}));
+        provider.call_since(TenantId(id), provider.state.time, "0.60");
+    }
+    provider.put("north", json!({}), json!({}));
+    provider.bill_at("02-01T00");
+    let lines = &provider.issued[0].statement.lines;
+    let lines: Vec<String> =
+        lines.iter().map(|line| format!("{} {}", line.description, line.amount)).collect();
+    assert_eq!(lines, ["north: Domestic calls 0.30", "south: Domestic calls 0.30"]);
+    assert_eq!(provider.itemised(0), ["0.30", "0.30"]);
+}
+
+#[test]
+fn each_tax_and_surcharge_has_its_own_line_and_a_credit_note_reverses_them() {
+    let taxes = json!([{"name": "Federal", "percent": "3", "on": ["calls"]},
+        {"name": "State", "percent": "6.25", "on": ["calls", "plan", "hardware"]}]);
+    let surcharges = json!([{"name": "E911", "monthly": "1.50", "per": "extension"}]);
+    let invoices = json!({"issuer": "us", "pricing": "net", "taxes": taxes, "surcharges": surcharges});
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": invoices}));
+    let digests = json!({"md5": "0".repeat(32), "sha256": "0".repeat(64)});
+    let extension = of::<config::Extension>(json!({"number": "101", "password_digest": digests}));
+    provider.configure(ConfigChange::put("acme", extension));
+    provider.call("9.00");
+    provider.charge("40", ChargeKind::Hardware);
+    provider.charge("50", ChargeKind::OneTime);
+    provider.bill_at("02-01T00");
+    let expected = ["State, 6.25 % of 80.00: 5.00", ", 0 % of 51.50: 0.00", "Federal, 3 % of 9.00: 0.27"];
+    assert_eq!(provider.taxes(0), expected);
+    assert_eq!(provider.issued[0].statement.lines[1].description, "E911");
+    assert_eq!([provider.balance(), provider.tax_in_ledger()], ["-136.77", "5.27"]);
+
+    let document = StoredDocument::Rounded(Box::new(provider.issued[0].statement.clone()));
+    for amount in ["33.33", "103.44"].map(money) {
+        let note = document.credit_note(&provider.state, provider.invoice(0), amount, "outage");
+        assert_eq!(note.total.value(), amount.negated());
+        let number = provider.state.next_number_of("us", 0);
+        let files = InvoiceFiles { number, taxes: note.tax_sums(), ..InvoiceFiles::default() };
+        let (invoice, reason) = (provider.issued[0].number.clone(), "outage".to_owned());
+        provider.run(Action::Tenant(ACME, TenantAction::IssueCreditNote { invoice, amount, reason, files }));
+    }
+    assert_eq!([provider.balance(), provider.tax_in_ledger()], ["0.00", "0.00"]);
+    assert_eq!(provider.status(0), PaymentStatus::Credited);
+}
+
+#[test]
+fn an_opening_debt_is_brought_forward_once_and_is_due_with_the_invoice() {
+    let mut provider = Provider::open(5, json!({"balance": "-100", "invoices": {"issuer": "us"}}));
+    provider.bill_at("02-01T00");
+    provider.bill_at("03-01T00");
+    provider.charge("50", ChargeKind::OneTime);
+    provider.bill_at("04-01T00");
+    assert_eq!(provider.totals(), ["0.00", "50.00"]);
+    let terms = provider.issued[1].statement.payment_terms();
+    assert_eq!(terms, "Please pay USD 150.00 by 2027-04-15. That includes USD 100.00 brought forward.");
+    let open: Vec<Money> = provider.state.billing.receivables_of(ACME).map(|(_, one)| one.open).collect();
+    assert_eq!(open, ["100", "50"].map(money));
+}
+
+#[test]
+fn an_invoice_is_paid_only_if_money_has_covered_it() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    for time in ["02-01T00", "03-01T00", "04-01T00"] {
+        provider.bill_at(time);
+    }
+    let write_off = |invoice: &str, amount: Option<Money>| {
+        Action::Ledger(
+            ACME,
+            LedgerAction::WriteOff { invoice: invoice.into(), amount, reason: "insolvent".into() },
+        )
+    };
+    assert!(provider.try_run(write_off("00000002", Some(money("31.01")))).is_err());
+    provider.run(write_off("00000002", None));
+    provider.post(EntryKind::TopUp, "31");
+    provider.post(EntryKind::Adjustment, "40");
+    assert!(provider.try_run(write_off("", None)).is_err(), "nothing is owed");
+    // The rest of the adjustment is used only when the money has run out.
+    provider.post(EntryKind::TopUp, "53");
+    provider.bill_at("05-01T00");
+    provider.bill_at("06-01T00");
+    let (paid, written_off) = (PaymentStatus::Paid, PaymentStatus::WrittenOff);
+    assert_eq!(
+        [0, 1, 2, 3, 4].map(|nth| provider.status(nth)),
+        [paid, written_off, written_off, paid, written_off]
+    );
+    assert_eq!(provider.state.billing.creditable(&provider.state, provider.invoice(1)), Money(0));
+}
+
+#[test]
+fn the_fees_of_a_tenant_without_invoices_are_rounded() {
+    let mut provider = Provider::open(5, json!({}));
+    provider.travel(hour("01-10T07"));
+    provider.put("acme", json!({"plans": ["basic"]}), json!({}));
+    provider.bill_at("02-01T00");
+    assert_eq!((provider.balance(), provider.issued.len()), ("-21.71".into(), 0));
+}
+
+#[test]
+fn the_tax_on_net_prices_is_reserved() {
+    let mut provider = Provider::open(5, taxed("25", "net"));
+    let spendable = |state: &State| state.billing.spendable(state, &state.commerce, ACME, "101").to_string();
+    assert_eq!(spendable(&provider.state), "800.00");
+    provider.call("400.00");
+    assert_eq!(spendable(&provider.state), "400.00");
+    provider.bill_at("02-01T00");
+    assert_eq!(spendable(&provider.state), "400.00");
+}
+
+#[test]
+fn an_invoice_in_a_foreign_currency_waits_for_the_rate_of_its_tax() {
+    let mut provider = Provider::open(5, taxed("20", "net"));
+    provider.put_issuer(json!({"name": "us", "currency": "EUR"}));
+    provider.call("10.00");
+    provider.travel(hour("02-01T00"));
+    assert!(Closing::of(&provider.state, &provider.ledger, ACME, &mut Numbering::default()).is_err());
+    assert_eq!(provider.differences(), ["its invoice waits for the exchange rate USD-EUR"]);
+    provider.configure(ConfigChange::put("", ExchangeRate { name: "USD-EUR".into(), rate: money("0.9") }));
+    provider.bill();
+    let converted = json!(provider.issued[0].statement.converted_tax);
+    assert_eq!(converted, json!({"currency": "EUR", "tax": "1.80", "rate": "0.90"}));
+}
+
+#[test]
+fn the_audit_finds_each_kind_of_difference() {
+    let mut provider = Provider::open(5, taxed("20", "gross"));
+    provider.call("6.00");
+    provider.bill_at("02-01T00");
+    let (sound, invoice) = (provider.state.clone(), provider.invoice(0).clone());
+    let key = |number: &str| (TenantId::PROVIDER, number.to_owned());
+
+    let again = Invoice { number: "00000002".into(), ..invoice };
+    provider.state.edit().0.invoices.insert(key("00000002"), again.into());
+    let found = provider.differences().join("; ");
+    for part in ["charges by 6.00", "00000001 and 00000002 cover", "ledger's by 1.00"] {
+        assert!(found.contains(part), "{found}");
+    }
+
+    provider.state = sound;
+    provider.state.billing.edit().receivables.clear();
+    assert_eq!(provider.differences(), ["6.00 of its invoices count as paid without a payment"]);
+    let unpaid = Receivable { open: money("7"), due: ClusterTime(0), attempts: 0 };
+    provider.state.billing.edit().receivables.insert((ACME, "00000001".into()), unpaid);
+    assert_eq!(provider.differences(), ["its invoices have 1.00 more unpaid than it owes"]);
+}
