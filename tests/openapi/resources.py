@@ -67,7 +67,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("area_codes_key", ("465",), example("AreaCode", "npa")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
         ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
-        ("issuers_key", ("tandem-ltd",), example("Issuer", "name reseller", postal_address=ADDRESS)),
+        ("issuers_key", ("tandem-ltd",), example("Issuer", "name reseller series", postal_address=ADDRESS)),
         ("mail_relays_key", ("main",), example("MailRelay", "name oauth", auth=example("Login", "register"))),
         ("plans_key", ("basic",), example("Plan", "name reseller base")),
         ("spend_caps_key", ("GBP",), example("SpendCap", "currency")),

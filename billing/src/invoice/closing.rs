@@ -99,9 +99,12 @@ impl Closing {
         let (booked, total) = (charges.cost(), statement.total.value());
         let added_tax = statement.taxes.iter().map(|one| one.tax.minus(one.included).value()).sum();
         let bill = MonthBill { booked, added_tax, total: Some(total), ..bill };
-        let debt = billing.debt_after_bill(state, tenant, booked, total);
+        // An estimate must not be brought forward.
+        let most =
+            if billing.knows_debt_after_bill(state, tenant) { Money(i64::MAX) } else { total.max(Money(0)) };
+        let debt = billing.debt_after_bill(state, tenant, booked, total).min(most);
         let is_blank = statement.lines.iter().all(|line| line.amount.value().is_zero()) && total.is_zero();
-        if is_blank && !billing.would_carry(state, tenant, debt) {
+        if is_blank && debt <= billing.total_open(tenant) {
             return Ok(Closing { bill, invoice: None });
         }
         let term_days = billing.recipient(state, tenant).map_or(0, |settings| settings.payment_term_days());

@@ -109,14 +109,12 @@ impl Billing {
         self.debt_after(common, tenant, total.minus(booked).plus(due))
     }
 
-    /// Whether an invoice for the oldest closed month would carry a part of this debt, which is on no other invoice.
-    pub fn would_carry(&self, common: &Common, tenant: TenantId, debt: Money) -> bool {
+    /// Whether [`Billing::debt_after_bill`] is exact. It is not while a later month has entries without a booking.
+    pub fn knows_debt_after_bill(&self, common: &Common, tenant: TenantId) -> bool {
         let Some(account) = self.with_books(common, tenant) else { return false };
         let period = account.closed_months.first().and_then(|month| month.period.as_ref());
         let own_legacies = usize::from(period.is_some_and(|period| period.coverage.legacy.is_some()));
-        common.apply_version >= BOOKS_SINCE
-            && account.legacies().count() == own_legacies
-            && debt > self.total_open(tenant)
+        common.apply_version >= BOOKS_SINCE && account.legacies().count() == own_legacies
     }
 
     fn debt_after(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {
@@ -125,7 +123,8 @@ impl Billing {
         debit.minus(account.balance).minus(account.undue_debits()).max(Money(0)).rounded_up(currency)
     }
 
-    pub(super) fn total_open(&self, tenant: TenantId) -> Money {
+    /// The sum of a tenant's unpaid invoices.
+    pub fn total_open(&self, tenant: TenantId) -> Money {
         self.receivables_of(tenant).map(|(_, one)| one.open).sum()
     }
 
@@ -217,10 +216,7 @@ impl Billing {
             let paid = one.open.min(left.max(Money(0)));
             let unfunded = paid.min(goodwill);
             (left, goodwill) = (left.minus(paid), goodwill.minus(unfunded));
-            if unfunded > Money(0) {
-                let sum = self.written_off.entry(number.clone()).or_default();
-                *sum = sum.plus(unfunded);
-            }
+            self.add_written_off(&number, unfunded);
             if paid < one.open {
                 self.receivables.insert((tenant, number), Receivable { open: one.open.minus(paid), ..one });
             } else {
@@ -242,6 +238,34 @@ impl Billing {
             reversed,
             Receivable { open: Money(0), due: common.time, attempts: u32::MAX },
         );
+        self.write_off_used_goodwill(common, tenant);
+    }
+
+    /// Goodwill that takes the place of a reversed payment keeps the latest invoices settled, but not paid.
+    fn write_off_used_goodwill(&mut self, common: &Common, tenant: TenantId) {
+        let mut left = self.take_used_goodwill(tenant);
+        for invoice in common.invoices_of(tenant).rev().filter(|invoice| invoice.due.is_some()) {
+            if left <= Money(0) {
+                break;
+            }
+            let open =
+                self.receivables.get(&(tenant, invoice.number.clone())).map_or(Money(0), |one| one.open);
+            let part = self.collectable(common, invoice).minus(open).min(left).max(Money(0));
+            self.add_written_off(&invoice.number, part);
+            left = left.minus(part);
+        }
+    }
+
+    /// The part of an invoice, and of the debt that it carries, that needs money.
+    fn collectable(&self, common: &Common, invoice: &Invoice) -> Money {
+        invoice.total.max(Money(0)).plus(invoice.carried).minus(self.cancelled(common, invoice))
+    }
+
+    fn add_written_off(&mut self, invoice: &str, amount: Money) {
+        if amount > Money(0) {
+            let sum = self.written_off.entry(invoice.to_owned()).or_default();
+            *sum = sum.plus(amount);
+        }
     }
 
     /// Reopens up to `most` of the latest invoices. A paid one gets the attempts of `terms`, and no earlier due time.
@@ -257,8 +281,7 @@ impl Billing {
             let (key, Some(due)) = ((tenant, invoice.number.clone()), invoice.due) else { continue };
             let fresh = Receivable { due: due.max(terms.due), ..terms };
             let known = self.receivables.get(&key).copied().unwrap_or(fresh);
-            let asked = invoice.total.max(Money(0)).plus(invoice.carried);
-            let more = asked.minus(self.cancelled(common, invoice)).minus(known.open).min(left);
+            let more = self.collectable(common, invoice).minus(known.open).min(left);
             if more > Money(0) {
                 left = left.minus(more);
                 reopened.push((key, Receivable { open: known.open.plus(more), ..known }));

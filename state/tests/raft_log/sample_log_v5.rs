@@ -233,7 +233,7 @@ fn ledger() -> Vec<Command> {
     };
     use tandem_state::commerce::Action;
 
-    let (tenant, until) = (TenantId(2), ClusterTime(86_400_000));
+    let (tenant, until) = (TenantId(3), ClusterTime(86_400_000));
     let invoiced_by = |issuer: &str| {
         let invoices = json!({"issuer": issuer, "pricing": "net", "taxes": [{"name": "State", "percent": "10",
             "on": ["one_time"]}], "surcharges": [{"name": "E911", "monthly": "1", "per": "number"}]});

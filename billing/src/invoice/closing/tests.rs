@@ -5,7 +5,7 @@ use tandem_state::billing::money::Tariff;
 use tandem_state::billing::{
     Audit, ChargeKind, Corrected, LedgerAction, LedgerSums, PaymentStatus, Receivable,
 };
-use tandem_state::commerce::{Action, TenantAction};
+use tandem_state::commerce::{Action, NewPayment, PaymentMethod, TenantAction};
 use tandem_state::config::{ConfigChange, ExchangeRate, Invoice, Issuer, Plan, RateDeck, Tenant};
 use tandem_state::nodes::clock::TimeStep;
 use tandem_state::*;
@@ -469,6 +469,24 @@ fn an_invoice_is_paid_only_if_money_has_covered_it() {
         [paid, written_off, written_off, paid, written_off]
     );
     assert_eq!(provider.state.billing.creditable(&provider.state, provider.invoice(1)), Money(0));
+}
+
+#[test]
+fn an_invoice_whose_payment_went_back_is_not_paid_by_an_adjustment() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    let amount = money("31");
+    let transfer = NewPayment { method: PaymentMethod::BankTransfer, amount, ..NewPayment::default() };
+    let Ok(Reply::Placed(payment)) =
+        provider.try_run(Action::Tenant(ACME, TenantAction::StartPayment(transfer)))
+    else {
+        panic!("the transfer is refused");
+    };
+    provider.post(EntryKind::Adjustment, "31");
+    provider.bill_at("02-01T00");
+    assert_eq!(provider.status(0), PaymentStatus::Paid);
+    provider
+        .run(Action::Tenant(ACME, TenantAction::RefundPayment { payment, amount, reason: "mistake".into() }));
+    assert_eq!(provider.status(0), PaymentStatus::WrittenOff);
 }
 
 #[test]

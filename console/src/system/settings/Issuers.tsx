@@ -85,7 +85,10 @@ export function Issuers() {
       blank={{}}
       save={(issuer, isNew) => {
         const name = `${isNew ? prefix : ""}${issuer.name ?? ""}`;
-        const body = { ...issuer, name, address: issuer.address?.filter((line) => line.trim()) };
+        const address = issuer.address?.filter((line) => line.trim());
+        // The server keeps a series or a currency that is omitted.
+        const series = issuer.series?.prefix ? issuer.series : {};
+        const body = { ...issuer, name, address, series, currency: issuer.currency ?? "" };
         return (isNew ? api.create : api.put)(PATH, { path: { key: name }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
