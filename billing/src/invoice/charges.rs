@@ -25,7 +25,7 @@ pub(super) struct LineKey {
     pub(super) treatment: Arc<Treatment>,
 }
 
-/// What a line is for. `customer` is empty unless a reseller pays.
+/// The subject of a line. `customer` is empty unless a reseller pays.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Subject {
     Calls { customer: String, class: NumberClass },

@@ -71,7 +71,7 @@ pub fn lines_of(
     Ok(text)
 }
 
-/// What the ledger knows of a call whose CDR has expired.
+/// The line of a call whose CDR has expired. It has only the facts in the ledger.
 fn line_without_cdr(entry: &LedgerEntry, call: CallUsage, currency: &str) -> String {
     let value = |column: &str| -> Value {
         match column {

@@ -239,7 +239,8 @@ impl Statement {
                 "This invoice has been paid from your account's balance. Nothing is due.".to_owned()
             }
             Some(due) => {
-                let earlier = self.brought_forward.map(|sum| format!(" That includes {currency} {sum} brought forward."));
+                let included = |sum: Amount| format!(" That includes {currency} {sum} brought forward.");
+                let earlier = self.brought_forward.map(included);
                 format!("Please pay {currency} {amount} by {due}.{}", earlier.unwrap_or_default())
             }
             None => "This preview is not an invoice. It has the calls and one-time fees so far, and the monthly fees \

@@ -131,8 +131,8 @@ fn deduct_included_tax(items: &mut [Item], included: Amount) {
 }
 
 impl Statement {
-    /// Rounds the sum of the exact lines once, rounds the lines to match, and computes the taxes from them. `current` is
-    /// the treatment of the period.
+    /// Rounds the sum of the exact lines once, rounds the lines to match, and computes the taxes from them. `current`
+    /// is the treatment of the period.
     pub(super) fn add_up(&mut self, mut items: Vec<Item>, current: &Treatment) {
         let places = self.total.places();
         let (zero, mut rows) = (Amount::rounded(Money(0), places), Rows::default());

@@ -341,9 +341,9 @@ mod tests {
             Command::Configure { changes: vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)] };
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
         let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
-        let mut sound = State::default().at_version(BOOKS_SINCE);
-        let applied = sound.apply(1, &Batch { stamp: ClusterTime(1), proposals: vec![proposal] });
-        let mut wrong = sound.clone();
+        let mut intact = State::default().at_version(BOOKS_SINCE);
+        let applied = intact.apply(1, &Batch { stamp: ClusterTime(1), proposals: vec![proposal] });
+        let mut wrong = intact.clone();
         let unpaid = Receivable { open: Money(10_000), due: ClusterTime(1), attempts: 0 };
         wrong.billing.edit().receivables.insert((ACME, "00000001".into()), unpaid);
 
@@ -357,7 +357,7 @@ mod tests {
         assert_eq!(mismatches, ["acme (its invoices have 0.01 more unpaid than it owes)"]);
         result.publish(mismatches);
         assert_raised(&result, AlertKind::BooksDiffer);
-        result.publish(run_to_end(&mut reconciler, &archive, &sound));
+        result.publish(run_to_end(&mut reconciler, &archive, &intact));
         assert_cleared(&result, AlertKind::BooksDiffer);
         store.sync_handle().close().await;
     }

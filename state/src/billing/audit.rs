@@ -1,5 +1,5 @@
-//! The identities between the ledger, the invoices and the accounts. `tandem doctor` and the alert `books_differ` report
-//! each that does not hold.
+//! The identities between the ledger, the invoices and the accounts. `tandem doctor` and the alert `books_differ`
+//! report each that does not hold.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What remains of a deleted tenant, so that its invoices, ledger and payments stay readable.
+//! Keeps the names of deleted tenants, so that their invoices, ledger and payments stay readable.
 
 use tandem_encoding::Record;
 

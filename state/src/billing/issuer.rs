@@ -67,8 +67,8 @@ pub struct Issuer {
     #[n(11, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub currency: Option<String>,
-    /// Number series. The issuer's own invoice numbers, in place of the common sequence. If omitted, the issuer keeps its
-    /// series; an empty object removes it.
+    /// Number series. The issuer's own invoice numbers, in place of the common sequence. If omitted, the issuer keeps
+    /// its series; an empty object removes it.
     #[n(12, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub series: Option<NumberSeries>,
@@ -83,8 +83,8 @@ pub struct Issuer {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct NumberSeries {
-    /// Prefix. Up to 16 letters, digits, hyphens and underscores. It begins with a letter, and does not end with a digit.
-    /// Example: `"INV-"`.
+    /// Prefix. Up to 16 letters, digits, hyphens and underscores. It begins with a letter, and does not end with a
+    /// digit. Example: `"INV-"`.
     #[n(1)]
     pub prefix: String,
     /// First number. The lowest number of a new document, up to 90,000,000. If omitted, it is 1. Example: `1001`.

@@ -17,7 +17,7 @@ use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
 
-/// What the author of an entry knows of its [`Booking`]. The entry and the account supply the rest.
+/// The parts of a [`Booking`] that an entry's author gives. The entry and the account supply the rest.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Facts {
     pub(super) treatment: Option<Arc<Treatment>>,
@@ -194,8 +194,8 @@ impl Billing {
         self.post(common, step, tenant, entry, Facts::default())
     }
 
-    /// Posts a charge, or the refund of the one that it `corrects`, unless its amount is zero. From version 5 on, returns
-    /// what a later refund needs.
+    /// Posts a charge, or the refund of the one that it `corrects`, unless its amount is zero. From version 5 on,
+    /// returns what a later refund needs.
     pub(crate) fn book_charge(
         &mut self,
         common: &Common,

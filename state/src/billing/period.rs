@@ -248,8 +248,8 @@ impl Account {
         }
     }
 
-    /// Closes the running period with the fees of `month`. A former issuer whose charges were corrected gets a period of
-    /// its own.
+    /// Closes the running period with the fees of `month`. A former issuer whose charges were corrected gets a period
+    /// of its own.
     pub(super) fn close_period(&mut self, month: ClosedMonth, until: ClusterTime) {
         let treatment = self.books.treatment.clone().unwrap_or_default();
         let of_former = |issuer: &String| {

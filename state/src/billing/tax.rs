@@ -98,7 +98,7 @@ pub struct Surcharge {
     pub per: SurchargeUnit,
 }
 
-/// What a surcharge counts: each DID (`number`), or each `extension` while the tenant has a plan or a DID.
+/// The unit of a surcharge: each DID (`number`), or each `extension` while the tenant has a plan or a DID.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SurchargeUnit {
@@ -108,7 +108,7 @@ pub enum SurchargeUnit {
     Extension,
 }
 
-/// Who invoices a charge, and with which taxes.
+/// The issuer that invoices a charge, and its taxes.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Record)]
 pub struct Treatment {
     /// Empty if the tenant gets no invoices.

@@ -139,12 +139,13 @@ pub struct InvoiceSettings {
     #[n(13, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surcharges: Option<Vec<Surcharge>>,
-    /// Tax category. Why the invoices have no tax. If omitted, the tenant keeps its category; `standard` is the default.
+    /// Tax category. Why the invoices have no tax. If omitted, the tenant keeps its category; `standard` is the
+    /// default.
     #[n(14, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_category: Option<TaxCategory>,
-    /// Exemption reason. The legal reason for a category without tax, which `exempt` needs. If omitted, the tenant keeps
-    /// its reason; an empty string removes it. Example: `"Article 132 of the VAT Directive"`.
+    /// Exemption reason. The legal reason for a category without tax, which `exempt` needs. If omitted, the tenant
+    /// keeps its reason; an empty string removes it. Example: `"Article 132 of the VAT Directive"`.
     #[n(15, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_exemption_reason: Option<String>,

@@ -86,8 +86,9 @@ fn kept(kind: Kind) -> Kept {
 }
 
 /// The tables whose rows return with a tenant: its account and unpaid invoices, queue agents and statistics, recorded
-/// minutes, orders, port orders, gateways' IDs, standing, links of single sign-on, conversations, and today's SMS parts.
-/// No derived table depends on them. A test lists the tenant's other tables, so a new one must be in one of the lists.
+/// minutes, orders, port orders, gateways' IDs, standing, links of single sign-on, conversations, and today's SMS
+/// parts. No derived table depends on them. A test lists the tenant's other tables, so a new one must be in one of the
+/// lists.
 pub(crate) const KEPT_TABLES: [u64; 13] = [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45];
 
 impl Trash {

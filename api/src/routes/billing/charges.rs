@@ -63,8 +63,8 @@ pub(crate) async fn add_charge(
 pub(crate) struct WriteOffBody {
     /// Reason. Free text that is stored in the ledger. Example: `"insolvency"`.
     reason: String,
-    /// Invoice. The number of the unpaid invoice. If omitted, the account's debt is written off, without the charges that
-    /// await an invoice. Example: `"00000017"`.
+    /// Invoice. The number of the unpaid invoice. If omitted, the account's debt is written off, without the charges
+    /// that await an invoice. Example: `"00000017"`.
     #[serde(default)]
     invoice: Option<String>,
     /// Amount. The part to write off. If omitted, it is all that is unpaid. Example: `"5.00"`.
@@ -75,8 +75,8 @@ pub(crate) struct WriteOffBody {
 
 /// Write off a debt
 ///
-/// Credits an unpaid amount without a payment. An invoice that this settles gets the status `written_off`, and keeps its
-/// tax. Returns 409 if nothing is unpaid. Only operators and the tenant's reseller may do this.
+/// Credits an unpaid amount without a payment. An invoice that this settles gets the status `written_off`, and keeps
+/// its tax. Returns 409 if nothing is unpaid. Only operators and the tenant's reseller may do this.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/write-offs", tag = "money", params(("tenant" = String, Path)),
     request_body = WriteOffBody, responses((status = 201, body = NewLedgerEntryView)))]
 pub(crate) async fn write_off(

@@ -528,7 +528,7 @@ fn the_audit_finds_each_kind_of_difference() {
     let mut provider = Provider::open(5, taxed("20", "gross"));
     provider.call("6.00");
     provider.bill_at("02-01T00");
-    let (sound, invoice) = (provider.state.clone(), provider.invoice(0).clone());
+    let (intact, invoice) = (provider.state.clone(), provider.invoice(0).clone());
     let key = |number: &str| (TenantId::PROVIDER, number.to_owned());
 
     let again = Invoice { number: "00000002".into(), ..invoice };
@@ -538,7 +538,7 @@ fn the_audit_finds_each_kind_of_difference() {
         assert!(found.contains(part), "{found}");
     }
 
-    provider.state = sound;
+    provider.state = intact;
     provider.state.billing.edit().receivables.clear();
     assert_eq!(provider.differences(), ["6.00 of its invoices count as paid without a payment"]);
     let unpaid = Receivable { open: money("7"), due: ClusterTime(0), attempts: 0 };
