@@ -15,8 +15,7 @@ const PUBLIC_PAGES = [
 ] as const;
 const PublicPage = PUBLIC_PAGES.find(([path]) => path.test(location.pathname))?.[1];
 
-const root = document.getElementById("root");
-if (root) {
+export function start(root: HTMLElement) {
   createRoot(root).render(
     <StrictMode>
       <QueryClientProvider client={queryClient}>
