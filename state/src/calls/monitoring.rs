@@ -12,6 +12,8 @@ use crate::ids::*;
 
 /// The state machine version from which the audit record of a supervisor's step names the tenant.
 const AUDITS_TENANT_SINCE: u16 = 5;
+/// The state machine version from which a monitor session names the party of the monitored leg.
+const AGENT_OF_LEG_SINCE: u16 = 5;
 
 impl Call {
     /// The monitor session that the current call-flow step describes, if any.
@@ -60,6 +62,10 @@ impl Calls {
         let now = call
             .requested_monitor()
             .filter(|now| self.active.get(&now.call).is_some_and(|of| of.tenant == call.tenant));
+        let now = now.map(|now| MonitorSession {
+            agent: self.monitored_agent(common, call).unwrap_or(now.agent),
+            ..now
+        });
         if now == call.monitor || call.monitor.as_ref().is_some_and(|observer| observer.took_over) {
             return;
         }
@@ -84,6 +90,16 @@ impl Calls {
             mode: now.map(|now| now.mode),
         };
         step.event(Some(call.tenant), EventKind::Monitor(Box::new(event)));
+    }
+
+    /// The extension that the call's `supervise` step monitors. Only the step of `*3` has it as its ID.
+    fn monitored_agent(&self, common: &Common, call: &Call) -> Option<String> {
+        let step = call.program.path.last().filter(|_| common.apply_version >= AGENT_OF_LEG_SINCE)?;
+        let StepKind::Named(StepState::Supervise(step_state)) = &step.kind else { return None };
+        let target = step_state.target?;
+        let former = call.monitor.as_ref().filter(|former| former.call == CallId(target.call));
+        let of_leg = self.legs.get(&LegId(target.leg)).map(|leg| &leg.party.number);
+        of_leg.or(former.map(|former| &former.agent)).cloned()
     }
 
     /// The supervisor replaces the agent in the monitored call. The conversation keeps its interaction ID, and is
@@ -129,10 +145,30 @@ impl Common {
 
 #[cfg(test)]
 mod tests {
+    use tandem_callflow::{MonitorTarget, SuperviseStepState};
+
     use super::*;
     use crate::archive::{ArchivePayload, ArchiveRecord, AuditRecord};
+    use crate::calls::links::tests::{commit, consult};
     use crate::config::{ConfigChange, UserRole};
-    use crate::fixture::{configure, leased, propose, run};
+    use crate::fixture::{checkpoint, configure, leased, propose, run, started};
+    use crate::{CallChange, Program, ProgramStep};
+
+    #[test]
+    fn a_session_names_the_agent_whatever_its_step_is_called() {
+        for (version, agent) in [(4, "watch"), (5, "101")] {
+            let mut state = started().at_version(version);
+            consult(&mut state);
+            let target = Some(MonitorTarget { call: 1, leg: 11 });
+            let step_state = StepState::Supervise(SuperviseStepState { target, mode: MonitorMode::Whisper });
+            let path = vec![ProgramStep { id: "watch".into(), kind: StepKind::Named(step_state) }];
+            let program = Some(Program { flow: "coaching".into(), path, recordings_done: 0, payer: None });
+            commit(&mut state, checkpoint(3, CallChange { program, ..CallChange::default() }));
+            let agents: Vec<&str> =
+                state.calls.monitors_of(CallId(1)).map(|(_, one)| one.agent.as_str()).collect();
+            assert_eq!(agents, [agent]);
+        }
+    }
 
     #[test]
     fn an_erasure_finds_the_supervisor_and_the_agent_in_an_audit_record() {
