@@ -158,6 +158,11 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
             let supervisors = ctx.view.calls.monitors_of(facts.id).filter(|(by, _)| by.owner == ctx.node());
             supervisors.map(|(by, _)| Order::FlowEvent(by.id, Event::MonitoredCallEnded)).collect()
         }
+        EventKind::CallAnswered(facts) => {
+            let left =
+                monitoring::supervisors_without_agent(ctx.view, facts.id).filter(|by| by.owner == ctx.node());
+            left.map(|by| Order::FlowEvent(by.id, Event::MonitoredCallEnded)).collect()
+        }
         EventKind::Monitor(news) => monitoring_order(ctx, news.monitored)
             .into_iter()
             .chain(follow_monitored_call(ctx, news.monitored))
@@ -165,7 +170,6 @@ fn orders_for(ctx: &NodeContext<'_>, event: &EventKind) -> Vec<Order> {
         EventKind::CallCreated(_)
         | EventKind::NodeDraining(..)
         | EventKind::CallRinging(_)
-        | EventKind::CallAnswered(_)
         | EventKind::CallHeld(_)
         | EventKind::CallResumed(_)
         | EventKind::Control(_)

@@ -62,9 +62,20 @@ pub(crate) fn target(ctx: &NodeContext<'_>, leg: &LegRecord, other: &Party, by: 
     Some(Target { replaces, ..Target::new(flow, sent_by, contact) })
 }
 
+/// The requesting call, and the leg whose place it takes. For a supervisor that is the agent's present leg, which a call
+/// pull or a handover may have changed since the monitoring began.
+pub(crate) fn leg_to_replace(view: &State, request: &ResolveRequest) -> Option<(CallId, LegId)> {
+    let (by, named) = request.replaces_leg?;
+    let present = || {
+        let session = view.calls.active().get(&by)?.monitor.as_ref().filter(|_| request.is_supervisor)?;
+        own_leg(view, view.calls.active().get(&session.call)?, &session.agent)
+    };
+    Some((by, present().map_or(named, |leg| leg.id)))
+}
+
 /// The command that gives the two calls of an attended transfer one interaction, so that their CDRs belong together.
 pub fn join_interaction(view: &State, request: &ResolveRequest) -> Option<Command> {
-    let (call, leg) = request.replaces_leg.filter(|_| view.joins_interactions())?;
+    let (call, leg) = leg_to_replace(view, request).filter(|_| view.joins_interactions())?;
     let is_foreign = view.calls.legs().get(&leg).is_some_and(|leg| !routing::may_join(request, leg));
     (!is_foreign).then_some(Command::JoinInteraction { call, leg })
 }
@@ -98,15 +109,17 @@ pub(crate) fn bridged_legs<'a>(
 ) -> impl Iterator<Item = (&'a Call, &'a LegRecord)> {
     let is_bridged =
         move |call: &&Call| call.tenant == tenant && call.phase >= CallPhase::Answered && !call.is_in_flow();
-    view.calls.active().values().filter(is_bridged).filter_map(move |call| {
-        let mut legs = call.bridge.keys().filter_map(|leg| view.calls.legs().get(leg));
-        Some((
-            call,
-            legs.find(|leg| {
-                leg.is_own_party() && leg.party.number == number && !is_loopback_flow(&leg.flow)
-            })?,
-        ))
-    })
+    view.calls
+        .active()
+        .values()
+        .filter(is_bridged)
+        .filter_map(move |call| Some((call, own_leg(view, call, number)?)))
+}
+
+/// The extension's leg among the two that the call connects.
+pub(crate) fn own_leg<'a>(view: &'a State, call: &Call, number: &str) -> Option<&'a LegRecord> {
+    let mut legs = call.bridge.keys().filter_map(|leg| view.calls.legs().get(leg));
+    legs.find(|leg| leg.is_own_party() && leg.party.number == number && !is_loopback_flow(&leg.flow))
 }
 
 /// Whether this is the user's own leg. A user may continue the call on another phone, or on the same one after a

@@ -4,7 +4,7 @@ use tandem_callflow::MonitorTarget;
 use tandem_state::bounds::ACTION_MAX;
 use tandem_state::calls::{audited_extension, audited_supervisor};
 use tandem_state::config::{Queue, User, UserRole};
-use tandem_state::{CallId, Command, State, TenantId};
+use tandem_state::{Call, CallId, Command, State, TenantId};
 
 use crate::call::Monitoring;
 use crate::features::linked_calls;
@@ -47,6 +47,19 @@ pub(crate) fn refusal_audit(state: &State, tenant: TenantId, by: Option<&str>, o
     // An overlong record would be refused, and a truncated address would escape an erasure.
     let action = Some(refused(audited_supervisor(state, tenant, by))).filter(|text| text.len() <= ACTION_MAX);
     Some(Command::Audit { action: action.unwrap_or_else(|| refused(audited_extension(state, tenant, by))) })
+}
+
+/// The supervisors' calls whose agent has left this call to somebody else. They have no right to hear the rest.
+pub(crate) fn supervisors_without_agent(state: &State, call: CallId) -> impl Iterator<Item = &Call> {
+    let has_left = move |agent: &str| {
+        state
+            .calls
+            .active()
+            .get(&call)
+            .is_some_and(|call| linked_calls::own_leg(state, call, agent).is_none())
+    };
+    let left = state.calls.monitors_of(call).filter(move |(_, session)| has_left(&session.agent));
+    left.map(|(by, _)| by)
 }
 
 /// How a call is monitored, in the most intrusive mode among its supervisors. `None` if it is not monitored.
