@@ -3,7 +3,7 @@
 //! | The consultation call is | The transferee |
 //! |---|---|
 //! | connected to a tenant's phone | is offered to the phone with `Replaces`, or else joined by a linked call |
-//! | connected to another party, or ringing | is joined by a linked call ([`linked_calls`]) |
+//! | connected to another or a muted party, or ringing | is joined by a linked call ([`linked_calls`]) |
 //! | answered by a call flow, queue, conference or voicemail | starts the same step, and the consultation call ends |
 
 use tandem_sip::name_addr::NameAddr;
@@ -19,7 +19,7 @@ use crate::features::linked_calls;
 /// `None` if the request names no consultation call, or one that the transferor has already ended.
 pub(super) fn destination(resolver: &Resolver<'_>) -> Option<Destination> {
     let Resolver { ctx, tenant, request } = resolver;
-    let (by, leg) = request.replaces_leg?;
+    let (by, leg) = linked_calls::leg_to_replace(ctx.view, request)?;
     let failed = |cause| Destination::failed(Party::default(), cause);
     let Some((call, leg)) = ctx.view.calls.call_of(leg).zip(ctx.view.calls.legs().get(&leg)) else {
         return request.is_supervisor.then(|| failed(Cause::NotRegistered));
@@ -71,6 +71,8 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
     let is_phone = other.trunk.is_empty() && !linked_calls::is_loopback_flow(&other.flow);
     // Teams takes no INVITE with `Replaces`.
     let is_phone = is_phone && super::teams::line_of(ctx.view, call.tenant, &other.flow).is_none();
+    // A mute belongs to the party's leg, which a link keeps.
+    let is_phone = is_phone && !other.control().is_muted;
     let target = match ctx.view.extension(call.tenant, &other.party.number).filter(|_| is_phone) {
         Some(extension) => {
             let takes_tones = super::takes_tones(ctx.view, call.tenant, &extension.number, &other.flow);

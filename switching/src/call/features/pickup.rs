@@ -228,6 +228,10 @@ impl Call {
             return self.legs.release_leg(&mut self.attempts, now, id, Cause::MediaNotAcceptable);
         }
         self.legs.inherit_controls(id, former);
+        if self.legs.find_leg(id).is_some_and(Leg::is_link) {
+            // The party that has left cannot end a hold any more.
+            (self.legs.caller.control.is_on_hold, self.legs.caller.control.playback) = (false, None);
+        }
         self.legs.phase = Phase::Answering { winner: id };
         self.legs.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
         self.transfers.release_callees(
