@@ -5,7 +5,7 @@
 
 mod recorder;
 
-use tandem_media::plan::{EndId, MediaPlan, ProcessorPlan};
+use tandem_media::plan::{EndId, ListenMode, MediaPlan, ProcessorPlan};
 use tandem_state::bounds::truncate_party;
 use tandem_state::config::{Recording, StoredAudio};
 use tandem_state::event::RecordingEventKind;
@@ -38,6 +38,23 @@ impl MediaPlanner<'_> {
             self.recorder.announcement().and_then(|(id, clip)| Some((self.legs.find_leg(id)?, clip)));
         if let Some((leg, clip)) = announcement.filter(|(leg, _)| leg.stage == Stage::Confirmed) {
             plan.play_to(leg.media.end, clip);
+        }
+    }
+}
+
+/// A supervisor who barges in is recorded in the mix that the left party hears. While that party hears music or a
+/// prompt, the left channel has the mix of the right party.
+pub(in crate::call) fn keep_barge_in_recording(plan: &mut MediaPlan) {
+    let listener = |processor: &ProcessorPlan| match processor {
+        ProcessorPlan::Participant { end, hears: ListenMode::All, .. } => Some(*end),
+        _ => None,
+    };
+    let listeners: Vec<EndId> = plan.processors.iter().filter_map(listener).collect();
+    for processor in &mut plan.processors {
+        if let ProcessorPlan::CallRecorder { of: [left, right], .. } = processor
+            && listeners == [*right]
+        {
+            *left = EndId::CONFERENCE;
         }
     }
 }

@@ -4,7 +4,7 @@ use super::*;
 use crate::call::Monitoring;
 use crate::call::features::control::Control;
 use crate::call::features::mobile::Mobility;
-use crate::call::features::recording::Recorder;
+use crate::call::features::recording::{Recorder, keep_barge_in_recording};
 use crate::call::features::streams::Streams;
 use crate::call::flow::FlowRunner;
 use crate::call::legs::Legs;
@@ -225,6 +225,7 @@ impl Call {
         let plan = planner.flow_media_plan().or_else(|| planner.bridge_plan());
         let Some(mut plan) = plan.or_else(|| planner.unanswered_confirmation_plan()) else { return };
         planner.apply_controls(&mut plan);
+        keep_barge_in_recording(&mut plan);
         self.node_handover.mute(&mut plan);
         self.legs.emit(Effect::SetMedia(plan));
     }
