@@ -1,6 +1,8 @@
 //! Call handling: how an extension takes a call now. Every path to an extension asks [`of`], so its blocklist, DND,
 //! call waiting, forwards and PBX failover hold on all of them (decision 0089).
 
+use std::borrow::Cow;
+
 use tandem_callflow::{Forwarding, Span};
 use tandem_state::calls::{Diversion, DiversionReason};
 use tandem_state::config::Extension;
@@ -65,7 +67,9 @@ pub(super) fn of(
     let rejection = call.rejection(state, tenant, extension);
     let phones = rejection.map_or_else(|| call.phones(state, here, tenant, extension), Err);
     let may_forward = rejection != Some(Cause::Declined) && call.may_be_forwarded(state, tenant, extension);
-    let forward = may_forward.then(|| call.forward(state, tenant, extension, &phones)).flatten();
+    let forward =
+        || call.forward(state, tenant, &call.without_forwards_back(state, tenant, extension), &phones);
+    let forward = may_forward.then(forward).flatten();
     Handling { phones, forward }
 }
 
@@ -125,20 +129,38 @@ impl<'a> Approach<'a> {
         Ok(targets)
     }
 
-    /// An extension forwards a call only once, which ends a loop. Nor does it forward a call that one of its forwarding
-    /// targets has placed, transferred or diverted, or any call if a target is an emergency number.
+    /// An extension forwards a call only once, which ends a loop. It forwards none if a target is an emergency number.
     fn may_be_forwarded(&self, state: &State, tenant: TenantId, extension: &Extension) -> bool {
-        let has_forwarded = |number: &str| diversion::has_forwarded(self.diversions, tenant, number);
-        let is_transferor = || state.extension(tenant, self.sender).is_some() && !has_forwarded(self.sender);
+        let mut targets = extension.forward.iter().flat_map(|forward| forward.targets());
+        !diversion::has_forwarded(self.diversions, tenant, &extension.number)
+            && targets.all(|to| !state.is_emergency(tenant, to))
+    }
+
+    /// The extension without the forwards whose own target has placed, transferred or diverted this call.
+    pub(crate) fn without_forwards_back<'e>(
+        &self,
+        state: &State,
+        tenant: TenantId,
+        extension: &'e Extension,
+    ) -> Cow<'e, Extension> {
+        let is_transferor = || {
+            state.extension(tenant, self.sender).is_some()
+                && !diversion::has_forwarded(self.diversions, tenant, self.sender)
+        };
         let is_source = |to: &str| {
             let mut reported = self.diversions.iter().filter(|one| one.tenant == TenantId::PROVIDER);
             is_spelling(state, tenant, to, self.caller)
                 || (to == self.sender && is_transferor())
                 || reported.any(|one| is_spelling(state, tenant, to, &one.number))
         };
-        let mut targets = extension.forward.iter().flat_map(|forward| forward.targets());
-        !has_forwarded(&extension.number)
-            && targets.all(|to| !is_source(to) && !state.is_emergency(tenant, to))
+        let mut own = Cow::Borrowed(extension);
+        if extension.forward.iter().flat_map(|forward| forward.targets()).any(|to| is_source(to))
+            && let Some(rules) = own.to_mut().forward.as_deref_mut()
+        {
+            let targets = [&mut rules.always, &mut rules.busy, &mut rules.no_answer, &mut rules.unreachable];
+            targets.into_iter().filter(|to| is_source(to)).for_each(String::clear);
+        }
+        own
     }
 
     fn forward(
