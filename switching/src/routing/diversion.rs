@@ -203,7 +203,10 @@ pub(crate) fn on_arrival(
     let mut has_returned = history.iter().any(|one| is_did_of(one, tenant) && one.number == did);
     let mut forwarders: Vec<&str> = Vec::new();
     let mut anonymous_rounds = BTreeSet::new();
-    for (call, attempt) in state.calls.forwarded_out(tenant) {
+    // Between tenants the history arrives whole, so nothing is guessed about an on-net attempt.
+    let is_on_net = history.iter().any(|one| one.tenant != TenantId::PROVIDER);
+    let may_be_lost = |(_, attempt): &(&Call, &Attempt)| !is_on_net || !attempt.trunk.is_empty();
+    for (call, attempt) in state.calls.forwarded_out(tenant).filter(may_be_lost) {
         let Some((by, is_certain)) = echo_of(state, call, attempt, caller, &history) else { continue };
         forwarders.push(by);
         let is_same_did = [call.timeline.dialled(), call.to.number.as_str()].contains(&did);
@@ -237,7 +240,7 @@ fn echo_of<'a>(
 ) -> Option<(&'a str, bool)> {
     let by = attempt.by.as_ref()?.number.as_str();
     let public = |number: &str| presented(state, call.tenant, number);
-    let is_internal = state.extension(call.tenant, &call.from.number).is_some();
+    let is_internal = !call.is_left_by_caller && state.extension(call.tenant, &call.from.number).is_some();
     if public(by) == Some(caller) || (is_internal && public(&call.from.number) == Some(caller)) {
         return Some((by, true));
     }
