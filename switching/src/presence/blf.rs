@@ -230,8 +230,8 @@ fn orphaned_subscriptions(before: &State, now: &State) -> Vec<(TenantId, String)
 }
 
 /// The parts of a leg that BLF shows.
-fn blf_fields(leg: &LegRecord) -> (&str, bool) {
-    (&leg.party.number, leg.answered.is_some())
+fn blf_fields(leg: &LegRecord) -> (&str, bool, bool) {
+    (&leg.party.number, leg.answered.is_some(), linked_calls::is_loopback_flow(&leg.flow))
 }
 
 /// Whether the leg is connected to another party or to a call flow.
