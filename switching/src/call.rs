@@ -239,6 +239,8 @@ impl Call {
                     self.flow.mark_changed();
                     self.checkpoint_progress();
                 }
+                // A redirect's target is about to ring.
+                Due::DialFailed(_) if self.flow.is_resolving() => {}
                 Due::DialFailed(cause) => self.on_dial_failed(now, cause),
                 Due::End { cause, ago_ms } => self.finish_as_of(now, ago_ms, cause),
             }
@@ -284,7 +286,8 @@ impl Call {
             Input::RecordingNotice(what) => self.recorder.on_notice(&mut self.legs, &what),
             Input::Monitoring(heard) => self.set_monitoring(heard),
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
-            Input::Control(order) => self.on_control(now, *order),
+            Input::Control(order) => self.on_control(now, *order, None),
+            Input::ExtensionsFound { numbers, order } => self.on_control(now, *order, Some(numbers)),
             Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit),
             Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),
             Input::FaxNegotiated => self.flow.on_fax_negotiated(&mut self.legs),
@@ -336,7 +339,7 @@ impl Machine for Call {
         self.follow_up(now);
         self.resume_dial(now);
         if let Some(order) = self.control.follow_codec_change(&mut self.legs, &mut self.offers, now) {
-            self.on_control(now, order);
+            self.on_control(now, order, None);
             self.follow_up(now);
         }
         self.flow.follow_hold(&self.legs, now);

@@ -46,6 +46,8 @@ pub(super) struct FlowRunner {
     /// The language in which call flows speak numbers.
     language: tandem_callflow::Language,
     left_queue: Option<Box<agent_drop::LeftQueue>>,
+    /// The number of [`Effect::ResolveTargets`] that have no result yet.
+    resolving: u8,
 }
 
 /// The call's part in a step's action.
@@ -251,6 +253,11 @@ impl FlowRunner {
 
     pub(super) fn program(&self) -> Option<state::Program> {
         self.running.as_deref().map(|running| running.position.to_program(running.recordings_done))
+    }
+
+    /// Whether further targets are about to ring.
+    pub(super) fn is_resolving(&self) -> bool {
+        self.resolving > 0
     }
 
     pub(super) fn has_media(&self) -> bool {
@@ -549,7 +556,12 @@ impl Call {
     pub(super) fn checkpoint_progress(&mut self) {
         let can_checkpoint = self.legs.creation == Creation::Created
             && matches!(self.legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        if can_checkpoint && self.flow.running.as_ref().is_some_and(|running| running.needs_checkpoint) {
+        // An agent whose leg has ended and who is rung again must not be idle in between, or a queue would ring too.
+        let is_between_legs = self.flow.is_resolving() && !self.legs.discarded_legs.is_empty();
+        if can_checkpoint
+            && !is_between_legs
+            && self.flow.running.as_ref().is_some_and(|running| running.needs_checkpoint)
+        {
             self.flow.mark_progress_proposed();
             self.checkpoint(None);
         }

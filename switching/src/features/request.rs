@@ -28,6 +28,9 @@ pub enum Request {
     Monitor { target: String, extension: Option<String> },
     /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::RecordingDecision`].
     ToggleRecording { extension: String },
+    /// Finds the extensions among these parties, one of which pays for the transfer `order`; answered with
+    /// [`Input::ExtensionsFound`].
+    FindExtensions { numbers: Vec<String>, order: Box<ControlOrder> },
     /// Looks up the mobile of the extension on this leg; answered with [`Input::Control`] if it has one.
     HandOver { leg: tandem_state::LegId, extension: String },
 }
@@ -80,6 +83,10 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
             let found = monitoring::monitor_target(view, tenant, by, &target);
             let input = Some(Input::FlowEvent(Event::MonitorTarget(found)));
             Response { input, ..propose(monitoring::refusal_audit(view, tenant, by, &target)) }
+        }
+        Request::FindExtensions { mut numbers, order } => {
+            numbers.retain(|number| view.extension(tenant, number).is_some());
+            answer(Input::ExtensionsFound { numbers, order })
         }
         Request::HandOver { leg, extension } => {
             let mobile = view.extension(tenant, &extension).map(|own| own.mobile.clone());

@@ -16,6 +16,7 @@ use tandem_state::{CallEvent, LegId};
 use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Phase};
+use crate::features::Request;
 use crate::machine::Now;
 use crate::routing::feature_codes::{self, FeatureCode};
 
@@ -35,6 +36,11 @@ pub(in crate::call) struct Control {
 const FIRST_CLIP: u32 = 1 << 31;
 
 impl Legs {
+    /// The numbers of the connected parties whose own legs are in a linked call.
+    fn linked_parties(&self) -> impl Iterator<Item = &str> {
+        self.bridged_legs().filter(|leg| leg.is_transfer_link()).map(|leg| leg.party.number.as_str())
+    }
+
     /// Changes the control of these legs, and applies and replicates the result.
     pub(super) fn change_controls(&mut self, legs: &[LegId], change: impl Fn(&mut LegControl)) {
         let was_held = self.is_held();
@@ -123,8 +129,9 @@ impl Call {
         require(self.legs.winner().is_some(), ControlRefusal::InFlow)
     }
 
-    /// Carries out an order, unless the call has changed so that it does not take it any more.
-    pub(in crate::call) fn on_control(&mut self, now: Now, order: ControlOrder) {
+    /// Carries out an order, unless the call has changed so that it does not take it any more. `linked` is the answer
+    /// to [`Request::FindExtensions`].
+    pub(in crate::call) fn on_control(&mut self, now: Now, order: ControlOrder, linked: Option<Vec<String>>) {
         let Some(first) = order.legs.first().copied().filter(|_| self.check_control(&order).is_ok()) else {
             return;
         };
@@ -139,9 +146,17 @@ impl Call {
                 self.control.play_to_parties(&mut self.legs, legs, playback.as_ref())
             }
             ControlAction::Dtmf(digits) => legs.iter().for_each(|id| self.legs.send_dtmf(*id, &digits)),
-            ControlAction::Transfer { to, domain } => self.transfer_party(now, first, &to, domain, None),
+            ControlAction::Transfer { .. } | ControlAction::AttendedTransfer { .. }
+                if linked.is_none() && self.legs.linked_parties().next().is_some() =>
+            {
+                let numbers = self.legs.linked_parties().map(str::to_owned).collect();
+                self.legs.emit(Request::FindExtensions { numbers, order: Box::new(order) });
+            }
+            ControlAction::Transfer { to, domain } => {
+                self.transfer_party(now, first, &to, domain, None, &linked.unwrap_or_default())
+            }
             ControlAction::AttendedTransfer { consultation, to, domain } => {
-                self.transfer_party(now, first, &to, domain, Some(consultation))
+                self.transfer_party(now, first, &to, domain, Some(consultation), &linked.unwrap_or_default())
             }
             ControlAction::ToMobile(number) => self.start_handover(now, first, Some(number)),
             ControlAction::ToPhones => self.start_handover(now, first, None),

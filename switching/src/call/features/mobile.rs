@@ -250,7 +250,11 @@ impl Call {
     pub(super) fn on_handover_code(&mut self, now: Now, id: LegId) {
         let Some(leg) = self.legs.find_leg(id) else { return };
         if leg.control.is_mobile() {
-            return self.on_control(now, ControlOrder { legs: vec![id], action: ControlAction::ToPhones });
+            return self.on_control(
+                now,
+                ControlOrder { legs: vec![id], action: ControlAction::ToPhones },
+                None,
+            );
         }
         let extension = leg.party.number.clone();
         self.legs.emit(Request::HandOver { leg: id, extension });

@@ -129,6 +129,7 @@ impl Leg {
 impl FlowRunner {
     /// The parts of a request that do not depend on who dials.
     pub(in crate::call) fn resolve_request(&mut self, legs: &mut Legs, to: Vec<String>) -> ResolveRequest {
+        self.resolving = self.resolving.saturating_add(1);
         let ends = legs.free_ends();
         let running = self.running.as_deref();
         let ringing = legs.callees.iter().filter(|leg| leg.is_open_attempt());
@@ -228,6 +229,7 @@ impl Call {
     }
 
     pub(in crate::call) fn on_targets_resolved(&mut self, now: Now, resolved: Vec<ResolvedTarget>) {
+        self.flow.resolving = self.flow.resolving.saturating_sub(1);
         if self.mobility.is_active() {
             return self.mobility.ring_target(
                 &mut self.legs,
@@ -319,7 +321,7 @@ impl Call {
             self.dialling.send_invite(&mut self.legs, &mut self.attempts, now, index);
         }
         self.attempts.propose_reservations(&mut self.legs);
-        if !self.legs.callees.iter().any(Leg::is_open_attempt) {
+        if !self.legs.callees.iter().any(Leg::is_open_attempt) && !self.flow.is_resolving() {
             return self.on_dial_failed(now, self.dialling.best_cause());
         }
         self.flow.mark_changed();

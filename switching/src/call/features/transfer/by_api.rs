@@ -9,7 +9,7 @@ use crate::call::attempts::Attempts;
 use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::Leg;
+
 use crate::call::legs::Legs;
 use crate::call::{Call, Phase};
 use crate::machine::Now;
@@ -37,6 +37,7 @@ impl Legs {
 
 impl Call {
     /// Transfers the party on leg `id` to the target `to`, or else to the peer of the transferor's leg `replaces`.
+    /// The parties in `linked` are extensions behind a link.
     pub(in crate::call) fn transfer_party(
         &mut self,
         now: Now,
@@ -44,6 +45,7 @@ impl Call {
         to: &str,
         domain: String,
         replaces: Option<LegId>,
+        linked: &[String],
     ) {
         let Some(position) = FlowPosition::transfer(to) else { return };
         self.legs.leg_mut(id).into_iter().for_each(|leg| leg.begin_move(MoveKind::Transfer, to));
@@ -55,7 +57,7 @@ impl Call {
         let own = [peer, id]
             .into_iter()
             .filter_map(|id| self.legs.find_leg(id))
-            .find(|leg| Leg::may_use_feature_codes(leg));
+            .find(|leg| leg.may_use_feature_codes() || linked.contains(&leg.party.number));
         let payer = own.map_or_else(
             || self.flow.responsible_party(&self.legs, &self.attempts, &self.transfers),
             |leg| leg.party.clone(),
