@@ -33,6 +33,12 @@ impl Features {
         self.0 |= 1 << features().position(|known| known == name).expect("the feature has a name");
     }
 
+    pub(super) fn has(self, name: &str) -> bool {
+        let mut one = Features::default();
+        one.add(name);
+        self.0 & one.0 != 0
+    }
+
     /// Adds those of the settings that the scenario has.
     pub(super) fn add_any(&mut self, setup: &Setup, settings: &[Setting]) {
         settings.iter().filter(|setting| setup.has(setting)).for_each(|setting| self.add(setting.keyword()));

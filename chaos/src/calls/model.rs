@@ -38,6 +38,8 @@ enum Event {
     /// A new call dials this target.
     Begins(Box<Call>, Target),
     Answers(Id),
+    /// The call has heard the greeting of this group.
+    Greeted(Id, Number),
     Redirects(Id, Target),
     /// The leg hangs up, or refuses the call.
     Leaves(Id, Failure),
@@ -115,6 +117,7 @@ impl Model {
     }
 
     fn take_step(&mut self, step: &Step) {
+        let participants = self.participants();
         let is_kill = matches!(step.fault, Some(Fault::Kill { .. }));
         let may_be_lost = !matches!(
             step.action,
@@ -150,7 +153,7 @@ impl Model {
         }
         self.run_timers();
         self.lose_monitors();
-        self.close_rooms();
+        self.close_rooms(&participants);
         if is_kill {
             // A call that fails during a takeover may get any status.
             self.notes.refusals.clear();
@@ -282,6 +285,11 @@ impl Model {
     /// Works off all that follows at once from what has happened.
     fn settle(&mut self) {
         loop {
+            // A greeting, or a hang-up on its way to the next call, takes a moment in which a queue may make an offer.
+            let is_slow = matches!(self.events.front(), Some(Event::Leaves(..) | Event::Greeted(..)));
+            if is_slow && self.can_offer() && self.may() {
+                self.make_an_offer();
+            }
             match self.events.pop_front() {
                 Some(Event::Begins(mut call, to)) => {
                     if self.admit(&mut call) {
@@ -290,6 +298,9 @@ impl Model {
                     self.put(*call);
                 }
                 Some(Event::Answers(leg)) => self.change_at(leg, |model, call| model.on_answer(call, leg)),
+                Some(Event::Greeted(id, group)) => {
+                    self.change(id, |model, call| model.ring_group(call, group, 0))
+                }
                 Some(Event::Redirects(leg, to)) => {
                     self.change_at(leg, |model, call| model.on_redirect(call, leg, to))
                 }
@@ -316,9 +327,6 @@ impl Model {
         ring.confirmation = Confirmation::Pending(timer);
         // The others may ring on until the party has decided.
         call.timer = call.timer.map(|own| own.or(timer));
-        if !call.is_answered && self.may() {
-            self.answer_caller(call);
-        }
     }
 
     /// The ringing leg takes the call.
@@ -332,10 +340,13 @@ impl Model {
         self.connect(call, leg);
     }
 
-    fn connect(&mut self, call: &mut Call, peer: Leg) {
+    fn connect(&mut self, call: &mut Call, mut peer: Leg) {
         self.close_offer(call, Some(&peer));
-        if let Stage::Queue { number, .. } = call.stage {
-            call.recording.is_by_rule |= self.setup.has(&Setting::Record { of: number });
+        if let Stage::Queue { number, offered, .. } = &call.stage {
+            call.recording.is_by_rule |= self.setup.has(&Setting::Record { of: *number });
+            // Of several agents who forward to each other, the last one has taken the call.
+            let chain = peer.forwarders.iter().copied().chain(peer.extension());
+            peer.agent = chain.rev().find(|agent| offered.contains(agent)).or(peer.agent);
         }
         self.stop_ringing(call);
         self.answer_caller(call);
@@ -343,9 +354,7 @@ impl Model {
         call.stage = Stage::Talking(peer);
         let records = |of: Number| self.setup.has(&Setting::Record { of });
         let is_due = call.recording.is_by_rule || call.parties().filter_map(Leg::extension).any(records);
-        // The manual does not say whether a call is an extension's own if it has forwarded it.
-        let is_open = call.parties().flat_map(|leg| &leg.forwarders).copied().any(records);
-        call.recording.is_by_rule = is_due || (is_open && self.may());
+        call.recording.is_by_rule = is_due;
         call.recording.is_on = call.recording.requested.unwrap_or(call.recording.is_by_rule);
         if is_due {
             call.features.add("record");
@@ -446,14 +455,23 @@ impl Model {
         }
     }
 
-    /// A conference may end for an outside party "because the tenant's last extension left".
-    fn close_rooms(&mut self) {
+    /// The calls in conferences.
+    fn participants(&self) -> Vec<(Id, Stage)> {
+        let calls = self.calls.values().filter(|call| matches!(call.stage, Stage::Room(_)));
+        calls.map(|call| (call.id, call.stage.clone())).collect()
+    }
+
+    /// "When a participant leaves and no extension remains, the calls that Tandem has originated end."
+    fn close_rooms(&mut self, before: &[(Id, Stage)]) {
+        let present = self.participants();
+        let has_left = !self.notes.released.is_empty() || before.iter().any(|one| !present.contains(one));
         let is_left = |call: &&Call| {
             let is_own = |other: &Call| other.stage == call.stage && other.caller.extension().is_some();
-            matches!(call.stage, Stage::Room(_)) && !self.calls.values().any(is_own)
+            let is_originated = call.features.has("api-originate");
+            matches!(call.stage, Stage::Room(_)) && is_originated && !self.calls.values().any(is_own)
         };
         for id in self.calls.values().filter(is_left).map(|call| call.id).collect::<Vec<Id>>() {
-            if !self.notes.released.is_empty() && self.may() {
+            if has_left && self.may() {
                 self.change(id, |model, call| model.end(call, Failure::Unreachable));
                 self.settle();
             }

@@ -71,6 +71,8 @@ pub struct Simulation {
     state: Arc<State>,
     processes: BTreeMap<NodeId, Process>,
     proposals: u64,
+    /// More than an idle tick has been applied since the invariants were checked.
+    has_changed: bool,
     busy: BusyExtensions,
     notifications: u32,
     cdrs: Vec<Cdr>,
@@ -104,6 +106,7 @@ impl Simulation {
             state: Arc::default(),
             processes: BTreeMap::new(),
             proposals: 0,
+            has_changed: true,
             busy: BusyExtensions::default(),
             notifications: 0,
             cdrs: Vec::new(),

@@ -1,6 +1,8 @@
 #![allow(clippy::disallowed_methods, reason = "the number of seeds comes from the environment")]
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use tandem_state::calls::ControlAction;
@@ -12,60 +14,61 @@ use crate::seeds::{seed_from_env, seeds};
 /// The number of scenarios, unless `CALL_SEEDS` sets another.
 const SEEDS: u64 = 500;
 
-fn expected_failures() -> impl Iterator<Item = u64> {
-    let lines = include_str!("expected_failures.txt").lines().filter(|line| !line.starts_with('#'));
-    lines.flat_map(str::split_whitespace).map(|seed| seed.parse().unwrap())
-}
-
 fn shrunk(failure: Failure, mutant: Mutant) -> Failure {
     shrink(failure, |scenario| simulate(scenario, mutant))
 }
 
-#[test]
-fn features_work_in_any_combination() {
-    let count = std::env::var("CALL_SEEDS").ok().and_then(|count| count.parse().ok()).unwrap_or(SEEDS);
-    let (seeds, threads) =
-        (seeds(count), if count > SEEDS { std::thread::available_parallelism().unwrap().get() } else { 1 });
-    let next = AtomicU64::new(*seeds.start());
+/// The seeds to run. `CALL_SEEDS` is their number, or a range such as `14001-50000`.
+fn chosen_seeds() -> RangeInclusive<u64> {
+    let chosen = std::env::var("CALL_SEEDS").unwrap_or_else(|_| SEEDS.to_string());
+    match chosen.split_once('-').filter(|_| seed_from_env().is_none()) {
+        Some((first, last)) => first.parse().unwrap()..=last.parse().unwrap(),
+        None => seeds(chosen.parse().unwrap_or(SEEDS)),
+    }
+}
+
+/// Runs the seeds, and prints each failure as a shrunk transcript as soon as it is found.
+fn run_seeds(seeds: &RangeInclusive<u64>) -> (Coverage, BTreeMap<u64, Failure>) {
+    let is_long = seeds.end() - seeds.start() > SEEDS;
+    let threads = if is_long { std::thread::available_parallelism().unwrap().get() } else { 1 };
+    let (next, results) =
+        (AtomicU64::new(*seeds.start()), Mutex::new((Coverage::default(), BTreeMap::new())));
     let work = || {
-        let (mut coverage, mut failures) = (Coverage::default(), Vec::new());
-        for seed in std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
-            .take_while(|seed| seeds.contains(seed))
-        {
-            match simulate_seed(seed, Mutant::None) {
-                Ok(passed) => coverage.merge(&passed.coverage),
-                Err(failure) => failures.push((seed, failure)),
+        let taken = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
+        for seed in taken.take_while(|seed| seeds.contains(seed)) {
+            match simulate_seed(seed, Mutant::None).map_err(|failure| shrunk(failure, Mutant::None)) {
+                Ok(passed) => results.lock().unwrap().0.merge(&passed.coverage),
+                Err(failure) => {
+                    println!("# seed {seed}\n{failure}");
+                    results.lock().unwrap().1.insert(seed, failure);
+                }
             }
         }
-        (coverage, failures)
     };
-    let (mut coverage, mut failures) = (Coverage::default(), Vec::new());
-    std::thread::scope(|scope| {
-        for worker in (0..threads).map(|_| scope.spawn(work)).collect::<Vec<_>>() {
-            let (covered, failed) = worker.join().unwrap();
-            coverage.merge(&covered);
-            failures.extend(failed);
-        }
-    });
-    let failed: BTreeSet<u64> = failures.iter().map(|(seed, _)| *seed).collect();
-    let expected: BTreeSet<u64> = expected_failures().filter(|seed| seeds.contains(seed)).collect();
-    // One seed alone always shows its failure.
-    let is_shown = |seed: &u64| !expected.contains(seed) || seed_from_env().is_some();
-    if let Some((seed, failure)) = failures.into_iter().find(|(seed, _)| is_shown(seed)) {
-        let failure = shrunk(failure, Mutant::None);
-        if seed_from_env().is_some() {
-            let mut simulation = Simulation::new(&failure.scenario.setup, Mutant::None).with_trace();
-            let _ = replay(&mut simulation, &failure.scenario);
-            println!("{}", simulation.trace());
-        }
-        let new: Vec<&u64> = failed.iter().filter(|seed| is_shown(seed)).collect();
-        panic!("the seeds {new:?} fail; for a trace: make sim SEED={seed}\n{failure}");
-    }
+    std::thread::scope(|scope| (0..threads).for_each(|_| drop(scope.spawn(work))));
+    results.into_inner().unwrap()
+}
 
-    let passed: Vec<&u64> = expected.difference(&failed).collect();
-    assert!(passed.is_empty(), "the seeds {passed:?} pass; remove them from expected_failures.txt");
-    if seed_from_env().is_none() {
-        println!("expected failures: {expected:?}");
+fn trace_of(scenario: &Scenario) -> String {
+    let mut simulation = Simulation::new(&scenario.setup, Mutant::None).with_trace();
+    let _ = replay(&mut simulation, scenario);
+    simulation.trace()
+}
+
+#[test]
+fn features_work_in_any_combination() {
+    let seeds = chosen_seeds();
+    let (coverage, failures) = run_seeds(&seeds);
+    let mut by_check = BTreeMap::<&str, Vec<u64>>::new();
+    for (seed, failure) in &failures {
+        by_check.entry(failure.violation.check).or_default().push(*seed);
+        if seed_from_env().is_some() {
+            println!("{}", trace_of(&failure.scenario));
+        }
+    }
+    assert!(by_check.is_empty(), "these seeds fail; for a trace: make sim SEED=n\n{by_check:?}");
+
+    if seeds.count() >= usize::try_from(SEEDS).unwrap() {
         println!("{coverage}");
         assert_eq!(coverage.unused(), [""; 0], "no call has had these features");
         let met = coverage.pairs().filter(|(.., has_met)| *has_met).count();

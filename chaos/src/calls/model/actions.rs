@@ -437,6 +437,7 @@ impl Model {
                 target.extension().into_iter().for_each(|number| self.dial(call, Target::Internal(number)));
             }
             Stage::Talking(mut target) => {
+                target.is_held = false;
                 self.keep_agent(call, &mut target);
                 self.connect(call, target);
             }

@@ -135,7 +135,9 @@ impl Model {
                 let monitored = self.calls.get(id).filter(|call| bound == Bound::May || !self.has_hold(call));
                 monitored.into_iter().flat_map(Call::parties).flat_map(input).collect()
             }
-            Stage::Monitor { call: None, .. } if bound == Bound::May => Party::all().into_iter().collect(),
+            Stage::Monitor { call: None, agent, .. } if bound == Bound::May && self.talks(*agent) => {
+                Party::all().into_iter().collect()
+            }
             _ => BTreeSet::new(),
         };
         for (supervisor, monitored, agent, mode) in self.supervisors(call) {
@@ -147,10 +149,16 @@ impl Model {
         voices
     }
 
+    fn talks(&self, extension: Number) -> bool {
+        self.calls.values().flat_map(Call::parties).any(|leg| leg.extension() == Some(extension))
+    }
+
     /// The supervisors who monitor this call, or may.
     fn supervisors<'a>(&'a self, of: &'a Call) -> impl Iterator<Item = (&'a Leg, Option<Id>, Number, Mode)> {
         self.calls.values().filter(|other| other.tenant == of.tenant).filter_map(|other| match other.stage {
-            Stage::Monitor { call, agent, mode } if call.is_none_or(|id| id == of.id) => {
+            Stage::Monitor { call, agent, mode }
+                if call.map_or_else(|| self.talks(agent), |id| id == of.id) =>
+            {
                 Some((&other.caller, call, agent, mode))
             }
             _ => None,
@@ -189,7 +197,9 @@ impl Model {
                 self.supervisors(call).filter(move |(_, monitored, _, mode)| is_meant(*monitored, *mode));
             barging.flat_map(move |(leg, ..)| self.input(leg, bound, LINKS_MAX))
         };
-        let certain = voices(Bound::Must).chain(barging(Bound::Must));
+        // A supervisor who barges in on two held parties talks to nobody.
+        let has_listener = call.parties().any(|leg| !leg.is_held);
+        let certain = voices(Bound::Must).chain(barging(Bound::Must).filter(|_| has_listener));
         let certain: BTreeSet<Party> = certain.filter(|_| must && !self.has_hold(call)).collect();
         let transferor = call.transfer.iter().flat_map(|transfer| &transfer.leg);
         let transferor = transferor.flat_map(|leg| self.input(leg, Bound::May, LINKS_MAX));

@@ -40,6 +40,17 @@ impl Model {
         call.stage = Stage::Queue { number, position: self.new_id(), offered: Vec::new() };
     }
 
+    /// Whether a caller waits for an agent who may be idle.
+    pub(super) fn can_offer(&self) -> bool {
+        let is_idle = |agent: Number| self.agent_states(agent).contains(&AgentState::Idle);
+        self.calls.values().any(|call| match &call.stage {
+            Stage::Queue { number, offered, .. } => {
+                offered.is_empty() && self.setup.members(*number).into_iter().any(is_idle)
+            }
+            _ => false,
+        })
+    }
+
     /// Offers the caller who has waited longest to an idle agent. Returns whether there was one.
     pub(super) fn make_an_offer(&mut self) -> bool {
         let waiting = self.calls.values().filter_map(|call| match &call.stage {

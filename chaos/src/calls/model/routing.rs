@@ -80,7 +80,7 @@ impl Model {
         if call.caller.numbers == [to] {
             return None;
         }
-        let conditions = Condition::KEYWORDS.iter().filter_map(|keyword| Condition::read(keyword));
+
         let is_near = |to: Target| {
             let is_own = |number| to.within(call.tenant) == Some(number);
             let callers = call.caller.extension().into_iter().chain(call.payer.extension());
@@ -91,8 +91,7 @@ impl Model {
                 || call.caller.numbers.contains(&to)
                 || history.has_passed(to)
         };
-        let is_open = history.forwarders().contains(&of)
-            || conditions.filter_map(|when| self.setup.forward(of, &when)).any(is_near);
+        let is_open = history.forwarders().contains(&of) || is_near(to);
         (!(is_open && self.may())).then_some(to)
     }
 
@@ -107,9 +106,10 @@ impl Model {
     /// Without a forward for this very failure, that for no answer may apply.
     fn forward_after(&mut self, call: &mut Call, of: Number, why: Failure) -> bool {
         let when = condition_of(why);
-        let has = |when| self.setup.forward(of, when).is_some();
-        let falls_back = !has(&when) && has(&Condition::NoAnswer) && self.may();
-        self.follow_forward(call, of, if falls_back { &Condition::NoAnswer } else { &when })
+        let has_fallback =
+            when != Condition::NoAnswer && self.setup.forward(of, &Condition::NoAnswer).is_some();
+        self.follow_forward(call, of, &when)
+            || (has_fallback && self.may() && self.follow_forward(call, of, &Condition::NoAnswer))
     }
 
     /// DND, or a call without call waiting.
@@ -140,7 +140,7 @@ impl Model {
     fn ring_free_phones(&mut self, call: &mut Call, number: Number, branch: &Branch) {
         for phone in Party::phones_of(number) {
             let rings = call.rings.iter().any(|ring| ring.leg.party() == Some(phone));
-            if rings || self.setup.is_offline(phone) || (call.caller.party() == Some(phone) && self.may()) {
+            if rings || self.setup.is_offline(phone) {
                 continue;
             }
             let leg = Leg { caller_ids: call.caller.numbers.clone(), ..self.leg_of(phone) };
@@ -218,10 +218,14 @@ impl Model {
             Stage::Group { number, .. } | Stage::Queue { number, .. } => Some(number),
             _ => None,
         };
+        // "An agent who forwards all calls to a queue still gets the calls of queues."
+        let is_own = |number: Number| {
+            own_flow.is_some_and(|own| own == number || [own, number].map(kind_of) == [Kind::Queue; 2])
+        };
         let is_skipped = when == Some(Condition::Always)
-            && to.is_some_and(|to| own_flow.is_none() || to.within(call.tenant) != own_flow);
-        // Only a group is said to skip such a member.
-        let is_skipped = is_skipped && (matches!(call.stage, Stage::Group { .. }) || self.may());
+            && to.is_some_and(|to| !to.within(call.tenant).is_some_and(is_own));
+        // A parked call may follow such a forward, or ring the phones.
+        let is_skipped = is_skipped && (own_flow.is_some() || self.may());
         match is_busy || is_skipped {
             true => call.failure = call.failure.max(Failure::Busy),
             false => {
@@ -314,9 +318,6 @@ impl Model {
         }
         if is_required {
             call.features.add("confirmation");
-            if !call.is_answered && self.may() {
-                self.answer_caller(call);
-            }
         }
     }
 
@@ -335,10 +336,11 @@ impl Model {
     fn enter_flow(&mut self, call: &mut Call, number: Number) {
         let kind = kind_of(number);
         (call.history, call.redirector) = (call.history.with(Hop::Flow(number)), None);
-        if kind != Kind::Group || self.setup.has(&Setting::Greeting { group: number }) {
+        let has_greeting = self.setup.has(&Setting::Greeting { group: number });
+        if kind != Kind::Group || has_greeting {
             self.answer_locally(call);
-        } else if call.transfer.is_some() && !self.may() {
-            // A group that only rings has the caller from here on, or once a member answers.
+        } else if !call.transfer.as_ref().is_some_and(|transfer| transfer.is_semi_attended) {
+            // A group that only rings takes the caller over too, unless it rings for the consultation call.
             self.complete_transfer(call);
         }
         match kind {
@@ -351,6 +353,10 @@ impl Model {
                 call.features.add("conference");
                 call.features.add_any(&self.setup, &[Setting::Record { of: number }]);
                 call.stage = Stage::Room(number);
+            }
+            _ if has_greeting => {
+                call.stage = Stage::Group { number, member: 0 };
+                self.events.push_back(Event::Greeted(call.id, number));
             }
             _ => self.ring_group(call, number, 0),
         }
@@ -419,7 +425,10 @@ impl Model {
         let is_direct = matches!(call.stage, Stage::Extension(_));
         // The extension's other phone rings on, or the whole call follows.
         if is_direct && (call.rings.is_empty() || self.may()) {
-            let timer = call.timer.filter(|_| self.setup.forward(by, &Condition::NoAnswer).is_some());
+            // The ring time of a forward may go on.
+            let is_timed = self.setup.forward(by, &Condition::NoAnswer).is_some()
+                || !call.history.forwarders().is_empty();
+            let timer = call.timer.filter(|_| is_timed);
             let former = (Target::Internal(by), call.history.clone(), call.payer);
             (call.history, call.payer, call.redirector) = (branch.history, branch.payer, Some(by));
             self.dial(call, to);

@@ -92,9 +92,23 @@ impl Model {
                     self.change_at(leg, |model, call| model.dismiss(call, leg, Failure::NoAnswer))
                 }
                 Due::Forward(leg) => self.change_at(leg, |model, call| model.forward_unanswered(call, leg)),
-                Due::Rest(agent) => drop(self.rests.remove(&agent)),
+                Due::Rest(agent) => self.end_rest(agent),
             }
             self.settle();
+        }
+    }
+
+    /// Other agents may become idle at the same moment, so that a `ring_all` queue rings them together.
+    fn end_rest(&mut self, agent: Number) {
+        self.rests.remove(&agent);
+        let rings_all = |call: &Call| matches!(call.stage, Stage::Queue { number, .. } if self.setup.has(&Setting::RingAll { queue: number }));
+        if !self.calls.values().any(rings_all) {
+            return;
+        }
+        for (other, timer) in self.rests.clone() {
+            if timer.earliest_ms <= self.now_ms && self.may() {
+                self.rests.remove(&other);
+            }
         }
     }
 

@@ -94,7 +94,9 @@ impl Simulation {
         }
         seen.calls_begun = std::mem::take(&mut self.calls_begun);
         seen.errors.append(&mut self.errors);
-        seen.errors.extend(self.state.check_invariants().err().map(|violation| format!("{violation:?}")));
+        if std::mem::take(&mut self.has_changed) {
+            seen.errors.extend(self.state.check_invariants().err().map(|violation| format!("{violation:?}")));
+        }
     }
 
     pub(super) fn leftovers(&mut self) -> Vec<String> {

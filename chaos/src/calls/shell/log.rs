@@ -101,6 +101,7 @@ impl Simulation {
             NODES.into_iter().for_each(|node| self.later(0, node, Event::Follow(applied.events.clone())));
         }
         if !is_tick || !applied.events.is_empty() {
+            self.has_changed = true;
             self.notify_watchers();
         }
         let outcome = applied.outcomes.pop().expect("a proposal has an outcome");

@@ -257,14 +257,14 @@ impl Tracer<'_> {
                     SpeakMode::Whisper => *hears == ListenMode::AllAndWhispers,
                     SpeakMode::Nothing => false,
                 };
-                // The second channel of a recording has the mix that its first party hears.
+                // One channel of a recording may have the mix that the other channel's party hears.
                 if conference == own && *says == SpeakMode::All {
                     let recordings =
                         owned.media.plan.processors.iter().filter_map(|processor| match processor {
-                            ProcessorPlan::CallRecorder { of: [first, second], recording }
-                                if first == end =>
-                            {
-                                let has_mix = *second == EndId::CONFERENCE || *hears == ListenMode::All;
+                            ProcessorPlan::CallRecorder { of, recording } if of.contains(end) => {
+                                let is_first = of.first() == Some(end);
+                                let has_mix = of.contains(&EndId::CONFERENCE)
+                                    || (is_first && *hears == ListenMode::All);
                                 owned.media.recordings.get(recording).copied().filter(|_| has_mix)
                             }
                             _ => None,
