@@ -373,11 +373,13 @@ impl Call {
         self.offers.send_due_refreshes(&mut self.legs, now);
     }
 
-    /// Fails the requests that were pending on a lost flow with 503. Their timeout would say nothing about the phone,
-    /// and must not end its dialog.
+    /// Fails the requests that were pending on a lost flow. Their timeout would say nothing about the phone, and must
+    /// not end its dialog. An offer gets 491, so that its sender repeats it after our re-INVITE (RFC 3261 section 14.1).
     fn fail_pending_requests(&mut self, now: Now, id: LegId) {
         if let Some(exchange) = self.offers.exchange_awaiting(id) {
-            self.offers.on_rejected(&mut self.legs, exchange, UNAVAILABLE);
+            self.offers.on_rejected(&mut self.legs, exchange, 491);
+            // The phone may have accepted that offer, and ignores another with the same version.
+            self.legs.leg_mut(id).into_iter().for_each(|leg| leg.media.version += 1);
         }
         self.follow_up(now);
         for cseq in self.info_relay.pending_cseqs(id) {

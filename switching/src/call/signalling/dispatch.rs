@@ -243,6 +243,13 @@ impl Call {
             return;
         }
         self.follow_up(now);
+        // The two calls of a link may retarget at once. A 491 would keep one of them from other work for up to 4 s.
+        let is_crossing = |leg: &crate::call::Leg| {
+            matches!(leg.refresh, TargetRefresh::Sent { .. }) && leg.is_link_retarget(&message)
+        };
+        if self.legs.find_leg(id).is_some_and(is_crossing) {
+            return self.offers.on_link_retarget(&mut self.legs, now, id, key, &message);
+        }
         let is_confirming = self.legs.find_leg(id).is_some_and(|leg| leg.awaits_confirmation());
         if (id == self.legs.caller.id && self.legs.is_in_flow())
             || self.legs.is_transcoded()
