@@ -3,6 +3,7 @@
 import { Switch } from "@mantine/core";
 import { FieldRow, NumberField, PickerField, SecretField, Section } from "../../kit";
 import { SwitchField, TagsField, TextField, useField } from "../../kit";
+import { DtmfTonesSwitch } from "../../pbx/DtmfTonesSwitch";
 import { NameField, PrefixesField } from "../fields";
 import type { Trunk } from "./model";
 import { PresetCards } from "./PresetCards";
@@ -133,6 +134,7 @@ export function MediaSection() {
         description="In order of preference. Without any, all codecs are allowed."
       />
       <SwitchField name="srtp" label="Encrypt media with SRTP" description="Every proxy must use TLS." />
+      <DtmfTonesSwitch />
     </Section>
   );
 }

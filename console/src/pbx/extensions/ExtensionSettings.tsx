@@ -14,6 +14,7 @@ import {
   useField,
   useForm,
 } from "../../kit";
+import { DtmfTonesSwitch } from "../DtmfTonesSwitch";
 import { toNumber } from "../names";
 import { isDid } from "../routing/destination";
 import { useNumbers } from "../routing/numbers";
@@ -68,6 +69,7 @@ function Advanced() {
         label={t("Offer SRTP")}
         description={t("Encrypts the audio of calls to this extension. Use it with TLS.")}
       />
+      <DtmfTonesSwitch />
       <Switch
         label={t("Use MD5 authentication only")}
         description={t("For phones and gateways that fail when SHA-256 is offered.")}
