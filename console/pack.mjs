@@ -25,12 +25,17 @@ function scriptBytes(keys) {
   return [...needed].reduce((sum, key) => sum + compressed.get(manifest[key].file).length, 0);
 }
 
-/** A link can lead to any page, so each page counts as a first page, together with the largest catalogue. */
+/**
+ * A link can lead to any page, so each page counts as a first page, together with the largest catalogue. A part that a
+ * page loads after it has appeared counts without the catalogue.
+ */
 function checkBudget() {
   const pages = Object.keys(manifest).filter((key) => manifest[key].isDynamicEntry && key.endsWith(".tsx"));
   const catalogues = Object.keys(manifest).filter((key) => key.startsWith("src/i18n/catalogues/"));
-  const catalogueBytes = Math.max(0, ...catalogues.map((key) => scriptBytes([key])));
-  const sizes = pages.map((page) => ({ page, bytes: scriptBytes(["index.html", START, page]) + catalogueBytes }));
+  const catalogueBytes = Math.max(...catalogues.map((key) => scriptBytes([key])));
+  const isFirst = (page) => manifest[START].dynamicImports.includes(page);
+  const bytesOf = (page) => scriptBytes(["index.html", START, page]) + (isFirst(page) ? catalogueBytes : 0);
+  const sizes = pages.map((page) => ({ page, bytes: bytesOf(page) }));
   const { page, bytes } = sizes.reduce((largest, size) => (size.bytes > largest.bytes ? size : largest));
   const summary = `the largest first page, ${page}, needs ${bytes} of ${BUDGET_BYTES} bytes of compressed script`;
   if (bytes > BUDGET_BYTES) throw new Error(summary);

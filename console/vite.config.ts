@@ -1,12 +1,22 @@
 import react from "@vitejs/plugin-react";
-import { defineConfig } from "vite";
+import { type Plugin, defineConfig } from "vite";
 import manifest from "./package.json" with { type: "json" };
+import { buildCatalogue } from "./src/i18n/key.ts";
 
 /** The node to which `npm run dev` forwards API requests. */
 const node = { target: process.env.TANDEM_URL ?? "http://127.0.0.1:8080", ws: true };
 
+const catalogues: Plugin = {
+  name: "catalogues",
+  enforce: "pre",
+  transform: {
+    filter: { id: /\/i18n\/catalogues\/\w+\.json/ },
+    handler: (json) => JSON.stringify(buildCatalogue(JSON.parse(json))),
+  },
+};
+
 export default defineConfig({
-  plugins: [react()],
+  plugins: [react(), catalogues],
   logLevel: process.argv.includes("build") ? "warn" : "info",
   server: {
     proxy: { "^/v1/(?!docs)": node, "^/sip$": node, "^/provision/": node },

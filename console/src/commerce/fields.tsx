@@ -2,6 +2,7 @@
 
 import { Input, SegmentedControl } from "@mantine/core";
 import { useState } from "react";
+import { t } from "../i18n";
 import { type Option, SecretField, TagsField, TextField, useField } from "../kit";
 
 export const labelOf = (options: Option[], value?: string | null) => options.find((one) => one.value === value)?.label;
@@ -10,7 +11,7 @@ export const toOptions = (labels: Record<string, string>): Option[] =>
   Object.entries(labels).map(([value, label]) => ({ value, label }));
 
 export const NameField = ({ example, description }: { example: string; description?: string }) => (
-  <TextField name="name" label="Name" required placeholder={example} description={description} data-autofocus />
+  <TextField name="name" label={t("Name")} required placeholder={example} description={description} data-autofocus />
 );
 
 interface KindProps {

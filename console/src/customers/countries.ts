@@ -1,5 +1,7 @@
 // Starting values for a customer's locale and dial rules. The forms show them, so that they can be checked and changed.
 
+import { language } from "../i18n";
+
 export interface Country {
   /** ISO 3166-1 code. */
   region: string;
@@ -41,7 +43,7 @@ const ROWS = [
   ["US", "America/New_York", "USD", "1", "011", "1", "911"],
 ] as const;
 
-const regionNames = new Intl.DisplayNames("en", { type: "region" });
+const regionNames = new Intl.DisplayNames(language, { type: "region" });
 
 export const COUNTRIES: Country[] = ROWS.map(
   ([region, timezone, currency, callingCode, international, national, emergency]) => ({

@@ -2,24 +2,25 @@
 
 import { IntlMessageFormat } from "intl-messageformat";
 import { Fragment, type ReactNode, createElement } from "react";
+import { type BuiltCatalogue, keyOf } from "./key";
 import { language, locale } from "./language";
 
 export { language, locale };
 
-const CATALOGUES = import.meta.glob<Record<string, string>>("./catalogues/*.json", { import: "default" });
+const CATALOGUES = import.meta.glob<BuiltCatalogue>("./catalogues/*.json", { import: "default" });
 
-let catalogue = new Map<string, string>();
+let catalogue = new Map<string, string | undefined>();
 const formats = new Map<string, IntlMessageFormat>();
 
 /** Must finish before any module that calls `t` is imported. If the catalogue does not load, texts stay in English. */
 export async function loadCatalogue(): Promise<void> {
-  const texts = await CATALOGUES[`./catalogues/${language}.json`]?.().catch(() => undefined);
-  catalogue = new Map(Object.entries(texts ?? {}));
-  document.documentElement.lang = texts ? language : "en";
+  const built = await CATALOGUES[`./catalogues/${language}.json`]?.().catch(() => undefined);
+  catalogue = new Map(built?.keys.map((key, index) => [key, built.texts[index]]));
+  document.documentElement.lang = built ? language : "en";
 }
 
 /** A suffix such as "|verb" tells apart two meanings of one English text. */
-const wording = (text: string) => catalogue.get(text) ?? text.replace(/\|\w+$/, "");
+const wording = (text: string) => catalogue.get(keyOf(text)) ?? text.replace(/\|\w+$/, "");
 
 function formatOf(text: string): IntlMessageFormat {
   const format = formats.get(text) ?? new IntlMessageFormat(wording(text), language);

@@ -206,3 +206,27 @@ test("the API reference needs no login, and has search and examples", async ({ p
   await expect(operation.getByText("speed_dials", { exact: true }).first()).toBeVisible();
   expect(await pageFaults(page)).toEqual([]);
 });
+
+test.describe("in a German browser", () => {
+  test.use({ locale: "de-DE" });
+
+  test("a customer reads German, and the browser remembers a choice of French", async ({ page, logIn, makeTenant }) => {
+    const tenant = await makeTenant();
+    await page.goto("/");
+    await page.getByRole("combobox", { name: "Sprache" }).selectOption("English");
+    await expect(page.getByRole("heading", { name: "Log in" })).toBeVisible();
+    await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+    await page.getByRole("button", { name: "Account menu" }).click();
+    await page.getByRole("menuitem", { name: "Français" }).click();
+    await expect(page.getByText("2 résultats")).toBeVisible();
+    await page.reload();
+    await expect(page.getByRole("heading", { name: "Postes" })).toBeVisible();
+    await expect(page.locator("html")).toHaveAttribute("lang", "fr");
+  });
+
+  test("an operator reads English", async ({ page, logIn }) => {
+    await logIn("operator");
+    await expect(page.getByRole("link", { name: "Trunks", exact: true })).toBeVisible();
+    await expect(page.locator("html")).toHaveAttribute("lang", "en");
+  });
+});

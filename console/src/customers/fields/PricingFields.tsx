@@ -1,12 +1,13 @@
 // The rate deck and the plans of an account.
 
 import { useMay } from "../../api";
+import { t } from "../../i18n";
 import { MultiSelectField, SelectField, TextLink, formatMoney, formatNumber } from "../../kit";
 import { type Customer, type Plan, useOffers } from "../account";
 
 export function planSummary({ monthly, currency, free_minutes: minutes }: Plan): string {
-  const fee = `${formatMoney(monthly ?? 0, currency)} a month`;
-  return minutes ? `${fee}, ${formatNumber(minutes)} free minutes` : fee;
+  const fee = t("{amount} a month", { amount: formatMoney(monthly ?? 0, currency) });
+  return minutes ? t("{fee}, {minutes} free minutes", { fee, minutes: formatNumber(minutes) }) : fee;
 }
 
 /** An operator may have assigned something that a reseller is not offered. It stays selectable. */
@@ -23,11 +24,11 @@ export function PricingFields({ customer: { currency, account } }: { customer: C
   const planOptions = plans.map((plan) => ({ value: plan.name ?? "", label: `${plan.name} (${planSummary(plan)})` }));
   const noDeck = (
     <>
-      There is no rate deck in {currency}.{" "}
+      {t("There is no rate deck in {currency}.", { currency })}{" "}
       {may("GET /v1/rate-decks") ? (
-        <TextLink href="/rate-decks">Add a rate deck</TextLink>
+        <TextLink href="/rate-decks">{t("Add a rate deck")}</TextLink>
       ) : (
-        "Ask your provider for one."
+        t("Ask your provider for one.")
       )}
     </>
   );
@@ -35,19 +36,19 @@ export function PricingFields({ customer: { currency, account } }: { customer: C
     <>
       <SelectField
         name="account.rate_deck"
-        label="Rate deck"
-        description={isLoaded && decks.length === 0 ? noDeck : "The prices of the customer's outbound calls."}
+        label={t("Rate deck")}
+        description={isLoaded && decks.length === 0 ? noDeck : t("The prices of the customer's outbound calls.")}
         options={withAssigned(nameOptions(decks), [account?.rate_deck])}
         required
       />
       <MultiSelectField
         name="account.plans"
-        label="Plans"
-        placeholder={account?.plans?.length ? undefined : "Pay as you go"}
+        label={t("Plans")}
+        placeholder={account?.plans?.length ? undefined : t("Pay as you go")}
         description={
           isLoaded && plans.length === 0
-            ? `There is no plan in ${currency}. Without a plan, the customer pays only for calls.`
-            : "A base plan and any add-ons. Without a plan, the customer pays only for calls."
+            ? t("There is no plan in {currency}. Without a plan, the customer pays only for calls.", { currency })
+            : t("A base plan and any add-ons. Without a plan, the customer pays only for calls.")
         }
         options={withAssigned(planOptions, account?.plans ?? [])}
       />

@@ -1,10 +1,10 @@
 // A customer at a glance. It is also the home page of the customer's administrator.
 
 import { Button, SimpleGrid } from "@mantine/core";
-import { useState } from "react";
+import { Suspense, lazy, useState } from "react";
 import { type Schemas, isProvider, useGet, useSession, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
-import { Loaded, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, tenantPath } from "../../kit";
+import { Loaded, Loading, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, tenantPath } from "../../kit";
 import { InvoiceTable } from "../InvoiceTable";
 import { type Customer, balanceTone, useManages } from "../account";
 import { StandingBadge, useStanding } from "../standing/StandingBadge";
@@ -16,7 +16,9 @@ import { Notices } from "./Notices";
 import { NumbersCard } from "./NumbersCard";
 import { PlanCard } from "./PlanCard";
 import { Shares } from "./Shares";
-import { Usage } from "./Usage";
+
+// The chart library would take the page over the budget of a first page.
+const Usage = lazy(() => import("./Usage").then((module) => ({ default: module.Usage })));
 
 type Account = Schemas["AccountView"];
 
@@ -94,7 +96,9 @@ function Content({ customer, account }: { customer: Customer; account?: Account 
   const [manages, standing] = [useManages(tenant), useStanding(tenant)];
   const overview = (
     <>
-      <Usage customer={customer} />
+      <Suspense fallback={<Loading />}>
+        <Usage customer={customer} />
+      </Suspense>
       <SimpleGrid cols={{ base: 1, md: 2 }} spacing="lg">
         <PlanCard customer={customer} />
         <NumbersCard tenant={tenant} />

@@ -14,10 +14,10 @@ type Statement = Schemas["InvoicePreviewView"];
 function Totals({ preview }: { preview: Statement }) {
   const { net, tax, tax_percent, total, currency, reverse_charge } = preview;
   const taxLabel = reverse_charge ? t("Tax (reverse charge)") : t("Tax ({taxPercent}%)", { taxPercent: tax_percent });
-  const taxed = reverse_charge || isPositive(tax_percent) ? { "Net amount": net, [taxLabel]: tax } : {};
+  const taxed = reverse_charge || isPositive(tax_percent) ? { [t("Net amount")]: net, [taxLabel]: tax } : {};
   return (
     <dl className={classes.totals}>
-      {Object.entries({ ...taxed, Total: total }).map(([label, amount]) => (
+      {Object.entries({ ...taxed, [t("Total")]: total }).map(([label, amount]) => (
         <Fragment key={label}>
           <dt>{label}</dt>
           <dd>{formatAmount(amount, currency)}</dd>
