@@ -3,6 +3,7 @@
 pub(crate) mod account;
 pub(crate) mod address;
 mod audit;
+pub(crate) mod backfill;
 mod bill;
 mod calendar;
 pub(crate) mod carrier_cost;
@@ -24,6 +25,7 @@ mod meter;
 pub mod money;
 pub(crate) mod month;
 pub mod origin;
+mod peppol;
 mod period;
 pub(crate) mod plan;
 pub(crate) mod rate;
@@ -53,6 +55,7 @@ pub use account::{
     PlanSubscription, Spend,
 };
 pub use audit::{Audit, LedgerSums};
+pub use backfill::{InvoiceBackfill, InvoiceBuyer};
 pub use bill::{InvoiceFiles, MonthBill};
 pub use calendar::{BillingCalendar, ZONE_SLACK_MS};
 pub use carrier_cost::{CarrierCost, CarrierRate};
@@ -65,6 +68,7 @@ pub use inbound_cost::InboundUsage;
 pub use issuer::NumberSeries;
 pub use ledger_action::LedgerAction;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
+pub use peppol::check_peppol_id;
 pub use period::{BOOKS_SINCE, BillingPeriod, Books, Coverage, Legacy};
 pub use receivable::{PaymentStatus, Receivable};
 pub use source::LedgerSource;

@@ -26,7 +26,14 @@ const FILES: [(&str, &[&str]); 4] = [
     ),
     (
         "a command passes it to a row that is listed",
-        &["Command.Invoice.document", "InvoiceFiles.document", "InvoiceFiles.pdf", "InvoiceFiles.ubl"],
+        &[
+            "Command.Invoice.document",
+            "InvoiceBackfill.pdf",
+            "InvoiceBackfill.ubl",
+            "InvoiceFiles.document",
+            "InvoiceFiles.pdf",
+            "InvoiceFiles.ubl",
+        ],
     ),
     (
         "it names a file without keeping it",

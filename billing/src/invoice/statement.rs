@@ -2,6 +2,7 @@
 
 use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
+use tandem_state::billing::InvoiceBuyer;
 use tandem_state::billing::currency::decimals;
 use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer, PostalAddress, Pricing};
@@ -83,6 +84,14 @@ pub struct Party {
     pub vat_id: String,
     pub registration_number: String,
     pub email: String,
+}
+
+impl Party {
+    /// The buyer as the state keeps it.
+    pub fn summary(&self) -> InvoiceBuyer {
+        let country = self.postal_address.as_ref().map(|address| address.country.clone());
+        InvoiceBuyer { vat_id: self.vat_id.clone(), country: country.unwrap_or_default() }
+    }
 }
 
 /// A reference to an earlier invoice.

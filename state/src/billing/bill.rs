@@ -10,7 +10,10 @@ use super::currency::minor_unit;
 use super::ledger::Facts;
 use super::money::Money;
 use super::month::mail_invoice;
-use super::{BOOKS_SINCE, Billing, ClosedMonth, Coverage, EntryKind, FeeKind, NewEntry, TaxSum, Treatment};
+use super::{
+    BOOKS_SINCE, Billing, ClosedMonth, Coverage, EntryKind, FeeKind, InvoiceBuyer, NewEntry, TaxSum,
+    Treatment,
+};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, invalid};
 use crate::commerce::CommerceEvent;
@@ -61,6 +64,9 @@ pub struct InvoiceFiles {
     pub ubl: Option<FileHash>,
     #[n(6, since = 5)]
     pub taxes: Vec<TaxSum>,
+    /// `None` before version 5.
+    #[n(20, since = 5)]
+    pub buyer: Option<InvoiceBuyer>,
 }
 
 impl State {
@@ -254,7 +260,7 @@ fn store_invoice(
     let (document, pdf, ubl, taxes) = (files.document, Some(files.pdf), files.ubl, files.taxes.clone());
     let invoice =
         Invoice { number: number.clone(), currency, document, pdf, ubl, taxes, made: step.now, ..invoice };
-    state.put_resource(TenantId::PROVIDER, invoice);
+    state.put_resource(TenantId::PROVIDER, Invoice { buyer: files.buyer.clone(), ..invoice });
     mail_invoice(state, tenant, &number);
     step.effects.push(Publication::Audit(format!("write invoice {number}")));
     step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });

@@ -6,7 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
-use crate::billing::{Corrected, Coverage, TaxSum};
+use crate::billing::{Corrected, Coverage, InvoiceBuyer, TaxSum};
 use crate::bounds::INVOICES_MAX;
 use crate::config::{Common, Kind, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -78,9 +78,35 @@ pub struct Invoice {
     #[n(16, since = 5)]
     #[serde(skip)]
     pub carried: Money,
+    /// `None` until an invoice from before version 5 is backfilled.
+    #[n(20, since = 5)]
+    #[serde(skip)]
+    pub buyer: Option<InvoiceBuyer>,
+    /// Why an invoice from before version 5 is wrong; empty if it is right.
+    #[n(21, since = 5)]
+    #[serde(skip)]
+    pub fault: String,
+    #[n(22, since = 5)]
+    #[serde(skip)]
+    pub is_fault_acknowledged: bool,
 }
 
 impl Invoice {
+    /// Whether it was issued before version 5, and still lacks its files, issuer, taxes and buyer.
+    pub fn awaits_backfill(&self) -> bool {
+        self.buyer.is_none()
+    }
+
+    /// Whether `doctor` warns of it.
+    pub fn has_open_fault(&self) -> bool {
+        !self.fault.is_empty() && !self.is_fault_acknowledged
+    }
+
+    /// False for an invoice of version 2 or earlier, whose total has up to six decimal places.
+    pub fn is_rounded(&self) -> bool {
+        self.due.is_some() || !self.corrects.is_empty()
+    }
+
     pub fn tax(&self) -> Money {
         self.taxes.iter().map(|one| one.tax).sum()
     }

@@ -5,10 +5,10 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::Treatment;
 use super::address::check_line;
 use super::money::Money;
 use super::rate_deck::check_currency;
+use super::{Treatment, check_peppol_id};
 use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX};
 use crate::config::{
     Common, PostalAddress, Resource, ResourceEnv, ValidationError, check_email, check_name, check_vat_id,
@@ -72,6 +72,17 @@ pub struct Issuer {
     #[n(12, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub series: Option<NumberSeries>,
+    /// Peppol ID. The issuer's address in the Peppol network: a scheme, a colon and the identifier. Without one, the
+    /// VAT ID is the address. If omitted, the issuer keeps its ID; an empty string removes it. Example:
+    /// `"0088:5790000435968"`.
+    #[n(20, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peppol_id: Option<String>,
+    /// Telephone. The contact for questions about invoices, which Peppol requires within Germany. If omitted, the
+    /// issuer keeps it; an empty string removes it. Example: `"(020) 7946 0000"`.
+    #[n(21, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub telephone: Option<String>,
     /// Reseller. The tenant that manages the issuer. Only its customers can have it. Once set, it stays. Example:
     /// `"partner"`.
     #[n(30, since = 5)]
@@ -175,6 +186,8 @@ impl Issuer {
         check_line("bic", &self.bic)?;
         self.currency.as_deref().map_or(Ok(()), check_currency)?;
         self.series.as_ref().map_or(Ok(()), NumberSeries::check)?;
+        self.peppol_id.as_deref().map_or(Ok(()), |id| check_peppol_id("peppol_id", id))?;
+        check_line("telephone", self.telephone.as_deref().unwrap_or_default())?;
         if !self.iban.is_empty() && !is_iban(&self.iban) {
             return Err(ValidationError::new(
                 "iban",
@@ -216,6 +229,8 @@ impl Resource for Issuer {
         _edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         complete_name(&mut self.currency, former.and_then(|former| former.currency.as_ref()));
+        complete_name(&mut self.peppol_id, former.and_then(|former| former.peppol_id.as_ref()));
+        complete_name(&mut self.telephone, former.and_then(|former| former.telephone.as_ref()));
         let series = self.series.take().or_else(|| former?.series.clone());
         self.series = series.filter(|series| *series != NumberSeries::default());
         Ok(())

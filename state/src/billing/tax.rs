@@ -202,7 +202,7 @@ impl Money {
 }
 
 impl InvoiceSettings {
-    /// Keeps the tax settings that an update omits, because older programs do not know them.
+    /// Keeps the tax settings and the Peppol ID that an update omits, because older programs do not know them.
     pub(crate) fn complete_taxes(&mut self, former: Option<&InvoiceSettings>) {
         self.taxes = self.taxes.take().or_else(|| former?.taxes.clone()).filter(|all| !all.is_empty());
         self.surcharges =
@@ -211,6 +211,7 @@ impl InvoiceSettings {
             self.tax_category.or_else(|| former?.tax_category).filter(|one| *one != TaxCategory::Standard);
         let former_reason = former.and_then(|former| former.tax_exemption_reason.as_ref());
         complete_name(&mut self.tax_exemption_reason, former_reason);
+        complete_name(&mut self.peppol_id, former.and_then(|former| former.peppol_id.as_ref()));
     }
 
     pub(super) fn check_taxes(&self) -> Result<(), ValidationError> {

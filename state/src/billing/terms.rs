@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::address::check_line;
 use super::issuer::check_address;
 use crate::billing::money::Money;
-use crate::billing::{Surcharge, Tax, TaxCategory};
+use crate::billing::{Surcharge, Tax, TaxCategory, check_peppol_id};
 use crate::config::{
     Kind, Plan, PostalAddress, RateDeck, Reference, ValidationError, check_email, check_vat_id,
 };
@@ -149,6 +149,12 @@ pub struct InvoiceSettings {
     #[n(15, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tax_exemption_reason: Option<String>,
+    /// Peppol ID. The customer's address in the Peppol network: a scheme, a colon and the identifier. Without one, the
+    /// VAT ID is the address. If omitted, the tenant keeps its ID; an empty string removes it. Example:
+    /// `"0208:0403170701"`.
+    #[n(20, since = 5)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peppol_id: Option<String>,
 }
 
 /// Whether prices include tax (`gross`) or not (`net`).
@@ -174,6 +180,7 @@ impl InvoiceSettings {
         self.postal_address.as_ref().map_or(Ok(()), |address| address.check("account"))?;
         check_vat_id("account", &self.vat_id)?;
         check_line("account", &self.buyer_reference)?;
+        self.peppol_id.as_deref().map_or(Ok(()), |id| check_peppol_id("account", id))?;
         if self.reverse_charge && self.vat_id.is_empty() {
             return Err(ValidationError::new(
                 "account",

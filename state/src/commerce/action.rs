@@ -7,7 +7,8 @@ use super::customer::set_standing;
 use super::signup::sign_up;
 use super::*;
 use crate::apply::Publication;
-use crate::billing::{InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
+use crate::billing::backfill::{acknowledge_fault, complete_invoices};
+use crate::billing::{InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
 use crate::bounds::CHANGES_MAX;
 use crate::commerce::order::fulfil::{cancel_order, report_delivery};
 use crate::commerce::payment::book::report_payment;
@@ -43,6 +44,12 @@ pub enum Action {
     /// Posts an entry to a tenant's ledger. Replies with its number and the balance.
     #[n(80, since = 5)]
     Ledger(#[n(1)] TenantId, #[n(2)] LedgerAction),
+    /// Stores the files and facts that invoices from before version 5 lack.
+    #[n(85, since = 5)]
+    BackfillInvoices(#[n(1)] Vec<InvoiceBackfill>),
+    /// Ends `doctor`'s warning about the invoice with this number.
+    #[n(86, since = 5)]
+    AcknowledgeInvoiceFault(#[n(1)] String),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -230,6 +237,8 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         }
         Action::SignUp(signup) => return sign_up(state, step, signup).map(Reply::Placed),
         Action::Ledger(tenant, action) => return action.apply(state, step, *tenant),
+        Action::BackfillInvoices(all) => complete_invoices(state, all)?,
+        Action::AcknowledgeInvoiceFault(number) => acknowledge_fault(state, step, number)?,
         Action::BillMonths(bills) => bills.iter().try_for_each(|bill| state.bill_month(step, bill))?,
         Action::Review(tenants) => {
             tenants.iter().take(CHANGES_MAX).for_each(|tenant| state.review(step, *tenant))

@@ -229,7 +229,7 @@ fn deletions() -> Vec<Command> {
 fn ledger() -> Vec<Command> {
     use tandem_state::billing::money::Money;
     use tandem_state::billing::{
-        ChargeKind, InvoiceFiles, LedgerAction, MonthBill, PeriodBounds, TaxCategory, TaxSum,
+        ChargeKind, InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, PeriodBounds, TaxCategory, TaxSum,
     };
     use tandem_state::commerce::Action;
 
@@ -275,6 +275,12 @@ fn ledger() -> Vec<Command> {
         Action::BillMonths(vec![bill]).into(),
         Action::Ledger(tenant, write_off).into(),
         charge(),
+        Action::BackfillInvoices(vec![InvoiceBackfill {
+            invoice: "east00000001".into(),
+            ..InvoiceBackfill::default()
+        }])
+        .into(),
+        Action::AcknowledgeInvoiceFault("east00000001".into()).into(),
     ]
 }
 

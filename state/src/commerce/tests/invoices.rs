@@ -285,3 +285,27 @@ fn a_one_time_fee_must_be_a_payable_amount() {
     assert_eq!(product("7.777").check().unwrap_err().field, "porting");
     assert!(product("7.77").check().is_ok());
 }
+
+#[test]
+fn a_backfill_completes_an_invoice_once_and_replaces_no_file() {
+    use crate::billing::{BOOKS_SINCE, InvoiceBackfill};
+    use crate::config::Invoice;
+
+    let (mut shop, number) = in_debt();
+    shop.state.apply_version = BOOKS_SINCE;
+    let stored = |shop: &Shop| shop.state.find::<Invoice>(TenantId::PROVIDER, &number).unwrap().clone();
+    let backfill = |file: u8| -> Command {
+        let (invoice, file, fault) = (number.clone(), Some(FileHash([file; 32])), "is wrong".to_owned());
+        let one = InvoiceBackfill { invoice, pdf: file, ubl: file, fault, ..InvoiceBackfill::default() };
+        Action::BackfillInvoices(vec![one]).into()
+    };
+    assert!(stored(&shop).awaits_backfill());
+    shop.run(backfill(8)).unwrap();
+    let first = stored(&shop);
+    assert_eq!((first.pdf, first.ubl), (Some(FileHash([7; 32])), Some(FileHash([8; 32]))));
+    assert!(first.has_open_fault() && shop.state.files().any(|file| file == FileHash([8; 32])));
+    shop.run(backfill(9)).unwrap();
+    assert_eq!(stored(&shop), first);
+    shop.run(Action::AcknowledgeInvoiceFault(number.clone()).into()).unwrap();
+    assert_eq!(stored(&shop), Invoice { is_fault_acknowledged: true, ..first });
+}

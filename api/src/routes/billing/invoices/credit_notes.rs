@@ -101,9 +101,9 @@ async fn prepare(
     let amount = body.amount.unwrap_or(left);
     let note = document.credit_note(view, invoice, amount.min(left).max(Money(0)), &body.reason);
     let (number, json) = (view.next_number_of(&invoice.issuer, 0), note.to_bytes());
-    let (mut ubl, mut taxes) = (None, Vec::new());
+    let (mut ubl, mut taxes, mut buyer) = (None, Vec::new(), None);
     if view.apply_version >= BOOKS_SINCE {
-        taxes = note.tax_sums();
+        (taxes, buyer) = (note.tax_sums(), Some(note.buyer.summary()));
         if let Ok(xml) = note.ubl(&number) {
             ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
         }
@@ -111,7 +111,7 @@ async fn prepare(
     let pdf = print(Arc::clone(view), invoice.tenant, note, Some(number.clone())).await?;
     let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
     let (files, reason) =
-        (InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes }, body.reason.clone());
+        (InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes, buyer }, body.reason.clone());
     let action = TenantAction::IssueCreditNote { invoice: invoice.number.clone(), amount, reason, files };
     Ok(Command::from(Action::Tenant(invoice.tenant, action)))
 }
