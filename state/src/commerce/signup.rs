@@ -19,7 +19,7 @@ use crate::config::{
     AccountSettings, Brand, Common, ConfigChange, DialRules, Kind, Limits, Plan, Reference, Resource,
     ResourceEnv, Tenant, ValidationError, check_name,
 };
-use crate::ids::TenantId;
+use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::shares::SHARES_SINCE;
 use crate::tables::State;
