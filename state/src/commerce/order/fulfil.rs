@@ -193,7 +193,7 @@ pub(super) fn deliver_items(
     state.change_all(step, changes.iter()).map(drop)
 }
 
-/// Books one ledger entry for each item and payer, before version 5. `signed` turns a payer's fee into the entry's amount.
+/// Books one ledger entry for each item and payer, before version 5. `signed` turns a fee into the entry's amount.
 fn book_setup_fees(
     common: &Common,
     billing: &mut Billing,
