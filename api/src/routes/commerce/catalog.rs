@@ -158,6 +158,7 @@ fn metered_subscription(
     let (kind, title, can_cancel) = match item.kind {
         FeeKind::Plan => (SubscriptionKind::Plan, plan(), false),
         FeeKind::Extensions => (SubscriptionKind::Extensions, plan(), false),
+        FeeKind::Surcharge => (SubscriptionKind::Surcharge, None, false),
         FeeKind::Number => {
             let did = state.find::<Number>(*user, &item.number);
             (SubscriptionKind::Number, product(), may_cancel(session, *user, did))

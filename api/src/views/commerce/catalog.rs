@@ -193,7 +193,8 @@ impl CatalogProductView {
     }
 }
 
-/// The kind of a subscription: a `plan`, the `extensions` beyond those that a plan includes, a `number` or an `addon`.
+/// The kind of a subscription: a `plan`, the `extensions` beyond those that a plan includes, a `number`, an `addon`, or a
+/// `surcharge` for each line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum SubscriptionKind {
@@ -201,12 +202,13 @@ pub enum SubscriptionKind {
     Extensions,
     Number,
     Addon,
+    Surcharge,
 }
 
 /// One thing that a tenant pays for monthly.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SubscriptionView {
-    /// Kind. A plan, further extensions, a number or an add-on.
+    /// Kind. A plan, further extensions, a number, an add-on or a surcharge.
     pub kind: SubscriptionKind,
     /// Name. The name of the plan or product. Example: `"uk-did"`.
     pub name: String,
