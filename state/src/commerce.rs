@@ -5,6 +5,7 @@
 
 mod action;
 mod allowance;
+pub mod bank;
 pub(crate) mod catalog;
 mod customer;
 pub(crate) mod dunning;
@@ -76,6 +77,9 @@ subject_tables! {
             /// The payments by their gateways' IDs.
             27 payment_references: OrdMap<String, (TenantId, u64)> => Owner::Row(|(tenant, _)| Some(*tenant)),
             28 customers: OrdMap<TenantId, Customer> => Owner::Key(|tenant| tenant),
+            /// The imported bank transfers of the provider and of each reseller.
+            50 transfers: OrdMap<bank::TransferKey, Arc<bank::BankTransfer>> =>
+                Owner::Key(|owner| (owner, String::new(), 0)),
         }
         head {
             /// The last ID of an order, port order, payment or task.

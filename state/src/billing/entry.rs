@@ -146,6 +146,9 @@ pub struct Booking {
     /// The document with which the entry was booked, or the invoice that it writes off.
     #[n(6)]
     pub invoice: String,
+    /// The day on which a bank transfer arrived, such as `2026-01-15`. Empty if it is unknown.
+    #[n(40)]
+    pub value_date: String,
 }
 
 /// The facts of a call that its invoice line sums.

@@ -26,6 +26,7 @@ pub(super) struct Facts {
     pub(super) customer: String,
     pub(super) corrects: Option<Corrected>,
     pub(super) invoice: String,
+    pub(super) value_date: String,
 }
 
 impl State {
@@ -183,6 +184,24 @@ impl Billing {
         }
     }
 
+    /// Posts the entry of a payment. The value date may be empty.
+    pub(crate) fn book_payment(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        entry: NewEntry,
+        value_date: &str,
+    ) {
+        self.post(
+            common,
+            step,
+            tenant,
+            entry,
+            Facts { value_date: value_date.to_owned(), ..Facts::default() },
+        );
+    }
+
     /// Posts an entry. Returns its number and the new balance.
     pub(crate) fn post_entry(
         &mut self,
@@ -260,14 +279,14 @@ impl Books {
     /// Completes an entry's booking, and adds a charge to the running period. `None` until the books are started.
     fn book(&mut self, common: &Common, entry: &NewEntry, facts: Facts) -> Option<Box<Booking>> {
         let current = self.treatment.clone()?;
-        let Facts { treatment, product, call, customer, corrects, invoice } = facts;
+        let Facts { treatment, product, call, customer, corrects, invoice, value_date } = facts;
         let original = corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, one, &current));
         let treatment = treatment.or(original).unwrap_or(current);
         let product = product.or_else(|| entry.product());
         if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
             self.add_charge(&treatment, kind, entry.amount.negated());
         }
-        Some(Box::new(Booking { treatment, product, call, customer, corrects, invoice }))
+        Some(Box::new(Booking { treatment, product, call, customer, corrects, invoice, value_date }))
     }
 
     /// A correction has the taxes of its charge. If that charge's issuer is deleted, the current one takes its place.

@@ -50,6 +50,9 @@ pub enum Action {
     /// Ends `doctor`'s warning about the invoice with this number.
     #[n(86, since = 5)]
     AcknowledgeInvoiceFault(#[n(1)] String),
+    /// Imports or assigns the bank transfers of a reseller, or those of `TenantId::PROVIDER`.
+    #[n(87, since = 5)]
+    Bank(#[n(1)] TenantId, #[n(2)] bank::BankAction),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -237,6 +240,7 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         }
         Action::SignUp(signup) => return sign_up(state, step, signup).map(Reply::Placed),
         Action::Ledger(tenant, action) => return action.apply(state, step, *tenant),
+        Action::Bank(owner, action) => action.apply(state, step, *owner)?,
         Action::BackfillInvoices(all) => complete_invoices(state, all)?,
         Action::AcknowledgeInvoiceFault(number) => acknowledge_fault(state, step, number)?,
         Action::BillMonths(bills) => bills.iter().try_for_each(|bill| state.bill_month(step, bill))?,

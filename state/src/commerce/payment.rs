@@ -33,7 +33,7 @@ pub enum PaymentState {
 /// - `checkout`: on the gateway's payment page.
 /// - `saved_card`: with a saved card, without the customer being present.
 /// - `card_setup`: no money; the gateway's page only saves a card.
-/// - `bank_transfer`: entered by staff.
+/// - `bank_transfer`: entered by staff, or imported from a bank statement.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum PaymentMethod {
@@ -71,6 +71,9 @@ pub struct NewPayment {
     /// For a bank transfer: the bank's reference, which is unique among the tenant's transfers.
     #[n(7)]
     pub reference: String,
+    /// For a bank transfer: the day on which the money arrived, such as `2026-01-15`. Empty if it is unknown.
+    #[n(77, since = 5)]
+    pub value_date: String,
 }
 
 /// A tenant's payment.

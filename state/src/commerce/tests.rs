@@ -1,5 +1,6 @@
 //! Tests of the life cycles of orders, ports, payments and invoices. This file has their fixture.
 
+mod bank;
 mod guards;
 mod inventory;
 mod invoices;

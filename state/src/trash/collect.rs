@@ -86,10 +86,10 @@ fn kept(kind: Kind) -> Kept {
 }
 
 /// The tables whose rows return with a tenant: its account and unpaid invoices, queue agents and statistics, recorded
-/// minutes, orders, port orders, gateways' IDs, standing, links of single sign-on, conversations, and today's SMS
-/// parts. No derived table depends on them. A test lists the tenant's other tables, so a new one must be in one of the
-/// lists.
-pub(crate) const KEPT_TABLES: [u64; 13] = [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45];
+/// minutes, orders, port orders, gateways' IDs, standing, links of single sign-on, conversations, today's SMS parts,
+/// and a reseller's bank transfers. No derived table depends on them. A test lists the tenant's other tables, so a new
+/// one must be in one of the lists.
+pub(crate) const KEPT_TABLES: [u64; 14] = [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50];
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of

@@ -232,6 +232,7 @@ fn ledger() -> Vec<Command> {
         ChargeKind, InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, PeriodBounds, TaxCategory, TaxSum,
     };
     use tandem_state::commerce::Action;
+    use tandem_state::commerce::bank::{BankAction, BankCredit, NewTransfer, TransferPart};
 
     let (tenant, until) = (TenantId(3), ClusterTime(86_400_000));
     let invoiced_by = |issuer: &str| {
@@ -264,6 +265,10 @@ fn ledger() -> Vec<Command> {
         vec![PeriodBounds { tenant, day_ends: until, month_ends: until, month_begins: ClusterTime(1) }];
     let write_off =
         LedgerAction::WriteOff { invoice: String::new(), amount: None, reason: "insolvent".into() };
+    let bank = |action| Command::from(Action::Bank(TenantId::PROVIDER, action));
+    let (date, currency) = (|| "1970-01-01".to_owned(), "GBP".to_owned());
+    let credit =
+        BankCredit { date: date(), value_date: date(), amount: tax, currency, ..BankCredit::default() };
     vec![
         put::<RateDeck>("", json!({"name": "ledger", "currency": "GBP"})),
         issuer("east"),
@@ -281,6 +286,13 @@ fn ledger() -> Vec<Command> {
         }])
         .into(),
         Action::AcknowledgeInvoiceFault("east00000001".into()).into(),
+        bank(BankAction::Import(vec![NewTransfer { number: 1, credit, parts: Vec::new() }])),
+        bank(BankAction::Ignore(date(), 1)),
+        bank(BankAction::Assign(
+            date(),
+            1,
+            vec![TransferPart { tenant, invoice: String::new(), amount: tax }],
+        )),
     ]
 }
 

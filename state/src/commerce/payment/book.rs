@@ -7,7 +7,7 @@ use tandem_callflow::reason;
 use super::start::REFUNDS_MAX;
 use super::*;
 use crate::apply::ApplyStep;
-use crate::billing::EntryKind;
+use crate::billing::{EntryKind, NewEntry};
 use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
 use crate::commerce::order::fulfil::resume_orders;
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
@@ -217,7 +217,8 @@ pub(super) fn store_payment(
             PaymentMethod::BankTransfer => format!("bank transfer {id} {}", payment.request.reference),
             _ => format!("card payment {id}"),
         };
-        state.billing.book(&state.common, step, tenant, EntryKind::TopUp, amount, reason.trim_end());
+        let entry = NewEntry::of(EntryKind::TopUp, amount, reason.trim_end().to_owned());
+        state.billing.book_payment(&state.common, step, tenant, entry, &payment.request.value_date);
         state.commerce.queue_mail(&state.common, &mut state.outbox, step, tenant, Topic::PaymentReceived(id));
         state.use_credit(step, tenant, &payment.request.invoice, amount);
         credited = amount;

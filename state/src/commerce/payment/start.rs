@@ -9,6 +9,7 @@ use crate::billing::Billing;
 use crate::bounds::{
     ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
+use crate::commerce::bank::check_date;
 use crate::commerce::{Commerce, Work, make_room};
 use crate::config::{Common, Invoice};
 use crate::outbox::Outbox;
@@ -36,6 +37,19 @@ impl Commerce {
         self.payment(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("payment {id}")))
     }
 
+    /// The tenant's bank transfer that has this reference, unless it was refunded.
+    pub fn payment_with_reference(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        reference: &str,
+    ) -> Option<&Payment> {
+        let reference = Some(comparable_reference(common, reference)).filter(|text| !text.is_empty())?;
+        self.payments_of(tenant).find(|one| {
+            !one.credit().is_zero() && comparable_reference(common, &one.request.reference) == reference
+        })
+    }
+
     fn check_payment(
         &self,
         common: &Common,
@@ -61,11 +75,10 @@ impl Commerce {
                 reason!(UnknownReference, "{} is not an invoice of this account", excerpt(&request.invoice)),
             ));
         }
-        let reference = comparable_reference(common, &request.reference);
-        let is_entered = |one: &Payment| {
-            !one.credit().is_zero() && comparable_reference(common, &one.request.reference) == reference
-        };
-        if !reference.is_empty() && self.payments_of(tenant).any(is_entered) {
+        if !request.value_date.is_empty() {
+            check_date("value_date", &request.value_date)?;
+        }
+        if self.payment_with_reference(common, tenant, &request.reference).is_some() {
             return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)));
         }
         Ok(())
