@@ -27,7 +27,8 @@ use tandem_state::config::LISTS;
 
 pub(crate) use access::{BansCommand, TokenCommand, TokenScope};
 pub(crate) use billing::{
-    AccountCommand, BlocksCommand, EntryArgs, ExplainCommand, ImportArgs, InvoiceCommand, RatesCommand,
+    AccountCommand, BlocksCommand, EntryArgs, ExplainCommand, ImportArgs, InvoiceCommand, InvoiceFilter,
+    RatesCommand,
 };
 pub(crate) use calls::{CallCommand, SipCommand, TraceArgs};
 pub(crate) use cdrs::{CdrsArgs, Layout};
@@ -162,9 +163,8 @@ pub(crate) enum Command {
     /// List invoices
     #[command(after_help = "Example:\n  tandem invoices --tenant acme")]
     Invoices {
-        /// Show only this tenant's invoices
-        #[arg(long)]
-        tenant: Option<String>,
+        #[command(flatten)]
+        filter: InvoiceFilter,
         #[command(flatten)]
         remote: Remote,
     },

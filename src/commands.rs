@@ -134,8 +134,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Commerce(command) => commerce::run(command),
         Command::Sms(command) => sms::run(command),
         Command::Person(command) => erase::run(command),
-        Command::Invoices { tenant, remote } => {
-            with_client(&remote, |client| invoices::list(client, tenant, remote.format()))
+        Command::Invoices { filter, remote } => {
+            with_client(&remote, |client| invoices::list(client, filter, remote.format()))
         }
         Command::Invoice(InvoiceCommand::Show { number, pdf, ubl, calls, remote }) => {
             with_client(&remote, |client| invoices::one(client, number, [pdf, ubl, calls], remote.format()))
@@ -143,6 +143,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Invoice(InvoiceCommand::Credit { number, amount, reason, remote }) => {
             let body = tandem_api::views::CreditNoteBody { amount, reason };
             with_client(&remote, |client| invoices::credit(client, number, body, remote.format()))
+        }
+        Command::Invoice(InvoiceCommand::Acknowledge { number, remote }) => {
+            with_client(&remote, |client| invoices::acknowledge(client, number))
         }
         Command::Invoice(InvoiceCommand::Preview { tenant, pdf, remote }) => {
             with_client(&remote, |client| invoices::preview(client, tenant, pdf, remote.format()))

@@ -2,9 +2,10 @@
 //!
 //! Start reading at [`Closing::of`], which turns a closed period's ledger entries into its bill (decision 0100).
 //! A [`Statement`] is stored as JSON, next to its PDF. A [`Document`] is the unrounded invoice of state machine version
-//! 2. Its PDF is rendered on each request, and is always byte-identical.
+//! 2. Its PDF is always byte-identical, and a [`Backfill`] stores it.
 
 mod amount;
+mod backfill;
 mod charges;
 mod closing;
 mod credit_note;
@@ -28,6 +29,7 @@ use tandem_state::config::{InvoiceSettings, Issuer};
 use tandem_state::{Cdr, Charge, ClosedMonth, ClusterTime, NumberClass, State, TenantId};
 
 pub use self::amount::Amount;
+pub use self::backfill::{Backfill, faults_of};
 pub use self::charges::Charges;
 use self::charges::Subject;
 pub use self::closing::{Closing, Draft, Numbering, billed_tenants, due_months};

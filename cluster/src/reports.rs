@@ -2,6 +2,7 @@
 
 pub(crate) mod doctor;
 mod object_stores;
+mod older_invoices;
 pub(crate) mod reconciliation;
 pub(crate) mod sites;
 pub(crate) mod status;

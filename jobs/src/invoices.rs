@@ -16,9 +16,9 @@ use tokio::time::Instant;
 use crate::runner::{Failure, Job};
 
 /// The months in one command. Calls wait while it is applied.
-const BATCH: usize = 4;
+pub(crate) const BATCH: usize = 4;
 /// The least time for a batch while calls are up, which leaves the disks and cores to them: 10,000 months take 4 minutes.
-const BATCH_PACE: Duration = Duration::from_millis(96);
+pub(crate) const BATCH_PACE: Duration = Duration::from_millis(96);
 /// The state machine version that has rounded invoices.
 const ROUNDING_VERSION: u16 = 3;
 
@@ -134,7 +134,10 @@ async fn issue_unrounded(cluster: &Cluster, tenant: TenantId) -> Result<(), Stri
     crate::commit(cluster, Command::Invoice { tenant, until, document, usage }).await
 }
 
-async fn store_if_some(cluster: &Cluster, bytes: Option<Vec<u8>>) -> Result<Option<FileHash>, String> {
+pub(crate) async fn store_if_some(
+    cluster: &Cluster,
+    bytes: Option<Vec<u8>>,
+) -> Result<Option<FileHash>, String> {
     OptionFuture::from(bytes.map(|bytes| store(cluster, bytes))).await.transpose()
 }
 
@@ -142,6 +145,8 @@ async fn store(cluster: &Cluster, bytes: Vec<u8>) -> Result<FileHash, String> {
     cluster.store_file(bytes).await.map_err(|error| error.to_string())
 }
 
-async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, String> {
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, String> {
     tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())
 }

@@ -16,6 +16,7 @@ mod cdr_files;
 mod crm;
 mod cursors;
 mod emergency;
+mod invoice_backfill;
 mod invoices;
 mod mail;
 mod notices;
@@ -90,6 +91,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, object_stores::Mover::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
+        Service::of(cluster, invoice_backfill::Backfilling::new(cluster)),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
         Service::of(cluster, Outbox::new(egress, Commerce(suppliers::Numbers::default()))),

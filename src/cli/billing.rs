@@ -170,6 +170,22 @@ pub(crate) struct ImportArgs {
     pub(crate) remote: Remote,
 }
 
+#[derive(Debug, clap::Args)]
+pub(crate) struct InvoiceFilter {
+    /// Show only this tenant's invoices
+    #[arg(long)]
+    pub(crate) tenant: Option<String>,
+    /// Show only those issued at or after this time (RFC 3339)
+    #[arg(long, value_name = "TIME")]
+    pub(crate) since: Option<String>,
+    /// Show only those issued before this time (RFC 3339)
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<String>,
+    /// Show only those that an earlier release got wrong, with their faults
+    #[arg(long)]
+    pub(crate) faulty: bool,
+}
+
 #[derive(Debug, Subcommand)]
 pub(crate) enum InvoiceCommand {
     /// Show an invoice's line items, or download it
@@ -180,7 +196,7 @@ pub(crate) enum InvoiceCommand {
         /// Write the PDF to this file
         #[arg(long, value_name = "FILE")]
         pdf: Option<PathBuf>,
-        /// Write the e-invoice (EN 16931 UBL) to this file
+        /// Write the e-invoice (UBL, for EN 16931 and Peppol) to this file
         #[arg(long, value_name = "FILE")]
         ubl: Option<PathBuf>,
         /// Write the itemised calls as CSV to this file
@@ -202,6 +218,14 @@ pub(crate) enum InvoiceCommand {
         /// The reason, which the credit note prints
         #[arg(long, value_name = "TEXT")]
         reason: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// End `doctor`'s warning about an invoice that an earlier release got wrong
+    #[command(after_help = "Example:\n  tandem invoice acknowledge 17")]
+    Acknowledge {
+        /// The invoice number, from `tandem invoices --faulty`
+        number: String,
         #[command(flatten)]
         remote: Remote,
     },

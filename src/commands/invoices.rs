@@ -5,36 +5,60 @@ use std::path::{Path, PathBuf};
 use anyhow::Context;
 use tandem_api::List;
 use tandem_api::views::{
-    CreditNoteBody, InvoiceDocumentView, InvoicePreviewView, InvoiceStatus, InvoiceView,
+    CreditNoteBody, InvoiceDocumentView, InvoiceKind, InvoicePreviewView, InvoiceStatus, InvoiceView,
 };
 use tandem_billing::invoice::{Document, Line, Statement, StoredDocument};
 
-use crate::cli::Format;
+use crate::cli::{Format, InvoiceFilter};
 use crate::client::{Client, segment};
 use crate::failure::refused;
 use crate::output::{print, show, table};
 
-pub(super) async fn list(client: Client, tenant: Option<String>, format: Format) -> anyhow::Result<()> {
-    let invoices: List<InvoiceView> =
-        client.list(&super::scoped(tenant.as_deref(), "invoices"), &[], usize::MAX).await?;
+pub(super) async fn list(client: Client, filter: InvoiceFilter, format: Format) -> anyhow::Result<()> {
+    let InvoiceFilter { tenant, since, until, faulty } = filter;
+    let bounds = [("since", since.as_deref()), ("until", until.as_deref())];
+    let query: Vec<(&str, &str)> =
+        bounds.into_iter().filter_map(|(name, time)| Some((name, time?))).collect();
+    let mut invoices: List<InvoiceView> =
+        client.list(&super::scoped(tenant.as_deref(), "invoices"), &query, usize::MAX).await?;
+    invoices.items.retain(|one| !faulty || one.fault.is_some());
     show(format, &invoices, |invoices| {
-        let row = |one: InvoiceView| {
-            let status = status(&one);
-            [one.number, one.tenant, one.from, one.until, one.total, one.currency, status]
-        };
+        let all = invoices.items.iter().cloned();
         match invoices.items.is_empty() {
+            true if faulty || !query.is_empty() => "no invoice matches\n".to_owned(),
             true => "no invoices have been issued\n".to_owned(),
+            false if faulty => table(
+                ["NUMBER", "TENANT", "FAULT"],
+                all.map(|one| [one.number, one.tenant, one.fault.unwrap_or_default()]),
+            ),
             false => table(
-                ["NUMBER", "TENANT", "FROM", "UNTIL", "TOTAL", "CURRENCY", "STATUS"],
-                invoices.items.iter().cloned().map(row),
+                [
+                    "NUMBER", "TENANT", "FROM", "UNTIL", "TOTAL", "CURRENCY", "NET", "TAX", "RATE", "ISSUER",
+                    "STATUS",
+                ],
+                all.map(list_row),
             ),
         }
     })
 }
 
+fn list_row(one: InvoiceView) -> [String; 11] {
+    let status = status(&one);
+    let [net, tax, rate, issuer] =
+        [one.net, one.tax, one.tax_percent, one.issuer].map(Option::unwrap_or_default);
+    [one.number, one.tenant, one.from, one.until, one.total, one.currency, net, tax, rate, issuer, status]
+}
+
+pub(super) async fn acknowledge(client: Client, number: String) -> anyhow::Result<()> {
+    let (number, _) = find(&client, &number).await?;
+    client.post_action(&format!("/v1/invoices/{}/acknowledge-fault", segment(&number))).await?;
+    print(&format!("invoice {number} has no open fault\n"))
+}
+
 fn status(invoice: &InvoiceView) -> String {
     match (invoice.status, &invoice.corrects) {
         (_, Some(corrected)) => format!("credit note for {corrected}"),
+        (InvoiceStatus::Issued, _) if invoice.kind == InvoiceKind::CreditNote => "credit note".to_owned(),
         (InvoiceStatus::Issued, _) => "issued".to_owned(),
         (InvoiceStatus::Open, _) => format!("{} open", invoice.open),
         (InvoiceStatus::Overdue, _) => format!("{} overdue", invoice.open),
@@ -92,9 +116,20 @@ pub(super) async fn preview(
         return save(&client, &format!("{path}/pdf"), "the preview", &file).await;
     }
     let preview: InvoicePreviewView = client.get(&path, &[]).await?;
-    show(format, &preview, |InvoicePreviewView { lines, currency, total, tax, net, .. }| {
-        format!("{}total {currency} {total}, of which {tax} are tax\nnet {net}\n", line_table(lines))
-    })
+    show(
+        format,
+        &preview,
+        |InvoicePreviewView { lines, currency, total, tax, net, missing_for_peppol, .. }| {
+            let lacks = match missing_for_peppol.is_empty() {
+                true => String::new(),
+                false => format!("for Peppol, the e-invoice lacks {}\n", missing_for_peppol.join(", ")),
+            };
+            format!(
+                "{}total {currency} {total}, of which {tax} are tax\nnet {net}\n{lacks}",
+                line_table(lines)
+            )
+        },
+    )
 }
 
 /// The padded number of an invoice, and its API path.
@@ -124,8 +159,14 @@ fn rounded(statement: &Statement, invoice: &InvoiceView) -> String {
     let Statement { lines, currency, total, tax, net, issued, due, .. } = statement;
     let (rows, due) = (line_table(lines), due.as_ref().map(|day| format!(", due {day}")).unwrap_or_default());
     let status = status(invoice);
+    let taxed = statement.taxes.iter().filter(|one| !one.percent.is_zero());
+    let taxes = taxed.map(|one| format!("{} of {}: {}", one.label(), one.net, one.tax));
+    let exemptions = statement.taxes.iter().filter_map(|one| one.exemption());
+    let earlier = statement.brought_forward.map(|amount| format!("balance brought forward {amount}"));
+    let fault = invoice.fault.as_ref().map(|fault| format!("this invoice is wrong: {fault}"));
+    let notes: String = taxes.chain(exemptions).chain(earlier).chain(fault).map(|text| text + "\n").collect();
     format!(
-        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n"
+        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n{notes}"
     )
 }
 

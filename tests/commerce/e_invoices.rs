@@ -51,6 +51,7 @@ fn a_months_invoices_are_payable_and_pass_the_official_rules() {
     let places = |tenant| text(&of(tenant)["total"]).split_once('.').map(|(_, decimals)| decimals.len());
     assert_eq!(["gross", "yen", "dinar"].map(places), [Some(2), None, Some(3)]);
     check_pdf(&demo, of("reverse"));
+    check_list(&demo, of("reverse"));
 
     let (code, problem) = request(&demo, demo.token(), "GET", &format!("{}/ubl", path(of("plain"))), None);
     assert!(code == 409 && text(&problem["detail"]).contains("the customer's `postal_address`"), "{problem}");
@@ -136,6 +137,7 @@ fn check_self_care(demo: &Demo) {
     let (code, details) =
         put(json!({"postal_address": address("Société Exemple", "FR"), "vat_id": "FR12345678901"}));
     assert_eq!((code, &details["postal_address"]["name"]), (200, &json!("Société Exemple")), "{details}");
+    assert_eq!(put(json!({"vat_id": "FR12345678901", "peppol_id": "0088:1"})).1["field"], "peppol_id");
     assert_eq!(put(json!({"vat_id": "FR99999999999"})).1["field"], "vat_id");
     assert_eq!(put(json!({"vat_id": "FR12345678901", "tax_percent": "0"})).0, 422);
     assert_eq!(put(json!({"vat_id": "FR12345678901", "address": ["北京"]})).1["field"], "address");
@@ -157,6 +159,21 @@ fn check_ledger(demo: &Demo, invoice: &Value) {
     let debits = charges.map(|entry| money(&entry["amount"]).negated()).sum::<Money>();
     assert_eq!(debits, money(&invoice["total"]), "{invoice} {entries:?}");
     assert_eq!(money(&invoice["open"]), money(&entries[0]["balance"]).negated().max(Money(0)), "{invoice}");
+}
+
+/// The list has the columns of a tax return, and selects by the time of issue.
+fn check_list(demo: &Demo, invoice: &Value) {
+    let columns = "format=csv&columns=net,tax,tax_percent,issuer,vat_id,country";
+    let rows = |bound: &str| {
+        let path = format!("/v1/tenants/reverse/invoices?{columns}&{bound}={}", text(&invoice["made"]));
+        let csv = String::from_utf8(demo.download(1, &path)).expect("text");
+        csv.lines().skip(1).map(str::to_owned).collect::<Vec<_>>()
+    };
+    assert_eq!(rows("since"), [format!("{},0.00,0,us,FR12345678901,FR", text(&invoice["total"]))]);
+    assert!(rows("until").is_empty());
+    assert_eq!(demo.json(1, &["invoices", "--until", "2020-01-01T00:00:00Z"])["items"], json!([]));
+    let xml = String::from_utf8(demo.download(1, &format!("{}/ubl", path(invoice)))).expect("text");
+    assert!(xml.contains("poacc:billing:3.0") && xml.contains("\"9957\">FR12345678901<"), "{xml}");
 }
 
 fn save(demo: &Demo, invoice: &Value, form: &str) -> PathBuf {

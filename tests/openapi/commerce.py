@@ -107,6 +107,7 @@ def invoices(api: Api) -> None:
     api.call("put_tenants_tenant_billing_details", TENANT, body=details)
     body = api.example("CreditNoteBody", amount="1.00")
     api.call("post_tenants_tenant_invoices_number_credit_notes", TENANT, number, body=body)
+    api.call("post_invoices_number_acknowledge_fault", number)
     assert b"<Invoice" in api.call("get_tenants_tenant_invoices_number_ubl", TENANT, number).payload.read()
 
 

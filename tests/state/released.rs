@@ -229,7 +229,18 @@ fn assert_directory_opens(fixture: &Fixture) {
     let contacts = |list: &[Value]| list.iter().map(|binding| binding["contact"].clone()).collect::<Vec<_>>();
     let old = fixture.expected["registrations"].as_array().expect("registrations");
     assert_eq!(contacts(&demo.items(1, "/v1/registrations")), contacts(old));
+    assert_invoice_is_backfilled(&demo);
     fixture.assert_data_intact(&demo);
+}
+
+/// Waits for the backfill, after which the invoice's PDF is served from its stored file.
+fn assert_invoice_is_backfilled(demo: &Demo) {
+    let invoice = eventually(SOON * 3, "the invoice is backfilled", || {
+        demo.items(1, "/v1/invoices").into_iter().find(|invoice| !invoice["tax"].is_null())
+    });
+    assert_eq!([&invoice["issuer"], &invoice["tax_percent"]], ["us", "20"], "{invoice}");
+    let (level, text) = demo.doctor_finding(1, 1, "older invoices").expect("a finding");
+    assert!(level == "ok" && text.starts_with("all 1 are stored"), "{text}");
 }
 
 #[test]

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use tandem_state::State;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{Tax, TaxSum, Treatment};
-use tandem_state::config::{Invoice, Pricing};
+use tandem_state::config::{Invoice, Issuer, Pricing};
+use tandem_state::{State, TenantId};
 
 use super::amount::Amount;
 use super::line::{Line, LineKind};
@@ -18,6 +18,7 @@ impl StoredDocument {
         let mut note =
             self.rounded().reversal(&invoice.number, (state.credited(&invoice.number), amount), reason);
         note.issued = local_date(state, invoice.tenant, state.time);
+        note.update_addressing(state, invoice);
         note
     }
 
@@ -42,7 +43,7 @@ impl StoredDocument {
         }
     }
 
-    fn rounded(&self) -> Statement {
+    pub(super) fn rounded(&self) -> Statement {
         match self {
             StoredDocument::Rounded(statement) => Statement::clone(statement),
             StoredDocument::Unrounded(document) => rounded_header(document),
@@ -51,6 +52,17 @@ impl StoredDocument {
 }
 
 impl Statement {
+    /// The parties' Peppol IDs and the telephone say how to reach them, so a credit note has the present ones.
+    fn update_addressing(&mut self, state: &State, invoice: &Invoice) {
+        if let Some(issuer) = state.find::<Issuer>(TenantId::PROVIDER, &invoice.issuer) {
+            self.seller.peppol_id = issuer.peppol_id.clone().unwrap_or_default();
+            self.seller.telephone = issuer.telephone.clone().unwrap_or_default();
+        }
+        if let Some(settings) = state.billing.recipient(state, invoice.tenant) {
+            self.buyer.peppol_id = settings.peppol_id.clone().unwrap_or_default();
+        }
+    }
+
     /// Reverses `amount` after `credited` has been reversed. The taxes of all parts add up to the invoice's taxes.
     pub(super) fn reversal(
         self,

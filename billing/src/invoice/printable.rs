@@ -80,6 +80,7 @@ fn of_issuer(issuer: &Issuer) -> Texts {
     let more = [("foot", foot), ("registration_number", registration_number), ("bic", bic), ("email", email)];
     let mut texts = of_addresses(&issuer.address, issuer.postal_address.as_ref());
     texts.extend(more.map(|(field, text)| (field, text.clone())));
+    texts.extend(issuer.telephone.clone().map(|text| ("telephone", text)));
     texts
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use krilla::image::Image;
+use tandem_state::billing::GENERAL_TAX;
 use tandem_state::billing::money::Money;
 use tandem_state::config::{Pricing, ValidationError};
 use tandem_state::reason;
@@ -11,7 +12,8 @@ use super::sheet::{
     Block, Column, Fonts, HEIGHT, LEFT, LOGO_PIXELS_MAX, Page, RIGHT, Style, TOP, Typesetter, load_logo,
     render,
 };
-use super::{Amount, Line, Party, Statement};
+use super::tax::category_title;
+use super::{Amount, ConvertedTax, Line, Party, Statement, TaxLine};
 
 const TEXT: Style = Style { size: 9.5, is_bold: false, grey: 20 };
 const STRONG: Style = Style { is_bold: true, ..TEXT };
@@ -29,7 +31,6 @@ const RECIPIENT_TOP: f32 = 140.0;
 const PAGE_NUMBER_TOP: f32 = HEIGHT - 44.0;
 const GAP: f32 = 6.0;
 
-pub(super) const REVERSE_CHARGE: &str = "Reverse charge: the recipient is liable for the VAT.";
 const REPLACED: &str = "Characters that this document's font lacks are shown as Unicode code points.";
 
 /// Renders PDFs. It keeps the fonts and the decoded logos, so one printer should serve many invoices.
@@ -89,6 +90,62 @@ pub(super) fn lay_out(fonts: &Fonts, statement: &Statement, number: Option<&str>
     layout.finish(&title, &footer)
 }
 
+/// Names a line's taxes, unless all lines have the same.
+fn line_taxes(statement: &Statement, taxes: &[usize]) -> String {
+    if statement.lines.iter().all(|line| line.taxes == taxes) {
+        return String::new();
+    }
+    let name = |one: &TaxLine| {
+        if one.percent.is_zero() { category_title(one.category).to_owned() } else { one.label() }
+    };
+    taxes.iter().filter_map(|row| statement.taxes.get(*row)).map(name).collect::<Vec<_>>().join("; ")
+}
+
+/// One row for each tax, with its base unless that is the whole net amount.
+fn tax_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
+    let row = |one: TaxLine| {
+        let label = match statement.pricing {
+            Pricing::Gross if one.name == GENERAL_TAX => format!("Included {}", one.label().to_lowercase()),
+            Pricing::Gross => format!("Included {}", one.label()),
+            Pricing::Net => one.label(),
+        };
+        (if one.net == statement.net { label } else { format!("{label} of {}", one.net) }, TEXT, one.tax)
+    };
+    statement.tax_lines().into_iter().filter(|one| !one.percent.is_zero()).map(row).collect()
+}
+
+/// The rows below the table.
+fn sum_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
+    let Statement { currency, net, total, prepaid, brought_forward, .. } = statement;
+    let total = vec![(format!("Total {currency}"), STRONG, *total)];
+    let (net, taxes) = (vec![("Net amount".to_owned(), TEXT, *net)], tax_rows(statement));
+    let mut rows = match statement.pricing {
+        _ if taxes.is_empty() => total,
+        Pricing::Gross => [total, taxes, net].concat(),
+        Pricing::Net => [net, taxes, total].concat(),
+    };
+    let prepaid = Some(*prepaid).filter(|amount| !amount.value().is_zero());
+    rows.extend(prepaid.map(|amount| ("Paid in advance".to_owned(), TEXT, amount)));
+    rows.extend(brought_forward.map(|amount| ("Balance brought forward".to_owned(), TEXT, amount)));
+    if prepaid.is_some() || brought_forward.is_some() {
+        rows.push((format!("Amount due {currency}"), STRONG, statement.balance_due()));
+    }
+    rows
+}
+
+/// Says why lines have no tax, and states the tax in the issuer's currency.
+fn tax_notes(statement: &Statement) -> Vec<String> {
+    let (rows, currency) = (statement.tax_lines(), &statement.currency);
+    let exemption = |one: &TaxLine| {
+        let text = one.exemption()?;
+        Some(if rows.len() == 1 { text } else { format!("{text} This applies to {currency} {}.", one.net) })
+    };
+    let converted = statement.converted_tax.as_ref().map(|ConvertedTax { currency: own, tax, rate }| {
+        format!("The tax is {own} {tax}, at the exchange rate of {own} {rate} for {currency} 1.")
+    });
+    rows.iter().filter_map(exemption).chain(converted).collect()
+}
+
 /// Fills pages from top to bottom.
 struct Layout<'a> {
     statement: &'a Statement,
@@ -134,8 +191,12 @@ impl Layout<'_> {
         for line in lines.iter().skip(1) {
             block = block.above(self.setter.block(column, TEXT, line));
         }
-        let details =
-            [("VAT ID ", &*party.vat_id), ("Registration number ", &party.registration_number), ("", email)];
+        let details = [
+            ("VAT ID ", &*party.vat_id),
+            ("Registration number ", &party.registration_number),
+            ("", &party.telephone),
+            ("", email),
+        ];
         for (label, value) in details.into_iter().filter(|(_, value)| !value.is_empty()) {
             block = block.above(self.setter.block(column, SMALL, &format!("{label}{value}")));
         }
@@ -158,7 +219,7 @@ impl Layout<'_> {
         let facts = [
             ("Date", Some(issued.clone())),
             ("Period", Some(format!("{from} to {until}"))),
-            ("Due date", due.clone().filter(|_| self.statement.amount_due.value() > Money(0))),
+            ("Due date", due.clone().filter(|_| self.statement.balance_due().value() > Money(0))),
             ("Corrects", corrects.as_ref().map(|one| format!("Invoice {} of {}", one.number, one.issued))),
             ("Your reference", Some(buyer_reference.clone()).filter(|text| !text.is_empty())),
         ];
@@ -184,9 +245,11 @@ impl Layout<'_> {
 
     fn table(&mut self) {
         self.table_head();
-        for Line { description, detail, quantity, amount, .. } in &self.statement.lines {
+        for Line { description, detail, quantity, amount, taxes, .. } in &self.statement.lines {
             let subject = self.setter.block(DESCRIPTION, TEXT, description);
             let subject = subject.above(self.setter.block(DESCRIPTION, SMALL, detail));
+            let subject =
+                subject.above(self.setter.block(DESCRIPTION, SMALL, &line_taxes(self.statement, taxes)));
             if self.make_room(subject.height()) {
                 self.table_head();
             }
@@ -199,19 +262,7 @@ impl Layout<'_> {
     }
 
     fn totals(&mut self) {
-        let Statement { currency, net, tax, total, prepaid, amount_due, .. } = self.statement;
-        let mut sums: Vec<(String, Style, Amount)> = vec![(format!("Total {currency}"), STRONG, *total)];
-        let net = ("Net amount".to_owned(), TEXT, *net);
-        let rate = self.statement.tax_rate();
-        match self.statement.pricing {
-            _ if self.statement.tax_percent.is_zero() => {}
-            Pricing::Gross => sums.extend([(format!("Included tax, {rate} %"), TEXT, *tax), net]),
-            Pricing::Net => sums = [vec![net, (format!("Tax, {rate} %"), TEXT, *tax)], sums].concat(),
-        }
-        if !prepaid.value().is_zero() {
-            sums.push(("Paid in advance".to_owned(), TEXT, *prepaid));
-            sums.push((format!("Amount due {currency}"), STRONG, *amount_due));
-        }
+        let sums = sum_rows(self.statement);
         self.make_room(sums.iter().map(|(_, style, _)| style.line_height() + GAP / 2.0).sum());
         for (label, style, amount) in sums {
             self.texts([(Column::Right(LEFT, 435.0), style, &label), (AMOUNT, style, &amount.to_string())]);
@@ -221,10 +272,8 @@ impl Layout<'_> {
 
     fn notes(&mut self, number: &str) {
         self.y += 3.0 * GAP;
-        let reverse_charge = self.statement.reverse_charge.then(|| REVERSE_CHARGE.to_owned());
-        let notes =
-            [reverse_charge, Some(self.statement.payment_terms()), self.statement.transfer_details(number)];
-        for note in notes.into_iter().flatten() {
+        let payment = [Some(self.statement.payment_terms()), self.statement.transfer_details(number)];
+        for note in tax_notes(self.statement).into_iter().chain(payment.into_iter().flatten()) {
             self.texts([(FULL_WIDTH, TEXT, &note)]);
             self.y += GAP / 2.0;
         }

@@ -84,6 +84,11 @@ pub struct Party {
     pub vat_id: String,
     pub registration_number: String,
     pub email: String,
+    /// A scheme, a colon and an identifier.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub peppol_id: String,
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub telephone: String,
 }
 
 impl Party {
@@ -168,7 +173,9 @@ impl Statement {
         (self.issuer, self.issuer_name) = (letterhead(issuer), issuer.name.clone());
         let Issuer { foot, postal_address, vat_id, registration_number, iban, bic, email, .. } =
             issuer.clone();
-        self.seller = Party { postal_address, vat_id, registration_number, email };
+        let [peppol_id, telephone] =
+            [&issuer.peppol_id, &issuer.telephone].map(|text| text.clone().unwrap_or_default());
+        self.seller = Party { postal_address, vat_id, registration_number, email, peppol_id, telephone };
         (self.foot, self.iban, self.bic) = (foot, iban, bic);
     }
 
@@ -178,7 +185,8 @@ impl Statement {
         if !lines.is_empty() {
             self.address = lines;
         }
-        self.buyer = Party { postal_address, vat_id, email, ..Party::default() };
+        let peppol_id = settings.peppol_id.unwrap_or_default();
+        self.buyer = Party { postal_address, vat_id, email, peppol_id, ..Party::default() };
         self.buyer_reference = settings.buyer_reference;
     }
 
@@ -232,9 +240,19 @@ impl Statement {
         trimmed(self.tax_percent)
     }
 
-    /// `Invoice`, or `Credit note` also for a month with a negative total.
+    /// Whether a release with format 3 or 4 has issued it. Its forms stay as they were then.
+    pub(super) fn is_of_format_4(&self) -> bool {
+        self.taxes.is_empty() && self.issuer_name.is_empty()
+    }
+
+    /// True also for a month with a negative total.
+    pub fn is_credit_note(&self) -> bool {
+        self.corrects.is_some() || (self.total.value() < Money(0) && !self.is_of_format_4())
+    }
+
+    /// `Invoice` or `Credit note`.
     pub fn title(&self) -> &'static str {
-        if self.corrects.is_some() || self.total.value() < Money(0) { "Credit note" } else { "Invoice" }
+        if self.is_credit_note() { "Credit note" } else { "Invoice" }
     }
 
     /// A sentence that says whether and when the recipient has to pay.
@@ -305,12 +323,12 @@ impl StoredDocument {
     }
 }
 
-fn issuer_of(state: &State, tenant: TenantId) -> Option<&Issuer> {
+pub(super) fn issuer_of(state: &State, tenant: TenantId) -> Option<&Issuer> {
     let settings = state.tenant(tenant)?.account.as_ref()?.invoices.as_ref()?;
     state.find::<Issuer>(TenantId::PROVIDER, &settings.issuer)
 }
 
-fn letterhead(issuer: &Issuer) -> Vec<String> {
+pub(super) fn letterhead(issuer: &Issuer) -> Vec<String> {
     issuer.postal_address.as_ref().map_or_else(|| issuer.address.clone(), PostalAddress::lines)
 }
 

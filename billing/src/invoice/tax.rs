@@ -51,6 +51,14 @@ impl TaxLine {
         format!("{}, {} %", self.name, trimmed(self.percent))
     }
 
+    /// The sentences that say why there is no tax. `None` for the standard category.
+    pub fn exemption(&self) -> Option<String> {
+        let (title, reason) =
+            (category_title(self.category), self.exemption_reason.trim().trim_end_matches('.'));
+        let text = if reason.is_empty() { format!("{title}.") } else { format!("{title}: {reason}.") };
+        (self.category != TaxCategory::Standard).then_some(text)
+    }
+
     fn blank(name: &str, percent: Money, treatment: &Treatment, zero: Amount) -> TaxLine {
         let (category, exemption_reason) = (treatment.category, treatment.exemption_reason.clone());
         TaxLine {
@@ -62,6 +70,18 @@ impl TaxLine {
             tax: zero,
             included: zero,
         }
+    }
+}
+
+/// Why lines of this category have no tax.
+pub(super) fn category_title(category: TaxCategory) -> &'static str {
+    match category {
+        TaxCategory::Standard => "No tax",
+        TaxCategory::ZeroRated => "Zero-rated",
+        TaxCategory::Exempt => "Exempt from VAT",
+        TaxCategory::OutsideScope => "Not subject to VAT",
+        TaxCategory::Export => "Export, free of VAT",
+        TaxCategory::ReverseCharge => "Reverse charge: the recipient is liable for the VAT",
     }
 }
 

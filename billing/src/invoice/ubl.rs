@@ -1,29 +1,52 @@
-//! Writes a [`Statement`] as an EN 16931 e-invoice in the syntax UBL 2.1. The schema fixes the order of elements.
+//! Writes a [`Statement`] as an e-invoice in the syntax UBL 2.1. The schema fixes the order of elements.
+//!
+//! The document meets Peppol BIS Billing 3 if the parties have what that needs, and otherwise EN 16931.
 
+mod format4;
+mod peppol;
 mod requirements;
+mod sums;
 mod xml;
+
+use std::collections::BTreeSet;
 
 use tandem_state::billing::money::Money;
 use tandem_state::config::PostalAddress;
 
+use self::sums::{Breakdown, Sums, Vat};
 use self::xml::Xml;
-use super::printer::REVERSE_CHARGE;
+use super::amount::trimmed;
 use super::{Amount, Line, Party, Statement};
 
 /// EN 16931 allows no more decimal places in an amount.
 const PLACES_MAX: u32 = 2;
+const EN_16931: &str = "urn:cen.eu:en16931:2017";
 
 impl Statement {
     /// The e-invoice, or the settings that it lacks.
     pub fn ubl(&self, number: &str) -> Result<String, Vec<String>> {
-        let missing = requirements::missing(self);
+        if self.is_of_format_4() {
+            return format4::write(self, number);
+        }
+        let sums = Sums::of(self);
+        let missing = requirements::missing(self, &sums);
         if !missing.is_empty() {
             return Err(missing);
         }
-        let names = if self.corrects.is_some() { &CREDIT_NOTE } else { &INVOICE };
-        let ubl =
-            Ubl { statement: self, number, names, category: TaxCategory::of(self), sums: Sums::of(self) };
+        let names = if self.is_credit_note() { &CREDIT_NOTE } else { &INVOICE };
+        let ubl = Ubl { statement: self, number, names, is_peppol: peppol::missing(self).is_empty(), sums };
         Ok(Xml::document(names.root, |xml| ubl.write(xml)))
+    }
+
+    /// What the e-invoice lacks to meet Peppol BIS Billing 3.
+    pub fn missing_for_peppol(&self) -> Vec<String> {
+        [requirements::missing(self, &Sums::of(self)), peppol::missing(self)].concat()
+    }
+
+    /// The numbers of the invoices that the document or its lines correct.
+    fn corrected_numbers(&self) -> BTreeSet<&str> {
+        let of_lines = self.lines.iter().filter_map(|line| line.corrects.as_deref());
+        of_lines.chain(self.corrects.as_ref().map(|one| one.number.as_str())).collect()
     }
 }
 
@@ -37,66 +60,11 @@ struct Names {
 const INVOICE: Names = Names { root: "Invoice", type_code: "380", quantity: "InvoicedQuantity" };
 const CREDIT_NOTE: Names = Names { root: "CreditNote", type_code: "381", quantity: "CreditedQuantity" };
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum TaxCategory {
-    Standard,
-    ReverseCharge,
-    ZeroRated,
-    /// The seller has no VAT ID and charges no tax.
-    NotSubject,
-}
-
-impl TaxCategory {
-    fn of(statement: &Statement) -> TaxCategory {
-        match statement {
-            Statement { reverse_charge: true, .. } => TaxCategory::ReverseCharge,
-            _ if statement.tax_percent > Money(0) => TaxCategory::Standard,
-            _ if statement.seller.vat_id.is_empty() => TaxCategory::NotSubject,
-            _ => TaxCategory::ZeroRated,
-        }
-    }
-
-    /// The code (UNTDID 5305), and the code and text of the exemption reason.
-    fn codes(self) -> [&'static str; 3] {
-        match self {
-            TaxCategory::Standard => ["S", "", ""],
-            TaxCategory::ReverseCharge => ["AE", "VATEX-EU-AE", REVERSE_CHARGE],
-            TaxCategory::ZeroRated => ["Z", "", ""],
-            TaxCategory::NotSubject => ["O", "VATEX-EU-O", "Not subject to VAT"],
-        }
-    }
-}
-
-/// The amounts with at most two decimal places. Those of a credit note are positive.
-struct Sums {
-    lines: Vec<Amount>,
-    net: Amount,
-    total: Amount,
-    prepaid: Amount,
-    payable: Amount,
-}
-
-impl Sums {
-    fn of(statement: &Statement) -> Sums {
-        let places = statement.total.places().min(PLACES_MAX);
-        let signed =
-            |amount: Amount| if statement.corrects.is_some() { amount.negated() } else { amount }.value();
-        let shortened = |amount: Amount| Amount::rounded(signed(amount), places);
-        let (net, mut payable) = (shortened(statement.net), shortened(statement.amount_due));
-        // The payable amount is rounded up, so that paying it settles an invoice with three decimal places.
-        if statement.corrects.is_none() && payable.value() < statement.amount_due.value() {
-            payable = payable.plus(Amount::rounded(Money(10_000), places));
-        }
-        let lines = net.apportion(&statement.lines.iter().map(|line| signed(line.net)).collect::<Vec<_>>());
-        Sums { lines, net, total: shortened(statement.total), prepaid: shortened(statement.prepaid), payable }
-    }
-}
-
 struct Ubl<'a> {
     statement: &'a Statement,
     number: &'a str,
     names: &'a Names,
-    category: TaxCategory,
+    is_peppol: bool,
     sums: Sums,
 }
 
@@ -104,31 +72,52 @@ impl Ubl<'_> {
     fn write(&self, xml: &mut Xml) {
         self.header(xml);
         self.references(xml);
-        xml.group("AccountingSupplierParty", |xml| self.party(xml, &self.statement.seller));
-        xml.group("AccountingCustomerParty", |xml| self.party(xml, &self.statement.buyer));
+        xml.group("AccountingSupplierParty", |xml| self.party(xml, &self.statement.seller, true));
+        xml.group("AccountingCustomerParty", |xml| self.party(xml, &self.statement.buyer, false));
         self.payment(xml);
-        xml.group("TaxTotal", |xml| self.tax(xml));
+        self.levies(xml);
+        self.tax(xml);
         xml.group("LegalMonetaryTotal", |xml| self.totals(xml));
-        for (nth, (line, net)) in (1..).zip(self.statement.lines.iter().zip(&self.sums.lines)) {
-            xml.group(&format!("{}Line", self.names.root), |xml| self.line(xml, nth, line, *net));
+        for (nth, (line, vat)) in (1..).zip(&self.sums.lines) {
+            xml.group(&format!("{}Line", self.names.root), |xml| self.line(xml, nth, line, *vat));
         }
     }
 
     fn header(&self, xml: &mut Xml) {
-        let Statement { issued, due, currency, total, buyer_reference, .. } = self.statement;
-        xml.value("CustomizationID", "urn:cen.eu:en16931:2017");
+        let Statement { tenant, issued, due, currency, buyer_reference, .. } = self.statement;
+        xml.value("CustomizationID", if self.is_peppol { peppol::CUSTOMIZATION } else { EN_16931 });
+        if self.is_peppol {
+            xml.value("ProfileID", peppol::PROFILE);
+        }
         xml.value("ID", self.number);
         xml.value("IssueDate", issued);
-        xml.value("DueDate", due.as_deref().unwrap_or_default());
-        xml.value(&format!("{}TypeCode", self.names.root), self.names.type_code);
-        if total.places() > PLACES_MAX {
-            xml.value(
-                "Note",
-                &format!("EN 16931 allows two decimal places. The exact total is {currency} {total}."),
-            );
+        if !self.statement.is_credit_note() {
+            xml.value("DueDate", due.as_deref().unwrap_or_default());
         }
+        xml.value(&format!("{}TypeCode", self.names.root), self.names.type_code);
+        xml.value("Note", &self.note());
         xml.value("DocumentCurrencyCode", currency);
-        xml.value("BuyerReference", buyer_reference);
+        if let Some((currency, _)) = &self.sums.converted_vat {
+            xml.value("TaxCurrencyCode", currency);
+        }
+        // Peppol requires a reference (R003), and the buyer knows its account's name.
+        let needs_default = self.is_peppol && buyer_reference.trim().is_empty();
+        xml.value("BuyerReference", if needs_default { tenant } else { buyer_reference });
+    }
+
+    /// The facts that have no element. Peppol allows one note (R002).
+    fn note(&self) -> String {
+        let Statement { currency, total, taxes, brought_forward, .. } = self.statement;
+        let exact = (total.places() > PLACES_MAX)
+            .then(|| format!("EN 16931 allows two decimal places. The exact total is {currency} {total}."));
+        let earlier = brought_forward.map(|earlier| {
+            format!(
+                "Balance brought forward: {currency} {earlier}. It is not a part of this document's totals."
+            )
+        });
+        let exemptions = taxes.iter().filter_map(|one| one.exemption());
+        let notes: Vec<String> = exact.into_iter().chain(earlier).chain(exemptions).collect();
+        notes.join(" ")
     }
 
     fn references(&self, xml: &mut Xml) {
@@ -136,42 +125,62 @@ impl Ubl<'_> {
             xml.value("StartDate", &self.statement.from);
             xml.value("EndDate", &self.statement.until);
         });
-        let Some(corrected) = &self.statement.corrects else { return };
-        xml.group("BillingReference", |xml| {
-            xml.group("InvoiceDocumentReference", |xml| {
-                xml.value("ID", &corrected.number);
-                xml.value("IssueDate", &corrected.issued);
+        for number in self.statement.corrected_numbers() {
+            let corrected = self.statement.corrects.as_ref().filter(|one| one.number == number);
+            xml.group("BillingReference", |xml| {
+                xml.group("InvoiceDocumentReference", |xml| {
+                    xml.value("ID", number);
+                    xml.value("IssueDate", corrected.map_or("", |one| one.issued.as_str()));
+                });
             });
-        });
+        }
     }
 
-    fn party(&self, xml: &mut Xml, party: &Party) {
+    fn party(&self, xml: &mut Xml, party: &Party, is_seller: bool) {
         let Some(address) = &party.postal_address else { return };
+        // Rule BR-O-02 forbids VAT IDs on a document that is not subject to VAT. BR-CO-26 still needs the seller's ID.
+        let (vat_id, may_name_vat_id) = (peppol::vat_id(party), !self.sums.is_outside_scope());
         xml.group("Party", |xml| {
+            if let Some((scheme, id)) = peppol::endpoint(party) {
+                xml.measure("EndpointID", ("schemeID", scheme), &id);
+            }
+            if is_seller && !may_name_vat_id && party.registration_number.trim().is_empty() {
+                xml.group("PartyIdentification", |xml| xml.value("ID", &vat_id));
+            }
             xml.group("PostalAddress", |xml| postal_address(xml, address));
-            // Rule BR-O-02 forbids VAT IDs on an invoice that is not subject to VAT.
-            if !party.vat_id.is_empty() && self.category != TaxCategory::NotSubject {
+            if !vat_id.is_empty() && may_name_vat_id {
                 xml.group("PartyTaxScheme", |xml| {
-                    xml.value("CompanyID", &party.vat_id);
+                    xml.value("CompanyID", &vat_id);
                     vat_scheme(xml);
                 });
             }
             xml.group("PartyLegalEntity", |xml| {
                 xml.value("RegistrationName", &address.name);
-                xml.value("CompanyID", &party.registration_number);
+                match peppol::legal_id(party) {
+                    (Some(scheme), id) => xml.measure("CompanyID", ("schemeID", scheme), &id),
+                    (None, id) => xml.value("CompanyID", &id),
+                }
             });
-            if !party.email.is_empty() {
-                xml.group("Contact", |xml| xml.value("ElectronicMail", &party.email));
+            if !party.email.is_empty() || !party.telephone.trim().is_empty() {
+                xml.group("Contact", |xml| {
+                    xml.value("Name", &address.name);
+                    xml.value("Telephone", &party.telephone);
+                    xml.value("ElectronicMail", &party.email);
+                });
             }
         });
     }
 
+    /// The codes are those of UNTDID 4461.
     fn payment(&self, xml: &mut Xml) {
-        let Statement { iban, bic, corrects, .. } = self.statement;
-        if !iban.is_empty() && corrects.is_none() {
+        let Statement { iban, bic, .. } = self.statement;
+        if !iban.is_empty() && !self.statement.is_credit_note() {
             xml.group("PaymentMeans", |xml| {
-                // Credit transfer (UNTDID 4461).
-                xml.value("PaymentMeansCode", "30");
+                // A credit transfer. Within Denmark it must be named a SEPA credit transfer (DK-R-005).
+                xml.value(
+                    "PaymentMeansCode",
+                    if peppol::is_within(self.statement, "DK") { "58" } else { "30" },
+                );
                 xml.value("PaymentID", self.number);
                 xml.group("PayeeFinancialAccount", |xml| {
                     xml.value("ID", &iban.replace(' ', ""));
@@ -180,37 +189,58 @@ impl Ubl<'_> {
                     }
                 });
             });
+        } else if peppol::is_within(self.statement, "DE") {
+            // DE-R-001 requires a means of payment on every document. This one is "not defined".
+            xml.group("PaymentMeans", |xml| xml.value("PaymentMeansCode", "1"));
         }
         xml.group("PaymentTerms", |xml| xml.value("Note", &self.statement.payment_terms()));
     }
 
+    fn levies(&self, xml: &mut Xml) {
+        for (name, amount) in &self.sums.levies {
+            xml.group("AllowanceCharge", |xml| {
+                xml.value("ChargeIndicator", "true");
+                xml.value("AllowanceChargeReason", name);
+                self.amount(xml, "Amount", *amount);
+                xml.group("TaxCategory", |xml| item_category(xml, self.sums.untaxed));
+            });
+        }
+    }
+
     fn tax(&self, xml: &mut Xml) {
-        let tax = self.sums.total.minus(self.sums.net);
-        let [_, reason_code, reason] = self.category.codes();
-        self.amount(xml, "TaxAmount", tax);
-        xml.group("TaxSubtotal", |xml| {
-            self.amount(xml, "TaxableAmount", self.sums.net);
-            self.amount(xml, "TaxAmount", tax);
-            xml.group("TaxCategory", |xml| self.tax_category(xml, reason_code, reason));
+        xml.group("TaxTotal", |xml| {
+            self.amount(xml, "TaxAmount", self.sums.vat);
+            for (vat, breakdown) in &self.sums.breakdown {
+                xml.group("TaxSubtotal", |xml| self.subtotal(xml, *vat, breakdown));
+            }
+        });
+        if let Some((currency, amount)) = &self.sums.converted_vat {
+            let text = amount.to_string();
+            xml.group("TaxTotal", |xml| xml.measure("TaxAmount", ("currencyID", currency), &text));
+        }
+    }
+
+    fn subtotal(&self, xml: &mut Xml, vat: Vat, breakdown: &Breakdown) {
+        self.amount(xml, "TaxableAmount", breakdown.net);
+        self.amount(xml, "TaxAmount", breakdown.tax);
+        xml.group("TaxCategory", |xml| {
+            xml.value("ID", vat.code());
+            xml.value("Percent", &trimmed(vat.percent));
+            xml.value("TaxExemptionReasonCode", vat.reason_code());
+            xml.value("TaxExemptionReason", &breakdown.reason(vat));
+            vat_scheme(xml);
         });
     }
 
-    fn tax_category(&self, xml: &mut Xml, reason_code: &str, reason: &str) {
-        let [code, ..] = self.category.codes();
-        xml.value("ID", code);
-        if self.category != TaxCategory::NotSubject {
-            xml.value("Percent", &self.statement.tax_rate());
-        }
-        xml.value("TaxExemptionReasonCode", reason_code);
-        xml.value("TaxExemptionReason", reason);
-        vat_scheme(xml);
-    }
-
     fn totals(&self, xml: &mut Xml) {
-        let Sums { net, total, prepaid, payable, .. } = self.sums;
+        let Sums { net, total, vat, prepaid, payable, .. } = self.sums;
+        let without_vat = total.minus(vat);
         self.amount(xml, "LineExtensionAmount", net);
-        self.amount(xml, "TaxExclusiveAmount", net);
+        self.amount(xml, "TaxExclusiveAmount", without_vat);
         self.amount(xml, "TaxInclusiveAmount", total);
+        if !self.sums.levies.is_empty() {
+            self.amount(xml, "ChargeTotalAmount", without_vat.minus(net));
+        }
         let rounding = payable.minus(total.minus(prepaid));
         for (name, amount) in [("PrepaidAmount", prepaid), ("PayableRoundingAmount", rounding)] {
             if !amount.value().is_zero() {
@@ -222,17 +252,17 @@ impl Ubl<'_> {
 
     /// A line is one unit at its net amount, because prorated fees and calls have no exact unit price. A price must not
     /// be negative (BR-27), so a refund has the quantity -1.
-    fn line(&self, xml: &mut Xml, nth: u32, line: &Line, net: Amount) {
-        let (quantity, price) = if net.value() < Money(0) { ("-1", net.negated()) } else { ("1", net) };
-        let Line { quantity: count, detail, .. } = line;
+    fn line(&self, xml: &mut Xml, nth: u32, line: &Line, vat: Vat) {
+        let Line { quantity: count, detail, net, .. } = line;
+        let (quantity, price) = if net.value() < Money(0) { ("-1", net.negated()) } else { ("1", *net) };
         let description = if count == "1" { detail.clone() } else { format!("Quantity {count}; {detail}") };
         xml.value("ID", &nth.to_string());
         xml.measure(self.names.quantity, ("unitCode", "C62"), quantity);
-        self.amount(xml, "LineExtensionAmount", net);
+        self.amount(xml, "LineExtensionAmount", *net);
         xml.group("Item", |xml| {
             xml.value("Description", &description);
             xml.value("Name", &line.description);
-            xml.group("ClassifiedTaxCategory", |xml| self.tax_category(xml, "", ""));
+            xml.group("ClassifiedTaxCategory", |xml| item_category(xml, vat));
         });
         xml.group("Price", |xml| self.amount(xml, "PriceAmount", price));
     }
@@ -240,6 +270,15 @@ impl Ubl<'_> {
     fn amount(&self, xml: &mut Xml, name: &str, amount: Amount) {
         xml.measure(name, ("currencyID", &self.statement.currency), &amount.to_string());
     }
+}
+
+/// The category of a line or a charge. One that is not subject to VAT has no rate (BR-O-05, BR-O-07).
+fn item_category(xml: &mut Xml, vat: Vat) {
+    xml.value("ID", vat.code());
+    if !vat.is_outside_scope() {
+        xml.value("Percent", &trimmed(vat.percent));
+    }
+    vat_scheme(xml);
 }
 
 fn postal_address(xml: &mut Xml, address: &PostalAddress) {
@@ -254,3 +293,6 @@ fn postal_address(xml: &mut Xml, address: &PostalAddress) {
 fn vat_scheme(xml: &mut Xml) {
     xml.group("TaxScheme", |xml| xml.value("ID", "VAT"));
 }
+
+#[cfg(test)]
+mod tests;

@@ -119,6 +119,7 @@ impl Node {
         found.push(self.lease_finding());
         found.extend(non_voting(&status.nodes));
         found.push(self.reconciliation.finding());
+        found.extend(super::older_invoices::finding(&view));
         found.push(carriers(&view));
         found.extend(calendars(&view));
         found.extend(integrations(&view));

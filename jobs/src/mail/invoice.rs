@@ -2,6 +2,7 @@
 
 use tandem_billing::invoice::{Document, Statement, StoredDocument};
 use tandem_cluster::Cluster;
+use tandem_state::FileHash;
 use tandem_state::config::Invoice;
 use tandem_transport::smtp::Attachment;
 
@@ -11,15 +12,18 @@ use super::{Content, read};
 pub(super) async fn compose(cluster: &Cluster, invoice: &Invoice, domain: &str) -> Result<Content, String> {
     let (number, id) = (invoice.number.clone(), format!("<invoice-{}@{domain}>", invoice.number));
     let stored = StoredDocument::from_bytes(&read(cluster, invoice.document).await?);
-    let content = match (stored, invoice.pdf) {
+    let (pdf, ubl) = (read_if_some(cluster, invoice.pdf).await?, read_if_some(cluster, invoice.ubl).await?);
+    let content = match (stored, pdf) {
         (Some(StoredDocument::Rounded(statement)), Some(pdf)) => {
             let view = cluster.view();
             let card =
                 view.commerce.collecting_card(&view.common, invoice.tenant).map(|card| card.last4.clone());
-            Some(rounded(id, &number, &statement, read(cluster, pdf).await?, card.as_deref()))
+            let ubl = ubl.or_else(|| statement.ubl(&number).ok().map(String::into_bytes));
+            Some(rounded(id, &number, &statement, (pdf, ubl), card.as_deref()))
         }
-        (Some(StoredDocument::Unrounded(document)), _) => {
-            let render = move || unrounded(id, &number, &document);
+        (Some(StoredDocument::Unrounded(document)), pdf) => {
+            let render =
+                move || Some(unrounded(id, &number, &document, pdf.or_else(|| document.pdf(&number))?));
             tokio::task::spawn_blocking(render).await.map_err(|error| error.to_string())?
         }
         _ => None,
@@ -27,15 +31,24 @@ pub(super) async fn compose(cluster: &Cluster, invoice: &Invoice, domain: &str) 
     content.ok_or_else(|| format!("cannot read invoice {}", invoice.number))
 }
 
+async fn read_if_some(cluster: &Cluster, file: Option<FileHash>) -> Result<Option<Vec<u8>>, String> {
+    let Some(file) = file else { return Ok(None) };
+    read(cluster, file).await.map(Some)
+}
+
 /// `card` has the last digits of the saved card from which invoices are collected.
-fn rounded(id: String, number: &str, statement: &Statement, pdf: Vec<u8>, card: Option<&str>) -> Content {
+fn rounded(
+    id: String,
+    number: &str,
+    statement: &Statement,
+    (pdf, ubl): (Vec<u8>, Option<Vec<u8>>),
+    card: Option<&str>,
+) -> Content {
     let Statement { from, until, currency, total, .. } = statement;
     let subject = format!("{} {number}", statement.title());
     let file = subject.to_lowercase().replace(' ', "-");
     let mut attachments: Vec<Attachment> = vec![(format!("{file}.pdf"), "application/pdf", pdf)];
-    attachments.extend(
-        statement.ubl(number).map(|xml| (format!("{file}.xml"), "application/xml", xml.into_bytes())),
-    );
+    attachments.extend(ubl.map(|xml| (format!("{file}.xml"), "application/xml", xml)));
     let collection = card.and_then(|last4| statement.collection_notice(last4));
     let transfer = statement.transfer_details(number).filter(|_| collection.is_none());
     let transfer = transfer.map(|text| text + "\n").unwrap_or_default();
@@ -45,13 +58,13 @@ fn rounded(id: String, number: &str, statement: &Statement, pdf: Vec<u8>, card: 
     Content { id, sender: statement.issuer.first().cloned().unwrap_or_default(), subject, text, attachments }
 }
 
-fn unrounded(id: String, number: &str, document: &Document) -> Option<Content> {
+fn unrounded(id: String, number: &str, document: &Document, pdf: Vec<u8>) -> Content {
     let Document { from, until, currency, total, .. } = document;
-    Some(Content {
+    Content {
         id,
         sender: document.issuer.first().cloned().unwrap_or_default(),
         subject: format!("Invoice {number}"),
         text: format!("Invoice {number} for {from} to {until} is attached: {currency} {total}.\n"),
-        attachments: vec![(format!("invoice-{number}.pdf"), "application/pdf", document.pdf(number)?)],
-    })
+        attachments: vec![(format!("invoice-{number}.pdf"), "application/pdf", pdf)],
+    }
 }

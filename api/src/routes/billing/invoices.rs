@@ -13,16 +13,18 @@ use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_billing::invoice::{Printer, Statement, StoredDocument};
+use tandem_state::commerce::Action;
 use tandem_state::config::Invoice;
-use tandem_state::{FileHash, State, TenantId};
+use tandem_state::{Command, FileHash, State, TenantId};
 
 use crate::api::Api;
+use crate::change::{WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Path;
-use crate::response::JsonResponse;
+use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
@@ -36,6 +38,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(pdf), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(ubl), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(acknowledge_fault), Access::OPERATOR, BodyLimit::None, ListKind::No);
     calls::add_to(table);
     credit_notes::add_to(table);
     details::add_to(table);
@@ -45,6 +48,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// List all invoices
 ///
 /// Returns the invoices and credit notes of all tenants, ordered by number. A reseller gets those of its customers.
+/// `since` and `until` select by the time of issue.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list_all(list: Listing) -> Listed {
@@ -65,8 +69,30 @@ fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoic
         tenant.map_or_else(|| session.sees_account(one.tenant), |tenant| one.tenant == tenant)
     });
     let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
-    let items = found.into_iter().map(|(_, invoice)| InvoiceView::of(&session.view, invoice)).collect();
+    let items = found.into_iter().map(|(_, invoice)| summary(session, invoice)).collect();
     Ok(List { items, next_cursor })
+}
+
+/// Only the seller sees a fault, and decides what to tell its customer.
+fn summary(session: &Session, invoice: &Invoice) -> InvoiceView {
+    let is_shown = invoice.has_open_fault() && session.sees_account(invoice.tenant);
+    InvoiceView { fault: is_shown.then(|| invoice.fault.clone()), ..InvoiceView::of(&session.view, invoice) }
+}
+
+/// Acknowledge an invoice's fault
+///
+/// Ends `doctor`'s warning about an invoice that an earlier release got wrong. The invoice and the account stay as they
+/// are. For an invoice without a fault, this does nothing.
+#[utoipa::path(post, path = "/v1/invoices/{number}/acknowledge-fault", tag = "money",
+    params(("number" = String, Path, description = "The invoice number.")),
+    responses((status = 204, description = "The invoice has no open fault")))]
+pub(crate) async fn acknowledge_fault(
+    api: Shared,
+    Path(number): Path<String>,
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<NoContent, Problem> {
+    let command = Command::from(Action::AcknowledgeInvoiceFault(number));
+    Ok(NoContent { position: execute(&api, &session, key, command).await?.position })
 }
 
 /// Get an invoice
@@ -81,7 +107,7 @@ pub(crate) async fn show(
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<JsonResponse<InvoiceDocumentView>, Problem> {
     let (invoice, document) = find(&api, &session, &tenant, &number).await?;
-    Ok(session.respond(InvoiceDocumentView::of(&session.view, &invoice, document)))
+    Ok(session.respond(InvoiceDocumentView { invoice: summary(&session, &invoice), document }))
 }
 
 /// Download an invoice as PDF
@@ -108,8 +134,9 @@ pub(crate) async fn pdf(
 
 /// Download an invoice as an e-invoice
 ///
-/// Returns the invoice or credit note as UBL 2.1 that conforms to EN 16931. Returns 409 if it was issued without the
-/// data that the standard requires, and names the settings.
+/// Returns the invoice or credit note as UBL 2.1, byte-identical each time. It conforms to EN 16931, and to Peppol BIS
+/// Billing 3 if both parties have the data for that. Returns 409 if it was issued without the data that EN 16931
+/// requires, and names the settings.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices/{number}/ubl", tag = "money",
     params(("tenant" = String, Path), ("number" = String, Path), ReadConsistency),
     responses((status = 200, description = "The invoice as UBL", content_type = "application/xml")))]
@@ -119,12 +146,16 @@ pub(crate) async fn ubl(
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     let refuse = |why: String| Problem::conflict(format!("{number} is not available as an e-invoice: {why}"));
-    let (_, StoredDocument::Rounded(statement)) = find(&api, &session, &tenant, &number).await? else {
+    let (invoice, StoredDocument::Rounded(statement)) = find(&api, &session, &tenant, &number).await? else {
         return Err(refuse("an earlier version of Tandem issued it with unrounded amounts".to_owned()));
     };
-    let xml = statement.ubl(&number).map_err(|missing| {
+    let lacks = |missing: Vec<String>| {
         refuse(format!("it was issued without {}; add that for future invoices", missing.join(", ")))
-    })?;
+    };
+    let xml = match invoice.ubl {
+        Some(file) => read_file(&api, file).await?,
+        None => statement.ubl(&number).map_err(lacks)?.into_bytes(),
+    };
     let name = statement.title().to_lowercase().replace(' ', "-");
     Ok(download(&format!("{name}-{number}.xml"), "application/xml", xml.into()))
 }

@@ -1,5 +1,7 @@
 //! JSON types for invoices, credit notes and billing details.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use tandem_billing::invoice::{Line, Statement, StoredDocument, TaxLine};
 use tandem_state::billing::PaymentStatus;
@@ -10,7 +12,8 @@ use utoipa::ToSchema;
 
 use crate::time::rfc3339;
 
-/// Whether a document charges (`invoice`) or corrects an earlier invoice (`credit_note`).
+/// Whether a document charges (`invoice`) or credits (`credit_note`). A month with a negative total is a credit note
+/// that corrects no invoice.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum InvoiceKind {
@@ -75,6 +78,30 @@ pub struct InvoiceView {
     pub credited: String,
     /// Corrected invoice. For a credit note, the number of the invoice that it corrects. Example: `"00000016"`.
     pub corrects: Option<String>,
+    /// Net amount. The total without tax. It is null until an invoice of an earlier release is stored. Example:
+    /// `"23.71"`.
+    pub net: Option<String>,
+    /// Tax. The sum of all taxes. It is null when `net` is. Example: `"4.74"`.
+    pub tax: Option<String>,
+    /// Tax rate. In percent. Several rates are separated by commas. It is null when `net` is. Example: `"20"`.
+    pub tax_percent: Option<String>,
+    /// Issuer. The name of the issuer. It is null if that is unknown. Example: `"tandem-ltd"`.
+    pub issuer: Option<String>,
+    /// VAT ID. The customer's, as the document states it. Example: `"DE123456789"`.
+    pub vat_id: Option<String>,
+    /// Country. That of the customer's postal address, as the document states it. Example: `"DE"`.
+    pub country: Option<String>,
+    /// Fault. Why an invoice of an earlier release is wrong, until an operator acknowledges that. Only operators and the
+    /// tenant's reseller see it. Example: `"its period overlaps that of invoice 00000016"`.
+    pub fault: Option<String>,
+}
+
+/// The distinct rates above zero, such as `7, 19`.
+fn rates(invoice: &Invoice) -> String {
+    let rates: BTreeSet<Money> =
+        invoice.taxes.iter().map(|one| one.percent).filter(|rate| !rate.is_zero()).collect();
+    let text = |rate: &Money| rate.to_string().trim_end_matches('0').trim_end_matches('.').to_owned();
+    if rates.is_empty() { "0".to_owned() } else { rates.iter().map(text).collect::<Vec<_>>().join(", ") }
 }
 
 impl InvoiceView {
@@ -90,21 +117,32 @@ impl InvoiceView {
             PaymentStatus::Credited => InvoiceStatus::Credited,
             PaymentStatus::WrittenOff => InvoiceStatus::WrittenOff,
         };
+        let amount =
+            |value: Money| if invoice.is_rounded() { value.in_currency(currency) } else { value.to_string() };
+        let unless_empty = |text: &String| (!text.is_empty()).then(|| text.clone());
+        let (has_taxes, buyer) = (!invoice.taxes.is_empty(), invoice.buyer.as_ref());
+        let is_credit = !corrects.is_empty() || (invoice.coverage.is_some() && *total < Money(0));
         InvoiceView {
             number: number.clone(),
             tenant: state.billing.account_name(state, invoice.tenant),
             from: rfc3339(invoice.from),
             until: rfc3339(invoice.until),
-            // An invoice without a stored PDF was issued with an unrounded total.
-            total: if invoice.pdf.is_some() { total.in_currency(currency) } else { total.to_string() },
+            total: amount(*total),
             currency: currency.clone(),
             made: rfc3339(invoice.made),
-            kind: if corrects.is_empty() { InvoiceKind::Invoice } else { InvoiceKind::CreditNote },
+            kind: if is_credit { InvoiceKind::CreditNote } else { InvoiceKind::Invoice },
             status,
             due: unpaid.map(|unpaid| unpaid.due).or(invoice.due).map(rfc3339),
             open: unpaid.map_or(Money(0), |unpaid| unpaid.open).in_currency(currency),
             credited: credited.in_currency(currency),
-            corrects: Some(corrects.clone()).filter(|number| !number.is_empty()),
+            corrects: unless_empty(corrects),
+            net: has_taxes.then(|| amount(invoice.net())),
+            tax: has_taxes.then(|| amount(invoice.tax())),
+            tax_percent: has_taxes.then(|| rates(invoice)),
+            issuer: unless_empty(&invoice.issuer),
+            vat_id: buyer.and_then(|buyer| unless_empty(&buyer.vat_id)),
+            country: buyer.and_then(|buyer| unless_empty(&buyer.country)),
+            fault: None,
         }
     }
 }
@@ -120,12 +158,6 @@ pub struct InvoiceDocumentView {
     /// omits these fields. Example: `{}`.
     #[schema(value_type = Object)]
     pub document: StoredDocument,
-}
-
-impl InvoiceDocumentView {
-    pub(crate) fn of(state: &State, invoice: &Invoice, document: StoredDocument) -> InvoiceDocumentView {
-        InvoiceDocumentView { invoice: InvoiceView::of(state, invoice), document }
-    }
 }
 
 /// The running month's invoice: calls and one-time fees so far, and monthly fees up to the month's end.
@@ -157,6 +189,11 @@ pub struct InvoicePreviewView {
     #[serde(default)]
     #[schema(required = true)]
     pub taxes: Vec<TaxLine>,
+    /// Missing for Peppol. What the e-invoice would lack to meet Peppol BIS Billing 3. Example: `["the customer's
+    /// postcode"]`.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub missing_for_peppol: Vec<String>,
 }
 
 impl InvoicePreviewView {
@@ -164,6 +201,7 @@ impl InvoicePreviewView {
         InvoicePreviewView {
             from: rfc3339(month.period.as_ref().map_or(month.from, |period| period.from)),
             until: rfc3339(month.until),
+            missing_for_peppol: statement.missing_for_peppol(),
             pricing: statement.pricing,
             net: statement.net.to_string(),
             tax_percent: statement.tax_rate(),
@@ -204,6 +242,10 @@ pub struct BillingDetailsView {
     pub email: String,
     /// Buyer reference. A reference for each invoice, such as a cost centre. Example: `"PO-4711"`.
     pub buyer_reference: String,
+    /// Peppol ID. The address for e-invoices in the Peppol network: a scheme, a colon and the identifier. Without one,
+    /// the VAT ID is the address. If omitted, it stays as it is; an empty string removes it. Example:
+    /// `"0208:0403170701"`.
+    pub peppol_id: Option<String>,
 }
 
 impl BillingDetailsView {
@@ -214,6 +256,7 @@ impl BillingDetailsView {
             vat_id: settings.vat_id.clone(),
             email: settings.email.clone(),
             buyer_reference: settings.buyer_reference.clone(),
+            peppol_id: Some(settings.peppol_id.clone().unwrap_or_default()),
         }
     }
 }

@@ -1,5 +1,7 @@
 //! Runs a provider through its months. The books' identities are checked after each command.
 
+mod older;
+
 use serde_json::{Value, json};
 use tandem_state::billing::money::Tariff;
 use tandem_state::billing::{

@@ -1,6 +1,8 @@
 //! The data that EN 16931 requires of the seller and the buyer.
 
-use super::TaxCategory;
+use tandem_state::billing::TaxCategory;
+
+use super::sums::Sums;
 use crate::invoice::{Party, Statement};
 
 /// ISO 3166-1 alpha-2, and `XI` for Northern Ireland.
@@ -19,19 +21,24 @@ fn is_country(code: &str) -> bool {
 }
 
 /// The settings that a statement lacks for a valid e-invoice.
-pub(super) fn missing(statement: &Statement) -> Vec<String> {
+pub(super) fn missing(statement: &Statement, sums: &Sums) -> Vec<String> {
     let Statement { seller, buyer, .. } = statement;
-    let mut missing = [of_party("the issuer's", seller), of_party("the customer's", buyer)].concat();
-    match TaxCategory::of(statement) {
-        TaxCategory::Standard | TaxCategory::ReverseCharge if seller.vat_id.is_empty() => {
-            missing.push("the issuer's `vat_id`".to_owned());
-        }
-        TaxCategory::NotSubject if seller.registration_number.trim().is_empty() => {
-            missing.push("the issuer's `vat_id` or `registration_number`".to_owned());
-        }
-        _ => {}
+    let mut missing = of_parties(statement);
+    if seller.vat_id.is_empty() && !sums.is_outside_scope() {
+        missing.push("the issuer's `vat_id`".to_owned());
+    } else if seller.vat_id.is_empty() && seller.registration_number.trim().is_empty() {
+        missing.push("the issuer's `vat_id` or `registration_number`".to_owned());
+    }
+    if buyer.vat_id.is_empty() && sums.breakdown.keys().any(|vat| vat.category == TaxCategory::ReverseCharge)
+    {
+        missing.push("the customer's `vat_id`".to_owned());
     }
     missing
+}
+
+/// The addresses and country codes that are missing.
+pub(super) fn of_parties(statement: &Statement) -> Vec<String> {
+    [of_party("the issuer's", &statement.seller), of_party("the customer's", &statement.buyer)].concat()
 }
 
 fn of_party(whose: &str, party: &Party) -> Vec<String> {

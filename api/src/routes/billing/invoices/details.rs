@@ -1,6 +1,7 @@
 //! The billing details that a customer maintains itself.
 
 use tandem_billing::invoice::check_details;
+use tandem_state::billing::check_peppol_id;
 use tandem_state::config::{InvoiceSettings, Tenant, check_email, check_vat_id};
 
 use crate::change::JsonRequest;
@@ -65,9 +66,15 @@ fn changed(
     details: BillingDetailsView,
     is_staff: bool,
 ) -> Result<InvoiceSettings, Problem> {
-    let BillingDetailsView { postal_address, address, vat_id, email, buyer_reference } = details;
+    let BillingDetailsView { postal_address, address, vat_id, email, buyer_reference, peppol_id } = details;
     postal_address.as_ref().map_or(Ok(()), |address| address.check("postal_address"))?;
     check_vat_id("vat_id", &vat_id)?;
+    if let Some(id) = peppol_id.as_deref().filter(|id| !id.is_empty()) {
+        check_peppol_id("peppol_id", id)?;
+    }
+    // An empty ID removes the stored one. Without a stored one it is left out, which every version accepts.
+    let peppol_id =
+        peppol_id.filter(|id| !id.is_empty() || stored.peppol_id.is_some()).or(stored.peppol_id.clone());
     if !email.is_empty() {
         check_email("email", &email)?;
     }
@@ -78,8 +85,15 @@ fn changed(
         ));
     }
     let address = address.unwrap_or_else(|| stored.address.clone());
-    let settings =
-        InvoiceSettings { postal_address, address, vat_id, email, buyer_reference, ..stored.clone() };
+    let settings = InvoiceSettings {
+        postal_address,
+        address,
+        vat_id,
+        email,
+        buyer_reference,
+        peppol_id,
+        ..stored.clone()
+    };
     check_details(&settings, stored)?;
     Ok(settings)
 }
