@@ -18,10 +18,12 @@ export const monthOf = ({ from, until }: Pick<Invoice, "from" | "until">) =>
     year: "numeric",
   });
 
-const title = ({ number, corrects }: Invoice) => (
+const title = ({ number, kind, corrects, fault }: Invoice) => (
   <>
     {number}
     <Detail>{corrects && t("Credit note for {corrects}", { corrects })}</Detail>
+    <Detail>{kind === "credit_note" && !corrects && t("Credit note")}</Detail>
+    <Detail>{fault && t("This invoice is wrong: {fault}", { fault })}</Detail>
   </>
 );
 
@@ -39,9 +41,30 @@ const amounts = ({ total, open, credited, status, currency }: Invoice) => (
   </>
 );
 
-const customer = ({ tenant }: Invoice) => <TextLink href={tenantPath(tenant)}>{tenant}</TextLink>;
+const taxes = ({ net, tax, tax_percent: rate, currency }: Invoice) =>
+  net &&
+  tax && (
+    <>
+      {formatAmount(tax, currency)}
+      <Detail>{t("{rate}% of {amount}", { rate: rate ?? "", amount: formatAmount(net, currency) })}</Detail>
+    </>
+  );
 
-export function InvoiceTable({ tenant, whyEmpty }: { tenant?: string; whyEmpty: ReactNode }) {
+const customer = ({ tenant, issuer }: Invoice) => (
+  <>
+    <TextLink href={tenantPath(tenant)}>{tenant}</TextLink>
+    <Detail>{issuer && t("Issued by {issuer}", { issuer })}</Detail>
+  </>
+);
+
+interface InvoiceTableProps {
+  tenant?: string;
+  whyEmpty: ReactNode;
+  /** Bounds on the time of issue. */
+  period?: { since?: string; until?: string };
+}
+
+export function InvoiceTable({ tenant, whyEmpty, period }: InvoiceTableProps) {
   const settings = useGet(PAYMENT_SETTINGS, { path: { tenant: tenant ?? "" }, enabled: Boolean(tenant), live: false });
   return (
     <DataTable
@@ -50,6 +73,7 @@ export function InvoiceTable({ tenant, whyEmpty }: { tenant?: string; whyEmpty: 
       label={t("Invoices")}
       search={tenant ? false : t("Customer or invoice number")}
       filters={[{ field: "status", label: t("Status"), options: stateOptions(INVOICE_STATES) }]}
+      query={period}
       defaultSort="-made"
       rowKey={(invoice) => invoice.number}
       columns={[
@@ -63,6 +87,7 @@ export function InvoiceTable({ tenant, whyEmpty }: { tenant?: string; whyEmpty: 
         },
         { header: t("Issued"), sort: "made", secondary: true, cell: (invoice) => formatDate(invoice.made) },
         { header: t("Due"), sort: "due", cell: ({ due, corrects }) => formatDate(corrects ? null : due) },
+        !tenant && { header: t("Tax"), sort: "tax", align: "right", secondary: true, cell: taxes },
         { header: t("Total"), sort: "total", align: "right", cell: amounts },
         { header: "", cell: (invoice) => <InvoiceActions invoice={invoice} canPay={settings.data?.available} /> },
       ]}

@@ -8,6 +8,7 @@ import { FieldRow, type FormErrors, NumberField, SelectField, SwitchField, TextF
 import { AddressFields } from "../../kit/form/AddressFields";
 import { vatIdError } from "../account";
 import { useOwnPrefix } from "../ownPrefix";
+import { PeppolIdField } from "./PeppolIdField";
 import { nameOptions, withAssigned } from "./PricingFields";
 import { TaxFields } from "./TaxFields";
 
@@ -96,6 +97,7 @@ function Recipient({ settings }: { settings: Schemas["Billing"] }) {
           placeholder={t("Cost centre or PO")}
         />
       </FieldRow>
+      <PeppolIdField name="account.invoices.peppol_id" />
       <SwitchField
         name="account.invoices.reverse_charge"
         label={t("Reverse charge")}

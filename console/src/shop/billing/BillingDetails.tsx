@@ -1,5 +1,6 @@
 import { type Schemas, api, useGet, useTenant } from "../../api";
 import { vatIdError } from "../../customers/account";
+import { PeppolIdField } from "../../customers/fields/PeppolIdField";
 import { t } from "../../i18n";
 import { FieldRow, Form, Loaded, Section, TextField, useForm } from "../../kit";
 import { AddressFields } from "../../kit/form/AddressFields";
@@ -41,6 +42,7 @@ function DetailsForm({ saved }: { saved: Details }) {
             description={t("A purchase order or cost centre.")}
           />
         </FieldRow>
+        <PeppolIdField name="peppol_id" />
       </Section>
     </Form>
   );

@@ -1,7 +1,7 @@
 import { ActionIcon, Button, Group, Menu } from "@mantine/core";
 import { Ellipsis } from "lucide-react";
 import { Suspense, lazy, useState } from "react";
-import { apiUrl, download } from "../../api";
+import { api, apiUrl, download, useMay } from "../../api";
 import { useManages } from "../../customers/account";
 import { DownloadButton } from "../../customers/DownloadButton";
 import { t } from "../../i18n";
@@ -20,10 +20,12 @@ function save({ tenant, number, kind }: Invoice, format: keyof typeof ENDINGS) {
 }
 
 export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?: boolean }) {
-  const { tenant, number, kind, status, due, open, total } = invoice;
+  const { tenant, number, kind, status, due, open, total, corrects, fault } = invoice;
   const manages = useManages(tenant);
   const [task, setTask] = useState<InvoiceTask>();
   const saving = useAction((format: keyof typeof ENDINGS) => save(invoice, format));
+  const mayAcknowledge = useMay()("POST /v1/invoices/{number}/acknowledge-fault") && Boolean(fault);
+  const acknowledging = useAction(() => api.post("/v1/invoices/{number}/acknowledge-fault", { path: { number } }));
   const isInvoice = kind === "invoice";
   const what = isInvoice ? t("invoice {number}", { number }) : t("credit note {number}", { number });
   const mayCredit = manages && isInvoice && status !== "credited" && status !== "written_off" && isPositive(total);
@@ -52,13 +54,14 @@ export function InvoiceActions({ invoice, canPay }: { invoice: Invoice; canPay?:
           {(due || !isInvoice) && (
             <Menu.Item onClick={() => saving.run("ubl")}>{t("Download e-invoice (UBL)")}</Menu.Item>
           )}
-          {isInvoice && <Menu.Item onClick={() => saving.run("calls")}>{t("Download itemised calls (CSV)")}</Menu.Item>}
+          {!corrects && <Menu.Item onClick={() => saving.run("calls")}>{t("Download itemised calls (CSV)")}</Menu.Item>}
           {mayCredit && <Menu.Divider />}
           {manages && isPositive(open) && (
             <Menu.Item onClick={() => setTask("transfer")}>{t("Enter bank transfer")}</Menu.Item>
           )}
           {mayCredit && <Menu.Item onClick={() => setTask("credit")}>{t("Issue credit note")}</Menu.Item>}
           {manages && isPositive(open) && <Menu.Item onClick={() => setTask("write-off")}>{t("Write off")}</Menu.Item>}
+          {mayAcknowledge && <Menu.Item onClick={() => acknowledging.run()}>{t("Acknowledge the fault")}</Menu.Item>}
         </Menu.Dropdown>
       </Menu>
       <Suspense>{task && <InvoiceDialog {...{ task, invoice }} onClose={() => setTask(undefined)} />}</Suspense>

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { type Schemas, api } from "../../api";
 import { vatIdError } from "../../customers/account";
 import { LogoField } from "../../customers/brand/LogoField";
+import { PeppolIdField } from "../../customers/fields/PeppolIdField";
 import { useOwnPrefix } from "../../customers/ownPrefix";
 import { t } from "../../i18n";
 import { FieldRow, NumberField, TextField, useField } from "../../kit";
@@ -57,6 +58,8 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
         />
       </FieldRow>
       <TextField name="email" label="E-mail address for questions" type="email" />
+      <TextField name="telephone" label="Telephone for questions" description="Peppol requires it within Germany." />
+      <PeppolIdField name="peppol_id" />
       <TextField name="foot" label="Footer" description="Further text at the bottom of each invoice." />
       <LogoField medium="print" />
     </>
@@ -86,9 +89,10 @@ export function Issuers() {
       save={(issuer, isNew) => {
         const name = `${isNew ? prefix : ""}${issuer.name ?? ""}`;
         const address = issuer.address?.filter((line) => line.trim());
-        // The server keeps a series or a currency that is omitted.
+        // The server keeps a series, a currency or a telephone that is omitted.
         const series = issuer.series?.prefix ? issuer.series : {};
-        const body = { ...issuer, name, address, series, currency: issuer.currency ?? "" };
+        const cleared = { currency: issuer.currency ?? "", telephone: issuer.telephone ?? "" };
+        const body = { ...issuer, name, address, series, ...cleared };
         return (isNew ? api.create : api.put)(PATH, { path: { key: name }, body });
       }}
       remove={(key) => api.delete(PATH, { path: { key } })}
