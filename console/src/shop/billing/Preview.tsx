@@ -3,7 +3,7 @@ import { Fragment } from "react";
 import { type Schemas, apiUrl, download, useTenant } from "../../api";
 import { DownloadButton } from "../../customers/DownloadButton";
 import { monthOf } from "../../customers/InvoiceTable";
-import { t } from "../../i18n";
+import { t, verbatim } from "../../i18n";
 import { Section, SimpleTable, formatAmount, formatNumber } from "../../kit";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
@@ -11,11 +11,14 @@ import classes from "../shop.module.css";
 
 type Statement = Schemas["InvoicePreviewView"];
 
+function labelOf({ name, percent }: Schemas["InvoiceTax"]): string {
+  const taxPercent = formatNumber(percent, 6);
+  return name === verbatim("Tax") ? t("Tax ({taxPercent}%)", { taxPercent }) : `${name} (${taxPercent}%)`;
+}
+
 function Totals({ preview }: { preview: Statement }) {
   const { net, tax, taxes, total, currency, reverse_charge } = preview;
-  const rates = taxes
-    .filter(({ percent }) => isPositive(percent))
-    .map((one) => ({ label: `${one.name} (${formatNumber(one.percent, 6)}%)`, amount: one.tax }));
+  const rates = taxes.filter((one) => isPositive(one.percent)).map((one) => ({ label: labelOf(one), amount: one.tax }));
   const rows = reverse_charge && rates.length === 0 ? [{ label: t("Tax (reverse charge)"), amount: tax }] : rates;
   const taxed = rows.length > 0 ? [{ label: t("Net amount"), amount: net }, ...rows] : [];
   return (
