@@ -61,3 +61,18 @@ async fn the_ledger_and_the_payments_outlive_their_tenant() {
     assert_eq!(node.request("GET", "/v1/tenants/shop/ledger", &other, None, &[]).await.status, 404);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_peppol_id_stays_until_it_is_cleared() {
+    let node = start(json!({"rate_deck": "retail", "invoices": {"issuer": "us"}})).await;
+    let put = |body: Value| node.send("PUT", "/v1/tenants/shop/billing-details", &node.operator, body);
+    assert_eq!(put(json!({"peppol_id": "0088:5790000435969"})).await.field("field"), "peppol_id");
+    assert_eq!(put(json!({"peppol_id": "0088:5790000435968"})).await.status, 200);
+    assert_eq!(put(json!({"buyer_reference": "PO-1"})).await.field("peppol_id"), "0088:5790000435968");
+    assert_eq!(put(json!({"peppol_id": ""})).await.status, 200);
+    assert_eq!(node.get("/v1/tenants/shop/billing-details").await.field("peppol_id"), "");
+    let unknown =
+        node.send("POST", "/v1/invoices/00000001/acknowledge-fault", &node.operator, Value::Null).await;
+    assert_eq!(unknown.status, 404);
+    node.stop().await;
+}

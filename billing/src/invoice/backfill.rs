@@ -10,7 +10,7 @@ pub use self::faults::faults_of;
 use super::statement::{issuer_of, letterhead};
 use super::{Statement, StoredDocument};
 
-/// What an older invoice lacks.
+/// The files and facts that an older invoice lacks.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Backfill {
     /// It has no files and no fault yet.

@@ -38,7 +38,7 @@ impl Statement {
         Ok(Xml::document(names.root, |xml| ubl.write(xml)))
     }
 
-    /// What the e-invoice lacks to meet Peppol BIS Billing 3.
+    /// The data that the e-invoice lacks for Peppol BIS Billing 3.
     pub fn missing_for_peppol(&self) -> Vec<String> {
         [requirements::missing(self, &Sums::of(self)), peppol::missing(self)].concat()
     }

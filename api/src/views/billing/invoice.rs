@@ -189,7 +189,7 @@ pub struct InvoicePreviewView {
     #[serde(default)]
     #[schema(required = true)]
     pub taxes: Vec<TaxLine>,
-    /// Missing for Peppol. What the e-invoice would lack to meet Peppol BIS Billing 3. Example: `["the customer's
+    /// Missing for Peppol. The data that the e-invoice lacks for Peppol BIS Billing 3. Example: `["the customer's
     /// postcode"]`.
     #[serde(default)]
     #[schema(required = true)]

@@ -74,7 +74,7 @@ impl Cost {
     }
 }
 
-/// What the ledger says of one invoice.
+/// The ledger's sums for one invoice.
 struct Tally<'a> {
     invoice: &'a Invoice,
     /// The reason of its closing entries: monthly fees, tax and rounding.

@@ -1,4 +1,4 @@
-//! What Peppol BIS Billing 3 requires beyond EN 16931, with its rules for sellers in some countries.
+//! The requirements of Peppol BIS Billing 3 beyond EN 16931, with its rules for sellers in some countries.
 
 use tandem_state::billing::check_peppol_id;
 use tandem_state::billing::money::Money;
@@ -59,7 +59,7 @@ pub(super) fn legal_id(party: &Party) -> (Option<&'static str>, String) {
     }
 }
 
-/// What a statement that meets EN 16931 still lacks.
+/// The data that a statement which meets EN 16931 still lacks.
 pub(super) fn missing(statement: &Statement) -> Vec<String> {
     let Statement { seller, buyer, .. } = statement;
     let common = [

@@ -69,12 +69,8 @@ fn changed(
     let BillingDetailsView { postal_address, address, vat_id, email, buyer_reference, peppol_id } = details;
     postal_address.as_ref().map_or(Ok(()), |address| address.check("postal_address"))?;
     check_vat_id("vat_id", &vat_id)?;
-    if let Some(id) = peppol_id.as_deref().filter(|id| !id.is_empty()) {
-        check_peppol_id("peppol_id", id)?;
-    }
-    // An empty ID removes the stored one. Without a stored one it is left out, which every version accepts.
-    let peppol_id =
-        peppol_id.filter(|id| !id.is_empty() || stored.peppol_id.is_some()).or(stored.peppol_id.clone());
+    let peppol_id = peppol_id.or_else(|| stored.peppol_id.clone()).filter(|id| !id.is_empty());
+    peppol_id.as_deref().map_or(Ok(()), |id| check_peppol_id("peppol_id", id))?;
     if !email.is_empty() {
         check_email("email", &email)?;
     }
