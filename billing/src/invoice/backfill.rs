@@ -38,7 +38,7 @@ impl Backfill {
     }
 }
 
-/// An older document has its issuer's letterhead, but not its name. The issuer can have moved or changed its name since.
+/// An older document has its issuer's letterhead, but not its name. The letterhead can have changed since.
 fn issuer_name(state: &State, tenant: TenantId, statement: &Statement) -> String {
     if !statement.issuer_name.is_empty() {
         return statement.issuer_name.clone();

@@ -91,8 +91,8 @@ pub struct InvoiceView {
     pub vat_id: Option<String>,
     /// Country. That of the customer's postal address, as the document states it. Example: `"DE"`.
     pub country: Option<String>,
-    /// Fault. Why an invoice of an earlier release is wrong, until an operator acknowledges that. Only operators and the
-    /// tenant's reseller see it. Example: `"its period overlaps that of invoice 00000016"`.
+    /// Fault. Why an invoice of an earlier release is wrong, until an operator acknowledges that. Only operators and
+    /// the tenant's reseller see it. Example: `"its period overlaps that of invoice 00000016"`.
     pub fault: Option<String>,
 }
 
