@@ -54,9 +54,10 @@ pub use payment::{
     AutoTopUp, Card, Dispute, GatewayReport, NewPayment, Payment, PaymentMethod, PaymentState, Refund,
 };
 pub use plan_change::{NextPlan, PlanChange};
+pub use port::requirements::PortRequirement;
 pub use port::{
     PortComment, PortDirection, PortDocument, PortDocumentKind, PortForm, PortHolder, PortNumber, PortOrder,
-    PortParty, PortState, PortUpdate,
+    PortParty, PortState, PortUpdate, RemainingNumbers, check_portable,
 };
 pub use signup::Signup;
 pub(crate) use work::finish_work;

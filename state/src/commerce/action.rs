@@ -174,6 +174,8 @@ pub enum TenantAction {
     ShipOrder(#[n(1)] u64, #[n(2)] Tracking),
     #[n(91, since = 5)]
     SetDeliveryAddress(#[n(1)] u64, #[n(2)] Box<crate::config::PostalAddress>),
+    #[n(96, since = 5)]
+    AddPortRequirements(#[n(1)] u64, #[n(2)] Vec<PortRequirement>),
 }
 
 impl TenantAction {
@@ -215,6 +217,7 @@ impl TenantAction {
             TenantAction::SetFrozen { frozen: false, .. } => "unfreeze the account".to_owned(),
             TenantAction::ReportDelivery { .. }
             | TenantAction::Take(_)
+            | TenantAction::AddPortRequirements(..)
             | TenantAction::CommentOnPort(..)
             | TenantAction::UpdatePort { .. }
             | TenantAction::ReportPayment(..)
@@ -288,6 +291,9 @@ fn act_for(
         }
         TenantAction::CommentOnPort(id, comment) => {
             state.commerce.comment_on_port(&state.common, &mut state.outbox, step, (tenant, *id), comment)?
+        }
+        TenantAction::AddPortRequirements(id, asked) => {
+            state.commerce.add_port_requirements(&state.common, (tenant, *id), asked)?
         }
         TenantAction::SubmitPort(id) => state.submit_port(step, tenant, *id)?,
         TenantAction::CancelPort(id) => state.cancel_port(step, tenant, *id)?,

@@ -14,6 +14,9 @@ use crate::billing::money::Money;
 use crate::commerce::Commerce;
 use crate::ids::{ClusterTime, TenantId};
 
+/// The state machine version from which the limits of Stripe and of the card networks apply.
+const CARD_RULES_SINCE: u16 = 5;
+
 /// The state of a payment or refund: `pending`, `succeeded`, `failed` or `cancelled`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -147,6 +150,7 @@ pub struct Dispute {
     /// The gateway's ID.
     #[n(1)]
     pub reference: String,
+    /// The withdrawn amount, less a part that has come back although the dispute was lost.
     #[n(2)]
     pub amount: Money,
     /// The provider won, and has the money again.
@@ -213,7 +217,7 @@ pub struct GatewayReport {
     pub state: Option<PaymentState>,
     #[n(6)]
     pub failure: String,
-    /// The bank demands that the customer authenticates, so automatic payments stop.
+    /// The bank demands that the customer authenticates, or has declined the card for good. Automatic payments stop.
     #[n(7)]
     pub needs_customer: bool,
     /// The card that was saved.

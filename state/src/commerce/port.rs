@@ -4,11 +4,16 @@
 mod edit;
 mod fees;
 pub(super) mod progress;
+pub(super) mod requirements;
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+pub use self::edit::check_portable;
+use self::requirements::PortRequirement;
 use crate::billing::address::PostalAddress;
 use crate::commerce::Commerce;
 use crate::config::{NumberTarget, Secret};
@@ -85,6 +90,43 @@ pub struct PortHolder {
     #[serde(skip_serializing_if = "Secret::is_none")]
     #[schema(write_only)]
     pub pin: Secret,
+    /// Billing number. The main number of the account at the losing carrier. If omitted, it is the first ported number.
+    /// Example: `"+442079460200"`.
+    #[n(86, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub billing_number: String,
+    /// Remaining numbers. What becomes of the account's numbers that are not ported. If omitted, the port is taken to
+    /// have all of them.
+    #[n(87, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remaining_numbers: Option<RemainingNumbers>,
+    /// New billing number. The remaining number that replaces a ported billing number. Required in that case if the
+    /// remaining numbers are kept. Example: `"+442079460299"`.
+    #[n(88, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub new_billing_number: String,
+    /// Answers. The answers to the port order's `requirements`, by ID. The answer for a document is the name of an
+    /// uploaded file. Example: `{"tax-id": "DE123456789"}`.
+    #[n(89, since = 5)]
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub answers: BTreeMap<String, String>,
+}
+
+/// The numbers of the holder's account that are not ported.
+///
+/// - `none`: there are none, so the port is a full one.
+/// - `keep`: they stay with the losing carrier.
+/// - `disconnect`: the losing carrier ends their service.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RemainingNumbers {
+    #[n(1)]
+    #[serde(rename = "none")]
+    Nothing,
+    #[n(2)]
+    Keep,
+    #[n(3)]
+    Disconnect,
 }
 
 /// The kind of a port order's document: the signed `loa`, a recent `bill`, or `other`.
@@ -234,6 +276,12 @@ pub struct PortOrder {
     /// The credit that is reserved for the porting fees, by payer.
     #[n(79, since = 5)]
     pub held: Vec<(TenantId, crate::billing::money::Money)>,
+    /// What the supplier has asked for besides the LOA and the bill.
+    #[n(86, since = 5)]
+    pub requirements: Vec<PortRequirement>,
+    /// The numbers whose status staff have set, as the supplier last reported them.
+    #[n(87, since = 5)]
+    pub overruled: Vec<PortNumber>,
 }
 
 impl PortOrder {
@@ -244,6 +292,11 @@ impl PortOrder {
 
     pub fn is_in_progress(&self) -> bool {
         self.numbers.iter().any(|one| one.state.is_in_progress())
+    }
+
+    /// A number of this order as the supplier last reported it. Only a change from that is news.
+    pub fn as_reported<'a>(&'a self, one: &'a PortNumber) -> &'a PortNumber {
+        self.overruled.iter().find(|reported| reported.number == one.number).unwrap_or(one)
     }
 
     pub fn document(&self, kind: PortDocumentKind) -> Option<&PortDocument> {

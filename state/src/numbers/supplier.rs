@@ -6,7 +6,9 @@ use utoipa::ToSchema;
 
 use super::range::{AGING_DAYS, check_aging_days};
 use crate::billing::address::check_line;
+use crate::billing::money::Money;
 use crate::bounds::PARTNERS_MAX;
+use crate::commerce::catalog::product::check_prices;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{
     Kind, Reference, Resource, ResourceEnv, Secret, ValidationError, check_email, check_name, check_prefixes,
@@ -77,11 +79,32 @@ pub struct NumberSupplier {
     /// Example: `30`.
     #[n(10)]
     pub aging_days: u32,
+    /// Messaging profile. For Telnyx only: the ID of the profile that new and ported numbers get. Without one they
+    /// neither send nor receive SMS. Example: `"40017a7b-5d2c-4c6f-9d1e-3f2a8b6c0e11"`.
+    #[n(86, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub messaging_profile: String,
+    /// SMS URL. For Twilio only: the webhook URL of the SMS gateway, which new and ported numbers get. Without one they
+    /// receive no SMS. Example: `"https://pbx.example/v1/sms-gateways/twilio/webhook"`.
+    #[n(87, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub sms_url: String,
+    /// Highest monthly cost. A number that costs more, in the supplier's currency, is neither offered nor ordered. If
+    /// omitted, there is no limit. Example: `"2.00"`.
+    #[n(88, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub max_monthly_cost: Option<Money>,
+    /// Highest set-up cost. The same for the supplier's one-time charge. Example: `"5.00"`.
+    #[n(89, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub max_setup_cost: Option<Money>,
 }
 
 impl Default for NumberSupplier {
     fn default() -> NumberSupplier {
-        let [name, url, account, trunk, connection, email] = Default::default();
+        let [name, url, account, trunk, connection, email, messaging_profile, sms_url] = Default::default();
         let (kind, api_key, prefixes) = Default::default();
         NumberSupplier {
             name,
@@ -94,6 +117,10 @@ impl Default for NumberSupplier {
             email,
             prefixes,
             aging_days: AGING_DAYS,
+            messaging_profile,
+            sms_url,
+            max_monthly_cost: None,
+            max_setup_cost: None,
         }
     }
 }
@@ -144,6 +171,12 @@ impl Resource for NumberSupplier {
             check_name("account", &self.account)?;
         }
         check_line("connection", &self.connection)?;
+        check_line("messaging_profile", &self.messaging_profile)?;
+        check_url("sms_url", &self.sms_url)?;
+        check_prices(&[
+            ("max_monthly_cost", self.max_monthly_cost.unwrap_or_default()),
+            ("max_setup_cost", self.max_setup_cost.unwrap_or_default()),
+        ])?;
         check_prefixes(&self.prefixes)?;
         check_aging_days(self.aging_days)
     }

@@ -51,7 +51,7 @@ impl Commerce {
         }
         let request = |amount: Money, invoice: &str| NewPayment {
             method: PaymentMethod::SavedCard,
-            amount: amount.max(gateway.minimum).rounded_up(&config.currency),
+            amount: gateway.collected(common, amount, &config.currency),
             invoice: invoice.to_owned(),
             ..NewPayment::default()
         };

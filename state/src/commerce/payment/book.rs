@@ -19,9 +19,11 @@ use crate::tables::State;
 const CARDS_MAX: usize = 5;
 /// The pause after a failed automatic payment.
 const RETRY_MS: u64 = DAY_MS;
+/// After this many declined top-ups in a row, a card is left alone. Card networks fine more than 15 in 30 days.
+const TOP_UP_FAILURES_MAX: usize = 4;
 
 impl Payment {
-    fn merge(&mut self, report: &GatewayReport) -> Result<(), Refusal> {
+    fn merge(&mut self, common: &Common, report: &GatewayReport) -> Result<(), Refusal> {
         for (known, reported) in [(&mut self.session, &report.session), (&mut self.intent, &report.intent)] {
             check_len("reference", reported, ACTION_MAX)?;
             if known.is_empty() {
@@ -50,7 +52,7 @@ impl Payment {
         }
         self.reported_refunds = self.reported_refunds.max(report.refunded);
         report.refunds.iter().for_each(|refund| self.merge_refund(refund));
-        report.disputes.iter().for_each(|dispute| self.merge_dispute(dispute));
+        report.disputes.iter().for_each(|dispute| self.merge_dispute(common, dispute));
         Ok(())
     }
 
@@ -85,10 +87,16 @@ impl Payment {
         }
     }
 
-    fn merge_dispute(&mut self, reported: &Dispute) {
+    /// Money only ever comes back, so the smallest reported amount is the latest.
+    fn merge_dispute(&mut self, common: &Common, reported: &Dispute) {
         let reference = truncate(&reported.reference, ACTION_MAX).to_owned();
         match self.disputes.iter_mut().find(|one| one.reference == reference) {
-            Some(known) => known.is_reinstated |= reported.is_reinstated,
+            Some(known) => {
+                known.is_reinstated |= reported.is_reinstated;
+                if common.apply_version >= CARD_RULES_SINCE {
+                    known.amount = known.amount.min(reported.amount.max(Money(0)));
+                }
+            }
             None => {
                 self.disputes.push(Dispute { reference, amount: reported.amount.max(Money(0)), ..*reported })
             }
@@ -119,6 +127,16 @@ impl State {
 }
 
 impl Commerce {
+    /// Whether a failed top-up, which is not stored as such yet, is the last that its card gets.
+    fn exhausts_card(&self, common: &Common, tenant: TenantId, failed: &Payment) -> bool {
+        let is_top_up = |one: &Payment| one.is_automatic && one.request.invoice.is_empty();
+        let with_card = self.payments_of(tenant).rev().filter(|one| one.request.card == failed.request.card);
+        let unpaid = with_card.take_while(|one| one.state != PaymentState::Succeeded);
+        common.apply_version >= CARD_RULES_SINCE
+            && is_top_up(failed)
+            && unpaid.filter(|one| is_top_up(one)).count() >= TOP_UP_FAILURES_MAX
+    }
+
     fn remember_card(
         &mut self,
         common: &Common,
@@ -162,7 +180,7 @@ pub(crate) fn report_payment(
 ) -> Result<(), Refusal> {
     let former = state.commerce.known_payment(tenant, id)?;
     let mut payment = former.clone();
-    payment.merge(report)?;
+    payment.merge(&state.common, report)?;
     for reference in [&payment.session, &payment.intent].into_iter().filter(|one| !one.is_empty()) {
         let owner = *state.commerce.payment_references.entry(reference.clone()).or_insert((tenant, id));
         if owner != (tenant, id) {
@@ -175,8 +193,9 @@ pub(crate) fn report_payment(
     let has_failed = payment.state == PaymentState::Failed && former.state == PaymentState::Pending;
     let is_disputed = payment.disputed() > former.disputed();
     if is_disputed || (has_failed && payment.is_automatic) {
-        // After a chargeback or a demand for authentication, only the customer can switch charging on again.
-        let wait_ms = if is_disputed || report.needs_customer { u64::MAX } else { RETRY_MS };
+        // After a chargeback or a final decline, only the customer can switch charging on again.
+        let is_final = report.needs_customer || state.commerce.exhausts_card(&state.common, tenant, &payment);
+        let wait_ms = if is_disputed || is_final { u64::MAX } else { RETRY_MS };
         let until = step.now.plus_ms(wait_ms);
         state.commerce.update_customer(step, tenant, |customer| {
             customer.paused_until = customer.paused_until.max(Some(until))

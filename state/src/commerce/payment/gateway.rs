@@ -5,15 +5,24 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::PaymentState;
+use super::{CARD_RULES_SINCE, PaymentState};
 use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
-use crate::bounds::PARTNERS_MAX;
+use crate::bounds::{PARTNERS_MAX, invalid};
 use crate::commerce::catalog::product::check_prices;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{Common, Resource, ResourceEnv, Secret, ValidationError, check_name};
 use crate::ids::TenantId;
+use crate::outcome::Refusal;
 use crate::tables::State;
+
+/// Stripe's smallest charge in hundredths, for the currencies in which it is not 0.50.
+const STRIPE_MINIMUMS: [(&str, i64); 15] = [
+    ("AED", 200), ("BGN", 100), ("CZK", 1_500), ("DKK", 250), ("GBP", 30), ("HKD", 400), ("HUF", 17_500),
+    ("JPY", 5_000), ("MXN", 1_000), ("MYR", 200), ("NOK", 300), ("PLN", 200), ("RON", 200), ("SEK", 300),
+    ("THB", 1_000),
+];
+const HUNDREDTH: i64 = 10_000;
 
 /// The API of a payment gateway. Only `stripe` exists.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -59,8 +68,8 @@ pub struct PaymentGateway {
     #[n(7)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub currency: String,
-    /// Minimum payment. A smaller unpaid invoice is collected with this amount, and the rest stays as credit.
-    /// Example: `"1.00"`.
+    /// Minimum payment. A smaller unpaid invoice is collected with this amount, and the rest stays as credit. If
+    /// omitted, it is Stripe's minimum for the currency, or else 0.50. Example: `"1.00"`.
     #[n(8)]
     #[serde(skip_serializing_if = "Money::is_zero")]
     #[schema(value_type = String)]
@@ -117,6 +126,24 @@ impl Resource for PaymentGateway {
     }
 }
 
+/// Stripe takes multiples of this amount. In these currencies it is more than the minor unit.
+fn step(common: &Common, currency: &str) -> Money {
+    match currency {
+        _ if common.apply_version < CARD_RULES_SINCE => Money(1),
+        "BHD" | "JOD" | "KWD" | "OMR" | "TND" => Money(HUNDREDTH),
+        "MGA" => Money(100 * HUNDREDTH),
+        _ => Money(1),
+    }
+}
+
+pub(super) fn check_step(common: &Common, field: &str, amount: Money, currency: &str) -> Result<(), Refusal> {
+    let step = step(common, currency);
+    if amount.0 % step.0 != 0 {
+        return Err(invalid(field, reason!(BadFormat, "must be a multiple of {step} for a card")));
+    }
+    Ok(())
+}
+
 impl Common {
     /// The gateway through which a tenant pays.
     pub fn gateway_for(&self, tenant: TenantId) -> Option<&PaymentGateway> {
@@ -145,6 +172,37 @@ impl Common {
 }
 
 impl PaymentGateway {
+    /// The smallest payment.
+    fn least(&self, common: &Common, currency: &str) -> Money {
+        if common.apply_version < CARD_RULES_SINCE || !self.minimum.is_zero() {
+            return self.minimum;
+        }
+        let listed = STRIPE_MINIMUMS.iter().find(|(code, _)| *code == currency);
+        Money(listed.map_or(50, |(_, hundredths)| *hundredths) * HUNDREDTH)
+    }
+
+    /// The smallest amount that the gateway takes and that covers `due`. What exceeds `due` stays as credit.
+    pub fn collected(&self, common: &Common, due: Money, currency: &str) -> Money {
+        let amount = due.max(self.least(common, currency)).rounded_up(currency);
+        let step = step(common, currency).0;
+        Money(amount.0.saturating_add(step - 1).div_euclid(step) * step)
+    }
+
+    /// Refuses an amount that the gateway would.
+    pub(crate) fn check_amount(
+        &self,
+        common: &Common,
+        field: &str,
+        amount: Money,
+        currency: &str,
+    ) -> Result<(), Refusal> {
+        let minimum = self.least(common, currency);
+        if amount < minimum {
+            return Err(invalid(field, reason!(OutOfRange, "must be at least {minimum}")));
+        }
+        check_step(common, field, amount, currency)
+    }
+
     pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
         let mut payments = state.commerce.payments.values();
         let pending = payments.find(|one| one.gateway == self.name && one.state == PaymentState::Pending)?;

@@ -3,6 +3,7 @@
 use tandem_callflow::reason;
 
 use super::book::store_payment;
+use super::gateway::check_step;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
@@ -99,8 +100,8 @@ impl Commerce {
             ))
         };
         let gateway = common.gateway_for(tenant).ok_or_else(none)?.clone();
-        if request.method != PaymentMethod::CardSetup && request.amount < gateway.minimum {
-            return Err(invalid("amount", reason!(OutOfRange, "must be at least {}", gateway.minimum)));
+        if request.method != PaymentMethod::CardSetup {
+            gateway.check_amount(common, "amount", request.amount, &common.known_tenant(tenant)?.currency)?;
         }
         let today = self.payments_of(tenant).rev().take_while(|one| step.now.since_ms(one.created) < DAY_MS);
         if today.count() >= PAYMENTS_PER_DAY_MAX as usize {
@@ -159,10 +160,10 @@ impl Commerce {
         (auto_top_up, pays_manually, default_card): (Option<AutoTopUp>, bool, &str),
     ) -> Result<(), Refusal> {
         if let Some(AutoTopUp { amount, daily_limit, .. }) = auto_top_up {
-            check_amount("auto_top_up.amount", amount, &common.known_tenant(tenant)?.currency)?;
-            let minimum = common.gateway_for(tenant).map_or(Money(0), |gateway| gateway.minimum);
-            if amount < minimum {
-                return Err(invalid("auto_top_up.amount", reason!(OutOfRange, "must be at least {minimum}")));
+            let currency = &common.known_tenant(tenant)?.currency;
+            check_amount("auto_top_up.amount", amount, currency)?;
+            if let Some(gateway) = common.gateway_for(tenant) {
+                gateway.check_amount(common, "auto_top_up.amount", amount, currency)?;
             }
             if daily_limit < amount {
                 return Err(invalid(
@@ -299,6 +300,9 @@ pub(crate) fn refund_payment(
 ) -> Result<u64, Refusal> {
     let mut payment = state.commerce.known_payment(tenant, id)?;
     check_amount("amount", amount, &payment.currency)?;
+    if payment.request.method != PaymentMethod::BankTransfer {
+        check_step(&state.common, "amount", amount, &payment.currency)?;
+    }
     check_non_blank_len("reason", reason, ACTION_MAX)?;
     if amount > payment.refundable() || payment.refunds.len() >= REFUNDS_MAX {
         return Err(invalid(

@@ -43,6 +43,24 @@ impl PortHolder {
     }
 }
 
+impl PortForm {
+    fn check_billing_numbers(&self) -> Result<(), Refusal> {
+        const NEW: &str = "holder.new_billing_number";
+        let PortHolder { billing_number, new_billing_number, remaining_numbers, .. } = &self.holder;
+        for (field, number) in [("holder.billing_number", billing_number), (NEW, new_billing_number)] {
+            if !number.is_empty() {
+                check_e164(field, number).map_err(field_refusal)?;
+            }
+        }
+        let is_ported = |number: &String| self.numbers.iter().any(|(own, _)| own == number);
+        let stays = |number: &String| !number.is_empty() && !is_ported(number);
+        if *remaining_numbers == Some(RemainingNumbers::Keep) && !stays(billing_number) && !stays(new_billing_number) {
+            return Err(invalid(NEW, reason!(Required, "must be one of the numbers that stay")));
+        }
+        Ok(())
+    }
+}
+
 impl Commerce {
     pub(super) fn known_port(&self, tenant: TenantId, id: u64) -> Result<PortOrder, Refusal> {
         self.port_order(tenant, id).cloned().ok_or_else(|| Refusal::NoSuch(format!("port order {id}")))
@@ -108,6 +126,8 @@ impl Commerce {
         form: &PortForm,
     ) -> Result<(), Refusal> {
         form.holder.check()?;
+        form.holder.check_answers()?;
+        form.check_billing_numbers()?;
         check_len("supplier_ref", &form.supplier_ref, ACTION_MAX)?;
         let numbers: BTreeSet<&String> = form.numbers.iter().map(|(number, _)| number).collect();
         if numbers.len() != form.numbers.len() || !(1..=PORT_NUMBERS_MAX).contains(&numbers.len()) {
@@ -217,7 +237,8 @@ impl Common {
     }
 }
 
-pub(super) fn check_portable(
+/// Refuses a number that the tenant cannot port in this direction.
+pub fn check_portable(
     common: &Common,
     numbers: &Numbers,
     tenant: TenantId,

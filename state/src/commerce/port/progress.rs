@@ -17,6 +17,9 @@ use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
+/// The state machine version from which a status that staff have set outlasts a supplier's repeated report.
+const OVERRULING_SINCE: u16 = 5;
+
 impl State {
     /// Submits a draft, or submits a corrected order again. The numbers are reserved from now on.
     pub(crate) fn submit_port(
@@ -55,6 +58,7 @@ impl State {
         }
         let updates: Vec<PortUpdate> =
             due.into_iter().map(|one| update_to(one, PortState::Submitted)).collect();
+        port.overruled.retain(|one| updates.iter().all(|update| update.number != one.number));
         port.revision = port.revision.saturating_add(1);
         self.commerce.tell_supplier(&self.common, &mut self.outbox, tenant, &port, Topic::PortRequest(id));
         apply_port_updates(self, step, tenant, port, &updates)
@@ -168,7 +172,36 @@ pub(crate) fn update_port(
         return Ok(());
     }
     port.sent_revision = revision.unwrap_or(port.sent_revision);
-    apply_port_updates(state, step, tenant, port, updates)
+    let mut updates = updates.to_vec();
+    if revision.is_some() {
+        updates.iter_mut().for_each(|update| port.yield_to_staff(update));
+    } else if state.apply_version >= OVERRULING_SINCE && !port.supplier.is_empty() {
+        updates.iter().for_each(|update| port.overrule(&update.number));
+    }
+    apply_port_updates(state, step, tenant, port, &updates)
+}
+
+impl PortOrder {
+    /// Keeps what the supplier has reported about a number, before staff change it.
+    fn overrule(&mut self, number: &str) {
+        if self.overruled.iter().all(|one| one.number != number) {
+            self.overruled.extend(self.numbers.iter().find(|one| one.number == number).cloned());
+        }
+    }
+
+    /// Makes a supplier's update keep the status that staff have set, unless the supplier has news.
+    fn yield_to_staff(&mut self, update: &mut PortUpdate) {
+        let reported = self.overruled.iter_mut().find(|one| one.number == update.number);
+        let current = self.numbers.iter().find(|one| one.number == update.number);
+        let Some((reported, current)) = reported.zip(current) else { return };
+        let said = (update.state, update.foc.or(reported.foc), &update.reason);
+        if said == (reported.state, reported.foc, &reported.reason) {
+            truncate(&update.supplier_ref, ACTION_MAX).clone_into(&mut reported.supplier_ref);
+            (update.state, update.foc, update.reason) = (current.state, None, current.reason.clone());
+        } else {
+            self.overruled.retain(|one| one.number != update.number);
+        }
+    }
 }
 
 fn apply_port_updates(
@@ -218,7 +251,7 @@ fn apply_port_updates(
         }
     }
     if port.state() >= PortState::Completed {
-        (port.is_cancelling, port.holder.pin) = Default::default();
+        (port.is_cancelling, port.holder.pin, port.overruled) = Default::default();
         state.outbox.remove_work(Work::Port(tenant, port.id));
     }
     state.commerce.hold_port_fees(&state.common, tenant, &mut port, PortState::is_in_progress);

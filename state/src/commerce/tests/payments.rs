@@ -136,3 +136,49 @@ fn references_are_compared_without_case_and_spacing() {
     });
     assert_eq!(is_booked, [true, false, false, true]);
 }
+
+#[test]
+fn a_lost_dispute_keeps_the_part_that_did_not_come_back_in_any_order() {
+    for amounts in [["20", "12"], ["12", "20"]] {
+        let mut shop = Shop::open();
+        shop.state.apply_version = 5;
+        let id = shop.act(ACME, pay(PaymentMethod::Checkout, "20")).unwrap();
+        for amount in amounts.map(money) {
+            let disputes = vec![Dispute { reference: "dp_1".into(), amount, is_reinstated: false }];
+            shop.act(ACME, report(id, GatewayReport { disputes, ..GatewayReport::default() })).unwrap();
+        }
+        assert_eq!(shop.balance(ACME), "18.00");
+    }
+}
+
+#[test]
+fn automatic_top_ups_stop_after_four_declines_in_a_row() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    save_card(&mut shop);
+    let auto_top_up = Some(AutoTopUp { below: money("100"), amount: money("10"), daily_limit: money("25") });
+    let settings =
+        TenantAction::SetPaymentSettings { auto_top_up, pays_manually: false, default_card: String::new() };
+    shop.act(ACME, settings).unwrap();
+    let declined = GatewayReport { state: Some(PaymentState::Failed), ..GatewayReport::default() };
+    let attempts = [0; 6].map(|_| {
+        shop.wait(DAY_MS);
+        let pending = shop.state.commerce.payments_of(ACME).find(|one| one.awaits_gateway()).map(|one| one.id);
+        pending.is_some_and(|id| shop.act(ACME, report(id, declined.clone())).is_ok())
+    });
+    assert_eq!(attempts, [true, true, true, true, false, false]);
+}
+
+#[test]
+fn a_collection_is_raised_to_the_gateways_minimum_and_step() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let gateway = shop.state.gateway_for(ACME).unwrap().clone();
+    for (due, currency, collected) in
+        [("0.02", "GBP", "0.30"), ("0.02", "USD", "0.50"), ("12.341", "KWD", "12.35"), ("900.01", "MGA", "901")]
+    {
+        assert_eq!(gateway.collected(&shop.state.common, money(due), currency), money(collected), "{currency}");
+    }
+    assert!(gateway.check_amount(&shop.state.common, "amount", money("12.341"), "KWD").is_err());
+    assert!(shop.act(ACME, pay(PaymentMethod::Checkout, "0.29")).is_err());
+}

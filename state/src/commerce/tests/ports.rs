@@ -87,3 +87,49 @@ fn porting_fees_are_reserved_from_the_submission_until_each_number_has_moved_or_
     shop.act(ACME, news(id, SECOND, PortState::Rejected)).unwrap();
     assert_eq!((credit(&shop), shop.state.commerce.holds().len()), (money("7"), 0));
 }
+
+#[test]
+fn a_status_that_staff_set_lasts_until_the_supplier_has_news() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST])).unwrap();
+    let poll = |shop: &mut Shop, state| {
+        let (number, supplier_ref, reason) = (FIRST.into(), "order-1".into(), String::new());
+        let updates = vec![PortUpdate { number, state, foc: None, supplier_ref, reason }];
+        shop.act(ACME, TenantAction::UpdatePort { port: id, revision: Some(1), updates }).unwrap();
+        shop.state.commerce.port_order(ACME, id).unwrap().numbers[0].clone()
+    };
+    shop.act(ACME, news(id, FIRST, PortState::Scheduled)).unwrap();
+    for _ in 0..2 {
+        let kept = poll(&mut shop, PortState::Submitted);
+        assert_eq!((kept.state, kept.supplier_ref.as_str()), (PortState::Scheduled, "order-1"));
+    }
+    assert_eq!(poll(&mut shop, PortState::ActionRequired).state, PortState::ActionRequired);
+    assert_eq!(poll(&mut shop, PortState::Submitted).state, PortState::Submitted);
+}
+
+#[test]
+fn a_partial_port_leaves_the_account_a_billing_number() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let mut is_accepted = |billing: &str, new: &str| {
+        let holder = json!({"remaining_numbers": "keep", "billing_number": billing, "new_billing_number": new});
+        let holder = serde_json::from_value(holder).unwrap();
+        let form = PortForm { numbers: vec![(FIRST.into(), to_101())], holder, ..PortForm::default() };
+        shop.act(ACME, TenantAction::CreatePort(Box::new(form))).is_ok()
+    };
+    assert!(is_accepted(SECOND, "") && is_accepted(FIRST, SECOND) && is_accepted("", SECOND));
+    assert!(!is_accepted("", "") && !is_accepted(FIRST, FIRST) && !is_accepted("main", SECOND));
+}
+
+#[test]
+fn a_requirement_is_added_once() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST])).unwrap();
+    let asked = vec![PortRequirement { id: "tax-id".into(), ..PortRequirement::default() }];
+    for _ in 0..2 {
+        shop.act(ACME, TenantAction::AddPortRequirements(id, asked.clone())).unwrap();
+    }
+    assert_eq!(shop.state.commerce.port_order(ACME, id).unwrap().requirements, asked);
+}
