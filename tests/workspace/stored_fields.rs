@@ -81,7 +81,15 @@ const NUMBERS: [(&str, &[&str]); 3] = [
         "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
         &["Location.callback", "Tenant.main_number"],
     ),
-    ("no call looks it up", &["AreaCode.npa", "Trunk.emergency_caller_id"]),
+    (
+        "no call looks it up",
+        &[
+            "AreaCode.npa",
+            "PortHolder.billing_number",
+            "PortHolder.new_billing_number",
+            "Trunk.emergency_caller_id",
+        ],
+    ),
 ];
 
 /// A field, a variant, or a field of a variant.

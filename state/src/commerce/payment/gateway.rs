@@ -18,8 +18,20 @@ use crate::tables::State;
 
 /// Stripe's smallest charge in hundredths, for the currencies in which it is not 0.50.
 const STRIPE_MINIMUMS: [(&str, i64); 15] = [
-    ("AED", 200), ("BGN", 100), ("CZK", 1_500), ("DKK", 250), ("GBP", 30), ("HKD", 400), ("HUF", 17_500),
-    ("JPY", 5_000), ("MXN", 1_000), ("MYR", 200), ("NOK", 300), ("PLN", 200), ("RON", 200), ("SEK", 300),
+    ("AED", 200),
+    ("BGN", 100),
+    ("CZK", 1_500),
+    ("DKK", 250),
+    ("GBP", 30),
+    ("HKD", 400),
+    ("HUF", 17_500),
+    ("JPY", 5_000),
+    ("MXN", 1_000),
+    ("MYR", 200),
+    ("NOK", 300),
+    ("PLN", 200),
+    ("RON", 200),
+    ("SEK", 300),
     ("THB", 1_000),
 ];
 const HUNDREDTH: i64 = 10_000;

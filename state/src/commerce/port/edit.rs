@@ -54,7 +54,10 @@ impl PortForm {
         }
         let is_ported = |number: &String| self.numbers.iter().any(|(own, _)| own == number);
         let stays = |number: &String| !number.is_empty() && !is_ported(number);
-        if *remaining_numbers == Some(RemainingNumbers::Keep) && !stays(billing_number) && !stays(new_billing_number) {
+        if *remaining_numbers == Some(RemainingNumbers::Keep)
+            && !stays(billing_number)
+            && !stays(new_billing_number)
+        {
             return Err(invalid(NEW, reason!(Required, "must be one of the numbers that stay")));
         }
         Ok(())

@@ -71,7 +71,9 @@ impl Commerce {
     ) -> Result<(), Refusal> {
         let mut port = self.known_port(tenant, id)?;
         for one in asked.iter().filter(|one| one.id.len() <= ACTION_MAX) {
-            if port.requirements.len() < REQUIREMENTS_MAX && port.requirements.iter().all(|old| old.id != one.id) {
+            if port.requirements.len() < REQUIREMENTS_MAX
+                && port.requirements.iter().all(|old| old.id != one.id)
+            {
                 let name = truncate(&one.name, ACTION_MAX).to_owned();
                 let description = truncate(&one.description, DESCRIPTION_BYTES_MAX).to_owned();
                 port.requirements.push(PortRequirement { name, description, ..one.clone() });

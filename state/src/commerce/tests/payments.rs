@@ -163,7 +163,8 @@ fn automatic_top_ups_stop_after_four_declines_in_a_row() {
     let declined = GatewayReport { state: Some(PaymentState::Failed), ..GatewayReport::default() };
     let attempts = [0; 6].map(|_| {
         shop.wait(DAY_MS);
-        let pending = shop.state.commerce.payments_of(ACME).find(|one| one.awaits_gateway()).map(|one| one.id);
+        let pending =
+            shop.state.commerce.payments_of(ACME).find(|one| one.awaits_gateway()).map(|one| one.id);
         pending.is_some_and(|id| shop.act(ACME, report(id, declined.clone())).is_ok())
     });
     assert_eq!(attempts, [true, true, true, true, false, false]);
@@ -174,10 +175,17 @@ fn a_collection_is_raised_to_the_gateways_minimum_and_step() {
     let mut shop = Shop::open();
     shop.state.apply_version = 5;
     let gateway = shop.state.gateway_for(ACME).unwrap().clone();
-    for (due, currency, collected) in
-        [("0.02", "GBP", "0.30"), ("0.02", "USD", "0.50"), ("12.341", "KWD", "12.35"), ("900.01", "MGA", "901")]
-    {
-        assert_eq!(gateway.collected(&shop.state.common, money(due), currency), money(collected), "{currency}");
+    for (due, currency, collected) in [
+        ("0.02", "GBP", "0.30"),
+        ("0.02", "USD", "0.50"),
+        ("12.341", "KWD", "12.35"),
+        ("900.01", "MGA", "901"),
+    ] {
+        assert_eq!(
+            gateway.collected(&shop.state.common, money(due), currency),
+            money(collected),
+            "{currency}"
+        );
     }
     assert!(gateway.check_amount(&shop.state.common, "amount", money("12.341"), "KWD").is_err());
     assert!(shop.act(ACME, pay(PaymentMethod::Checkout, "0.29")).is_err());

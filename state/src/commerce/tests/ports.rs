@@ -113,7 +113,8 @@ fn a_partial_port_leaves_the_account_a_billing_number() {
     let mut shop = Shop::open();
     shop.state.apply_version = 5;
     let mut is_accepted = |billing: &str, new: &str| {
-        let holder = json!({"remaining_numbers": "keep", "billing_number": billing, "new_billing_number": new});
+        let holder =
+            json!({"remaining_numbers": "keep", "billing_number": billing, "new_billing_number": new});
         let holder = serde_json::from_value(holder).unwrap();
         let form = PortForm { numbers: vec![(FIRST.into(), to_101())], holder, ..PortForm::default() };
         shop.act(ACME, TenantAction::CreatePort(Box::new(form))).is_ok()
