@@ -179,7 +179,11 @@ fn resold_call(node: &Node) -> Cdr {
         billed_s: 60,
         cost: Some(Money(600_000)),
         charge: Some(charge(600_000, Some(Box::new(wholesale)))),
-        carrier_cost: Some(tandem_state::CarrierCost { amount: Money(6_000), currency: "GBP".into() }),
+        carrier_cost: Some(tandem_state::CarrierCost {
+            amount: Money(6_000),
+            currency: "GBP".into(),
+            ..Default::default()
+        }),
         ..base
     }
 }

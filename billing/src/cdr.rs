@@ -95,6 +95,20 @@ pub struct CdrView {
     /// Carrier currency. The ISO 4217 code of the carrier cost's currency. Example: `"USD"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub carrier_currency: Option<String>,
+    /// Carrier prefix. The prefix of the carrier's rate. Only operators get it. Example: `"+4420"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub carrier_prefix: Option<String>,
+    /// Carrier rate. The carrier's price per minute at the start of the call. Only operators get it.
+    /// Example: `"0.0052"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub carrier_per_minute: Option<String>,
+    /// Carrier seconds. The talk time, rounded up to the carrier's increments. Only operators get it. Example: `66`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub carrier_billed_s: Option<u32>,
+    /// SIP Call-ID. The Call-ID on the trunk, of an outbound call or of an inbound call that has a carrier cost. Only
+    /// operators get it. Example: `"8c1f4e7a52d90b36"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sip_call_id: Option<String>,
     /// Carriers. Each carrier that was tried, in order. Only operators get them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub carriers: Vec<CarrierView>,
@@ -202,9 +216,14 @@ impl CdrView {
             sip_code: if cdr.answer.is_some() && one.trunk == cdr.trunk { Some(200) } else { one.failure() },
             pdd_ms: one.pdd_ms,
         };
+        let cost = cdr.carrier_cost.as_ref();
         CdrView {
-            carrier_cost: cdr.carrier_cost.as_ref().map(|cost| cost.amount.to_string()),
-            carrier_currency: cdr.carrier_cost.as_ref().map(|cost| cost.currency.clone()),
+            carrier_cost: cost.map(|cost| cost.amount.to_string()),
+            carrier_currency: cost.map(|cost| cost.currency.clone()),
+            carrier_prefix: cost.map(|cost| cost.prefix.clone()).filter(|prefix| !prefix.is_empty()),
+            carrier_per_minute: cost.and_then(|cost| cost.per_minute).map(|price| price.to_string()),
+            carrier_billed_s: cost.and_then(|cost| cost.charged_s),
+            sip_call_id: cdr.carrier_call_id().map(str::to_owned),
             carriers: cdr.carriers.iter().map(carrier).collect(),
             faults: cdr.faults.iter().map(|fault| faults::FaultView::of(fault, true)).collect(),
             ..CdrView::of(state, cdr)
@@ -244,6 +263,10 @@ impl CdrView {
             media_bytes: cdr.quality.map_or(0, |quality| quality.media_bytes),
             carrier_cost: None,
             carrier_currency: None,
+            carrier_prefix: None,
+            carrier_per_minute: None,
+            carrier_billed_s: None,
+            sip_call_id: None,
             stir_shaken: stir::StirView::of(cdr),
             fault: faults::codes(cdr),
             faults: cdr.faults.iter().map(|fault| faults::FaultView::of(fault, false)).collect(),

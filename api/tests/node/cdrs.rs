@@ -71,6 +71,7 @@ pub fn cdr(nth: u64, tenants: &[TenantId]) -> Cdr {
         carrier_cost: is_answered.then(|| CarrierCost {
             amount: Money(i64::from(billed_s) * 100),
             currency: carrier_currency.into(),
+            ..CarrierCost::default()
         }),
     }
 }

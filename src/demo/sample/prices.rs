@@ -34,5 +34,13 @@ pub(super) fn charge(view: &State, tenant: TenantId, number: &str, paid_s: u32) 
 pub(super) fn carrier_cost(view: &State, cdr: &Cdr) -> Option<CarrierCost> {
     let (deck, rate) =
         rate(view, &view.find::<Trunk>(TenantId::PROVIDER, &cdr.trunk)?.rate_deck, &cdr.to.number)?;
-    Some(CarrierCost { amount: rate.tariff().price(cdr.billed_s)?, currency: deck.currency.clone() })
+    let tariff = rate.tariff();
+    Some(CarrierCost {
+        amount: tariff.price(cdr.billed_s)?,
+        currency: deck.currency.clone(),
+        prefix: rate.prefix.clone(),
+        per_minute: Some(tariff.per_minute),
+        charged_s: u32::try_from(tariff.increments.round_up(cdr.billed_s)).ok(),
+        inbound_call_id: String::new(),
+    })
 }

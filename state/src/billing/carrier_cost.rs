@@ -4,7 +4,7 @@ use tandem_encoding::Record;
 
 use super::Charge;
 use super::money::Money;
-use crate::calls::Attempt;
+use crate::calls::{Attempt, Cdr};
 use crate::ids::ClusterTime;
 
 /// A carrier's rate for a call, as its trunk's rate deck had it when the call was routed.
@@ -18,19 +18,59 @@ pub struct CarrierRate {
 }
 
 /// The cost of an answered call at its carrier.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub struct CarrierCost {
     #[n(1)]
     pub amount: Money,
     #[n(2)]
     pub currency: String,
+    /// The prefix of the carrier's rate.
+    #[n(85, since = 5)]
+    pub prefix: String,
+    /// The carrier's price at the start of the call.
+    #[n(86, since = 5)]
+    pub per_minute: Option<Money>,
+    /// The talk time, rounded up to the carrier's increments.
+    #[n(87, since = 5)]
+    pub charged_s: Option<u32>,
+    /// The SIP Call-ID of an inbound call. An outbound call has one in each carrier's response.
+    #[n(88, since = 5)]
+    pub inbound_call_id: String,
+}
+
+/// The state machine version from which a CDR says how its carrier cost came about.
+const DETAILS_SINCE: u16 = 5;
+
+impl CarrierCost {
+    /// The cost as a CDR of this state machine version has it.
+    pub(crate) fn in_version(self, version: u16) -> CarrierCost {
+        if version >= DETAILS_SINCE {
+            return self;
+        }
+        CarrierCost { amount: self.amount, currency: self.currency, ..CarrierCost::default() }
+    }
+}
+
+impl Cdr {
+    /// The SIP Call-ID by which the carrier knows the call.
+    pub fn carrier_call_id(&self) -> Option<&str> {
+        let outbound = self.last_carrier().map(|carrier| carrier.sip_call_id.as_str());
+        let inbound = self.carrier_cost.as_ref().map(|cost| cost.inbound_call_id.as_str());
+        outbound.into_iter().chain(inbound).find(|id| !id.is_empty())
+    }
 }
 
 impl CarrierRate {
     /// The cost of a call that was answered at `answer` and lasted `billed_s` seconds.
     pub fn cost(&self, answer: ClusterTime, billed_s: u32) -> Option<CarrierCost> {
-        let amount = self.charge.price(answer, billed_s)?;
-        Some(CarrierCost { amount, currency: self.currency.clone() })
+        Some(CarrierCost {
+            amount: self.charge.price(answer, billed_s)?,
+            currency: self.currency.clone(),
+            prefix: self.charge.prefix.clone(),
+            per_minute: Some(self.charge.tariff.per_minute),
+            charged_s: u32::try_from(self.charge.tariff.increments.round_up(billed_s)).ok(),
+            inbound_call_id: String::new(),
+        })
     }
 }
 
@@ -40,5 +80,24 @@ impl Attempt {
     pub(crate) fn carrier_cost(&self, billed_s: u32) -> Option<CarrierCost> {
         let carrier = self.carriers.last().filter(|last| last.trunk == self.trunk)?;
         carrier.rate.as_deref()?.cost(self.answer?, billed_s)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::billing::money::Increments;
+    use crate::fixture::*;
+
+    #[test]
+    fn a_cost_names_its_rate_and_charged_seconds_from_version_5() {
+        let mut charge = paid_attempt(&with_account("1"), "+49301234", 0).charge.unwrap();
+        charge.tariff.increments = Increments { first_s: 30, subsequent_s: 6 };
+        let (prefix, per_minute) = (charge.prefix.clone(), charge.tariff.per_minute);
+        let cost = CarrierRate { currency: "USD".into(), charge }.cost(ClusterTime(0), 31).unwrap();
+        assert_eq!((&cost.prefix, cost.per_minute, cost.charged_s), (&prefix, Some(per_minute), Some(36)));
+        assert_eq!(cost.clone().in_version(5), cost);
+        let plain = CarrierCost { amount: cost.amount, currency: "USD".into(), ..CarrierCost::default() };
+        assert_eq!(cost.in_version(4), plain);
     }
 }

@@ -30,6 +30,12 @@ impl Calls {
         legs.find(|leg| leg.direction == LegDirection::In).map_or_else(String::new, |leg| leg.trunk.clone())
     }
 
+    /// The SIP Call-ID with which a trunk brought the call.
+    fn inbound_call_id(&self, id: CallId) -> Option<String> {
+        let mut legs = self.active.get(&id)?.legs.iter().filter_map(|leg| self.legs.get(leg));
+        legs.find(|leg| leg.inbound_trunk().is_some()).map(|leg| leg.dialog.call_id.clone())
+    }
+
     pub(crate) fn refuse_call(
         &self,
         common: &Common,
@@ -102,6 +108,7 @@ pub(super) fn close_call(
 ) -> u32 {
     let inbound_trunk =
         state.calls.active.get(&id).map_or_else(String::new, |call| state.calls.inbound_trunk(call));
+    let mut inbound_call_id = state.calls.inbound_call_id(id);
     state.streams.remove_streams(&state.calls, step, id);
     let mut endpoints = endpoints(&state.common, &state.calls, &state.registrations, id);
     let Some(mut call) = state.take_call(id) else { return 0 };
@@ -147,8 +154,10 @@ pub(super) fn close_call(
             show_as_inbound(&state.common, &mut cdr);
         }
         if let Some((_, cost)) = inbound_cost.take_if(|(number, _)| *number == attempt.number) {
-            cdr.carrier_cost = Some(cost);
+            let inbound_call_id = inbound_call_id.take().unwrap_or_default();
+            cdr.carrier_cost = Some(CarrierCost { inbound_call_id, ..cost });
         }
+        cdr.carrier_cost = cdr.carrier_cost.take().map(|cost| cost.in_version(state.apply_version));
         if with_endpoints == Some(attempt.number) {
             cdr.endpoints = std::mem::take(&mut endpoints);
         }

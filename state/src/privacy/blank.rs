@@ -24,6 +24,12 @@ impl Cdr {
     }
 }
 
+/// A SIP Call-ID leads to the carrier's record of the call, which has both numbers.
+fn blank_call_ids(cdr: &mut Cdr) {
+    cdr.carriers.iter_mut().for_each(|carrier| carrier.sip_call_id.clear());
+    cdr.carrier_cost.iter_mut().for_each(|cost| cost.inbound_call_id.clear());
+}
+
 impl Person {
     /// Removes the person's data from a record. Returns whether the record had any.
     pub fn blank(&self, record: &mut ArchiveRecord) -> bool {
@@ -92,10 +98,12 @@ impl Blanker<'_> {
             Some(country(&cdr.to.number)).filter(|code| is_pstn && *code != cdr.to.number).map(str::to_owned);
         if self.party(&mut cdr.from) {
             blank_phone(cdr, EndpointRole::Caller);
+            blank_call_ids(cdr);
         }
         if self.party(&mut cdr.to) {
             cdr.to.number = code.unwrap_or_default();
             blank_phone(cdr, EndpointRole::Callee);
+            blank_call_ids(cdr);
         }
         if let Some(summary) = &mut cdr.summary {
             if let Some(from) = &mut summary.from {
@@ -108,6 +116,9 @@ impl Blanker<'_> {
         for carrier in &mut cdr.carriers {
             self.number(&mut carrier.caller_id);
             self.number(&mut carrier.forwarded_origin);
+        }
+        if let Some(cost) = cdr.carrier_cost.as_mut().filter(|cost| cost.prefix.starts_with('+')) {
+            self.number(&mut cost.prefix);
         }
         let mut level = cdr.charge.as_mut();
         while let Some(charge) = level {

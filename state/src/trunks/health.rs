@@ -33,6 +33,9 @@ pub struct CarrierResponse {
     /// The first digits of a forwarded caller's number, if the carrier got that number in place of `caller_id`.
     #[n(84, since = 5)]
     pub forwarded_origin: String,
+    /// The SIP Call-ID of the last INVITE to the carrier.
+    #[n(85, since = 5)]
+    pub sip_call_id: String,
 }
 
 impl CarrierResponse {

@@ -325,13 +325,20 @@ impl Attempts {
         Some(self.others.iter_mut().rfind(is_match).unwrap_or(&mut *self.current))
     }
 
+    /// The record of a carrier's response on a trunk leg, with the leg's Call-ID.
+    fn response_of(&mut self, legs: &mut Legs, id: LegId) -> Option<&mut tandem_state::CarrierResponse> {
+        let response = self.of_trunk_leg(legs, id)?.carrier()?;
+        response.sip_call_id = String::from(&*legs.leg_mut(id)?.dialog.call_id);
+        Some(response)
+    }
+
     /// Records the post-dial delay and the carrier's rate. A response about the callee shows that the carrier accepted
     /// the call.
     pub(super) fn record_post_dial_delay(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let invited_at_ms = legs.leg_mut(id).map_or(0, |leg| leg.invited_at_ms);
         let waited = u32::try_from(now.steady_ms.saturating_sub(invited_at_ms)).unwrap_or(u32::MAX);
         let line = legs.leg_mut(id).and_then(|leg| leg.trunk_line.clone());
-        if let Some(carried) = self.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
+        if let Some(carried) = self.response_of(legs, id) {
             carried.pdd_ms.get_or_insert(waited);
             line.iter().for_each(|line| line.record_rating(carried));
         }
@@ -340,7 +347,7 @@ impl Attempts {
     /// Records a carrier's failure status. 408 stands for no response.
     pub(super) fn record_carrier_failure(&mut self, legs: &mut Legs, id: LegId, status: u16) {
         self.record_signature(legs, id);
-        if let Some(carried) = self.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
+        if let Some(carried) = self.response_of(legs, id) {
             carried.refused = Some(status);
         }
     }

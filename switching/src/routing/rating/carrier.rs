@@ -61,8 +61,9 @@ pub fn correct_carrier_cost(ctx: &NodeContext<'_>, cdr: &mut Cdr, call: &dyn Fn(
         }
         _ => None,
     };
-    if cost.is_some() {
-        cdr.carrier_cost = cost;
+    if let Some(cost) = cost {
+        let inbound_call_id = cdr.carrier_cost.take().map(|old| old.inbound_call_id).unwrap_or_default();
+        cdr.carrier_cost = Some(tandem_state::CarrierCost { inbound_call_id, ..cost });
     }
 }
 
