@@ -1,0 +1,84 @@
+//! Checks the invoice list: no document changes, and each invoice is as unpaid as the money says.
+
+use super::account::Account;
+use super::{Checked, Model, Violation, compare, ensure};
+use crate::books::facts::Listed;
+use crate::books::scenario::{CENT, decimal};
+
+fn payable(debt: i64) -> i64 {
+    (debt.max(0) + CENT - 1) / CENT * CENT
+}
+
+impl Model {
+    pub(in crate::books) fn check_list(&mut self, tenant: &str, listed: Vec<Listed>) -> Checked {
+        if let Some(account) = self.deleted.get_mut(tenant) {
+            return account.check_documents(listed);
+        }
+        let Some(account) = self.accounts.get_mut(tenant) else { return Ok(()) };
+        account.check_documents(listed)?;
+        account.check_paid()?;
+        account.check_unpaid()
+    }
+}
+
+impl Account {
+    fn check_documents(&mut self, listed: Vec<Listed>) -> Checked {
+        let wrong = |text: String| Violation { check: "documents", text };
+        for one in &listed {
+            let issued = self.documents.get(&one.number).ok_or_else(|| wrong(format!("{} was not issued", one.number)))?;
+            compare("documents", || format!("the listed total of {}", one.number), one.total, issued.total, 0)?;
+        }
+        ensure(listed.len() == self.documents.len(), "documents", || format!("a document of {} is gone", self.name))?;
+        for known in &self.listed {
+            let is_same = listed.iter().any(|one| one.fingerprint == known.fingerprint && one.number == known.number);
+            ensure(is_same, "documents", || format!("{} has changed", known.number))?;
+        }
+        self.listed = listed;
+        Ok(())
+    }
+
+    /// The refunds and discounts that wait for an invoice.
+    fn pending_credits(&self) -> i64 {
+        self.pending().map(|charge| (-charge.amount).max(0)).sum()
+    }
+
+    /// What the tenant owes without the charges and refunds that wait for an invoice.
+    fn invoiced_debt(&self) -> i64 {
+        -self.balance() - self.pending().map(|charge| charge.amount).sum::<i64>()
+    }
+
+    /// Money must cover all that is neither unpaid nor written off. Version 4 only estimates the debt.
+    fn check_paid(&self) -> Checked {
+        for one in self.listed.iter().filter(|one| one.is_paid) {
+            ensure(one.open == 0 && one.written_off == 0, "paid", || format!("{} is not paid in full", one.number))?;
+        }
+        let written_off: i64 = self.listed.iter().map(|one| one.written_off).sum();
+        let text = || format!("{} has {} written off instead of {}", self.name, decimal(written_off), decimal(self.waived));
+        ensure(written_off <= self.waived, "paid", text)?;
+        let covered: i64 = self.listed.iter().map(|one| (one.total - one.open - one.written_off).max(0)).sum();
+        let credits: i64 = self.listed.iter().map(|one| (-one.total).max(0)).sum();
+        let money = (self.money + credits + self.pending_credits()).max(0);
+        let text = || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
+        ensure(covered <= money || !self.follows_ledger(), "paid", text)
+    }
+
+    fn check_unpaid(&mut self) -> Checked {
+        let (open, debt): (i64, _) = (self.listed.iter().map(|one| one.open).sum(), payable(self.invoiced_debt()));
+        let text = |owed: i64| format!("{} has {} unpaid, and owes {}", self.name, decimal(open), decimal(owed));
+        ensure(open <= debt || !self.follows_ledger(), "unpaid", || text(debt))?;
+        let demanded = self.demanded.unwrap_or(0);
+        ensure(open >= demanded, "unpaid", || text(demanded))?;
+        self.demanded = None;
+        Ok(())
+    }
+
+    /// The newest invoice asks for the whole debt, and the unpaid invoices then add up to it.
+    pub(super) fn check_demand(&mut self, due: i64) -> Checked {
+        if !self.follows_ledger() {
+            return Ok(());
+        }
+        let debt = payable(self.invoiced_debt() - self.pending_credits());
+        self.demanded = Some(debt);
+        compare("unpaid", || format!("the amount that {} is asked to pay", self.name), due.max(0), debt, 0)
+    }
+}

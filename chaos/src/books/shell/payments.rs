@@ -1,0 +1,141 @@
+//! Payments and manual entries. The shell is the bank and the gateway, so it knows how much money has moved.
+
+use tandem_state::billing::money::Money;
+use tandem_state::commerce::{
+    AutoTopUp, Card, Dispute, GatewayReport, NewPayment, PaymentMethod, PaymentState, Refund, TenantAction,
+};
+use tandem_state::{Command, EntryKind, NewEntry, TenantId};
+
+use super::{Acted, Mutant, Shell};
+use crate::books::facts::Fact;
+use crate::books::scenario::{CENT, ONE, Step, Verb};
+
+/// A payment that has arrived.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Received {
+    tenant: TenantId,
+    id: u64,
+    is_card: bool,
+    /// The part that the provider still has.
+    left: i64,
+    /// The amount of its chargeback; zero once the provider has won.
+    disputed: Option<i64>,
+}
+
+pub(super) fn checkout(amount: i64) -> NewPayment {
+    NewPayment { amount: Money(amount), saves_card: true, ..NewPayment::default() }
+}
+
+/// A share in percent, as a payable amount.
+pub(super) fn percent_of(amount: i64, percent: i64) -> i64 {
+    amount / CENT * (percent / ONE) / 100 * CENT
+}
+
+impl Shell {
+    pub(super) fn post(&mut self, tenant: TenantId, verb: Verb, amount: i64) -> Acted {
+        let name = self.name_of(tenant);
+        let (mut kind, fact) = match verb {
+            Verb::Refund => (EntryKind::Refund, Fact::Refunded { tenant: name, credit: amount }),
+            Verb::Adjust => (EntryKind::Adjustment, Fact::Adjusted { tenant: name, credit: amount }),
+            _ => (EntryKind::TopUp, Fact::Paid { tenant: name, amount }),
+        };
+        if self.mutant == Mutant::TakesAdjustmentsForMoney && verb == Verb::Adjust {
+            kind = EntryKind::TopUp;
+        }
+        let entry = NewEntry { kind, amount: Money(amount), cdr: String::new(), reason: "by staff".into() };
+        self.commit(Command::PostEntry { tenant, entry })?;
+        self.facts.push(fact);
+        Ok(())
+    }
+
+    pub(super) fn settle(&mut self, tenant: TenantId) -> Acted {
+        let debt = -self.balance_of(tenant).0;
+        self.post(tenant, if debt > 0 { Verb::TopUp } else { Verb::Adjust }, debt)
+    }
+
+    fn receive(&mut self, tenant: TenantId, id: u64, amount: i64, is_card: bool) {
+        self.payments.push(Received { tenant, id, is_card, left: amount, disputed: None });
+        self.facts.push(Fact::Paid { tenant: self.name_of(tenant), amount });
+    }
+
+    /// Money goes back to the customer, or with a negative amount returns.
+    fn reverse(&mut self, payment: Received, amount: i64) {
+        let known = self.payments.iter_mut().filter(|one| (one.tenant, one.id) == (payment.tenant, payment.id));
+        known.for_each(|one| *one = Received { left: payment.left - amount, ..payment });
+        self.facts.push(Fact::Paid { tenant: self.name_of(payment.tenant), amount: -amount });
+    }
+
+    fn report(&mut self, tenant: TenantId, payment: u64, report: GatewayReport) -> Acted {
+        self.commit_for(tenant, TenantAction::ReportPayment(payment, Box::new(report))).map(drop)
+    }
+
+    pub(super) fn transfer(&mut self, tenant: TenantId, step: &Step) -> Acted {
+        let (invoice, total) = self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
+        let (method, amount) = (PaymentMethod::BankTransfer, if step.amount == 0 { total } else { Money(step.amount) });
+        let request = NewPayment { method, amount, invoice, ..NewPayment::default() };
+        let id = self.commit_for(tenant, TenantAction::StartPayment(request))?;
+        self.receive(tenant, id, amount.0, false);
+        Ok(())
+    }
+
+    pub(super) fn start_checkout(&mut self, tenant: TenantId, amount: i64) -> Acted {
+        self.commit_for(tenant, TenantAction::StartPayment(checkout(amount))).map(drop)
+    }
+
+    pub(super) fn set_auto_top_up(&mut self, tenant: TenantId, amount: i64) -> Acted {
+        let auto_top_up = Some(AutoTopUp { below: Money(5 * ONE), amount: Money(amount), daily_limit: Money(amount) });
+        let settings = TenantAction::SetPaymentSettings { auto_top_up, pays_manually: false, default_card: String::new() };
+        self.commit_for(tenant, settings).map(drop)
+    }
+
+    /// Each report arrives twice.
+    pub(super) fn confirm(&mut self, tenant: TenantId, succeeds: bool) -> Acted {
+        let pending = self.state.commerce.payments_of(tenant).filter(|one| one.state == PaymentState::Pending);
+        let pending: Vec<(u64, Money)> = pending.map(|one| (one.id, one.request.amount)).collect();
+        let state = Some(if succeeds { PaymentState::Succeeded } else { PaymentState::Failed });
+        let card = Some(Card { id: format!("pm_{tenant}"), ..Card::default() });
+        let report = GatewayReport { customer: format!("cus_{tenant}"), state, card, ..GatewayReport::default() };
+        for &(id, amount) in &pending {
+            (0..2).try_for_each(|_| self.report(tenant, id, report.clone()))?;
+            if succeeds {
+                self.receive(tenant, id, amount.0, true);
+            }
+        }
+        pending.first().map(drop).ok_or_else(|| "no payment is pending".to_owned())
+    }
+
+    pub(super) fn pay_back(&mut self, tenant: TenantId, step: &Step) -> Acted {
+        let payment = *step.pick(self.payments.iter().filter(|one| one.tenant == tenant)).ok_or("no payment")?;
+        let (amount, reason) = (Money(percent_of(payment.left, step.amount)), "on request".to_owned());
+        let id = self.commit_for(tenant, TenantAction::RefundPayment { payment: payment.id, amount, reason })?;
+        if payment.is_card {
+            let (reference, state, reason) = (format!("re_{id}"), PaymentState::Succeeded, String::new());
+            let refunds = vec![Refund { id, reference, amount, state, reason }];
+            self.report(tenant, payment.id, GatewayReport { refunds, ..GatewayReport::default() })?;
+        }
+        self.reverse(payment, amount.0);
+        Ok(())
+    }
+
+    fn report_dispute(&mut self, payment: Received, amount: i64, is_reinstated: bool) -> Acted {
+        let disputes = vec![Dispute { reference: format!("dp_{}", payment.id), amount: Money(amount), is_reinstated }];
+        self.report(payment.tenant, payment.id, GatewayReport { disputes, ..GatewayReport::default() })
+    }
+
+    pub(super) fn charge_back(&mut self, tenant: TenantId, step: &Step) -> Acted {
+        let fits = |one: &&Received| one.tenant == tenant && one.is_card && one.left > 0 && one.disputed.is_none();
+        let payment = *step.pick(self.payments.iter().filter(fits)).ok_or("no card payment")?;
+        self.report_dispute(payment, payment.left, false)?;
+        self.reverse(Received { disputed: Some(payment.left), ..payment }, payment.left);
+        Ok(())
+    }
+
+    pub(super) fn reinstate(&mut self, tenant: TenantId) -> Acted {
+        let disputed = self.payments.iter().find(|one| one.tenant == tenant && one.disputed > Some(0));
+        let payment = *disputed.ok_or("no dispute")?;
+        let amount = payment.disputed.unwrap_or(0);
+        self.report_dispute(payment, amount, true)?;
+        self.reverse(Received { disputed: Some(0), ..payment }, -amount);
+        Ok(())
+    }
+}
