@@ -59,7 +59,7 @@ test-fast: ## the tests that need no external programs
 	@console/build.sh
 	@tests/run fast
 
-sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n) and 50,000 call scenarios (CALL_SEEDS=n); SEED=n runs that one alone
+sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n), 50,000 call scenarios (CALL_SEEDS=n) and 20,000 years of billing (BOOKS_SEEDS=n); SEED=n runs that one alone
 	@deploy/install/build.sh
 	@deploy/install/linker.sh
 	@tests/run sim

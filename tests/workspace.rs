@@ -97,6 +97,7 @@ const EDGES: [(&str, &[&str]); 22] = [
     (
         "tandem-chaos",
         &[
+            "tandem-billing",
             "tandem-callflow",
             "tandem-encoding",
             "tandem-sip",

@@ -6,11 +6,13 @@
 //! - [`oracle`] checks histories of operations for linearizability.
 //! - [`queues`] fills call queues and checks how calls are offered to agents.
 //! - [`calls`] generates calls in which features meet, and compares them with a model.
+//! - [`books`] generates a provider's year, and compares its ledger and invoices with a model.
 //!
 //! `make sim SEED=n` reproduces a failing seed exactly, and prints a trace for [`world`].
 //!
 //! `tests/nodes` runs the real cluster on simulated machines. There a seed reproduces the faults, but not every step.
 
+pub mod books;
 pub mod calls;
 pub mod leases;
 pub mod model_leader;

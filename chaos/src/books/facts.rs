@@ -4,27 +4,77 @@
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) enum Fact {
     /// `is_authorised` is false for a call that another cluster has carried.
-    CallStarted { sale: String, tenant: String, seconds: u32, free_s: u32, is_authorised: bool },
-    OrderPlaced { sale: String, tenant: String, item: String },
+    CallStarted {
+        sale: String,
+        tenant: String,
+        seconds: u32,
+        free_s: u32,
+        is_authorised: bool,
+    },
+    OrderPlaced {
+        sale: String,
+        tenant: String,
+        item: String,
+    },
     /// The call has ended, or the order is delivered.
-    Completed { sale: String },
-    SmsSent { sale: String, tenant: String },
-    SmsFailed { sale: String },
-    Rerated { sale: String, payer: String, credit: i64 },
-    CallRefunded { sale: String, payer: String, credit: i64 },
+    Completed {
+        sale: String,
+    },
+    SmsSent {
+        sale: String,
+        tenant: String,
+    },
+    SmsFailed {
+        sale: String,
+    },
+    Rerated {
+        sale: String,
+        payer: String,
+        credit: i64,
+    },
+    CallRefunded {
+        sale: String,
+        payer: String,
+        credit: i64,
+    },
     /// With the amount that each payer got back.
-    OrderUndone { sale: String, refunds: Vec<(String, i64)> },
-    Ported { tenant: String },
-    Charged { tenant: String, product: String, amount: i64 },
-    Refunded { tenant: String, credit: i64 },
+    OrderUndone {
+        sale: String,
+        refunds: Vec<(String, i64)>,
+    },
+    Ported {
+        tenant: String,
+    },
+    Charged {
+        tenant: String,
+        product: String,
+        amount: i64,
+    },
+    Refunded {
+        tenant: String,
+        credit: i64,
+    },
     /// Money has arrived, or with a negative amount gone back.
-    Paid { tenant: String, amount: i64 },
+    Paid {
+        tenant: String,
+        amount: i64,
+    },
     /// An adjustment or a write-off.
-    Adjusted { tenant: String, credit: i64 },
+    Adjusted {
+        tenant: String,
+        credit: i64,
+    },
     /// The job has run, and issued these invoices.
     Billed(Vec<Document>),
-    Credited { note: Document, invoice: String, amount: i64 },
-    Deleted { tenant: String, lost_payments: usize },
+    Credited {
+        note: Document,
+        invoice: String,
+        amount: i64,
+    },
+    Deleted {
+        tenant: String,
+        lost_payments: usize,
+    },
 }
 
 /// An invoice or credit note, as it is printed.

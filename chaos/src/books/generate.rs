@@ -113,7 +113,8 @@ impl Generator {
         }
         let (reseller, opening) = (self.of(&["", "partner"]), self.of(&[0, 0, 1, -1]) * self.cents());
         self.push(verb, name, reseller, opening);
-        for (per_mille, verb) in [(800, Verb::Tax), (700, Verb::Order), (300, Verb::Limit), (200, Verb::Zone)] {
+        for (per_mille, verb) in [(800, Verb::Tax), (700, Verb::Order), (300, Verb::Limit), (200, Verb::Zone)]
+        {
             self.maybe(per_mille, verb, name);
         }
     }
@@ -121,7 +122,8 @@ impl Generator {
     /// Acts at some times of a month in UTC, and around its end in the zone of one tenant.
     fn month(&mut self) {
         let month = month_around("UTC", self.now + 5 * DAY_MS);
-        let mut times: Vec<u64> = (0..3).map(|_| self.random.between(month.start, month.end - DAY_MS)).collect();
+        let mut times: Vec<u64> =
+            (0..3).map(|_| self.random.between(month.start, month.end - DAY_MS)).collect();
         times.sort_unstable();
         for time in times {
             let tenant = self.tenant().0;
@@ -206,7 +208,8 @@ impl Generator {
         let (name, first) = self.of(FIRST_PRICES);
         let price = first * self.of(&[1, 3, 5, 8]) / 4;
         if self.random.chance(250) {
-            let name = format!("{}.{}", self.of(&RESELLERS), self.of(&["small", BASE_PLAN, "did", QUOTA_ADDON]));
+            let name =
+                format!("{}.{}", self.of(&RESELLERS), self.of(&["small", BASE_PLAN, "did", QUOTA_ADDON]));
             let price = self.cents();
             return self.push(Verb::Price, &name, "", price);
         }
@@ -218,7 +221,9 @@ impl Generator {
         match verb {
             Verb::Zone => (self.of(&ZONES), 0),
             Verb::InvoiceBy => (self.of(&["us", "us", "them", "them", RESELLERS_ISSUER, ""]), 0),
-            Verb::Tax => (self.of(&["net", "gross"]), self.of(&[0, 7_700_000, 8_875_000, 19 * ONE, 25 * ONE])),
+            Verb::Tax => {
+                (self.of(&["net", "gross"]), self.of(&[0, 7_700_000, 8_875_000, 19 * ONE, 25 * ONE]))
+            }
             Verb::Levy => (self.of(&PRODUCTS), self.of(&[0, 2_500_000, 6_250_000, 34 * ONE])),
             Verb::Category => (self.of(&["standard", "standard", "export", "reverse_charge"]), 0),
             Verb::Surcharge => (self.of(&["number", "extension"]), self.of(&[0, 75 * CENT, 120 * CENT])),

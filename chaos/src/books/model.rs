@@ -39,7 +39,13 @@ fn ensure(holds: bool, check: &'static str, text: impl FnOnce() -> String) -> Ch
 }
 
 /// `rounding` is the most by which correct rounding can move the amount.
-fn compare(check: &'static str, what: impl FnOnce() -> String, actual: i64, expected: i64, rounding: i64) -> Checked {
+fn compare(
+    check: &'static str,
+    what: impl FnOnce() -> String,
+    actual: i64,
+    expected: i64,
+    rounding: i64,
+) -> Checked {
     let text = || format!("{} is {} instead of {}", what(), decimal(actual), decimal(expected));
     ensure((actual - expected).abs() <= rounding, check, text)
 }
@@ -109,7 +115,9 @@ impl Model {
         for fact in facts {
             match fact {
                 Fact::Billed(documents) => self.bill(documents, views)?,
-                Fact::Credited { note, invoice, amount } => self.account(&note.tenant)?.credit(note, &invoice, amount)?,
+                Fact::Credited { note, invoice, amount } => {
+                    self.account(&note.tenant)?.credit(note, &invoice, amount)?
+                }
                 Fact::Paid { tenant, amount } => self.account(&tenant)?.pay(amount),
                 Fact::Adjusted { tenant, credit } => self.account(&tenant)?.adjust(credit),
                 Fact::Deleted { tenant, lost_payments } => self.delete(&tenant, lost_payments)?,
@@ -126,7 +134,8 @@ impl Model {
             self.meter(tenant, service);
             let now = self.now;
             if self.month_end_of(tenant).is_some_and(|end| end <= now) {
-                let zone = self.settings.tenants.get(tenant).map(|terms| terms.zone.clone()).unwrap_or_default();
+                let zone =
+                    self.settings.tenants.get(tenant).map(|terms| terms.zone.clone()).unwrap_or_default();
                 self.account(tenant)?.close_month(&zone, now)?;
                 self.restart_meters(tenant);
             }
@@ -137,19 +146,27 @@ impl Model {
     /// Compares each balance with the model and with the ledger. `actor` is the tenant that has just acted.
     pub(super) fn check_balances(&self, views: &[AccountView], actor: &str) -> Checked {
         for AccountView { tenant, balance, ledger_sum, ledger_tax, .. } in views {
-            let gone = || Violation { check: "balance", text: format!("the deleted {tenant} has an account") };
+            let gone =
+                || Violation { check: "balance", text: format!("the deleted {tenant} has an account") };
             let account = self.accounts.get(tenant).ok_or_else(gone)?;
             let is_reseller = self.settings.reseller_of(actor) == Some(tenant);
             let check = if is_reseller { "reseller" } else { "balance" };
             compare(check, || format!("the balance of {tenant}"), *balance, account.balance(), 0)?;
             compare("balance", || format!("the ledger of {tenant}"), *ledger_sum, *balance, 0)?;
-            compare("ledger-tax", || format!("the tax in the ledger of {tenant}"), *ledger_tax, account.tax, 0)?;
+            compare(
+                "ledger-tax",
+                || format!("the tax in the ledger of {tenant}"),
+                *ledger_tax,
+                account.tax,
+                0,
+            )?;
         }
         ensure(views.len() == self.accounts.len(), "balance", || "an account has vanished".to_owned())
     }
 
     fn account(&mut self, tenant: &str) -> Result<&mut Account, Violation> {
-        let gone = || Violation { check: "balance", text: format!("money has moved for the deleted {tenant}") };
+        let gone =
+            || Violation { check: "balance", text: format!("money has moved for the deleted {tenant}") };
         self.accounts.get_mut(tenant).ok_or_else(gone)
     }
 
@@ -158,7 +175,9 @@ impl Model {
         let (now, is_version_4) = (self.now, self.is_version_4);
         let account = self.account(tenant)?;
         compare("deletion", || format!("the last balance of {tenant}"), account.balance(), 0, 0)?;
-        ensure(!account.awaits_invoice(now), "deletion", || format!("{tenant} has left without its last invoice"))?;
+        ensure(!account.awaits_invoice(now), "deletion", || {
+            format!("{tenant} has left without its last invoice")
+        })?;
         ensure(lost_payments == 0 || is_version_4, "deletion", || format!("payments of {tenant} are gone"))?;
         self.deleted.extend(self.accounts.remove_entry(tenant));
         Ok(())

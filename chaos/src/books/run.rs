@@ -108,7 +108,9 @@ impl Run {
     fn wait_until(&mut self, time: u64) -> Checked {
         loop {
             let (hang_up, closing) = (self.shell.next_hang_up(), self.model.next_closing());
-            let Some(next) = hang_up.into_iter().chain(closing).min().filter(|next| *next <= time) else { break };
+            let Some(next) = hang_up.into_iter().chain(closing).min().filter(|next| *next <= time) else {
+                break;
+            };
             self.set_time(next);
             if hang_up == Some(next) {
                 self.shell.hang_up();
@@ -137,10 +139,17 @@ impl Run {
         none("refused", self.shell.take_error())?;
         let (facts, accounts) = (self.shell.take_facts(), self.shell.accounts());
         facts.iter().for_each(|fact| self.log(format_args!("    {fact:?}")));
-        let concerns_all = |fact: &Fact| matches!(fact, Fact::Billed(_) | Fact::Deleted { .. } | Fact::OrderUndone { .. } | Fact::SmsFailed { .. });
+        let concerns_all = |fact: &Fact| {
+            matches!(
+                fact,
+                Fact::Billed(_) | Fact::Deleted { .. } | Fact::OrderUndone { .. } | Fact::SmsFailed { .. }
+            )
+        };
         let tenants = match facts.iter().any(concerns_all) {
             true => self.model.tenants(),
-            false => [actor].into_iter().chain(self.model.settings.reseller_of(actor)).map(str::to_owned).collect(),
+            false => {
+                [actor].into_iter().chain(self.model.settings.reseller_of(actor)).map(str::to_owned).collect()
+            }
         };
         self.model.observe(facts, &accounts)?;
         self.model.check_balances(&accounts, actor)?;
@@ -148,8 +157,11 @@ impl Run {
             let listed = self.shell.list(tenant);
             if self.trace.is_some() {
                 let balance = accounts.iter().find(|one| one.tenant == *tenant).map(|one| one.balance);
-                let rows: Vec<_> = listed.iter().map(|one| (&one.number, one.total, one.open, one.written_off)).collect();
-                self.log(format_args!("    {tenant}: balance {balance:?}; total, unpaid, written off {rows:?}"));
+                let rows: Vec<_> =
+                    listed.iter().map(|one| (&one.number, one.total, one.open, one.written_off)).collect();
+                self.log(format_args!(
+                    "    {tenant}: balance {balance:?}; total, unpaid, written off {rows:?}"
+                ));
             }
             self.model.check_list(tenant, listed)?;
         }

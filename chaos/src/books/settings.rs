@@ -129,7 +129,9 @@ impl Settings {
             Verb::Price => changed(&|all| all.prices.extend([(name.clone(), step.amount)])),
             Verb::Issuer => changed(&|all| all.issuers.extend([name.clone()])),
             Verb::RemoveIssuer => changed(&|all| all.issuers.retain(|issuer| *issuer != name)),
-            Verb::Join => with(Terms { reseller: step.item.clone(), opening: step.amount, ..Terms::first(200 * ONE) }),
+            Verb::Join => {
+                with(Terms { reseller: step.item.clone(), opening: step.amount, ..Terms::first(200 * ONE) })
+            }
             Verb::SignUp => with(Terms::first(0)),
             Verb::Zone
             | Verb::Reseller

@@ -115,7 +115,10 @@ impl Account {
     /// Money and write-offs, less the documents and all that is on none.
     pub(super) fn balance(&self) -> i64 {
         let documents: i64 = self.documents.values().map(|document| document.total).sum();
-        self.money + self.waived - documents - self.uninvoiced - self.pending().map(|one| one.amount).sum::<i64>()
+        self.money + self.waived
+            - documents
+            - self.uninvoiced
+            - self.pending().map(|one| one.amount).sum::<i64>()
     }
 
     /// The charges that wait for an invoice.
@@ -190,7 +193,11 @@ impl Account {
         let mut periods = BTreeMap::from([(issuer, own)]);
         for charge in self.running.extract_if(.., |_| !self.is_version_4) {
             let issuer = charge.invoicing.issuer.clone();
-            periods.entry(issuer.clone()).or_insert(Period { until, issuer, ..Period::default() }).charges.push(charge);
+            periods
+                .entry(issuer.clone())
+                .or_insert(Period { until, issuer, ..Period::default() })
+                .charges
+                .push(charge);
         }
         self.closed.extend(periods.into_values());
     }
@@ -200,17 +207,25 @@ impl Account {
         let (older, later): (Vec<Charge>, _) = self.running.drain(..).partition(|one| one.began < until);
         self.running = later;
         let invoicing = self.invoicing.clone();
-        older.into_iter().filter_map(|one| self.fix_taxes(Charge { invoicing: invoicing.clone(), ..one })).collect()
+        older
+            .into_iter()
+            .filter_map(|one| self.fix_taxes(Charge { invoicing: invoicing.clone(), ..one }))
+            .collect()
     }
 
     /// Completes a period of version 4, when it is billed or at the upgrade.
     pub(super) fn complete(&mut self, mut period: Period) -> Period {
         period.fees.iter_mut().for_each(|fee| fee.invoicing.clone_from(&self.invoicing));
-        Period { issuer: self.invoicing.issuer.clone(), charges: self.take_older_charges(period.until), ..period }
+        Period {
+            issuer: self.invoicing.issuer.clone(),
+            charges: self.take_older_charges(period.until),
+            ..period
+        }
     }
 
     pub(super) fn upgrade(&mut self) {
-        self.closed = std::mem::take(&mut self.closed).into_iter().map(|period| self.complete(period)).collect();
+        self.closed =
+            std::mem::take(&mut self.closed).into_iter().map(|period| self.complete(period)).collect();
         self.running = self.take_older_charges(u64::MAX);
         (self.is_version_4, self.allowance.is_set_by_staff) = (false, true);
     }

@@ -35,7 +35,8 @@ impl Model {
     /// At version 4, a month's invoice waits for the calls that began in it.
     fn oldest_awaited_call(&self, payer: &str) -> u64 {
         let active = self.sales.values().filter(|sale| self.is_version_4 && sale.is_active_call);
-        let own = active.filter(|call| call.tenant == payer || self.settings.reseller_of(&call.tenant) == Some(payer));
+        let own = active
+            .filter(|call| call.tenant == payer || self.settings.reseller_of(&call.tenant) == Some(payer));
         own.map(|call| call.began).min().unwrap_or(u64::MAX)
     }
 }
@@ -43,7 +44,8 @@ impl Model {
 impl Account {
     /// Bills the periods that end by `before`.
     fn bill(&mut self, documents: Vec<Document>, before: u64, balance: i64) -> Checked {
-        let (mut batches, last) = (BTreeMap::<(u64, String), Batch>::new(), documents.last().map(|one| one.due));
+        let (mut batches, last) =
+            (BTreeMap::<(u64, String), Batch>::new(), documents.last().map(|one| one.due));
         for period in self.closed.extract_if(.., |period| period.until <= before).collect::<Vec<_>>() {
             let period = if self.is_version_4 { self.complete(period) } else { period };
             batches.entry((period.until, period.issuer.clone())).or_default().periods.push(period);
@@ -63,7 +65,8 @@ impl Account {
             self.file(batch)?;
         }
         // The fees of a period without an issuer are rounded, and debited without an invoice.
-        let (debit, what) = (self.balance() - balance, || format!("the debit of {} beside its invoices", self.name));
+        let (debit, what) =
+            (self.balance() - balance, || format!("the debit of {} beside its invoices", self.name));
         compare("balance", what, debit, fees, periods * (CENT / 2 + DUST))?;
         ensure(debit % CENT == 0, "rounding", || format!("{} is {}", what(), decimal(debit)))?;
         self.uninvoiced += debit;
@@ -72,7 +75,8 @@ impl Account {
 
     fn file(&mut self, batch: Batch) -> Checked {
         let numbers: Vec<String> = batch.documents.iter().map(|one| one.number.clone()).collect();
-        for charge in batch.periods.iter().flat_map(|period| &period.charges).filter(|one| !one.is_correction) {
+        for charge in batch.periods.iter().flat_map(|period| &period.charges).filter(|one| !one.is_correction)
+        {
             self.booked.entry(charge.sale.clone()).or_default().documents.clone_from(&numbers);
         }
         batch.documents.into_iter().try_for_each(|document| self.keep(document))
@@ -81,9 +85,12 @@ impl Account {
     /// Version 4 books only the tax that is added to net prices.
     fn keep(&mut self, document: Document) -> Checked {
         let Document { number, total, included, .. } = &document;
-        let amounts = || document.lines.iter().map(|line| line.net).chain(document.taxes.iter().map(|tax| tax.2));
+        let amounts =
+            || document.lines.iter().map(|line| line.net).chain(document.taxes.iter().map(|tax| tax.2));
         compare("sum", || format!("the total of {number}"), *total, amounts().sum(), 0)?;
-        ensure(amounts().all(|amount| amount % CENT == 0), "rounding", || format!("{number} is not in cents"))?;
+        ensure(amounts().all(|amount| amount % CENT == 0), "rounding", || {
+            format!("{number} is not in cents")
+        })?;
         ensure(!self.documents.contains_key(number), "documents", || format!("{number} is issued twice"))?;
         self.tax += document.tax() - if self.is_version_4 { *included } else { 0 };
         self.documents.insert(number.clone(), document);
@@ -109,7 +116,8 @@ impl Account {
     /// The part of an invoice that credit notes and write-offs have not cancelled, and its total.
     pub(super) fn left_of(&self, number: &str) -> (i64, i64) {
         let total = self.documents.get(number).map_or(0, |invoice| invoice.total);
-        let written_off = self.listed.iter().find(|one| one.number == number).map_or(0, |one| one.written_off);
+        let written_off =
+            self.listed.iter().find(|one| one.number == number).map_or(0, |one| one.written_off);
         ((total - self.credited.get(number).unwrap_or(&0) - written_off).max(0), total)
     }
 }
@@ -124,7 +132,9 @@ impl Batch {
     }
 
     fn check(&self, account: &Account) -> Checked {
-        ensure(self.documents.len() <= self.periods.len(), "period", || format!("{} has no period", self.name))?;
+        ensure(self.documents.len() <= self.periods.len(), "period", || {
+            format!("{} has no period", self.name)
+        })?;
         self.check_calls()?;
         self.check_lines()?;
         self.check_sum()?;
@@ -138,7 +148,11 @@ impl Batch {
         let listed: i64 = calls.map(|line| line.quantity.parse::<i64>().unwrap_or(0)).sum();
         let made = count(self.charges().filter(|charge| charge.line == "Calls"));
         let text = || format!("{} has {listed} calls instead of {made}", self.name);
-        ensure(listed == made || (listed < made && self.documents.len() < self.periods.len()), "charges", text)
+        ensure(
+            listed == made || (listed < made && self.documents.len() < self.periods.len()),
+            "charges",
+            text,
+        )
     }
 
     /// Compares the net amounts by kind and customer. A line is rounded once as a price, and once without its tax.
@@ -167,8 +181,15 @@ impl Batch {
     /// The exact sum of the prices is rounded once.
     fn check_sum(&self) -> Checked {
         let actual = self.documents.iter().map(|one| one.total - one.tax() + one.included).sum();
-        let (expected, rounding) = (self.charges().map(|one| one.amount).sum(), count(&self.periods) * CENT / 2);
-        compare("sum", || format!("on {}, the sum of the prices", self.name), actual, expected, rounding + DUST)
+        let (expected, rounding) =
+            (self.charges().map(|one| one.amount).sum(), count(&self.periods) * CENT / 2);
+        compare(
+            "sum",
+            || format!("on {}, the sum of the prices", self.name),
+            actual,
+            expected,
+            rounding + DUST,
+        )
     }
 
     /// Each tax is computed from rounded lines, and is rounded once for gross and once for net prices.
@@ -178,22 +199,34 @@ impl Batch {
             sums.entry((name, *rate)).or_default().0 += tax;
         }
         for charge in self.charges() {
-            charge.taxes().for_each(|tax| sums.entry(tax).or_default().1 += share(charge.net(), tax.1, WHOLE));
+            charge
+                .taxes()
+                .for_each(|tax| sums.entry(tax).or_default().1 += share(charge.net(), tax.1, WHOLE));
         }
         sums.into_iter().try_for_each(|((name, rate), (actual, expected))| {
-            let rounding = count(&self.periods) * CENT + share(count(self.lines()) * CENT, rate, WHOLE) + DUST;
-            compare("tax", || format!("on {}, {name} at {} %", self.name, decimal(rate)), actual, expected, rounding)
+            let rounding =
+                count(&self.periods) * CENT + share(count(self.lines()) * CENT, rate, WHOLE) + DUST;
+            compare(
+                "tax",
+                || format!("on {}, {name} at {} %", self.name, decimal(rate)),
+                actual,
+                expected,
+                rounding,
+            )
         })
     }
 
     /// A correction names the earlier invoice that has its charge.
     fn check_references(&self, account: &Account) -> Checked {
-        let is_exact = |period: &&Period| !period.began_at_version_4 && self.documents.len() == self.periods.len();
+        let is_exact =
+            |period: &&Period| !period.began_at_version_4 && self.documents.len() == self.periods.len();
         for charge in self.periods.iter().filter(is_exact).flat_map(|period| &period.charges) {
             let earlier = account.booked.get(&charge.sale).filter(|_| charge.is_correction);
             let Some([earlier]) = earlier.map(|one| one.documents.as_slice()) else { continue };
             let is_named = self.lines().any(|line| line.corrects.as_ref() == Some(earlier));
-            ensure(is_named, "reference", || format!("{} does not name {earlier}, which it corrects", self.name))?;
+            ensure(is_named, "reference", || {
+                format!("{} does not name {earlier}, which it corrects", self.name)
+            })?;
         }
         Ok(())
     }

@@ -48,7 +48,9 @@ pub(super) struct Meters {
 
 impl Meter {
     fn count_until(&mut self, time: u64) {
-        self.sum += i128::from(self.price) * i128::from(self.quantity) * i128::from(time.saturating_sub(self.counted));
+        self.sum += i128::from(self.price)
+            * i128::from(self.quantity)
+            * i128::from(time.saturating_sub(self.counted));
         self.counted = self.counted.max(time);
     }
 }
@@ -62,12 +64,22 @@ impl Meters {
     /// A month begins where the last has ended, also in another time zone.
     pub(super) fn open_next_month(&mut self, zone: &str) {
         let start = self.month.end;
-        *self = Meters { month: start..month_around(zone, start + 15 * DAY_MS).end, period_start: start, by_user: BTreeMap::new() };
+        *self = Meters {
+            month: start..month_around(zone, start + 15 * DAY_MS).end,
+            period_start: start,
+            by_user: BTreeMap::new(),
+        };
     }
 
     /// `wanted` has the quantity and today's price of each item. A change between the month's end and its closing counts
     /// from that end. Returns the payer's own plans that start, with their fees.
-    fn set(&mut self, user: &str, mut wanted: BTreeMap<Item, (u32, i64)>, now: u64, quota_ends: bool) -> Vec<(String, i64)> {
+    fn set(
+        &mut self,
+        user: &str,
+        mut wanted: BTreeMap<Item, (u32, i64)>,
+        now: u64,
+        quota_ends: bool,
+    ) -> Vec<(String, i64)> {
         let (now, meters) = (now.min(self.month.end), self.by_user.entry(user.to_owned()).or_default());
         for (item, (_, price)) in &wanted {
             meters.entry(item.clone()).or_insert(Meter { price: *price, counted: now, ..Meter::default() });
@@ -91,13 +103,22 @@ impl Meters {
 
     /// Ends a period, and returns its fees.
     pub(super) fn take_fees(&mut self, until: u64, invoicing: &Invoicing) -> Vec<Charge> {
-        let (until, length, mut fees) = (until.min(self.month.end), i128::from(self.month.end - self.month.start), Vec::new());
+        let (until, length, mut fees) =
+            (until.min(self.month.end), i128::from(self.month.end - self.month.start), Vec::new());
         for (user, meters) in &mut self.by_user {
             for ((line, name), meter) in meters {
                 meter.count_until(until);
                 let amount = (std::mem::take(&mut meter.sum) / length).try_into().unwrap_or(i64::MAX);
                 let (product, customer, invoicing) = (line.to_lowercase(), user.clone(), invoicing.clone());
-                fees.push(Charge { line, product, customer, amount, sale: name.clone(), invoicing, ..Charge::default() });
+                fees.push(Charge {
+                    line,
+                    product,
+                    customer,
+                    amount,
+                    sale: name.clone(),
+                    invoicing,
+                    ..Charge::default()
+                });
             }
         }
         self.period_start = until;
@@ -123,7 +144,8 @@ impl Allowance {
     }
 
     pub(super) fn note_fees(&mut self, fees: &[Charge]) {
-        let is_for_minutes = |fee: &&Charge| fee.line == "Plan" && fee.customer.is_empty() && fee.sale != STAFF_PLAN;
+        let is_for_minutes =
+            |fee: &&Charge| fee.line == "Plan" && fee.customer.is_empty() && fee.sale != STAFF_PLAN;
         self.fees += fees.iter().filter(is_for_minutes).map(|fee| fee.amount).sum::<i64>();
     }
 
@@ -131,7 +153,10 @@ impl Allowance {
     /// round the allowance by a second.
     pub(super) fn check(&self, tenant: &str) -> Checked {
         let used_s = self.offers.iter().fold(self.used_s, |used_s, _| used_s - 1);
-        let is_paid = self.offers.iter().any(|(fee, seconds)| *seconds > 0 && share(*fee, used_s, *seconds) <= self.fees);
+        let is_paid = self
+            .offers
+            .iter()
+            .any(|(fee, seconds)| *seconds > 0 && share(*fee, used_s, *seconds) <= self.fees);
         let text = || format!("{tenant} got {} free seconds for {}", self.used_s, decimal(self.fees));
         ensure(is_paid || self.used_s == 0 || self.is_set_by_staff, "service", text)
     }
@@ -140,13 +165,16 @@ impl Allowance {
 impl Model {
     /// A customer pays its reseller's price if there is one.
     pub(super) fn monthly_price(&self, tenant: &str, item: &str) -> i64 {
-        let resale = self.settings.reseller_of(tenant).map_or(0, |reseller| self.settings.price(reseller, item));
+        let resale =
+            self.settings.reseller_of(tenant).map_or(0, |reseller| self.settings.price(reseller, item));
         if resale > 0 { resale } else { self.settings.price(item, "monthly") }
     }
 
     /// The quantity and price of each thing that `user` has, for itself or for its reseller.
     fn priced(&self, user: &str, service: &Service, is_resold: bool) -> BTreeMap<Item, (u32, i64)> {
-        let monthly = |item: &str| if is_resold { self.settings.price(item, "wholesale") } else { self.monthly_price(user, item) };
+        let monthly = |item: &str| {
+            if is_resold { self.settings.price(item, "wholesale") } else { self.monthly_price(user, item) }
+        };
         let mut items = Vec::new();
         for plan in &service.plans {
             let plan = if is_resold && plan == RESELLERS_PLAN { BASE_PLAN } else { plan };
@@ -155,9 +183,19 @@ impl Model {
             items.push(("Extensions", plan, service.extensions.saturating_sub(INCLUDED_EXTENSIONS), each));
         }
         for addon in &service.addons {
-            items.push(("Addon", addon, if addon == EXTENSION_ADDON { service.extensions } else { 1 }, monthly(addon)));
+            items.push((
+                "Addon",
+                addon,
+                if addon == EXTENSION_ADDON { service.extensions } else { 1 },
+                monthly(addon),
+            ));
         }
-        items.extend(service.dids.iter().map(|(did, is_sold)| ("Number", did.as_str(), u32::from(*is_sold), monthly("did"))));
+        items.extend(
+            service
+                .dids
+                .iter()
+                .map(|(did, is_sold)| ("Number", did.as_str(), u32::from(*is_sold), monthly("did"))),
+        );
         let invoicing = self.settings.tenants.get(user).map(|terms| &terms.invoicing);
         let invoicing = invoicing.filter(|invoicing| !is_resold && !invoicing.issuer.is_empty());
         if let Some((per, price)) = invoicing.and_then(|invoicing| invoicing.surcharge.as_ref()) {
@@ -171,7 +209,10 @@ impl Model {
 
     /// Follows a tenant's service, if that or its terms have changed.
     pub(super) fn meter(&mut self, user: &str, service: &Service) {
-        let (Some(account), Some(terms)) = (self.accounts.get_mut(user), self.settings.tenants.get(user)) else { return };
+        let (Some(account), Some(terms)) = (self.accounts.get_mut(user), self.settings.tenants.get(user))
+        else {
+            return;
+        };
         if account.service == *service && account.metered_terms.as_ref() == Some(terms) {
             return;
         }
@@ -180,7 +221,9 @@ impl Model {
         let quota_ends = has_quota(&account.service) && !has_quota(service) && !self.is_version_4;
         account.service.clone_from(service);
         let reseller = terms.reseller.clone();
-        if let Some(account) = former.filter(|former| *former != reseller).and_then(|name| self.accounts.get_mut(&name)) {
+        if let Some(account) =
+            former.filter(|former| *former != reseller).and_then(|name| self.accounts.get_mut(&name))
+        {
             account.meters.set(user, BTreeMap::new(), self.now, false);
         }
         for payer in [user, &reseller] {
@@ -191,7 +234,10 @@ impl Model {
     /// Starts a month's meters at today's prices.
     pub(super) fn restart_meters(&mut self, payer: &str) {
         let start = self.accounts.get(payer).map_or(0, |account| account.meters.month.start);
-        let users = self.accounts.keys().filter(|user| *user == payer || self.settings.reseller_of(user) == Some(payer));
+        let users = self
+            .accounts
+            .keys()
+            .filter(|user| *user == payer || self.settings.reseller_of(user) == Some(payer));
         for user in users.cloned().collect::<Vec<_>>() {
             self.set_meters(payer, &user, start, false);
         }
@@ -201,7 +247,8 @@ impl Model {
         let Some(service) = self.accounts.get(user).map(|account| &account.service) else { return };
         let wanted = self.priced(user, service, payer != user);
         let Some(account) = self.accounts.get_mut(payer) else { return };
-        for (plan, fee) in account.meters.set(if payer == user { "" } else { user }, wanted, now, quota_ends) {
+        for (plan, fee) in account.meters.set(if payer == user { "" } else { user }, wanted, now, quota_ends)
+        {
             account.allowance.offers.push((fee, self.settings.price(&plan, "minutes") / ONE * 60));
         }
     }

@@ -25,12 +25,24 @@ impl Account {
     fn check_documents(&mut self, listed: Vec<Listed>) -> Checked {
         let wrong = |text: String| Violation { check: "documents", text };
         for one in &listed {
-            let issued = self.documents.get(&one.number).ok_or_else(|| wrong(format!("{} was not issued", one.number)))?;
-            compare("documents", || format!("the listed total of {}", one.number), one.total, issued.total, 0)?;
+            let issued = self
+                .documents
+                .get(&one.number)
+                .ok_or_else(|| wrong(format!("{} was not issued", one.number)))?;
+            compare(
+                "documents",
+                || format!("the listed total of {}", one.number),
+                one.total,
+                issued.total,
+                0,
+            )?;
         }
-        ensure(listed.len() == self.documents.len(), "documents", || format!("a document of {} is gone", self.name))?;
+        ensure(listed.len() == self.documents.len(), "documents", || {
+            format!("a document of {} is gone", self.name)
+        })?;
         for known in &self.listed {
-            let is_same = listed.iter().any(|one| one.fingerprint == known.fingerprint && one.number == known.number);
+            let is_same =
+                listed.iter().any(|one| one.fingerprint == known.fingerprint && one.number == known.number);
             ensure(is_same, "documents", || format!("{} has changed", known.number))?;
         }
         self.listed = listed;
@@ -50,21 +62,34 @@ impl Account {
     /// Money must cover all that is neither unpaid nor written off. Version 4 only estimates the debt.
     fn check_paid(&self) -> Checked {
         for one in self.listed.iter().filter(|one| one.is_paid) {
-            ensure(one.open == 0 && one.written_off == 0, "paid", || format!("{} is not paid in full", one.number))?;
+            ensure(one.open == 0 && one.written_off == 0, "paid", || {
+                format!("{} is not paid in full", one.number)
+            })?;
         }
         let written_off: i64 = self.listed.iter().map(|one| one.written_off).sum();
-        let text = || format!("{} has {} written off instead of {}", self.name, decimal(written_off), decimal(self.waived));
+        let text = || {
+            format!(
+                "{} has {} written off instead of {}",
+                self.name,
+                decimal(written_off),
+                decimal(self.waived)
+            )
+        };
         ensure(written_off <= self.waived, "paid", text)?;
-        let covered: i64 = self.listed.iter().map(|one| (one.total - one.open - one.written_off).max(0)).sum();
+        let covered: i64 =
+            self.listed.iter().map(|one| (one.total - one.open - one.written_off).max(0)).sum();
         let credits: i64 = self.listed.iter().map(|one| (-one.total).max(0)).sum();
         let money = (self.money + credits + self.pending_credits()).max(0);
-        let text = || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
+        let text =
+            || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
         ensure(covered <= money || !self.follows_ledger(), "paid", text)
     }
 
     fn check_unpaid(&mut self) -> Checked {
-        let (open, debt): (i64, _) = (self.listed.iter().map(|one| one.open).sum(), payable(self.invoiced_debt()));
-        let text = |owed: i64| format!("{} has {} unpaid, and owes {}", self.name, decimal(open), decimal(owed));
+        let (open, debt): (i64, _) =
+            (self.listed.iter().map(|one| one.open).sum(), payable(self.invoiced_debt()));
+        let text =
+            |owed: i64| format!("{} has {} unpaid, and owes {}", self.name, decimal(open), decimal(owed));
         ensure(open <= debt || !self.follows_ledger(), "unpaid", || text(debt))?;
         let demanded = self.demanded.unwrap_or(0);
         ensure(open >= demanded, "unpaid", || text(demanded))?;

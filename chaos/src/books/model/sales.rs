@@ -33,13 +33,18 @@ impl Model {
                 if is_authorised { self.check_credit(&sale, free_s) } else { Ok(()) }
             }
             Fact::OrderPlaced { sale, tenant, item } => {
-                let fee = |payer: &str| self.settings.price(&item, if payer == tenant { "setup" } else { "wholesale-setup" });
+                let fee = |payer: &str| {
+                    self.settings.price(&item, if payer == tenant { "setup" } else { "wholesale-setup" })
+                };
                 let priced = self.price(&sale, &tenant, |payer| charge("OneTime", "one_time", fee(payer)));
-                self.sales.insert(sale, Sale { plan: PLANS.contains(&item.as_str()).then_some(item), ..priced });
+                self.sales
+                    .insert(sale, Sale { plan: PLANS.contains(&item.as_str()).then_some(item), ..priced });
                 Ok(())
             }
             Fact::SmsSent { sale, tenant } => {
-                let priced = self.price(&sale, &tenant, |payer| charge("Sms", "sms", self.settings.price(deck_of(payer), "sms")));
+                let priced = self.price(&sale, &tenant, |payer| {
+                    charge("Sms", "sms", self.settings.price(deck_of(payer), "sms"))
+                });
                 self.sales.insert(sale.clone(), priced);
                 self.check_credit(&sale, 0)?;
                 self.complete(&sale)
@@ -50,13 +55,18 @@ impl Model {
                 priced.charges.into_iter().try_for_each(|(payer, fee)| self.book(&payer, fee))
             }
             Fact::Completed { sale } => self.complete(&sale),
-            Fact::SmsFailed { sale } => self.charges_of(&sale).into_iter().try_for_each(|(payer, sms)| {
-                self.correct(&payer, Charge { amount: -sms.amount, ..sms })
-            }),
+            Fact::SmsFailed { sale } => self
+                .charges_of(&sale)
+                .into_iter()
+                .try_for_each(|(payer, sms)| self.correct(&payer, Charge { amount: -sms.amount, ..sms })),
             Fact::OrderUndone { sale, refunds } => self.undo(&sale, &refunds),
             Fact::Rerated { sale, payer, credit } | Fact::CallRefunded { sale, payer, credit } => {
-                let call = self.charges_of(&sale).into_iter().find(|(of, _)| *of == payer).map(|(_, call)| call);
-                self.correct(&payer, Charge { line: "Correction", amount: -credit, ..call.unwrap_or_default() })
+                let call =
+                    self.charges_of(&sale).into_iter().find(|(of, _)| *of == payer).map(|(_, call)| call);
+                self.correct(
+                    &payer,
+                    Charge { line: "Correction", amount: -credit, ..call.unwrap_or_default() },
+                )
             }
             Fact::Charged { tenant, product, amount } => {
                 self.book(&tenant, Charge { began: self.now, ..charge("OneTime", &product, amount) })
@@ -102,11 +112,17 @@ impl Model {
     /// Each payer must have credit for a sale and for the tax that is still to come. One in debt has no free minutes.
     fn check_credit(&self, sale: &str, free_s: u32) -> Checked {
         for (payer, charge) in self.charges_of(sale) {
-            let Some(account) = self.accounts.get(&payer).filter(|one| one.follows_ledger()) else { continue };
-            let (funds, charge) = (self.funds(account), Charge { invoicing: account.invoicing.clone(), ..charge });
+            let Some(account) = self.accounts.get(&payer).filter(|one| one.follows_ledger()) else {
+                continue;
+            };
+            let (funds, charge) =
+                (self.funds(account), Charge { invoicing: account.invoicing.clone(), ..charge });
             let is_free = free_s > 0 && charge.customer.is_empty();
-            ensure(funds >= 0 || !is_free, "service", || format!("{payer} gets free minutes beyond its limit"))?;
-            let needed = charge.amount + account.pending().chain([&charge]).map(Charge::added_tax).sum::<i64>();
+            ensure(funds >= 0 || !is_free, "service", || {
+                format!("{payer} gets free minutes beyond its limit")
+            })?;
+            let needed =
+                charge.amount + account.pending().chain([&charge]).map(Charge::added_tax).sum::<i64>();
             let text = || format!("{payer} spends {} with tax, and has {}", decimal(needed), decimal(funds));
             ensure(charge.amount == 0 || needed <= funds + DUST, "credit", text)?;
         }
@@ -145,8 +161,11 @@ impl Model {
 
     /// A correction has the issuer and the taxes of its charge. If that issuer is deleted, today's takes its place.
     fn correct(&mut self, payer: &str, charge: Charge) -> Checked {
-        let Some(account) = self.accounts.get_mut(payer).filter(|_| charge.amount != 0) else { return Ok(()) };
-        let mut invoicing = account.booked.get(&charge.sale).map_or(&account.invoicing, |one| &one.invoicing).clone();
+        let Some(account) = self.accounts.get_mut(payer).filter(|_| charge.amount != 0) else {
+            return Ok(());
+        };
+        let mut invoicing =
+            account.booked.get(&charge.sale).map_or(&account.invoicing, |one| &one.invoicing).clone();
         if !invoicing.issuer.is_empty() && !self.settings.issuers.contains(&invoicing.issuer) {
             invoicing.issuer.clone_from(&account.invoicing.issuer);
         }
@@ -166,7 +185,8 @@ impl Model {
                 (left, total) if total > 0 && !account.is_version_4 => share(fee.amount, left, total),
                 _ => fee.amount,
             };
-            let expected = documents.iter().map(left).min_by_key(|left| (left - refund).abs()).unwrap_or(fee.amount);
+            let expected =
+                documents.iter().map(left).min_by_key(|left| (left - refund).abs()).unwrap_or(fee.amount);
             compare("balance", || format!("the refund to {payer}"), refund, expected, CENT / 2)?;
             self.correct(&payer, Charge { amount: -refund, ..fee })?;
         }

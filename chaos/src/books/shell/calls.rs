@@ -8,9 +8,9 @@ use tandem_state::config::{ConfigChange, Number, RateDeck};
 use tandem_state::messaging::chat::MessageId;
 use tandem_state::sms::{NewSms, Progress, SmsAction};
 use tandem_state::{
-    Attempt, AttemptEnd, CallChange, CallDirection, CallEpoch, CallId, Cause, Cdr, Charge, ClusterTime, Command,
-    InteractionId, NewCall, NodeEpoch, NumberClass, Party, Program, ProgramStep, RESERVATION_S, Reply,
-    ResellerCharge, StepKind, TenantId,
+    Attempt, AttemptEnd, CallChange, CallDirection, CallEpoch, CallId, Cause, Cdr, Charge, ClusterTime,
+    Command, InteractionId, NewCall, NodeEpoch, NumberClass, Party, Program, ProgramStep, RESERVATION_S,
+    Reply, ResellerCharge, StepKind, TenantId,
 };
 
 use super::config::{CURRENCY, of};
@@ -46,7 +46,9 @@ impl Shell {
         let deck = self.state.tenant(payer)?.account.as_ref()?.rate_deck.clone();
         let rate = self.state.find::<RateDeck>(TenantId::PROVIDER, &deck)?.rate(CALLED)?;
         let reseller = self.state.reseller(payer).filter(|_| self.mutant != Mutant::SparesTheReseller);
-        let resold = |reseller| Some(Box::new(ResellerCharge { reseller, charge: self.rate(reseller, paid_s)?, cost: None }));
+        let resold = |reseller| {
+            Some(Box::new(ResellerCharge { reseller, charge: self.rate(reseller, paid_s)?, cost: None }))
+        };
         Some(Charge {
             deck,
             prefix: rate.prefix.clone(),
@@ -79,7 +81,10 @@ impl Shell {
             charge: self.rate(tenant, seconds.min(RESERVATION_S)),
             carriers: Vec::new(),
         };
-        let dial = ProgramStep { id: "dial".into(), kind: StepKind::Dial { number: CALLED.into(), ring_until: start } };
+        let dial = ProgramStep {
+            id: "dial".into(),
+            kind: StepKind::Dial { number: CALLED.into(), ring_until: start },
+        };
         let call = NewCall {
             id,
             interaction: InteractionId(id.0),
@@ -122,7 +127,8 @@ impl Shell {
     }
 
     pub(super) fn salvage(&mut self, tenant: TenantId, seconds: u32) -> Acted {
-        let (call, start, charge) = (CallId(self.state.position.into()), self.now, self.rate(tenant, seconds));
+        let (call, start, charge) =
+            (CallId(self.state.position.into()), self.now, self.rate(tenant, seconds));
         let cost: Option<Money> = charge.as_ref().and_then(|charge| charge.price(start, seconds));
         let cdr = Cdr {
             id: cdr_id(call),
@@ -156,13 +162,20 @@ impl Shell {
         self.commit(Command::Salvage { cdr: Box::new(cdr) })?;
         self.calls.ended.push((tenant, cdr_id(call), start));
         let (sale, tenant) = (cdr_id(call), self.name_of(tenant));
-        self.facts.push(Fact::CallStarted { sale: sale.clone(), tenant, seconds, free_s: 0, is_authorised: false });
+        self.facts.push(Fact::CallStarted {
+            sale: sale.clone(),
+            tenant,
+            seconds,
+            free_s: 0,
+            is_authorised: false,
+        });
         self.facts.push(Fact::Completed { sale });
         Ok(())
     }
 
     pub(super) fn send_sms(&mut self, tenant: TenantId) -> Acted {
-        let (name, did) = (self.name_of(tenant), self.state.all_of::<Number>(tenant).next().ok_or("no DID")?.clone());
+        let (name, did) =
+            (self.name_of(tenant), self.state.all_of::<Number>(tenant).next().ok_or("no DID")?.clone());
         if did.sms.is_none() {
             let sms = Some(of(json!({"extensions": ["101"]})));
             self.configure(vec![ConfigChange::put(&name, Number { sms, ..did.clone() })])?;

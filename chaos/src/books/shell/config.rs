@@ -4,8 +4,8 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use tandem_state::commerce::{Action, Signup};
 use tandem_state::config::{
-    ConfigChange, Digests, DunningPolicy, Extension, Issuer, Number, NumberRange, NumberSupplier, PaymentGateway,
-    Plan, Product, RateDeck, ResalePrice, SignupPage, SmsGateway, Tenant,
+    ConfigChange, Digests, DunningPolicy, Extension, Issuer, Number, NumberRange, NumberSupplier,
+    PaymentGateway, Plan, Product, RateDeck, ResalePrice, SignupPage, SmsGateway, Tenant,
 };
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, TenantId};
@@ -31,7 +31,10 @@ pub(super) fn catalogue(settings: &Settings) -> Vec<ConfigChange> {
     let page = json!({"name": "main", "sip_domain": "sip.example", "currency": CURRENCY,
         "dial_rules": {"country": "49", "emergency": ["112"]}, "account": {"rate_deck": "retail"}});
     let rest = [
-        ConfigChange::put("", of::<NumberSupplier>(json!({"name": "api", "kind": "telnyx", "api_key": "key"}))),
+        ConfigChange::put(
+            "",
+            of::<NumberSupplier>(json!({"name": "api", "kind": "telnyx", "api_key": "key"})),
+        ),
         ConfigChange::put("", of::<NumberRange>(range)),
         ConfigChange::put("", of::<PaymentGateway>(json!({"name": "card", "secret_key": "key"}))),
         ConfigChange::put("", of::<DunningPolicy>(json!({"name": "default", "steps": steps}))),
@@ -96,8 +99,10 @@ fn invoice_settings(invoicing: &Invoicing, is_newest: bool) -> Value {
         "pricing": if *is_net { "net" } else { "gross" }, "reverse_charge": is_reversed});
     let category = exemption.as_deref().filter(|_| !is_reversed);
     if is_newest || levy.is_some() || surcharge.is_some() || category.is_some() {
-        let tax = |(on, percent): &(String, i64)| json!({"name": "Levy", "percent": decimal(*percent), "on": [on]});
-        let fee = |(per, fee): &(String, i64)| json!({"name": "Line fee", "monthly": decimal(*fee), "per": per});
+        let tax =
+            |(on, percent): &(String, i64)| json!({"name": "Levy", "percent": decimal(*percent), "on": [on]});
+        let fee =
+            |(per, fee): &(String, i64)| json!({"name": "Line fee", "monthly": decimal(*fee), "per": per});
         settings["taxes"] = levy.iter().map(tax).collect();
         settings["surcharges"] = surcharge.iter().map(fee).collect();
         settings["tax_category"] = category.unwrap_or("standard").into();
@@ -131,7 +136,8 @@ impl Shell {
         let mut account = json!({"balance": decimal(opening), "credit_limit": decimal(terms.limit),
             "rate_deck": deck_of(name), "plans": plans});
         if !terms.invoicing.issuer.is_empty() {
-            account["invoices"] = invoice_settings(&terms.invoicing, self.state.apply_version >= NEWEST_APPLY_VERSION);
+            account["invoices"] =
+                invoice_settings(&terms.invoicing, self.state.apply_version >= NEWEST_APPLY_VERSION);
         }
         Ok(of(json!({"name": name, "domain": format!("{name}.example"), "currency": CURRENCY,
             "timezone": terms.zone, "reseller": terms.reseller, "account": account})))
@@ -145,12 +151,19 @@ impl Shell {
         let tenant = self.tenant_config(name, settings, &[])?;
         if step.verb == Verb::Join {
             let number = format!("+49302000{:04}", self.names.len());
-            let did = ConfigChange::put(name, of::<Number>(json!({"number": number, "to": {"extension": "101"}})));
+            let did =
+                ConfigChange::put(name, of::<Number>(json!({"number": number, "to": {"extension": "101"}})));
             self.configure(vec![ConfigChange::tenant(tenant), extension(name, 0), did])?;
         } else {
             let (changes, lines) = (vec![extension(name, 0)], vec![orders::line(&step.item, 0)]);
             let payment = Some(payments::checkout(step.amount));
-            self.commit(Action::SignUp(Box::new(Signup { page: "main".into(), tenant, changes, lines, payment })))?;
+            self.commit(Action::SignUp(Box::new(Signup {
+                page: "main".into(),
+                tenant,
+                changes,
+                lines,
+                payment,
+            })))?;
         }
         let id = self.id_of(name).ok_or("the tenant is missing")?;
         self.names.insert(id, name.to_owned());
@@ -174,7 +187,8 @@ impl Shell {
 
     pub(super) fn set_extensions(&mut self, tenant: TenantId, wanted: u32) -> Acted {
         let (name, had) = (self.name_of(tenant), self.service_of(tenant).extensions);
-        let removed = (wanted.max(1)..had).map(|nth| ConfigChange::remove::<Extension>(&name, &(101 + nth).to_string()));
+        let removed = (wanted.max(1)..had)
+            .map(|nth| ConfigChange::remove::<Extension>(&name, &(101 + nth).to_string()));
         self.configure((had..wanted).map(|nth| extension(&name, nth)).chain(removed).collect())
     }
 

@@ -75,7 +75,9 @@ impl Shell {
             let file = self.archive.next_file();
             if let Some(draft) = closing.invoice.clone() {
                 numbers.push(draft.number.clone());
-                self.archive.documents.insert(draft.number, StoredDocument::Rounded(Box::new(draft.statement)));
+                self.archive
+                    .documents
+                    .insert(draft.number, StoredDocument::Rounded(Box::new(draft.statement)));
             }
             bills.push(closing.into_bill(file, file, None));
         }
@@ -91,7 +93,8 @@ impl Shell {
     }
 
     fn document(&self, number: &str) -> Acted<Document> {
-        let invoice = self.state.find::<Invoice>(TenantId::PROVIDER, number).ok_or("an invoice is not stored")?;
+        let invoice =
+            self.state.find::<Invoice>(TenantId::PROVIDER, number).ok_or("an invoice is not stored")?;
         let statement = self.statement(number)?;
         let line = |line: &tandem_billing::invoice::Line| Line {
             kind: format!("{:?}", line.kind),
@@ -120,7 +123,8 @@ impl Shell {
         let known = self.names.iter().find(|(_, known)| *known == name).map(|(id, _)| *id);
         let former = || billing.former_tenant_by_name(state, &billing.account_name(state, known?));
         let Some(tenant) = self.id_of(name).or_else(former) else { return Vec::new() };
-        let open: BTreeMap<&str, Money> = billing.receivables_of(tenant).map(|(key, one)| (key, one.open)).collect();
+        let open: BTreeMap<&str, Money> =
+            billing.receivables_of(tenant).map(|(key, one)| (key, one.open)).collect();
         let listed = |one: &Invoice| Listed {
             number: one.number.clone(),
             total: one.total.0,
@@ -142,7 +146,8 @@ impl Shell {
     /// What `tandem doctor` would report.
     pub(in crate::books) fn audit(&mut self) -> Option<String> {
         let Archive { audit, sums, .. } = &mut self.archive;
-        let (tenant, text) = audit.differences(&self.state, |id| sums.get(&id).copied().unwrap_or_default()).pop()?;
+        let (tenant, text) =
+            audit.differences(&self.state, |id| sums.get(&id).copied().unwrap_or_default()).pop()?;
         Some(format!("{}: {text}", self.name_of(tenant)))
     }
 
@@ -152,7 +157,9 @@ impl Shell {
             let (issuer, taxes) = (statement.issuer_name.clone(), statement.tax_sums());
             Some(InvoiceBackfill { invoice: number.clone(), issuer, taxes, ..InvoiceBackfill::default() })
         };
-        self.must_commit(Action::BackfillInvoices(self.archive.documents.keys().filter_map(complete).collect()));
+        self.must_commit(Action::BackfillInvoices(
+            self.archive.documents.keys().filter_map(complete).collect(),
+        ));
     }
 
     pub(super) fn pick_invoice(&self, tenant: TenantId, step: &Step) -> Option<Invoice> {
@@ -162,7 +169,8 @@ impl Shell {
     pub(super) fn credit_note(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let invoice = self.pick_invoice(tenant, step).ok_or("no invoice")?;
         let left = self.state.billing.creditable(&self.state, &invoice);
-        let (amount, reason) = (Money(percent_of(invoice.total.0, step.amount)).min(left), "Goodwill".to_owned());
+        let (amount, reason) =
+            (Money(percent_of(invoice.total.0, step.amount)).min(left), "Goodwill".to_owned());
         let original = self.archive.documents.get(&invoice.number).ok_or("no document")?;
         let note = original.credit_note(&self.state, &invoice, amount.max(Money(0)), &reason);
         let (number, file) = (self.state.next_number_of(&invoice.issuer, 0), self.archive.next_file());
@@ -176,7 +184,10 @@ impl Shell {
             ..InvoiceFiles::default()
         };
         let invoice = invoice.number;
-        self.commit_for(tenant, TenantAction::IssueCreditNote { invoice: invoice.clone(), amount, reason, files })?;
+        self.commit_for(
+            tenant,
+            TenantAction::IssueCreditNote { invoice: invoice.clone(), amount, reason, files },
+        )?;
         self.archive.documents.insert(number.clone(), StoredDocument::Rounded(Box::new(note)));
         self.facts.push(Fact::Credited { note: self.document(&number)?, invoice, amount: amount.0 });
         Ok(())
@@ -184,15 +195,25 @@ impl Shell {
 
     pub(super) fn charge(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let (product, text) = (of(step.item.as_str().into()), "Installation".to_owned());
-        self.commit(Action::Ledger(tenant, LedgerAction::Charge { amount: Money(step.amount), text, product }))?;
-        self.facts.push(Fact::Charged { tenant: self.name_of(tenant), product: step.item.clone(), amount: step.amount });
+        self.commit(Action::Ledger(
+            tenant,
+            LedgerAction::Charge { amount: Money(step.amount), text, product },
+        ))?;
+        self.facts.push(Fact::Charged {
+            tenant: self.name_of(tenant),
+            product: step.item.clone(),
+            amount: step.amount,
+        });
         Ok(())
     }
 
     pub(super) fn write_off(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let invoice = self.pick_invoice(tenant, step).map(|one| one.number).unwrap_or_default();
         let (amount, before) = ((step.amount > 0).then_some(Money(step.amount)), self.balance_of(tenant));
-        self.commit(Action::Ledger(tenant, LedgerAction::WriteOff { invoice, amount, reason: "Bad debt".into() }))?;
+        self.commit(Action::Ledger(
+            tenant,
+            LedgerAction::WriteOff { invoice, amount, reason: "Bad debt".into() },
+        ))?;
         let credit = amount.unwrap_or(self.balance_of(tenant).minus(before)).0;
         self.facts.push(Fact::Adjusted { tenant: self.name_of(tenant), credit });
         Ok(())
@@ -205,13 +226,15 @@ impl Shell {
         let mut charge = Corrected { at: start, ..Corrected::of(entry) };
         let older = self.state.invoice_with(payer, &charge).filter(|one| one.coverage.is_none());
         if let Some(invoice) = older.filter(|_| charge.treatment.is_none()) {
-            charge.treatment = Some(Arc::new(self.archive.documents.get(&invoice.number)?.treatment(&invoice.issuer)));
+            charge.treatment =
+                Some(Arc::new(self.archive.documents.get(&invoice.number)?.treatment(&invoice.issuer)));
         }
         Some(charge)
     }
 
     fn pick_call(&self, tenant: TenantId, step: &Step) -> Acted<(String, ClusterTime)> {
-        let (_, cdr, start) = step.pick(self.calls.ended.iter().filter(|(of, ..)| *of == tenant)).ok_or("no call")?;
+        let (_, cdr, start) =
+            step.pick(self.calls.ended.iter().filter(|(of, ..)| *of == tenant)).ok_or("no call")?;
         Ok((cdr.clone(), *start))
     }
 
@@ -223,8 +246,13 @@ impl Shell {
             Some(Correction { payer, cdr: cdr.clone(), amount: Money(amount), corrects })
         };
         let resold = self.state.reseller(tenant).map(|reseller| (reseller, step.amount / 2));
-        let corrections: Vec<Correction> = [(tenant, step.amount)].into_iter().chain(resold).filter_map(correct).collect();
-        let fact = |one: &Correction| Fact::Rerated { sale: cdr.clone(), payer: self.name_of(one.payer), credit: one.amount.0 };
+        let corrections: Vec<Correction> =
+            [(tenant, step.amount)].into_iter().chain(resold).filter_map(correct).collect();
+        let fact = |one: &Correction| Fact::Rerated {
+            sale: cdr.clone(),
+            payer: self.name_of(one.payer),
+            credit: one.amount.0,
+        };
         let facts: Vec<Fact> = corrections.iter().map(fact).collect();
         let after = self.state.billing.accounts().get(&tenant).map_or(0, |account| account.reratings);
         self.commit(Command::Rerate { tenant, after, corrections, reason: "New rates".into() })?;

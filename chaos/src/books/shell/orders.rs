@@ -2,8 +2,8 @@
 
 use serde_json::json;
 use tandem_state::commerce::{
-    DeliveryReport, OrderLine, OrderState, PortDirection, PortDocument, PortDocumentKind, PortForm, PortState,
-    PortUpdate, SupplierOffer, TenantAction,
+    DeliveryReport, OrderLine, OrderState, PortDirection, PortDocument, PortDocumentKind, PortForm,
+    PortState, PortUpdate, SupplierOffer, TenantAction,
 };
 use tandem_state::config::{Addon, ConfigChange, Number, NumberTarget};
 use tandem_state::{FileHash, TenantId};
@@ -30,7 +30,11 @@ fn to_101() -> Option<NumberTarget> {
 
 /// `serial` selects a number that nobody has had.
 pub(super) fn line(item: &str, serial: u64) -> OrderLine {
-    let number = |prefix: &str| OrderLine { number: format!("{prefix}{serial:04}"), to: to_101(), ..OrderLine::default() };
+    let number = |prefix: &str| OrderLine {
+        number: format!("{prefix}{serial:04}"),
+        to: to_101(),
+        ..OrderLine::default()
+    };
     match item {
         "did" => number("+49301000"),
         "supplied" => {
@@ -54,7 +58,11 @@ impl Shell {
 
     pub(super) fn note_order(&mut self, tenant: TenantId, id: u64, item: &str) {
         self.orders.pending.push((tenant, id));
-        self.facts.push(Fact::OrderPlaced { sale: sale_of(id), tenant: self.name_of(tenant), item: item.into() });
+        self.facts.push(Fact::OrderPlaced {
+            sale: sale_of(id),
+            tenant: self.name_of(tenant),
+            item: item.into(),
+        });
     }
 
     /// A payment or a credit can complete an order too.
@@ -72,7 +80,8 @@ impl Shell {
     }
 
     pub(super) fn deliver(&mut self, tenant: TenantId, succeeds: bool) -> Acted {
-        let &(_, order) = self.orders.pending.iter().rfind(|(of, _)| *of == tenant).ok_or("no order waits")?;
+        let &(_, order) =
+            self.orders.pending.iter().rfind(|(of, _)| *of == tenant).ok_or("no order waits")?;
         let result = if succeeds { DeliveryReport::Delivered } else { DeliveryReport::Failed };
         for report in [DeliveryReport::Sending, result("by the supplier".into())] {
             self.commit_for(tenant, TenantAction::ReportDelivery { order, item: 0, report })?;
@@ -89,7 +98,10 @@ impl Shell {
         let refund = |(payer, (sum, _)): (&TenantId, &(i64, i64))| {
             (self.name_of(*payer), sum - before.get(payer).map_or(0, |(sum, _)| *sum))
         };
-        self.facts.push(Fact::OrderUndone { sale: sale_of(order), refunds: self.sums.iter().map(refund).collect() });
+        self.facts.push(Fact::OrderUndone {
+            sale: sale_of(order),
+            refunds: self.sums.iter().map(refund).collect(),
+        });
         Ok(())
     }
 
@@ -121,7 +133,8 @@ impl Shell {
             return self.commit_for(tenant, TenantAction::CancelPort(port)).and(Err(why));
         }
         let (supplier_ref, reason) = Default::default();
-        let update = PortUpdate { number, state: PortState::Completed, foc: Some(self.now), supplier_ref, reason };
+        let update =
+            PortUpdate { number, state: PortState::Completed, foc: Some(self.now), supplier_ref, reason };
         self.commit_for(tenant, TenantAction::UpdatePort { port, revision: None, updates: vec![update] })?;
         self.facts.push(Fact::Ported { tenant: self.name_of(tenant) });
         Ok(())

@@ -60,7 +60,8 @@ impl Shell {
 
     /// Money goes back to the customer, or with a negative amount returns.
     fn reverse(&mut self, payment: Received, amount: i64) {
-        let known = self.payments.iter_mut().filter(|one| (one.tenant, one.id) == (payment.tenant, payment.id));
+        let known =
+            self.payments.iter_mut().filter(|one| (one.tenant, one.id) == (payment.tenant, payment.id));
         known.for_each(|one| *one = Received { left: payment.left - amount, ..payment });
         self.facts.push(Fact::Paid { tenant: self.name_of(payment.tenant), amount: -amount });
     }
@@ -70,8 +71,10 @@ impl Shell {
     }
 
     pub(super) fn transfer(&mut self, tenant: TenantId, step: &Step) -> Acted {
-        let (invoice, total) = self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
-        let (method, amount) = (PaymentMethod::BankTransfer, if step.amount == 0 { total } else { Money(step.amount) });
+        let (invoice, total) =
+            self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
+        let (method, amount) =
+            (PaymentMethod::BankTransfer, if step.amount == 0 { total } else { Money(step.amount) });
         let request = NewPayment { method, amount, invoice, ..NewPayment::default() };
         let id = self.commit_for(tenant, TenantAction::StartPayment(request))?;
         self.receive(tenant, id, amount.0, false);
@@ -83,18 +86,25 @@ impl Shell {
     }
 
     pub(super) fn set_auto_top_up(&mut self, tenant: TenantId, amount: i64) -> Acted {
-        let auto_top_up = Some(AutoTopUp { below: Money(5 * ONE), amount: Money(amount), daily_limit: Money(amount) });
-        let settings = TenantAction::SetPaymentSettings { auto_top_up, pays_manually: false, default_card: String::new() };
+        let auto_top_up =
+            Some(AutoTopUp { below: Money(5 * ONE), amount: Money(amount), daily_limit: Money(amount) });
+        let settings = TenantAction::SetPaymentSettings {
+            auto_top_up,
+            pays_manually: false,
+            default_card: String::new(),
+        };
         self.commit_for(tenant, settings).map(drop)
     }
 
     /// Each report arrives twice.
     pub(super) fn confirm(&mut self, tenant: TenantId, succeeds: bool) -> Acted {
-        let pending = self.state.commerce.payments_of(tenant).filter(|one| one.state == PaymentState::Pending);
+        let pending =
+            self.state.commerce.payments_of(tenant).filter(|one| one.state == PaymentState::Pending);
         let pending: Vec<(u64, Money)> = pending.map(|one| (one.id, one.request.amount)).collect();
         let state = Some(if succeeds { PaymentState::Succeeded } else { PaymentState::Failed });
         let card = Some(Card { id: format!("pm_{tenant}"), ..Card::default() });
-        let report = GatewayReport { customer: format!("cus_{tenant}"), state, card, ..GatewayReport::default() };
+        let report =
+            GatewayReport { customer: format!("cus_{tenant}"), state, card, ..GatewayReport::default() };
         for &(id, amount) in &pending {
             (0..2).try_for_each(|_| self.report(tenant, id, report.clone()))?;
             if succeeds {
@@ -105,9 +115,11 @@ impl Shell {
     }
 
     pub(super) fn pay_back(&mut self, tenant: TenantId, step: &Step) -> Acted {
-        let payment = *step.pick(self.payments.iter().filter(|one| one.tenant == tenant)).ok_or("no payment")?;
+        let payment =
+            *step.pick(self.payments.iter().filter(|one| one.tenant == tenant)).ok_or("no payment")?;
         let (amount, reason) = (Money(percent_of(payment.left, step.amount)), "on request".to_owned());
-        let id = self.commit_for(tenant, TenantAction::RefundPayment { payment: payment.id, amount, reason })?;
+        let id =
+            self.commit_for(tenant, TenantAction::RefundPayment { payment: payment.id, amount, reason })?;
         if payment.is_card {
             let (reference, state, reason) = (format!("re_{id}"), PaymentState::Succeeded, String::new());
             let refunds = vec![Refund { id, reference, amount, state, reason }];
@@ -118,12 +130,14 @@ impl Shell {
     }
 
     fn report_dispute(&mut self, payment: Received, amount: i64, is_reinstated: bool) -> Acted {
-        let disputes = vec![Dispute { reference: format!("dp_{}", payment.id), amount: Money(amount), is_reinstated }];
+        let disputes =
+            vec![Dispute { reference: format!("dp_{}", payment.id), amount: Money(amount), is_reinstated }];
         self.report(payment.tenant, payment.id, GatewayReport { disputes, ..GatewayReport::default() })
     }
 
     pub(super) fn charge_back(&mut self, tenant: TenantId, step: &Step) -> Acted {
-        let fits = |one: &&Received| one.tenant == tenant && one.is_card && one.left > 0 && one.disputed.is_none();
+        let fits =
+            |one: &&Received| one.tenant == tenant && one.is_card && one.left > 0 && one.disputed.is_none();
         let payment = *step.pick(self.payments.iter().filter(fits)).ok_or("no card payment")?;
         self.report_dispute(payment, payment.left, false)?;
         self.reverse(Received { disputed: Some(payment.left), ..payment }, payment.left);
