@@ -333,10 +333,14 @@ impl Machine for Call {
         self.follow_time_step(now);
         let input =
             self.node_handover.queue_if_frozen(input).and_then(|input| self.defer_if_short_of_ends(input));
-        if let Some(input) = input {
+        if let Some(input) = input.and_then(|input| self.node_handover.defer_pickup(&self.legs, now, input)) {
             self.dispatch(now, input);
         }
         self.follow_up(now);
+        if let Some(pickup) = self.node_handover.take_due_pickup(&self.legs, now) {
+            self.on_pickup(now, pickup);
+            self.follow_up(now);
+        }
         self.resume_dial(now);
         if let Some(order) = self.control.follow_codec_change(&mut self.legs, &mut self.offers, now) {
             self.on_control(now, order, None);
@@ -386,6 +390,7 @@ impl Machine for Call {
             self.dialling.early_audio_timer_ms(&self.legs),
             self.attempts.credit.poll_timeout(),
             self.legs.held_invites.poll_timeout(),
+            self.node_handover.pickup_timeout(),
             self.recorder.poll_timeout(),
             self.mobility.poll_timeout(),
             self.channel_release.poll_timeout(),
@@ -425,6 +430,10 @@ impl Machine for Call {
             | Phase::Over => {}
         }
         self.follow_up(now);
+        if let Some(pickup) = self.node_handover.take_due_pickup(&self.legs, now) {
+            self.on_pickup(now, pickup);
+            self.follow_up(now);
+        }
         self.dialling.on_early_audio_timer(&mut self.legs, now);
         self.follow_up(now);
         self.on_credit_timer(now);

@@ -178,6 +178,13 @@ impl Endpoint {
 
     /// Forwards a message if the replicated state names another owner. A remaining local state machine is about to end.
     pub(super) fn forward_to_owner(&mut self, ctx: &NodeContext<'_>, flow: Flow, message: Message) {
+        if message.to().tag().is_none() {
+            // A pickup's INVITE has had its 100 Trying and is not retransmitted, so it goes on even from another node's flow.
+            if let MessageOwner::At(owner) = self.invite_owner(ctx, &flow, &message) {
+                self.emit(Output::Forward { owner, flow, message });
+            }
+            return;
+        }
         let owner = DialogId::of_incoming(&message).and_then(|dialog| owner_of(ctx.view, dialog, true));
         if let Some(owner) = owner.filter(|owner| *owner != ctx.node()) {
             self.forward(ctx, owner, flow, message);

@@ -11,7 +11,8 @@ use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, Command, Flow, NodeId, Refusal, Reply};
 
-use crate::call::{Call, Effect, Input, Output, Phase, Proposal};
+use crate::call::legs::Legs;
+use crate::call::{Call, Effect, Input, Output, Phase, Pickup, Proposal};
 use crate::machine::{Machine, Now};
 
 /// A call's handover to another node.
@@ -20,6 +21,8 @@ pub(in crate::call) struct NodeHandover {
     frozen: Option<Frozen>,
     /// The node to which this one has handed the call over.
     successor: Option<NodeId>,
+    /// A pickup that waits for the re-INVITEs of a takeover, and until when.
+    pickup: Option<(Box<Pickup>, u64)>,
 }
 
 /// The state of a call whose `MoveCall` proposal is undecided.
@@ -39,6 +42,37 @@ const QUEUED_MAX: usize = 64;
 const RETRY_MS: u64 = 1_000;
 /// The parties get their audio back if the move is undecided for this long, as without a quorum.
 const MUTED_MAX_MS: u64 = 1_000;
+/// How long a pickup waits for the re-INVITEs of a takeover.
+const PICKUP_WAIT_MS: u64 = 1_000;
+
+/// Whether a leg that stays in the call has not accepted this node yet.
+fn is_too_early(pickup: &Pickup, legs: &Legs) -> bool {
+    legs.has_moved() && legs.legs_awaiting_refresh().any(|leg| Some(leg.id) != pickup.replaces_leg)
+}
+
+impl NodeHandover {
+    /// Keeps a pickup that the call would reject only because it has just moved. Returns any other input.
+    pub(in crate::call) fn defer_pickup(&mut self, legs: &Legs, now: Now, input: Input) -> Option<Input> {
+        match input {
+            Input::Pickup(pickup) if self.pickup.is_none() && is_too_early(&pickup, legs) => {
+                self.pickup = Some((pickup, now.steady_ms.saturating_add(PICKUP_WAIT_MS)));
+                None
+            }
+            other => Some(other),
+        }
+    }
+
+    pub(in crate::call) fn take_due_pickup(&mut self, legs: &Legs, now: Now) -> Option<Pickup> {
+        let due = self
+            .pickup
+            .take_if(|(pickup, until_ms)| now.steady_ms >= *until_ms || !is_too_early(pickup, legs));
+        due.filter(|_| legs.phase != Phase::Over).map(|(pickup, _)| *pickup)
+    }
+
+    pub(in crate::call) fn pickup_timeout(&self) -> Option<u64> {
+        self.pickup.as_ref().map(|(_, until_ms)| *until_ms)
+    }
+}
 
 impl NodeHandover {
     pub(in crate::call) fn poll_timeout(&self) -> Option<u64> {
@@ -66,6 +100,7 @@ impl Frozen {
         });
         let request = |input| match input {
             Input::Request { key, message, flow, .. } => Some((key, message, flow)),
+            Input::Pickup(pickup) => Some((pickup.key, pickup.invite, pickup.flow)),
             _ => None,
         };
         (self.queued.into_iter().filter_map(request).collect(), hang_up)

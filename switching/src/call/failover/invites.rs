@@ -9,8 +9,9 @@ use crate::call::legs::{Due, Legs};
 use crate::call::{Creation, Output, Phase};
 use crate::machine::Now;
 
-/// How long a successor waits before it dials a link again. The call behind the former link ends meanwhile. Otherwise
-/// the new one would count beside it against the tenant's limit, and loop detection would take it for a second round.
+/// How long a successor waits before it dials a link or a carrier again. The call behind the former link, or one that
+/// the carrier has forwarded back, ends meanwhile. Otherwise the new one would count beside it against the tenant's
+/// limit, and loop detection would take it for a second round.
 const LINK_PAUSE_MS: u64 = 500;
 
 #[derive(Debug, Clone, Default)]
@@ -18,7 +19,7 @@ pub(in crate::call) struct HeldInvites {
     /// The legs whose last INVITE is in no proposal.
     unproposed: Vec<LegId>,
     held: Vec<(LegId, Output)>,
-    /// Until when the INVITEs of links wait.
+    /// Until when the INVITEs of links and carriers wait.
     paused_until_ms: Option<u64>,
 }
 
@@ -46,7 +47,8 @@ impl HeldInvites {
     }
 
     fn must_wait(&self, leg: &Leg) -> bool {
-        self.unproposed.contains(&leg.id) || (self.paused_until_ms.is_some() && leg.is_link())
+        let is_carrier = leg.trunk_line.as_ref().is_some_and(|line| line.emergency.is_none());
+        self.unproposed.contains(&leg.id) || (self.paused_until_ms.is_some() && (leg.is_link() || is_carrier))
     }
 }
 

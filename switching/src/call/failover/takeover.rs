@@ -133,11 +133,11 @@ impl Legs {
         let product = self.settings.product.clone();
         let block = u32::try_from(self.info.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         for (record, path) in ringing_legs {
-            let is_up = is_answered(&record);
+            let (is_up, is_carrier) = (is_answered(&record), !record.trunk.is_empty());
             self.discarded_legs.push(record.id);
             let Some(mut leg) = previous_leg(record) else { continue };
             let flow = path.flow;
-            if leg.is_link() {
+            if (leg.is_link() || (is_carrier && !is_up)) && !self.info.is_emergency {
                 self.held_invites.pause_links(now);
             }
             if is_up {
