@@ -22,6 +22,7 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::nat::address_of;
 use crate::features::{linked_calls, monitoring, scheduled_call};
 use crate::machine::Machine;
+use crate::routing::feature_codes::{self, FeatureCode};
 use crate::routing::trunks::{self, TrunkLine};
 use crate::routing::{self, Phone, Target, caller_id};
 
@@ -132,7 +133,11 @@ fn answered_call(
         joined.into_iter().partition(|leg| leg.direction == LegDirection::In);
     let legs = callers.into_iter().chain(others);
     let flow_position = match record.is_in_flow() && link.is_none() {
-        true => Some((flow_position(ctx, record)?, ctx.view.tenant(record.tenant)?.domain.clone())),
+        true => {
+            let position =
+                supervisors_target(record, &ringing_legs).or_else(|| flow_position(ctx, record))?;
+            Some((position, ctx.view.tenant(record.tenant)?.domain.clone()))
+        }
         false => None,
     };
     Some(AnsweredCall {
@@ -140,6 +145,15 @@ fn answered_call(
         flow_position,
         ringing_legs: legs_with_paths(ctx, record, ringing_legs),
     })
+}
+
+/// A supervisor who takes a call over is at a step with its own number. The phone that it was joining rings instead.
+fn supervisors_target(record: &state::Call, ringing_legs: &[&LegRecord]) -> Option<FlowPosition> {
+    let is_supervisor = matches!(feature_codes::parse(&record.to.number), Some(FeatureCode::Monitor(_)));
+    let is_own_step = record.program.path.last().is_some_and(|step| step.id == record.from.number);
+    let is_joining = is_supervisor && is_own_step && record.program.payer.is_none();
+    let phone = ringing_legs.iter().find(|leg| is_joining && !linked_calls::is_loopback_flow(&leg.flow))?;
+    FlowPosition::transfer(&phone.party.number)
 }
 
 /// The call's position in the current version of its call flow.

@@ -483,6 +483,19 @@ impl Model {
                 self.dial(call, self.setup.menu_key(menu));
             }
             &mut Stage::Monitor { call: Some(monitored), agent, .. } if key == 4 => {
+                let mut parties = self
+                    .calls
+                    .get(&monitored)
+                    .into_iter()
+                    .flat_map(Call::parties)
+                    .cloned()
+                    .collect::<Vec<Leg>>();
+                parties.retain(|leg| leg.extension() != Some(agent));
+                let lost = parties.first().filter(|other| self.may_lose_replacement(other));
+                if let Some(number) = lost.and_then(Leg::extension) {
+                    self.change(monitored, |model, call| model.end(call, Failure::Unreachable));
+                    return self.dial(call, Target::Internal(number));
+                }
                 let (supervisor, features) = (call.caller.clone(), call.features);
                 call.stage = Stage::Over;
                 self.change(monitored, |model, call| {
