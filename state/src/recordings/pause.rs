@@ -51,7 +51,8 @@ fn paused_extensions(state: &State, tenant: TenantId) -> BTreeSet<&str> {
 /// The extensions that are connected in the call, or transferring it. A PBX stands for many people, and is left out.
 fn extensions_in<'a>(state: &'a State, call: &'a Call) -> impl Iterator<Item = &'a str> {
     let is_person = move |leg: &&LegRecord| {
-        (leg.answered.is_some() || call.bridge.contains_key(&leg.id))
+        // A caller's leg is committed before its 200, so its record may lack the answer.
+        (leg.answered.is_some() || leg.direction == LegDirection::In || call.bridge.contains_key(&leg.id))
             && leg.is_own_party()
             && !leg.is_transfer_link()
             && state.extension(call.tenant, &leg.party.number).is_some_and(|own| own.pbx.is_none())
