@@ -278,6 +278,7 @@ impl Endpoint {
         self.retransmit_forwarded_byes(ctx);
         self.table.handle_timeout(ctx.now.steady_ms);
         self.drain_table(ctx);
+        self.outputs.retain(|output| !unclaimed::is_orphaned_invite(ctx, output));
     }
 
     fn emit(&mut self, output: Output) {

@@ -16,6 +16,7 @@ use crate::call;
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
+use crate::failover::authority::request_origin;
 use crate::features::linked_calls::is_loopback_flow;
 use crate::routing;
 
@@ -48,6 +49,14 @@ pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, flow: &Flow, message: &Message
             is_gone && !ctx.local.has_dialog(dialog) && ctx.view.calls.call_of(dialog.into()).is_none();
         is_orphaned && (is_loopback_flow(flow) || could_have_invited(ctx, flow.remote.ip(), message))
     })
+}
+
+/// Whether the output retransmits an INVITE whose leg has ended, as one that was abandoned with its flow. The phone would
+/// ring when that flow is back, and no call would cancel it.
+pub(super) fn is_orphaned_invite(ctx: &NodeContext<'_>, output: &Output) -> bool {
+    let Output::Send { bytes, .. } = output else { return false };
+    bytes.starts_with(b"INVITE ")
+        && request_origin(bytes).is_some_and(|origin| !ctx.local.has_dialog(origin.leg.into()))
 }
 
 impl Endpoint {

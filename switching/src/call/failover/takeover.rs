@@ -137,7 +137,7 @@ impl Legs {
             self.discarded_legs.push(record.id);
             let Some(mut leg) = previous_leg(record) else { continue };
             let flow = path.flow;
-            if (leg.is_link() || (is_carrier && !is_up)) && !self.info.is_emergency {
+            if (leg.is_link() || is_carrier) && !self.info.is_emergency {
                 self.held_invites.pause_links(now);
             }
             if is_up {
