@@ -162,7 +162,7 @@ lines! {
 lines! {
     /// A node's fault, some milliseconds after a step's action has begun.
     Fault {
-        /// `kill -9` of the worker, which its watchdog starts again.
+        /// `kill -9` of the worker. The node starts again a second later.
         "kill" Kill { node: u16, after_ms: u16 },
         /// The node stays drained until the next fault.
         "drain" Drain { node: u16, after_ms: u16 },

@@ -20,6 +20,8 @@ use crate::support::{SOON, eventually, timing, tone};
 const LATE_MAX: Duration = Duration::from_secs(5);
 /// Long enough for every transaction to time out.
 const LINGER: Duration = Duration::from_secs(45);
+/// A killed node is down this long, as in the simulation.
+const RESTART_MS: u64 = 1_000;
 /// A recording needs a whole second to be kept, and a killed node loses the second in progress.
 const RECORDING_PIECE_MS: u64 = 1_000;
 /// The most time from an observation until the nodes have the next action.
@@ -156,9 +158,11 @@ impl Cluster {
         }
     }
 
-    fn await_restart(&mut self) {
+    fn restart_killed(&mut self) {
         let Some((node, pid)) = self.killed.take() else { return };
         self.api.demo.await_exit(pid);
+        sleep_ms(RESTART_MS);
+        self.api.demo.restart(node);
         let is_ready = || matches!(self.api.demo.get(node, "/readyz"), Ok((200, _)));
         eventually(SOON * 6, "the killed node is ready again", || is_ready().then_some(()));
         if node == 1 {
@@ -222,7 +226,7 @@ impl System for Cluster {
             return self.began_ms;
         }
         let probe_ms = self.phones.now_ms() + ms.saturating_sub(PROBE_MS);
-        self.await_restart();
+        self.restart_killed();
         sleep_ms(probe_ms.saturating_sub(self.phones.now_ms()));
         let (calls, _) = last_value(LINGER, || self.probe(), |(_, is_at_rest)| *is_at_rest);
         self.is_recording = calls.iter().any(|call| call["recording"] == true);
