@@ -24,6 +24,14 @@ pub trait Suppliers: Send + Sync {
         supplier: &'a NumberSupplier,
         number: &'a str,
     ) -> SupplierFuture<'a, Vec<Requirement>>;
+
+    /// Stores a file for an order at a supplier, and returns its ID there.
+    fn upload<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        name: &'a str,
+        bytes: &'a [u8],
+    ) -> SupplierFuture<'a, String>;
 }
 
 /// The [`Suppliers`] of a node that reaches none.
@@ -40,6 +48,10 @@ impl Suppliers for NoSuppliers {
     }
 
     fn requirements<'a>(&'a self, _: &'a NumberSupplier, _: &'a str) -> SupplierFuture<'a, Vec<Requirement>> {
+        Box::pin(async { Err("this node does not reach suppliers".to_owned()) })
+    }
+
+    fn upload<'a>(&'a self, _: &'a NumberSupplier, _: &'a str, _: &'a [u8]) -> SupplierFuture<'a, String> {
         Box::pin(async { Err("this node does not reach suppliers".to_owned()) })
     }
 }

@@ -302,7 +302,9 @@ async fn a_tenant_token_cannot_perform_operator_actions() {
 /// The required parameters, so that a request gets as far as the check of its rights.
 fn query_for(path: &str) -> &str {
     match path {
-        "/v1/tenants/{tenant}/number-requirements" => "?number=%2B441",
+        "/v1/tenants/{tenant}/number-requirements" | "/v1/tenants/{tenant}/number-documents" => {
+            "?number=%2B441"
+        }
         "/v1/tenants/{tenant}/personal-data" | "/v1/tenants/{tenant}/personal-data/export" => "?number=999",
         "/v1/tenants/{tenant}/port-orders/{id}/documents" => "?kind=loa",
         _ => "",

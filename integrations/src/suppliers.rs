@@ -56,6 +56,23 @@ pub async fn requirements(
     }
 }
 
+/// Stores a file that an order needs at a supplier, and returns its ID there.
+pub async fn upload(
+    http: &HttpClient,
+    supplier: &NumberSupplier,
+    name: &str,
+    bytes: &[u8],
+) -> Result<String, String> {
+    match supplier.kind {
+        SupplierKind::Telnyx => {
+            interactive(Telnyx(supplier.clone(), http.clone()).upload("tandem", name, bytes)).await
+        }
+        SupplierKind::Twilio | SupplierKind::Email => {
+            Err("the supplier takes no files with an order".to_owned())
+        }
+    }
+}
+
 async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
     let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
     result.map_err(|_| "the server did not respond in time")?.map_err(String::from)

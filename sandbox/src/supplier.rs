@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 pub use self::port::{Port, PortComment, PortOut, PortStatus};
 pub(crate) use self::port::{is_portable, losing_carrier};
-pub(crate) use self::stock::{Block, REGULATED_COUNTRY, country_of};
+pub(crate) use self::stock::{Block, REGULATED_COUNTRY, STRICT_COUNTRY, country_of};
 use crate::sms::SentSms;
 use crate::wire::uuid;
 
@@ -19,6 +19,8 @@ use crate::wire::uuid;
 /// |---|---|---|---|
 /// | Telnyx | +44 20 7946 02xx | +1 202 555 01xx | +49 30 23125 0xx |
 /// | Twilio | +44 161 496 02xx | +1 312 555 01xx | +49 30 23125 1xx |
+///
+/// Telnyx also sells +46 8 465 004 xx, whose order must come with a complete requirement group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Supplier {
@@ -86,6 +88,8 @@ pub struct HeldNumber {
     pub reference: String,
     /// The ID of the connection that gets the number's calls.
     pub connection: String,
+    /// The ID of the messaging profile at Telnyx, or the SMS URL at Twilio.
+    pub messaging: String,
     /// The ID of the emergency address.
     pub emergency_address: String,
     pub emergency_status: AddressStatus,

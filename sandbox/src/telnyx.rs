@@ -2,6 +2,7 @@
 
 mod numbers;
 mod orders;
+mod port_rules;
 mod porting;
 mod requirements;
 
@@ -16,10 +17,11 @@ use crate::wire::{Call, Outcome, Reply, first_missing, random_id, text, uuid};
 
 pub const API_KEY: &str = "KEY-sandbox";
 
-const STOCK: [Block; 3] = [
+const STOCK: [Block; 4] = [
     Block { prefix: "+4420794602", locality: "London", area: "20", monthly: "0.80" },
     Block { prefix: "+120255501", locality: "Washington", area: "202", monthly: "1.00" },
     Block { prefix: "+4930231250", locality: "Berlin", area: "30", monthly: "1.20" },
+    Block { prefix: "+468465004", locality: "Stockholm", area: "8", monthly: "2.50" },
 ];
 
 #[derive(Default)]
@@ -75,6 +77,14 @@ impl Telnyx {
                 "40300",
                 "Blocked due to STOP message",
                 "The recipient has unsubscribed.",
+            ));
+        }
+        if self.account.number(&from).is_some_and(|held| held.messaging.is_empty()) {
+            return Err(error(
+                400,
+                "40305",
+                "Invalid 'from' address",
+                "The number has no messaging profile.",
             ));
         }
         let sms = SentSms { id: uuid(), from, to, text, webhook_url };

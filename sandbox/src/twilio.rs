@@ -8,13 +8,16 @@ use std::collections::BTreeSet;
 use serde_json::json;
 
 use crate::sms::{SentSms, UNSUBSCRIBED};
-use crate::supplier::{Block, SipConnection, SupplierAccount};
+use crate::supplier::{Block, REGULATED_COUNTRY, SipConnection, SupplierAccount};
 use crate::wire::{Call, Outcome, Pairs, Reply, random_id};
 
 pub const ACCOUNT_SID: &str = "AC00000000000000000000000000000000";
 pub const AUTH_TOKEN: &str = "sandbox-auth-token";
 /// The account's approved regulatory bundle.
 pub const BUNDLE_SID: &str = "BU00000000000000000000000000000000";
+/// The bundle's document, and the address in it.
+const DOCUMENT_SID: &str = "RD00000000000000000000000000000000";
+const BUNDLE_ADDRESS_SID: &str = "AD00000000000000000000000000000000";
 
 const STOCK: [Block; 3] = [
     Block { prefix: "+4416149602", locality: "Manchester", area: "161", monthly: "1.15" },
@@ -38,6 +41,7 @@ impl Twilio {
             ("POST", ["2010-04-01", "Accounts", ACCOUNT_SID, "Messages.json"]) => self.send_sms(&call.form()),
             (_, ["2010-04-01", "Accounts", ACCOUNT_SID, rest @ ..]) => self.answer_numbers(call, rest),
             (_, ["v1", "Porting", rest @ ..]) => self.answer_porting(call, rest),
+            ("GET", ["v2", "RegulatoryCompliance", rest @ ..]) => compliance(&call.query, rest),
             ("GET", ["v1", "PhoneNumbers", "Countries", country]) => prices(country),
             ("POST", ["v1", "Documents"]) => {
                 require(&call.multipart(), &["document_type", "File"])?;
@@ -93,6 +97,24 @@ impl Twilio {
         trunk.targets.push(form.get("SipUrl").into());
         Ok((201, json!({"sid": sid("OU"), "trunk_sid": id, "sip_url": form.get("SipUrl")})))
     }
+}
+
+fn compliance(query: &Pairs, path: &[&str]) -> Outcome {
+    let body = match path {
+        ["Regulations"] => {
+            let regulation = json!({"iso_country": REGULATED_COUNTRY, "number_type": "local",
+                "requirements": {"end_user": [{"type": "business"}], "supporting_document": [[{"type": "document"}]]}});
+            json!({"results": query.allows("IsoCountry", REGULATED_COUNTRY).then_some(regulation).as_slice()})
+        }
+        ["Bundles", BUNDLE_SID, "ItemAssignments"] => {
+            json!({"results": [{"object_sid": sid("IT")}, {"object_sid": DOCUMENT_SID}]})
+        }
+        ["SupportingDocuments", DOCUMENT_SID] => {
+            json!({"sid": DOCUMENT_SID, "attributes": {"address_sids": [BUNDLE_ADDRESS_SID]}})
+        }
+        _ => return Err(not_found()),
+    };
+    Ok((200, body))
 }
 
 fn prices(country: &str) -> Outcome {

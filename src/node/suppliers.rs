@@ -24,4 +24,13 @@ impl Suppliers for SupplierApis {
     ) -> SupplierFuture<'a, Vec<Requirement>> {
         Box::pin(suppliers::requirements(&self.0, supplier, number))
     }
+
+    fn upload<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        name: &'a str,
+        bytes: &'a [u8],
+    ) -> SupplierFuture<'a, String> {
+        Box::pin(suppliers::upload(&self.0, supplier, name, bytes))
+    }
 }

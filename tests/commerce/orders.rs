@@ -12,7 +12,8 @@ use crate::support::demo::Account;
 use crate::support::eventually;
 use crate::support::phone::Phone;
 use crate::support::shop::{
-    Customer, HANDSET_PRICE, PATIENCE, SETUP_FEE, Shop, TELNYX_UK, TWILIO_UK, number_item, text,
+    Customer, HANDSET_PRICE, MESSAGING_PROFILE, PATIENCE, SETUP_FEE, SMS_URL, Shop, TELNYX_UK, TWILIO_UK,
+    number_item, text,
 };
 
 static SHOP: LazyLock<Shop> = LazyLock::new(Shop::open);
@@ -282,4 +283,34 @@ fn provisioned_phone(customer: &Customer<'_>, url: &str, mac: &str) -> Phone {
         Phone::new(&SHOP.demo, &Account { password: password.into(), ..customer.account.clone() }, 2);
     phone.login = mac.to_owned();
     phone
+}
+
+#[test]
+fn regulated_numbers_are_bought_with_a_document_or_a_bundle_and_new_numbers_are_set_up_for_sms() {
+    let (customer, swedish, german, american) =
+        (SHOP.customer(1), "+46846500410", "+493023125110", "+12025550110");
+    let item = |number: &str, requirements: Value| {
+        let mut item = number_item(number);
+        item["emergency_address"] = json!({"name": "Acme Ltd", "street": "2 Main Street", "postcode": "10115", "city": "Berlin", "country": "DE"});
+        item["requirements"] = requirements;
+        item
+    };
+    let incomplete = customer.await_order(&customer.order(&[item("+46846500411", json!({}))]), "failed");
+    assert!(incomplete.to_string().contains("all regulatory information"), "{incomplete}");
+
+    let asked = customer.get(&format!("number-requirements?number={swedish}"))["items"].take();
+    assert_eq!(asked[2]["takes_file"], true, "{asked}");
+    let path = format!("number-documents?number={swedish}");
+    let (_, file) = customer.exchange("POST", &path, "Content-Type: application/pdf\r\n", b"%PDF-1.4 a bill");
+    let answers = json!({(text(&asked[1], "id")): "556000-0000", (text(&asked[2], "id")): text(&file, "id")});
+    assert_eq!(customer.get(&format!("number-requirements?number={german}"))["items"][0]["id"], "bundle");
+    let bundle = json!({"bundle": tandem_sandbox::twilio::BUNDLE_SID});
+    let items = [item(swedish, answers), item(german, bundle), number_item(american)];
+    customer.await_order(&customer.order(&items), "completed");
+
+    let messaging =
+        |supplier, number| SHOP.sandbox.account(supplier).number(number).expect("held").messaging.clone();
+    assert_eq!(messaging(Supplier::Twilio, german), SMS_URL);
+    assert_eq!(messaging(Supplier::Telnyx, american), MESSAGING_PROFILE);
+    assert_eq!(messaging(Supplier::Telnyx, swedish), "", "it has no SMS");
 }

@@ -209,3 +209,15 @@ fn a_dispute_is_booked_even_if_its_events_come_before_the_payments_and_winning_i
     gateway.repeat_and_reorder_events();
     payer.assert_books("20.00", &["20.00", "-20.00", "20.00"]);
 }
+
+#[test]
+fn a_lost_dispute_of_a_partly_refunded_payment_leaves_no_credit() {
+    let (gateway, payer) = start("lost", "SGD");
+    let payment = payer.pay(&json!({"amount": "100.00"}));
+    payer.refund(&payment, "30.00");
+    payer.await_field(&payment, "refunded", "30.00");
+    let dispute = gateway.control("dispute", &json!({"payment_intent": text(&payment, "gateway_reference")}));
+    gateway.control("lose-dispute", &json!({"dispute": dispute["id"]}));
+    payer.await_field(&payment, "disputed", "70.00");
+    payer.assert_books("0.00", &["100.00", "-30.00", "-70.00"]);
+}

@@ -225,3 +225,29 @@ fn a_number_that_is_ported_out_rings_until_the_cut_over_and_is_not_sold_again() 
     assert_eq!(customer.try_send("POST", "orders", &json!({"items": [number_item(number)]})).0, 409);
     customer.assert_paid(&[SETUP_FEE]);
 }
+
+#[test]
+fn a_countrys_requirements_are_asked_for_and_the_port_is_requested_within_an_foc_window() {
+    let number = "+493023125900";
+    let port = PortIn::submit("telnyx", &[number]);
+    port.await_states(&["action_required"]);
+    let mut stored = port.customer.get(&port.path(""));
+    let (asked, mut holder) = (stored["requirements"].take(), stored["holder"].take());
+    assert_eq!([&asked[0]["document"], &asked[1]["document"]], [false, true], "{asked}");
+
+    let path = port.path("/documents?kind=other&name=register.pdf");
+    let (status, _) =
+        port.customer.exchange("POST", &path, "Content-Type: application/pdf\r\n", b"%PDF-1.4 HRB");
+    assert_eq!(status, 201);
+    holder["answers"] =
+        json!({(text(&asked[0], "id")): "DE123456789", (text(&asked[1], "id")): "register.pdf"});
+    holder["remaining_numbers"] = json!("disconnect");
+    let form =
+        json!({"numbers": [number], "to": {"extension": "101"}, "holder": holder, "requested": in_days(1)});
+    port.customer.send("PUT", &port.path(""), &form);
+    port.post("/submit", &Value::Null);
+
+    let details = await_remote(Supplier::Telnyx, number, PortStatus::Submitted).details;
+    assert_eq!(details["misc"]["type"], "partial");
+    assert!(instant(text(&details["activation_settings"], "foc_datetime_requested")) > instant(&in_days(2)));
+}

@@ -17,6 +17,7 @@ PDF = b"%PDF-1.4\n"
 def orders(api: Api) -> None:
     number = api.items("get_tenants_tenant_available_numbers", TENANT, prefix="+4420")[0]["number"]
     assert api.items("get_tenants_tenant_number_requirements", TENANT, number="+493023125001")
+    assert api.call("post_tenants_tenant_number_documents", TENANT, body=PDF, number="+493023125001")["id"]
     order = api.call("post_tenants_tenant_orders", TENANT, body={"items": [{"number": number, "to": TO}]})["id"]
     assert api.call("get_tenants_tenant_orders_id", TENANT, order)["state"] == "completed"
     assert number in [item["number"] for item in api.items("get_tenants_tenant_subscriptions", TENANT)]

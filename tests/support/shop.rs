@@ -19,6 +19,8 @@ pub const PATIENCE: Duration = Duration::from_secs(90);
 /// The prefixes of the numbers that the fakes sell in the UK.
 pub const TELNYX_UK: &str = "+4420794602";
 pub const TWILIO_UK: &str = "+4416149602";
+pub const MESSAGING_PROFILE: &str = "40017a7b-0000-4000-8000-000000000001";
+pub const SMS_URL: &str = "https://pbx.example/v1/sms-gateways/twilio/webhook";
 pub const SETUP_FEE: &str = "2.00";
 pub const PORTING_FEE: &str = "7.00";
 pub const HANDSET_PRICE: &str = "15.00";
@@ -37,9 +39,10 @@ fn partners(sandbox: &Sandbox) -> Value {
     let (client_id, secret) = (redirect::CLIENT_ID, redirect::CLIENT_SECRET);
     json!({
         "number_suppliers": [
-            {"name": "telnyx", "kind": "telnyx", "url": sandbox.url("/telnyx/v2"), "api_key": telnyx::API_KEY},
+            {"name": "telnyx", "kind": "telnyx", "url": sandbox.url("/telnyx/v2"), "api_key": telnyx::API_KEY,
+                "messaging_profile": MESSAGING_PROFILE},
             {"name": "twilio", "kind": "twilio", "url": sandbox.url("/twilio"), "account": twilio::ACCOUNT_SID,
-                "api_key": twilio::AUTH_TOKEN},
+                "api_key": twilio::AUTH_TOKEN, "sms_url": SMS_URL},
             {"name": "wholesale", "kind": "email", "email": "porting@wholesale.example"},
         ],
         "redirect_services": [

@@ -109,3 +109,21 @@ async fn an_operator_is_warned_of_assigning_an_ageing_number_to_another_tenant()
     assert!(assigned.header("x-tandem-warning").unwrap().contains("is ageing until"), "{}", assigned.text);
     shop.node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_number_above_a_suppliers_ceiling_is_neither_offered_nor_ordered() {
+    let (shop, number) = (Shop::open().await, "+441134960001");
+    shop.add_supplier("north", &[number]).await;
+    for (monthly, setup, is_sold) in
+        [("0.36", "1.00", false), ("0.37", "0.99", false), ("0.37", "1.00", true)]
+    {
+        let supplier = json!({"name": "north", "kind": "telnyx", "url": "http://127.0.0.1:9",
+            "max_monthly_cost": monthly, "max_setup_cost": setup});
+        shop.node.apply(json!({"number_suppliers": [supplier]})).await;
+        let found = shop.get(&shop.acme, "acme/available-numbers?prefix=0113").await;
+        assert_eq!(found.column("number").len(), usize::from(is_sold));
+        let ordered = shop.order(&shop.acme, "acme", json!([did(number)])).await;
+        assert_eq!(ordered.status, if is_sold { 201 } else { 409 }, "{}", ordered.text);
+    }
+    shop.node.stop().await;
+}

@@ -163,3 +163,35 @@ async fn only_an_operator_ports_a_number_out() {
     assert!(shop.get(&shop.acme, "acme/subscriptions").await.column("name").is_empty());
     shop.node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_list_of_numbers_is_refused_with_all_of_its_bad_entries() {
+    let shop = Shop::open().await;
+    let mut bad = form();
+    bad["numbers"] = json!(["fax", ONE, "0113 496 0001", "+442079460100", TWO, "4960001", "+442079460101"]);
+    let reply = shop.send("POST", &shop.acme, "acme/port-orders", bad).await;
+    for entry in ["fax", "4960001", "twice: +441134960001", "+442079460100, +442079460101"] {
+        assert!(reply.text.contains(entry), "{entry} in {}", reply.text);
+    }
+    assert!(reply.status == 422 && !reply.text.contains(TWO), "{}", reply.text);
+    shop.node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_document_for_an_order_goes_to_the_numbers_supplier() {
+    let shop = Shop::open().await;
+    shop.add_supplier("north", &[ONE]).await;
+    let send = async |number: &str, bytes: &[u8]| {
+        let head = format!(
+            "POST /v1/tenants/acme/number-documents?number={number} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\
+             authorization: Bearer {}\r\ncontent-length: {}\r\n\r\n",
+            shop.acme,
+            bytes.len()
+        );
+        shop.node.raw(&[head.as_bytes(), bytes].concat()).await
+    };
+    assert_eq!(send(ONE, PDF).await.field("id"), "id-of-document.pdf");
+    send(ONE, b"Dear Sirs").await.assert_problem(422, "PNG");
+    send(TWO, PDF).await.assert_problem(409, "not available");
+    shop.node.stop().await;
+}

@@ -41,7 +41,8 @@ impl Suppliers for FakeSuppliers {
         search: &'a NumberSearch,
     ) -> SupplierFuture<'a, Vec<NumberOffer>> {
         let (locality, currency) = (String::from("Leeds"), String::from("USD"));
-        let offer = NumberOffer { number: String::new(), locality, monthly_cost: Money(370_000), currency };
+        let (monthly_cost, setup_cost) = (Money(370_000), Money(1_000_000));
+        let offer = NumberOffer { number: String::new(), locality, monthly_cost, setup_cost, currency };
         let offers = self.numbers_of(supplier).map(|numbers| {
             let matching = numbers.into_iter().filter(|number| number.starts_with(&search.prefix));
             matching.map(|number| NumberOffer { number, ..offer.clone() }).collect()
@@ -56,5 +57,14 @@ impl Suppliers for FakeSuppliers {
     ) -> SupplierFuture<'a, Vec<Requirement>> {
         let contact = Requirement { id: "contact".into(), kind: "text".into(), ..Requirement::default() };
         Box::pin(std::future::ready(self.numbers_of(supplier).map(|_| vec![contact])))
+    }
+
+    fn upload<'a>(
+        &'a self,
+        supplier: &'a NumberSupplier,
+        name: &'a str,
+        _: &'a [u8],
+    ) -> SupplierFuture<'a, String> {
+        Box::pin(std::future::ready(self.numbers_of(supplier).map(|_| format!("id-of-{name}"))))
     }
 }

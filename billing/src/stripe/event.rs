@@ -74,8 +74,10 @@ fn read_reversal(payment: &Payment, kind: &str, object: &Value) -> Option<Gatewa
             report.refunds.push(read_refund(payment, object)?);
         }
         "charge.dispute.funds_withdrawn" => report.disputes.push(withdrawal(payment, object, false)?),
-        "charge.dispute.funds_reinstated" => report.disputes.push(withdrawal(payment, object, true)?),
-        "charge.dispute.created" | "charge.dispute.closed" => {
+        "charge.dispute.funds_reinstated" if text(object, "/status") == "won" => {
+            report.disputes.push(withdrawal(payment, object, true)?)
+        }
+        "charge.dispute.created" | "charge.dispute.closed" | "charge.dispute.funds_reinstated" => {
             report.disputes.push(read_dispute(payment, object)?)
         }
         _ => return None,

@@ -10,6 +10,23 @@ use super::{REFUND_KEY, text};
 const NEEDS_AUTHENTICATION: &str =
     "The bank requires you to confirm this payment. Pay on the payment page, and save the card again.";
 const DECLINED: &str = "The card was declined.";
+/// The error, decline and advice codes after which the same card data cannot succeed.
+const FINAL_CODES: [&str; 14] = [
+    "card_not_supported",
+    "confirm_card_data",
+    "do_not_try_again",
+    "expired_card",
+    "fraudulent",
+    "incorrect_number",
+    "invalid_account",
+    "lost_card",
+    "pickup_card",
+    "revocation_of_all_authorizations",
+    "revocation_of_authorization",
+    "stolen_card",
+    "stop_payment_order",
+    "transaction_not_allowed",
+];
 
 /// An object is paid, but not with the payment's amount and currency.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -72,11 +89,12 @@ fn needs_customer() -> GatewayReport {
 /// The failure of a PaymentIntent's last attempt.
 pub fn decline(intent: &Value) -> GatewayReport {
     let field = |name: &str| text(intent, &format!("/last_payment_error/{name}"));
-    match field("message") {
-        _ if [field("code"), field("decline_code")].contains(&"authentication_required") => needs_customer(),
-        "" => failure(DECLINED),
-        message => failure(message),
+    let codes = [field("code"), field("decline_code"), field("advice_code")];
+    if codes.contains(&"authentication_required") {
+        return needs_customer();
     }
+    let message = Some(field("message")).filter(|message| !message.is_empty()).unwrap_or(DECLINED);
+    GatewayReport { needs_customer: codes.iter().any(|code| FINAL_CODES.contains(code)), ..failure(message) }
 }
 
 /// Reads a PaymentMethod. `None` unless it is a card that is attached to a customer.
@@ -109,10 +127,21 @@ pub fn read_refund(payment: &Payment, refund: &Value) -> Option<Refund> {
 }
 
 /// Reads a Dispute. `None` for an inquiry, which has withdrawn no money.
+///
+/// A lost dispute of a partly refunded payment returns the refunded part. The transactions are in the account's own
+/// currency, so only their ratio counts.
 pub fn read_dispute(payment: &Payment, dispute: &Value) -> Option<Dispute> {
     let transactions = dispute.get("balance_transactions")?.as_array().filter(|all| !all.is_empty())?;
-    let is_credit = |one: &Value| one.get("amount").and_then(Value::as_i64).is_some_and(|amount| amount > 0);
-    withdrawal(payment, dispute, transactions.iter().any(is_credit))
+    let amounts = || transactions.iter().filter_map(|one| one.get("amount")?.as_i64()).map(Money);
+    let withdrawn = amounts().filter(|one| *one < Money(0)).sum::<Money>().negated();
+    let returned: Money = amounts().filter(|one| *one > Money(0)).sum();
+    let is_reinstated = returned > Money(0) && (text(dispute, "/status") == "won" || returned >= withdrawn);
+    let whole = withdrawal(payment, dispute, is_reinstated)?;
+    if is_reinstated || returned.is_zero() {
+        return Some(whole);
+    }
+    let amount = whole.amount.share(withdrawn.minus(returned), withdrawn).rounded(&payment.currency);
+    Some(Dispute { amount, ..whole })
 }
 
 pub(super) fn withdrawal(payment: &Payment, dispute: &Value, is_reinstated: bool) -> Option<Dispute> {

@@ -89,3 +89,22 @@ fn a_failed_refund_has_our_id_and_a_readable_reason() {
     assert_eq!((read.id, read.amount, read.state), (9, Money(5_000_000), PaymentState::Failed));
     assert_eq!(read.reason, "lost or stolen card");
 }
+
+#[test]
+fn a_lost_dispute_returns_only_its_share_of_the_withdrawal() {
+    let read = |status: &str| {
+        let dispute = json!({"id": "dp_1", "amount": 2000, "currency": "gbp", "status": status,
+            "balance_transactions": [{"amount": -2500}, {"amount": 750}]});
+        let read = at_checkout("charge.dispute.funds_reinstated", &dispute).unwrap().disputes.remove(0);
+        (read.amount, read.is_reinstated)
+    };
+    assert_eq!([read("lost"), read("won")], [(Money(14_000_000), false), (Money(20_000_000), true)]);
+}
+
+#[test]
+fn a_final_decline_needs_the_customer() {
+    let is_final = |error: Value| decline(&json!({"last_payment_error": error})).needs_customer;
+    assert!(is_final(json!({"code": "card_declined", "decline_code": "stolen_card"})));
+    assert!(is_final(json!({"decline_code": "do_not_honor", "advice_code": "do_not_try_again"})));
+    assert!(!is_final(json!({"decline_code": "insufficient_funds", "advice_code": "try_again_later"})));
+}

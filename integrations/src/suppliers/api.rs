@@ -1,9 +1,11 @@
 //! The interface that every supplier with an API implements.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::ClusterTime;
-use tandem_state::commerce::{OrderLine, PortDocument, PortNumber, PortOrder, PortState};
+use tandem_state::commerce::{OrderLine, PortDocument, PortNumber, PortOrder, PortRequirement, PortState};
 use tandem_state::config::PostalAddress;
 
 use super::error::Result;
@@ -57,8 +59,13 @@ pub trait Porting: Supplier {
     /// The supplier's orders for a port-in.
     async fn find_ports(&self, port: &PortOrder) -> Result<Vec<RemotePort>>;
 
-    /// Submits the numbers that the supplier lacks or has objected to, and records the result in `found`.
-    async fn submit_port(&self, submission: &Submission, found: &mut Vec<RemotePort>) -> Result<()>;
+    /// Submits the numbers that the supplier lacks or has objected to, and records the result in `found`. Returns the
+    /// supplier's new questions.
+    async fn submit_port(
+        &self,
+        submission: &Submission,
+        found: &mut Vec<RemotePort>,
+    ) -> Result<Vec<PortRequirement>>;
 
     async fn cancel_port(&self, remote: &RemotePort) -> Result<()>;
 
@@ -133,6 +140,21 @@ pub struct Submission {
     pub email: String,
     pub loa: (PortDocument, Vec<u8>),
     pub bill: (PortDocument, Vec<u8>),
+    /// The files that answer requirements, by the requirement's ID.
+    pub files: BTreeMap<String, (PortDocument, Vec<u8>)>,
+    /// Whether the state machine version can store the supplier's questions.
+    pub can_ask: bool,
+    pub now: ClusterTime,
+}
+
+impl Submission {
+    /// The holder's billing number for an order with these numbers. One that another order ports is of another account.
+    pub(super) fn billing_number(&self, numbers: &[String]) -> Option<&str> {
+        let given = &self.port.holder.billing_number;
+        let is_elsewhere =
+            !numbers.contains(given) && self.port.numbers.iter().any(|one| one.number == *given);
+        (!given.is_empty() && !is_elsewhere).then_some(given.as_str())
+    }
 }
 
 /// The stage of a supplier's port order, from the least to the most relevant for a number that is in several.

@@ -10,6 +10,8 @@ use crate::{ErrorKind, RemoteError};
 pub const UNAVAILABLE: &str = "the carrier could not deliver the number; choose another one";
 pub(super) const BAD_ADDRESS: &str = "the carrier does not accept the address; correct it and order again";
 pub(super) const BAD_ANSWERS: &str = "the carrier does not accept the regulatory information";
+pub(super) const NO_ANSWERS: &str =
+    "the carrier needs all regulatory information with the order; order again with it";
 pub const UNREACHABLE: &str = "the carrier could not be reached; try again later";
 
 pub type Result<T> = std::result::Result<T, RemoteError>;
@@ -21,7 +23,12 @@ pub(super) fn refusal(error: &RemoteError) -> Option<&str> {
 
 /// The reason for the customer, if [`Refusals::or_decline`] has failed the order.
 pub fn decline_reason(error: &RemoteError) -> Option<&'static str> {
-    [UNAVAILABLE, BAD_ADDRESS, BAD_ANSWERS].into_iter().find(|reason| error.text == *reason)
+    [UNAVAILABLE, BAD_ADDRESS, BAD_ANSWERS, NO_ANSWERS].into_iter().find(|reason| error.text == *reason)
+}
+
+/// Fails an order for one of the reasons that [`decline_reason`] knows.
+pub(super) fn declined(reason: &'static str) -> RemoteError {
+    RemoteError::new(ErrorKind::Rejected, reason)
 }
 
 /// Ways to handle a supplier's refusal.
@@ -56,7 +63,7 @@ impl<T> Refusals<T> for Result<T> {
     }
 
     fn or_decline(self, reason: &'static str) -> Result<T> {
-        self.unless_refused("order")?.ok_or_else(|| RemoteError::new(ErrorKind::Rejected, reason))
+        self.unless_refused("order")?.ok_or_else(|| declined(reason))
     }
 }
 
@@ -142,8 +149,8 @@ mod tests {
         let body =
             json!({"errors": [{"title": "Invalid", "detail": "Not available"}, {"title": "Too late"}]});
         assert_eq!(refusal(&classified(422, body).unwrap_err()), Some("Not available; Too late"));
-        let declined = classified(422, Value::Null).or_decline(BAD_ADDRESS).unwrap_err();
-        assert_eq!((decline_reason(&declined), refusal(&declined)), (Some(BAD_ADDRESS), None));
+        let error = classified(422, Value::Null).or_decline(BAD_ADDRESS).unwrap_err();
+        assert_eq!((decline_reason(&error), refusal(&error)), (Some(BAD_ADDRESS), None));
         assert!(matches!(classified(404, Value::Null).unless_missing(), Ok(None)));
         assert!(classified(422, Value::Null).unless_missing().is_err());
     }

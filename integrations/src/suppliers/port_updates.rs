@@ -25,7 +25,7 @@ pub fn updates(port: &PortOrder, found: &[RemotePort]) -> Vec<PortUpdate> {
         };
         Some(PortUpdate { number, state, foc: entry.foc, supplier_ref: remote.id.clone(), reason })
     };
-    open_numbers(port).filter_map(update).collect()
+    open_numbers(port).map(|one| port.as_reported(one)).filter_map(update).collect()
 }
 
 /// Whether an update differs from what the port order has.

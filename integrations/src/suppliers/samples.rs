@@ -51,5 +51,6 @@ pub(super) fn submission() -> Submission {
         (PortDocument { kind, name, media_type, bytes: 4, file: FileHash([0; 32]) }, b"%PDF".to_vec())
     };
     let (loa, bill) = (document(PortDocumentKind::Loa), document(PortDocumentKind::Bill));
-    Submission { port: port(), connection: "12".into(), email: "ann@acme.example".into(), loa, bill }
+    let (connection, email, files) = ("12".into(), "ann@acme.example".into(), Default::default());
+    Submission { port: port(), connection, email, loa, bill, files, can_ask: true, now: ClusterTime(0) }
 }

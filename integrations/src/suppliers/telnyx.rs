@@ -2,9 +2,12 @@
 
 mod numbers;
 mod porting;
+mod submission;
 #[cfg(test)]
 mod tests;
 
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use reqwest::{Method, RequestBuilder};
 use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
@@ -14,7 +17,10 @@ use tandem_transport::http::{HttpClient, Policy};
 pub use self::porting::PortOut;
 use super::api::{Destination, NumberRequest, OwnedNumber, Purchase, Supplier};
 use super::country::country_of;
-use super::error::{BAD_ADDRESS, BAD_ANSWERS, Refusals, Result, exchange, required, required_list};
+use super::error::{
+    BAD_ADDRESS, BAD_ANSWERS, NO_ANSWERS, Refusals, Result, UNAVAILABLE, declined, exchange, required,
+    required_list,
+};
 use crate::wire::{flag, items, scalar, text, without_blanks};
 
 const PUBLIC_URL: &str = "https://api.telnyx.com/v2";
@@ -52,25 +58,53 @@ impl Telnyx {
         Ok(rows)
     }
 
-    async fn available(&self, search: &NumberSearch) -> Result<Vec<Value>> {
-        let Some(filter) = numbers::search_filter(search) else { return Ok(Vec::new()) };
+    /// The numbers that match a search, and that have this type if one is given.
+    async fn available(&self, search: &NumberSearch, kind: Option<&str>) -> Result<Vec<Value>> {
+        let Some(mut filter) = numbers::search_filter(search) else { return Ok(Vec::new()) };
+        filter.extend(kind.map(|kind| ("filter[phone_number_type]", kind.to_owned())));
         let request = self.request(Method::GET, "/available_phone_numbers")?.query(&filter);
-        required_list(&exchange(request).await?, "/data")
+        match exchange(request).await {
+            Err(error) if numbers::means_no_match(&error) => Ok(Vec::new()),
+            body => required_list(&body?, "/data"),
+        }
     }
 
     /// Telnyx sells only numbers that a search has returned. A number that the provider has reserved may be hidden.
-    async fn reserve(&self, NumberRequest { reference, line }: &NumberRequest) -> Result<()> {
-        let search = NumberSearch { prefix: line.number.clone(), contains: String::new(), limit: 1 };
-        let offers = self.available(&search).await?;
-        if offers
-            .iter()
-            .any(|one| text(one, "/phone_number") == line.number && flag(one, "/reservable") == Some(true))
-        {
-            let body =
-                json!({"customer_reference": reference, "phone_numbers": [{"phone_number": line.number}]});
-            self.write(Method::POST, "/number_reservations", &body).await?;
+    async fn find(&self, number: &str, kind: Option<&str>) -> Result<Option<Value>> {
+        let search = NumberSearch { prefix: number.to_owned(), contains: String::new(), limit: 1 };
+        Ok(self.available(&search, kind).await?.into_iter().find(|one| text(one, "/phone_number") == number))
+    }
+
+    async fn reserve(&self, NumberRequest { reference, line }: &NumberRequest) -> Result<Value> {
+        let body = json!({"customer_reference": reference, "phone_numbers": [{"phone_number": line.number}]});
+        self.write(Method::POST, "/number_reservations", &body).await
+    }
+
+    /// A search does not return a number's type, but can be limited to one.
+    async fn find_type(&self, number: &str) -> Result<&'static str> {
+        for kind in numbers::possible_types(number) {
+            if self.find(number, Some(kind)).await?.is_some() {
+                return Ok(kind);
+            }
         }
-        Ok(())
+        Ok(numbers::number_type(number))
+    }
+
+    /// A number's type, and the requirements for ordering it.
+    async fn regulation(&self, number: &str) -> Result<(&'static str, Vec<Requirement>)> {
+        let rows = match country_of(number) {
+            Some(country) => self.list("/requirements", &[("filter[country_code]", country)]).await?,
+            None => Vec::new(),
+        };
+        let kind =
+            if rows.is_empty() { numbers::number_type(number) } else { self.find_type(number).await? };
+        Ok((kind, numbers::requirements(&rows, kind)))
+    }
+
+    /// Stores a file and returns its ID. Telnyx deletes it unless something refers to it within 30 minutes.
+    pub(super) async fn upload(&self, reference: &str, name: &str, bytes: &[u8]) -> Result<String> {
+        let body = json!({"file": STANDARD.encode(bytes), "filename": name, "customer_reference": reference});
+        required(&self.write(Method::POST, "/documents", &body).await?, "/data/id")
     }
 
     async fn create_address(&self, address: &PostalAddress) -> Result<String> {
@@ -79,12 +113,15 @@ impl Telnyx {
 
     /// Files the address and the answers, and returns the ID of their requirement group if one is needed.
     async fn file_requirements(&self, request: &NumberRequest) -> Result<Option<String>> {
+        let (kind, requirements) = self.regulation(&request.line.number).await?;
+        if numbers::lacks_answers(&request.line, &requirements) {
+            return Err(declined(NO_ANSWERS));
+        }
         let address = match &request.line.emergency_address {
             Some(address) => Some(self.create_address(address).await.or_decline(BAD_ADDRESS)?),
             None => None,
         };
-        let requirements = self.requirements(&request.line.number).await?;
-        let Some(body) = numbers::group_body(request, &requirements, address.as_deref()) else {
+        let Some(body) = numbers::group_body(request, kind, &requirements, address.as_deref()) else {
             return Ok(None);
         };
         let group = self.write(Method::POST, "/requirement_groups", &body).await.or_decline(BAD_ANSWERS)?;
@@ -125,17 +162,11 @@ impl Telnyx {
 
 impl Supplier for Telnyx {
     async fn search(&self, search: &NumberSearch) -> Result<Vec<NumberOffer>> {
-        let found = match self.available(search).await {
-            Err(error) if numbers::means_no_match(&error) => Vec::new(),
-            other => other?,
-        };
-        Ok(found.iter().filter_map(numbers::offer).collect())
+        Ok(self.available(search, None).await?.iter().filter_map(numbers::offer).collect())
     }
 
     async fn requirements(&self, number: &str) -> Result<Vec<Requirement>> {
-        let Some(country) = country_of(number) else { return Ok(Vec::new()) };
-        let rows = self.list("/requirements", &[("filter[country_code]", country)]).await?;
-        Ok(numbers::requirements(&rows, numbers::number_type(number)))
+        Ok(self.regulation(number).await?.1)
     }
 
     async fn connect(&self, destination: &Destination) -> Result<String> {
@@ -153,12 +184,21 @@ impl Supplier for Telnyx {
     }
 
     async fn prepare(&self, request: &NumberRequest, connection: &str) -> Result<Value> {
-        self.reserve(request).await.unless_refused("reserve a number")?;
+        let row = self.find(&request.line.number, None).await.unless_refused("find a number")?.flatten();
+        if row.as_ref().and_then(numbers::offer).is_some_and(|offer| !offer.is_affordable(&self.0)) {
+            return Err(declined(UNAVAILABLE));
+        }
+        // The number's type comes from searches, which may not show it once it is reserved.
         let group = self.file_requirements(request).await?;
+        if row.as_ref().is_some_and(|row| flag(row, "/reservable") == Some(true)) {
+            self.reserve(request).await.unless_refused("reserve a number")?;
+        }
+        let has_sms = row.as_ref().is_none_or(|row| numbers::has_feature(row, "sms"));
         let number = json!({"phone_number": request.line.number, "requirement_group_id": group});
         let body = json!({
             "customer_reference": request.reference,
             "connection_id": connection,
+            "messaging_profile_id": has_sms.then_some(&self.0.messaging_profile),
             "phone_numbers": [number],
         });
         Ok(without_blanks(body))

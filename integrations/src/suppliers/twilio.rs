@@ -14,7 +14,7 @@ use tandem_transport::http::{HttpClient, Policy};
 use self::numbers::NumberType;
 use super::api::{Destination, NumberRequest, OwnedNumber, Purchase, Supplier};
 use super::country::country_of;
-use super::error::{BAD_ADDRESS, Refusals, Result, exchange, required, required_list};
+use super::error::{BAD_ADDRESS, BAD_ANSWERS, Refusals, Result, declined, exchange, required, required_list};
 use crate::wire::{items, text, without_blanks};
 
 /// The largest page of a list.
@@ -75,6 +75,38 @@ impl Twilio {
         required(&self.post("Addresses", &numbers::address_form(address, is_for_emergencies)).await?, "/sid")
     }
 
+    /// Reads a resource of the regulatory compliance API.
+    async fn compliance(&self, path: &str, query: &[(&str, &str)]) -> Result<Value> {
+        let request = self.request(Method::GET, "numbers", &format!("/v2/RegulatoryCompliance/{path}"))?;
+        exchange(request.query(query)).await
+    }
+
+    async fn needs_bundle(&self, number: &str, kind: NumberType) -> Result<bool> {
+        let Some(country) = country_of(number).filter(|one| !matches!(*one, "US" | "CA")) else {
+            return Ok(false);
+        };
+        let listed = self.compliance("Regulations", &[("IsoCountry", country)]).await?;
+        Ok(items(&listed, "/results").iter().any(|one| kind.is_regulated_by(one)))
+    }
+
+    /// The address of one of a bundle's documents. With a bundle, Twilio takes no other.
+    async fn address_in(&self, bundle: &str) -> Result<Option<String>> {
+        if !bundle.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
+            return Err(declined(BAD_ANSWERS));
+        }
+        let assigned = self.compliance(&format!("Bundles/{bundle}/ItemAssignments"), &[]).await;
+        for item in required_list(&assigned.or_decline(BAD_ANSWERS)?, "/results")? {
+            let sid = text(&item, "/object_sid");
+            if sid.starts_with("RD") {
+                let document = self.compliance(&format!("SupportingDocuments/{sid}"), &[]).await?;
+                if let Ok(address) = required(&document, "/attributes/address_sids/0") {
+                    return Ok(Some(address));
+                }
+            }
+        }
+        Ok(None)
+    }
+
     async fn incoming(&self, filter: (&str, &str)) -> Result<Vec<Value>> {
         let request = self.account(Method::GET, "IncomingPhoneNumbers")?.query(&[filter]);
         required_list(&exchange(request).await?, "/incoming_phone_numbers")
@@ -106,12 +138,13 @@ impl Supplier for Twilio {
 
     async fn requirements(&self, number: &str) -> Result<Vec<Requirement>> {
         let search = NumberSearch { prefix: number.to_owned(), contains: String::new(), limit: 1 };
-        let mut rows = self.available_by_type(&search).await?.into_iter().flat_map(|(_, rows)| rows);
-        Ok(rows
-            .find(|row| text(row, "/phone_number") == number)
-            .as_ref()
-            .map(numbers::requirements)
-            .unwrap_or_default())
+        for (kind, rows) in self.available_by_type(&search).await? {
+            let found = rows.into_iter().find(|row| text(row, "/phone_number") == number);
+            if let Some(row) = found {
+                return Ok(numbers::requirements(&row, self.needs_bundle(number, kind).await?));
+            }
+        }
+        Ok(Vec::new())
     }
 
     async fn connect(&self, Destination { name, transport, nodes }: &Destination) -> Result<String> {
@@ -135,16 +168,20 @@ impl Supplier for Twilio {
         NumberRequest { reference, line }: &NumberRequest,
         connection: &str,
     ) -> Result<Value> {
-        let address = match &line.emergency_address {
-            Some(address) => Some(self.create_address(address, false).await.or_decline(BAD_ADDRESS)?),
-            None => None,
+        let bundle =
+            line.requirements.get(numbers::BUNDLE).map(|sid| sid.trim()).filter(|sid| !sid.is_empty());
+        let address = match (bundle, &line.emergency_address) {
+            (Some(bundle), _) => self.address_in(bundle).await?,
+            (None, Some(address)) => Some(self.create_address(address, false).await.or_decline(BAD_ADDRESS)?),
+            (None, None) => None,
         };
         Ok(without_blanks(json!({
             "PhoneNumber": line.number,
             "FriendlyName": reference,
             "TrunkSid": connection,
             "AddressSid": address,
-            "BundleSid": line.requirements.get(numbers::BUNDLE),
+            "BundleSid": bundle,
+            "SmsUrl": self.0.sms_url,
         })))
     }
 
@@ -169,7 +206,8 @@ impl Supplier for Twilio {
     }
 
     async fn route(&self, id: &str, connection: &str) -> Result<()> {
-        self.post(&format!("IncomingPhoneNumbers/{id}"), &json!({"TrunkSid": connection})).await.map(drop)
+        let form = without_blanks(json!({"TrunkSid": connection, "SmsUrl": self.0.sms_url}));
+        self.post(&format!("IncomingPhoneNumbers/{id}"), &form).await.map(drop)
     }
 
     async fn file_emergency_address(&self, address: &PostalAddress) -> Result<String> {

@@ -2,6 +2,7 @@
 
 use tandem_state::commerce::{
     PortComment, PortDirection, PortDocumentKind, PortHolder, PortNumber, PortOrder, PortState,
+    RemainingNumbers,
 };
 use tandem_state::config::PostalAddress;
 
@@ -97,6 +98,11 @@ fn numbers(port: &PortOrder, is_wanted: impl Fn(PortState) -> bool) -> String {
 
 fn holder(holder: &PortHolder) -> String {
     let address = holder.address.as_ref().map(PostalAddress::lines).unwrap_or_default().join(", ");
+    let remaining = holder.remaining_numbers.map_or("", |remaining| match remaining {
+        RemainingNumbers::Nothing => "none (full port)",
+        RemainingNumbers::Keep => "keep (partial port)",
+        RemainingNumbers::Disconnect => "disconnect (partial port)",
+    });
     let lines = [
         labelled("Holder", &address),
         labelled("Authorised person", &holder.contact),
@@ -104,6 +110,9 @@ fn holder(holder: &PortHolder) -> String {
         labelled("Losing carrier", &holder.carrier),
         labelled("Account number", &holder.account_number),
         labelled("Port-out PIN", &holder.pin.0),
+        labelled("Billing number", &holder.billing_number),
+        labelled("Remaining numbers", remaining),
+        labelled("New billing number", &holder.new_billing_number),
     ];
     lines.into_iter().filter(|line| !line.is_empty()).collect::<Vec<_>>().join("\n")
 }

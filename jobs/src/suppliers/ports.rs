@@ -1,12 +1,14 @@
 //! Submits, follows and cancels port-ins, and exchanges their comments.
 
+use std::collections::BTreeMap;
+
 use tandem_cluster::Cluster;
 use tandem_integrations::RemoteError;
 use tandem_integrations::suppliers::api::{Porting, RemotePort, Stage, Submission};
 use tandem_integrations::suppliers::error::{Refusals, Result};
 use tandem_integrations::suppliers::port_updates::{changes, incoming, outgoing, updates};
 use tandem_state::commerce::{
-    PortDocument, PortDocumentKind, PortOrder, PortState, PortUpdate, TenantAction,
+    PortDocument, PortDocumentKind, PortOrder, PortRequirement, PortState, PortUpdate, TenantAction,
 };
 use tandem_state::{State, TenantId};
 
@@ -26,7 +28,10 @@ impl<S: Porting> Run<'_, S> {
             cancelled = self.cancel(&found).await;
             found = self.api.find_ports(port).await?;
         } else if port.revision > port.sent_revision {
-            self.api.submit_port(&self.submission(tenant, port).await?, &mut found).await?;
+            let asked = self.api.submit_port(&self.submission(tenant, port).await?, &mut found).await?;
+            if !asked.is_empty() {
+                report(self.cluster, tenant, TenantAction::AddPortRequirements(port.id, asked)).await?;
+            }
         }
         // A refused cancellation or comment must not hide the progress of the port.
         let commented = self.exchange_comments(tenant, port, &found).await;
@@ -51,12 +56,26 @@ impl<S: Porting> Run<'_, S> {
         };
         let loa = self.document(port, PortDocumentKind::Loa).await?;
         let bill = self.document(port, PortDocumentKind::Bill).await?;
-        Ok(Submission { port: port.clone(), connection: self.connection().await?, email, loa, bill })
+        let mut files = BTreeMap::new();
+        for PortRequirement { id, document, .. } in &port.requirements {
+            let answer = port.answering_document(id).filter(|_| *document);
+            if let Some(answer) = answer {
+                files.insert(id.clone(), self.read(answer).await?);
+            }
+        }
+        let connection = self.connection().await?;
+        let (can_ask, now) =
+            (self.cluster.view().apply_version >= PortRequirement::SINCE, self.cluster.now());
+        Ok(Submission { port: port.clone(), connection, email, loa, bill, files, can_ask, now })
     }
 
     async fn document(&self, port: &PortOrder, kind: PortDocumentKind) -> Result<(PortDocument, Vec<u8>)> {
         let document =
             port.document(kind).ok_or_else(|| RemoteError::from("the port order lacks its LOA or bill"))?;
+        self.read(document).await
+    }
+
+    async fn read(&self, document: &PortDocument) -> Result<(PortDocument, Vec<u8>)> {
         let unreadable = |why: String| RemoteError::from(format!("cannot read {}: {why}", document.name));
         let bytes = self.cluster.file(document.file).await.map_err(|error| unreadable(error.to_string()))?;
         Ok((document.clone(), bytes.ok_or_else(|| unreadable("no reachable node has it".to_owned()))?))
@@ -114,8 +133,9 @@ pub(super) async fn report_port(
     port: &PortOrder,
     mut updates: Vec<PortUpdate>,
 ) -> Result<()> {
-    updates
-        .retain(|update| port.numbers.iter().any(|one| one.number == update.number && changes(one, update)));
+    updates.retain(|update| {
+        port.numbers.iter().any(|one| one.number == update.number && changes(port.as_reported(one), update))
+    });
     if updates.is_empty() && port.revision == port.sent_revision {
         return Ok(());
     }

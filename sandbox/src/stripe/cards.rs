@@ -3,12 +3,29 @@
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 
-use super::account::{Account, Answer, Error, text};
+use super::account::{Account, Answer, Error, number, text};
 use super::form::check;
 
 /// The last digits of the cards that refuse off-session charges. They are those of Stripe's test cards.
 const DECLINES: &str = "0341";
 const AUTHENTICATES: &str = "3184";
+
+/// Refuses thousandths in a currency with three decimals.
+pub(super) fn check_step(amount: i64, currency: &str) -> Result<(), Error> {
+    if ["bhd", "jod", "kwd", "omr", "tnd"].contains(&currency) && amount % 10 != 0 {
+        return Err(Error::invalid("parameter_invalid_integer", "The amount must be a multiple of 10."));
+    }
+    Ok(())
+}
+
+/// Refuses an amount that cannot be charged. The higher minimums of some currencies are not modelled.
+pub(super) fn check_charge(amount: i64, currency: &str) -> Result<(), Error> {
+    let minimum = if currency == "gbp" { 30 } else { 50 };
+    if ["gbp", "usd", "eur", "chf", "jpy"].contains(&currency) && amount < minimum {
+        return Err(Error::invalid("amount_too_small", "The amount is below the minimum charge."));
+    }
+    check_step(amount, currency)
+}
 
 impl Account {
     pub(super) fn create_customer(&mut self, form: &Value) -> Answer {
@@ -53,6 +70,7 @@ impl Account {
             &["amount", "currency", "customer", "payment_method"],
             &["payment_method_types", "metadata"],
         )?;
+        check_charge(number(form, "/amount"), text(form, "/currency"))?;
         self.card_of(form)?;
         let id = self.create("pi", "payment_intent", form.clone());
         self.update(&id, json!({"status": "requires_confirmation", "amount_received": 0}));

@@ -57,6 +57,7 @@ impl Account {
             "server-errors" => self.server_errors = times.into(),
             "dispute" => return self.open_dispute(text(body, "/payment_intent")),
             "win-dispute" => return self.win_dispute(text(body, "/dispute")),
+            "lose-dispute" => return self.lose_dispute(text(body, "/dispute")),
             "fail-refund" => return self.fail_refund(text(body, "/refund")),
             _ => return Err(Error::missing(action)),
         }

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::account::{Account, Answer, Error, number, text};
+use super::cards::check_step;
 use super::form::check;
 
 impl Account {
@@ -22,6 +23,7 @@ impl Account {
                 "The refund is greater than the unrefunded amount.",
             ));
         }
+        check_step(amount, text(&charge, "/currency"))?;
         let id = self.create("re", "refund", form.clone());
         let fields = json!({"amount": amount, "currency": charge.get("currency"), "charge": charge_id,
             "status": "succeeded"});
@@ -40,7 +42,8 @@ impl Account {
             let refunded = number(&charge, "/amount_refunded") - number(&refund, "/amount");
             self.update(text(&charge, "/id"), json!({"amount_refunded": refunded}));
             self.update(id, json!({"status": "failed", "failure_reason": "expired_or_canceled_card"}));
-            self.emit("charge.refund.updated", id);
+            self.emit("refund.updated", id);
+            self.emit("refund.failed", id);
         }
         self.get("refund", id)
     }
@@ -56,6 +59,20 @@ impl Account {
         self.emit("charge.dispute.created", &id);
         self.emit("charge.dispute.funds_withdrawn", &id);
         self.get("dispute", &id)
+    }
+
+    /// The part of the charge that had been refunded comes back, so that the customer does not get it twice.
+    pub(super) fn lose_dispute(&mut self, id: &str) -> Answer {
+        let dispute = self.get("dispute", id)?;
+        let refunded = number(&self.get("charge", text(&dispute, "/charge"))?, "/amount_refunded");
+        let mut transactions = vec![json!({"amount": -number(&dispute, "/amount")})];
+        transactions.extend((refunded > 0).then(|| json!({"amount": refunded})));
+        let dispute = self.update(id, json!({"status": "lost", "balance_transactions": transactions}));
+        self.emit("charge.dispute.closed", id);
+        if refunded > 0 {
+            self.emit("charge.dispute.funds_reinstated", id);
+        }
+        Ok(dispute)
     }
 
     pub(super) fn win_dispute(&mut self, id: &str) -> Answer {

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::account::{Account, Answer, Error, number, text};
+use super::cards::check_charge;
 use super::form::check;
 
 const SESSION: &str = "checkout.session";
@@ -37,6 +38,9 @@ impl Account {
             number(form, "/line_items/0/price_data/unit_amount") * number(form, "/line_items/0/quantity");
         if !is_setup(form) && amount > 99_999_999 {
             return Err(Error::invalid("amount_too_large", "The amount must have at most eight digits."));
+        }
+        if !is_setup(form) {
+            check_charge(amount, text(form, "/line_items/0/price_data/currency"))?;
         }
         let id = self.create("cs_test", SESSION, form.clone());
         let fields = json!({"url": format!("{}/checkout/{id}", self.base_url), "status": "open", "payment_intent": null,

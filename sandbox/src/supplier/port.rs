@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::Value;
 
 use super::{HeldNumber, country_of};
-use crate::wire::uuid;
+use crate::wire::{text, uuid};
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -87,7 +87,10 @@ impl Port {
     pub(super) fn complete(&mut self, number_id: fn() -> String) -> Vec<HeldNumber> {
         self.confirm(self.foc.clone().unwrap_or_else(now));
         self.status = PortStatus::Ported;
+        let moves_sms = self.details.pointer("/messaging/enable_messaging") == Some(&Value::Bool(true));
+        let profile = text(&self.details, "/phone_number_configuration/messaging_profile_id");
         let held = |number: &String| HeldNumber {
+            messaging: if moves_sms || country_of(number) != "US" { profile.into() } else { String::new() },
             id: number_id(),
             number: number.clone(),
             connection: self.connection.clone(),

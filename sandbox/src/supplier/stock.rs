@@ -3,6 +3,9 @@
 /// The country whose numbers need an address and further details.
 pub(crate) const REGULATED_COUNTRY: &str = "DE";
 
+/// The country whose numbers are national ones at Telnyx, and need all details and a document with the order.
+pub(crate) const STRICT_COUNTRY: &str = "SE";
+
 /// A hundred numbers: the prefix and two more digits.
 pub(crate) struct Block {
     pub(crate) prefix: &'static str,
@@ -25,6 +28,6 @@ impl Block {
 
 /// The ISO code of a number's country, or nothing for a country that the fakes do not serve.
 pub(crate) fn country_of(number: &str) -> &'static str {
-    let countries = [("+44", "GB"), ("+1", "US"), ("+49", "DE")];
+    let countries = [("+44", "GB"), ("+1", "US"), ("+49", "DE"), ("+46", "SE")];
     countries.into_iter().find(|(code, _)| number.starts_with(code)).map_or("", |(_, country)| country)
 }

@@ -3,6 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
+use super::requirements::number_type;
 use super::{STOCK, Telnyx, data, decimal_id, invalid, not_found, page, require};
 use crate::supplier::{AddressStatus, Block, HeldNumber, SipConnection, country_of};
 use crate::wire::{Call, Outcome, Pairs, Reply, items, text, uuid};
@@ -145,13 +146,15 @@ fn matches(filter: &Pairs, block: &Block, number: &str) -> bool {
         && national.ends_with(filter.get("filter[phone_number][ends_with]"))
         && filter.allows("filter[national_destination_code]", block.area)
         && filter.allows("filter[locality]", block.locality)
-        && filter.allows("filter[phone_number_type]", "local")
+        && filter.allows("filter[phone_number_type]", number_type(block.country()))
 }
 
 fn offer(block: &Block, number: &str) -> Value {
+    let mut features = vec![json!({"name": "voice"}), json!({"name": "emergency"})];
+    features.extend((block.country() == "US").then(|| json!({"name": "sms"})));
     json!({
         "record_type": "available_phone_number", "phone_number": number, "best_effort": false, "reservable": true,
-        "features": [{"name": "voice"}, {"name": "emergency"}],
+        "features": features,
         "cost_information": {"currency": "USD", "monthly_cost": block.monthly, "upfront_cost": "1.00"},
         "region_information": [
             {"region_type": "country_code", "region_name": block.country()},
@@ -169,7 +172,8 @@ fn number(held: &HeldNumber, status: &str) -> Value {
     };
     json!({
         "record_type": "phone_number", "id": held.id, "phone_number": held.number, "status": status,
-        "phone_number_type": "local", "country_iso_alpha2": country_of(&held.number), "tags": [],
+        "phone_number_type": number_type(country_of(&held.number)), "country_iso_alpha2": country_of(&held.number),
+        "messaging_profile_id": held.messaging, "tags": [],
         "connection_id": held.connection, "customer_reference": held.reference,
         "emergency_enabled": !held.emergency_address.is_empty(), "emergency_address_id": held.emergency_address,
         "emergency_status": emergency_status,

@@ -11,6 +11,7 @@ pub(super) struct Order {
     id: String,
     reference: String,
     connection: String,
+    messaging: String,
     lines: Vec<Line>,
 }
 
@@ -62,7 +63,8 @@ impl Telnyx {
         self.check_connection(connection)?;
         let lines = wanted.iter().map(|one| self.new_line(one)).collect::<Result<_, _>>()?;
         let reference = text(body, "/customer_reference").into();
-        let order = Order { id: uuid(), reference, connection: connection.into(), lines };
+        let messaging = text(body, "/messaging_profile_id").into();
+        let order = Order { id: uuid(), reference, connection: connection.into(), messaging, lines };
         let view = order.view();
         self.orders.push(order);
         data(200, view)
@@ -70,7 +72,7 @@ impl Telnyx {
 
     fn new_line(&self, wanted: &Value) -> Result<Line, Reply> {
         let number = text(wanted, "/phone_number");
-        let answers = self.answers_of_group(text(wanted, "/requirement_group_id"))?;
+        let answers = self.answers_of_group(text(wanted, "/requirement_group_id"), country_of(number))?;
         let fails = self.account.verdict(number) == Verdict::Failure;
         let status = if fails { Verdict::Failure } else { Verdict::Pending };
         Ok(Line { id: uuid(), sub_order: uuid(), number: number.into(), answers, status })
@@ -82,7 +84,7 @@ impl Telnyx {
     }
 
     pub(crate) fn settle_orders(&mut self) {
-        for Order { reference, connection, lines, .. } in &mut self.orders {
+        for Order { reference, connection, messaging, lines, .. } in &mut self.orders {
             for line in lines.iter_mut().filter(|line| line.status == Verdict::Pending) {
                 line.status = match self.account.verdict(&line.number) {
                     Verdict::Success if !line.meets_requirements() => Verdict::Pending,
@@ -96,6 +98,7 @@ impl Telnyx {
                         number,
                         reference,
                         connection,
+                        messaging: messaging.clone(),
                         ..Default::default()
                     });
                 }
@@ -144,7 +147,8 @@ impl Line {
         let (country, is_met) = (country_of(&self.number), self.meets_requirements());
         json!({
             "record_type": "number_order_phone_number", "id": self.id, "sub_number_order_id": self.sub_order,
-            "phone_number": self.number, "phone_number_type": "local", "country_code": country,
+            "phone_number": self.number, "phone_number_type": requirements::number_type(country),
+            "country_code": country,
             "status": status(self.status), "requirements_met": is_met,
             "requirements_status": if is_met { "approved" } else { "requirement-info-pending" },
             "regulatory_requirements": requirements::with_values(country, &self.answers),

@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
+use super::port_rules::{check_complete, foc_windows, requirements_of};
 use super::{Telnyx, data, invalid, not_found, page, require};
 use crate::supplier::{Port, PortComment, PortOut, PortStatus, is_portable, losing_carrier};
 use crate::wire::{Call, Outcome, Reply, items, merge, text, uuid};
 
-const REQUIRED_TO_CONFIRM: [&str; 7] = [
+const REQUIRED_TO_CONFIRM: [&str; 9] = [
+    "/misc/type",
+    "/end_user/admin/billing_phone_number",
     "/documents/loa",
     "/documents/invoice",
     "/end_user/admin/entity_name",
@@ -82,6 +85,7 @@ impl Telnyx {
 
     fn edit_port(&mut self, id: &str, body: Value) -> Outcome {
         self.check_connection(text(&body, "/phone_number_configuration/connection_id"))?;
+        self.check_port_rules(&body)?;
         let documents = ["/documents/loa", "/documents/invoice"].map(|pointer| text(&body, pointer));
         if documents.iter().any(|id| !id.is_empty() && self.record("document", id).is_none()) {
             return Err(invalid("documents has an unknown ID."));
@@ -98,7 +102,8 @@ fn answer_port(port: &mut Port, call: &Call, path: &[&str], body: &Value) -> Out
     match (call.method.as_str(), path) {
         ("GET", []) => {}
         ("GET", ["comments"]) => return page(call, port.comments.iter().map(comment).collect()),
-        ("GET", ["requirements" | "allowed_foc_windows"]) => return page(call, Vec::new()),
+        ("GET", ["requirements"]) => return page(call, requirements_of(port)),
+        ("GET", ["allowed_foc_windows"]) => return page(call, foc_windows()),
         ("POST", ["comments"]) => {
             require(body, &["/body"])?;
             return data(201, comment(&port.comment(text(body, "/body"), false)));
@@ -106,6 +111,7 @@ fn answer_port(port: &mut Port, call: &Call, path: &[&str], body: &Value) -> Out
         ("POST", ["actions", "confirm"]) => {
             check_editable(port)?;
             require(&port.details, &REQUIRED_TO_CONFIRM)?;
+            check_complete(port)?;
             (port.status, port.reason) = (PortStatus::Submitted, String::new());
         }
         ("POST", ["actions", "cancel"]) if port.status.is_in_progress() => {

@@ -7,7 +7,7 @@ use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
 
 use super::{Telnyx, data, decimal_id, invalid, not_found, page, require};
-use crate::supplier::REGULATED_COUNTRY;
+use crate::supplier::{REGULATED_COUNTRY, STRICT_COUNTRY};
 use crate::wire::{Call, Outcome, Reply, items, merge, text, uuid};
 
 /// Values by requirement ID.
@@ -21,7 +21,7 @@ struct Requirement {
     example: &'static str,
 }
 
-static REQUIREMENTS: [Requirement; 2] = [
+static REQUIREMENTS: [Requirement; 3] = [
     Requirement {
         id: "5a0db0c5-0000-4000-8000-000000000001",
         kind: "address",
@@ -36,10 +36,25 @@ static REQUIREMENTS: [Requirement; 2] = [
         description: "The number in the commercial register",
         example: "HRB 12345",
     },
+    Requirement {
+        id: "5a0db0c5-0000-4000-8000-000000000003",
+        kind: "document",
+        name: "Proof of address",
+        description: "A utility bill of the last three months",
+        example: "An electricity bill",
+    },
 ];
 
 fn of(country: &str) -> &'static [Requirement] {
-    if country == REGULATED_COUNTRY { &REQUIREMENTS } else { &[] }
+    match country {
+        REGULATED_COUNTRY => REQUIREMENTS.get(..2).unwrap_or_default(),
+        STRICT_COUNTRY => &REQUIREMENTS,
+        _ => &[],
+    }
+}
+
+pub(super) fn number_type(country: &str) -> &'static str {
+    if country == STRICT_COUNTRY { "national" } else { "local" }
 }
 
 pub(super) fn are_met(country: &str, answers: &Answers) -> bool {
@@ -59,25 +74,29 @@ pub(super) fn list(call: &Call) -> Outcome {
         let Requirement { id, kind, name, description, example } = one;
         json!({"id": id, "type": kind, "name": name, "description": description, "example": example})
     };
-    let filters =
-        [("country_code", REGULATED_COUNTRY), ("action", "ordering"), ("phone_number_type", "local")];
-    let mut requirement = json!({"requirement_types": REQUIREMENTS.iter().map(view).collect::<Vec<_>>()});
-    for (name, value) in filters {
-        merge(&mut requirement, json!({ name: value }));
-    }
-    let is_wanted = filters.iter().all(|(name, value)| call.query.allows(&format!("filter[{name}]"), value));
-    page(call, if is_wanted { vec![requirement] } else { Vec::new() })
+    let of_country = |country: &str| {
+        let filters =
+            [("country_code", country), ("action", "ordering"), ("phone_number_type", number_type(country))];
+        let mut requirement = json!({"requirement_types": of(country).iter().map(view).collect::<Vec<_>>()});
+        for (name, value) in filters {
+            merge(&mut requirement, json!({ name: value }));
+        }
+        let is_wanted =
+            filters.iter().all(|(name, value)| call.query.allows(&format!("filter[{name}]"), value));
+        is_wanted.then_some(requirement)
+    };
+    page(call, [REGULATED_COUNTRY, STRICT_COUNTRY].into_iter().filter_map(of_country).collect())
 }
 
 impl Telnyx {
-    /// The `regulatory_requirements` of a request. The value of an address requirement is the ID of an address.
+    /// The `regulatory_requirements` of a request. An address or a document is given by its ID.
     pub(super) fn checked_answers(&self, body: &Value) -> Result<Answers, Reply> {
         let check = |answer: &Value| {
             let (id, value) = (text(answer, "/requirement_id"), text(answer, "/field_value"));
             match REQUIREMENTS.iter().find(|one| one.id == id) {
                 None => Err(invalid("requirement_id is unknown.")),
-                Some(one) if one.kind == "address" && self.record("address", value).is_none() => {
-                    Err(invalid("field_value is not the ID of an address."))
+                Some(one) if one.kind != "textual" && self.record(one.kind, value).is_none() => {
+                    Err(invalid(&format!("field_value is not the ID of any {}.", one.kind)))
                 }
                 Some(_) => Ok((id.to_owned(), value.to_owned())),
             }
@@ -85,12 +104,20 @@ impl Telnyx {
         items(body, "/regulatory_requirements").iter().map(check).collect()
     }
 
-    pub(super) fn answers_of_group(&self, id: &str) -> Result<Answers, Reply> {
-        match self.record("requirement_group", id) {
-            Some(group) => self.checked_answers(group),
-            None if id.is_empty() => Ok(Answers::new()),
-            None => Err(invalid("requirement_group_id is unknown.")),
+    pub(super) fn answers_of_group(&self, id: &str, country: &str) -> Result<Answers, Reply> {
+        let fits = |group: &&Value| {
+            (text(group, "/country_code"), text(group, "/phone_number_type"))
+                == (country, number_type(country))
+        };
+        let answers = match self.record("requirement_group", id).filter(fits) {
+            Some(group) => self.checked_answers(group)?,
+            None if id.is_empty() => Answers::new(),
+            None => return Err(invalid("requirement_group_id is unknown, or is for other numbers.")),
+        };
+        if country == STRICT_COUNTRY && !are_met(country, &answers) {
+            return Err(invalid("An order in this country needs a fulfilled requirement group."));
         }
+        Ok(answers)
     }
 
     /// A requirement group is not wrapped in `data`.

@@ -2,7 +2,9 @@
 
 use serde_json::{Value, json};
 
-use super::{ACCOUNT_SID, BUNDLE_SID, STOCK, Twilio, error, not_found, number_sid, require};
+use super::{
+    ACCOUNT_SID, BUNDLE_ADDRESS_SID, BUNDLE_SID, STOCK, Twilio, error, not_found, number_sid, require,
+};
 use crate::supplier::{AddressStatus, Block, HeldNumber, REGULATED_COUNTRY, Verdict, country_of};
 use crate::wire::{Call, Outcome, Pairs, Reply};
 
@@ -60,6 +62,12 @@ impl Twilio {
         if country_of(number) == REGULATED_COUNTRY && form.get("AddressSid").is_empty() {
             return Err(error(400, 21631, "Phone Number Requires an Address"));
         }
+        if country_of(number) == REGULATED_COUNTRY && form.get("BundleSid").is_empty() {
+            return Err(error(400, 21649, "Phone Number Requires a Bundle"));
+        }
+        if !form.get("BundleSid").is_empty() && !form.allows("AddressSid", BUNDLE_ADDRESS_SID) {
+            return Err(error(400, 21651, "Address not contained in bundle"));
+        }
         let mut held = HeldNumber { id: number_sid(), number: number.into(), ..HeldNumber::default() };
         update(&mut held, form);
         self.account.buy(held.clone());
@@ -77,7 +85,8 @@ impl Twilio {
     }
 
     fn check_references(&self, form: &Pairs) -> Result<(), Reply> {
-        let is_address = |name| form.get(name).is_empty() || self.records.contains(form.get(name));
+        let is_address =
+            |name| form.allows(name, BUNDLE_ADDRESS_SID) || self.records.contains(form.get(name));
         let checks = [
             ("TrunkSid", self.account.accepts_connection(form.get("TrunkSid"))),
             ("BundleSid", form.allows("BundleSid", BUNDLE_SID)),
@@ -102,6 +111,7 @@ fn update(held: &mut HeldNumber, form: &Pairs) {
     let fields = [
         ("FriendlyName", &mut held.reference),
         ("TrunkSid", &mut held.connection),
+        ("SmsUrl", &mut held.messaging),
         ("EmergencyAddressSid", &mut held.emergency_address),
     ];
     for (name, field) in fields.into_iter().filter(|(name, _)| form.0.iter().any(|(given, _)| given == name))
@@ -134,5 +144,6 @@ fn view(held: &HeldNumber) -> Value {
         "sid": held.id, "account_sid": ACCOUNT_SID, "phone_number": held.number, "friendly_name": held.reference,
         "trunk_sid": optional(&held.connection), "emergency_address_sid": optional(&held.emergency_address),
         "emergency_address_status": emergency_status, "status": "in-use", "origin": "twilio",
+        "sms_url": held.messaging,
     })
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::{ACCOUNT_SID, Twilio, error, not_found, sid};
@@ -54,6 +55,12 @@ impl Twilio {
             |number: &str| self.account.port(number).is_some_and(|port| port.status.is_in_progress());
         if let Some(number) = numbers.iter().find(|number| !is_portable(number) || is_porting(number)) {
             return Err(error(400, 20001, &format!("{number} is not portable, or is already being ported")));
+        }
+        let (date, earliest) =
+            (text(body, "/target_port_in_date"), Timestamp::now() + SignedDuration::from_hours(7 * 24));
+        let is_early = !date.is_empty() && date < earliest.strftime("%F").to_string().as_str();
+        if is_early && numbers.iter().any(|number| country_of(number) == "US") {
+            return Err(error(400, 20001, "target_port_in_date must be at least 7 days in the future"));
         }
         let request = sid("KW");
         self.account.ports.extend(numbers.into_iter().map(|number| Port {

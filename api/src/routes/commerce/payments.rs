@@ -119,11 +119,12 @@ pub(crate) async fn create(
         card,
         ..NewPayment::default()
     };
-    let minimum =
-        session.view.gateway_for(tenant).map_or(Money(0), |one| one.minimum.rounded_up(&config.currency));
+    let gateway = session.view.gateway_for(tenant);
+    let collected =
+        |open: Money| gateway.map_or(open, |one| one.collected(&session.view.common, open, &config.currency));
     let amount = match body.amount {
         Some(amount) => Ok(amount),
-        None => open_amount(&api, tenant, &request.invoice).await.map(|open| open.max(minimum)),
+        None => open_amount(&api, tenant, &request.invoice).await.map(collected),
     };
     start_with_amount(&api, &session, key, (tenant, request), amount).await
 }

@@ -1,6 +1,7 @@
 //! The number inventory, and the search for numbers to order.
 
 pub(crate) mod available;
+mod documents;
 pub(crate) mod suppliers;
 pub(crate) mod typed;
 
@@ -36,6 +37,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(confirm_emergency_address), Access::OPERATOR, BodyLimit::JSON, ListKind::No);
     table.route(handler!(available_numbers), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Indexed);
     table.route(handler!(requirements), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    documents::add_to(table);
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

@@ -1,6 +1,6 @@
 //! Port orders, which move numbers from or to another provider.
 
-mod documents;
+pub(super) mod documents;
 mod form;
 
 use tandem_state::TenantId;

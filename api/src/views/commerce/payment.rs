@@ -175,8 +175,7 @@ impl PaymentSettingsView {
         PaymentSettingsView {
             available: gateway.is_some(),
             minimum: gateway
-                .map_or(Money(0), |gateway| gateway.minimum)
-                .rounded_up(&currency)
+                .map_or(Money(0), |gateway| gateway.collected(&state.common, Money(0), &currency))
                 .in_currency(&currency),
             currency,
             cards: if has_cards { customer.cards.clone() } else { Vec::new() },

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::{
     PortComment, PortDirection, PortDocument, PortDocumentKind, PortHolder, PortNumber, PortOrder, PortParty,
-    PortState,
+    PortRequirement, PortState,
 };
 use tandem_state::config::{NumberTarget, Secret};
 use tandem_state::{State, TenantId};
@@ -103,6 +103,9 @@ pub struct PortOrderView {
     /// Missing. The parts that a port-in needs before it can be submitted: `address`, `contact`, `loa` and `bill`.
     /// Example: `["loa"]`.
     pub missing: Vec<String>,
+    /// Requirements. What the carrier has asked for besides the LOA and the bill. Answer in the holder's `answers`.
+    #[serde(default)]
+    pub requirements: Vec<PortRequirement>,
     /// Cancelling. A cancellation waits for the supplier's confirmation.
     pub cancelling: bool,
     /// Documents. The uploaded files.
@@ -186,6 +189,7 @@ impl PortOrderView {
             fee: price_text(porting_fees(state, tenant, port, &currency), &currency),
             currency,
             missing: missing_parts(port),
+            requirements: port.requirements.clone(),
             cancelling: port.is_cancelling,
             documents: port.documents.iter().enumerate().map(PortDocumentView::of).collect(),
             comments: port.comments.iter().map(PortCommentView::of).collect(),

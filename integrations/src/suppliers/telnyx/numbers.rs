@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
+use tandem_state::commerce::OrderLine;
 use tandem_state::config::PostalAddress;
 
 use crate::RemoteError;
@@ -17,6 +18,9 @@ const RESULTS_MAX: usize = 250;
 const TOLL_FREE: [&str; 5] = ["+44808", "+33805", "+34900", "+3531800", "+611800"];
 const OTHER_TYPES: [(&str, &str); 4] =
     [("+443", "national"), ("+447", "mobile"), ("+339", "national"), ("+614", "mobile")];
+const TYPES: [&str; 5] = ["local", "national", "mobile", "toll_free", "shared_cost"];
+/// The countries in which nothing can be filed after the order.
+const COMPLETE_ORDERS: [&str; 6] = ["CH", "DK", "IT", "NO", "PT", "SE"];
 
 /// The query of a search, or `None` if the prefix has no country.
 pub(super) fn search_filter(search: &NumberSearch) -> Option<Vec<(&'static str, String)>> {
@@ -46,22 +50,35 @@ pub(super) fn means_no_match(error: &RemoteError) -> bool {
     error.is_rejected() && matches!(error.status, Some(400 | 422))
 }
 
+/// A number without a list of features is taken to have all.
+pub(super) fn has_feature(row: &Value, name: &str) -> bool {
+    let features = items(row, "/features");
+    features.is_empty() || features.iter().any(|one| text(one, "/name") == name)
+}
+
 /// `None` for a number that cannot take calls.
 pub(super) fn offer(row: &Value) -> Option<NumberOffer> {
-    let features = items(row, "/features");
     let region =
         |kind: &str| items(row, "/region_information").iter().find(|one| text(one, "/region_type") == kind);
     let locality = ["location", "rate_center", "state"].into_iter().find_map(region);
     let cost = scalar(row, "/cost_information/monthly_cost").parse().ok();
-    (features.is_empty() || features.iter().any(|one| text(one, "/name") == "voice")).then(|| NumberOffer {
+    has_feature(row, "voice").then(|| NumberOffer {
         number: text(row, "/phone_number").to_owned(),
         locality: locality.map_or("", |one| text(one, "/region_name")).to_owned(),
         monthly_cost: cost.unwrap_or_default(),
+        setup_cost: scalar(row, "/cost_information/upfront_cost").parse().unwrap_or_default(),
         currency: cost.map_or("", |_| text(row, "/cost_information/currency")).to_owned(),
     })
 }
 
-/// Telnyx's type of a number. Its search does not return the type.
+/// Telnyx's types, with the likeliest for a number first. In North America the area code decides.
+pub(super) fn possible_types(number: &str) -> Vec<&'static str> {
+    let likeliest = number_type(number);
+    let others = TYPES.into_iter().filter(|kind| *kind != likeliest && !number.starts_with("+1"));
+    std::iter::once(likeliest).chain(others).collect()
+}
+
+/// The type that a number's prefix suggests.
 pub(super) fn number_type(number: &str) -> &'static str {
     let national = national_digits(number);
     let is_toll_free = if number.starts_with("+1") {
@@ -95,7 +112,18 @@ fn requirement(row: &Value) -> Requirement {
         name: anonymous(text(row, "/name")),
         description: anonymous(text(row, "/description")),
         kind: kind.unwrap_or("text").to_owned(),
+        takes_file: kind == Some("document"),
     }
+}
+
+/// Whether an order leaves out an answer that cannot be given later.
+pub(super) fn lacks_answers(line: &OrderLine, requirements: &[Requirement]) -> bool {
+    let is_missing = |one: &Requirement| match one.kind.as_str() {
+        "address" => line.emergency_address.is_none(),
+        _ => line.requirements.get(&one.id).is_none_or(|answer| answer.trim().is_empty()),
+    };
+    country_of(&line.number).is_some_and(|country| COMPLETE_ORDERS.contains(&country))
+        && requirements.iter().any(is_missing)
 }
 
 pub(super) fn address_body(address: &PostalAddress) -> Value {
@@ -119,6 +147,7 @@ pub(super) fn address_body(address: &PostalAddress) -> Value {
 /// The requirement group with the customer's answers, or `None` if there are none. `address` is Telnyx's ID.
 pub(super) fn group_body(
     request: &NumberRequest,
+    kind: &str,
     requirements: &[Requirement],
     address: Option<&str>,
 ) -> Option<Value> {
@@ -133,7 +162,7 @@ pub(super) fn group_body(
     Some(json!({
         "action": "ordering",
         "country_code": country,
-        "phone_number_type": number_type(&line.number),
+        "phone_number_type": kind,
         "customer_reference": reference,
         "regulatory_requirements": answers,
     }))

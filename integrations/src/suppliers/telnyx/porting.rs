@@ -1,20 +1,17 @@
 //! Port orders at Telnyx, which makes one order for each losing carrier and can split it later.
 
-use base64::Engine;
-use base64::engine::general_purpose::STANDARD;
 use reqwest::Method;
 use serde_json::{Value, json};
-use tandem_state::ClusterTime;
-use tandem_state::commerce::{PortDocument, PortOrder, PortState};
+use tandem_state::commerce::{PortOrder, PortRequirement, PortState};
 
 use super::Telnyx;
 use crate::suppliers::api::{
     Porting, RemoteComment, RemoteNumber, RemotePort, Stage, Submission, locate, open_numbers, unsent_numbers,
 };
-use crate::suppliers::error::{Refusals, Result, refusal, required, required_list};
-use crate::wire::{flag, items, text, time, without_blanks};
+use crate::suppliers::error::{Refusals, Result, refusal, required_list};
+use crate::wire::{flag, items, text, time};
 
-fn reference(port: &PortOrder) -> String {
+pub(super) fn reference(port: &PortOrder) -> String {
     format!("tandem-{}", port.id)
 }
 
@@ -58,30 +55,6 @@ impl Telnyx {
         Ok(())
     }
 
-    async fn upload(&self, port: &PortOrder, (document, bytes): &(PortDocument, Vec<u8>)) -> Result<String> {
-        let body = json!({
-            "file": STANDARD.encode(bytes),
-            "filename": document.name,
-            "customer_reference": reference(port),
-        });
-        required(&self.write(Method::POST, "/documents", &body).await?, "/data/id")
-    }
-
-    /// Fills in an order and confirms it.
-    async fn confirm(&self, submission: &Submission, remote: &RemotePort) -> Result<RemotePort> {
-        let loa = self.upload(&submission.port, &submission.loa).await?;
-        let bill = self.upload(&submission.port, &submission.bill).await?;
-        let path = format!("/porting_orders/{}", remote.id);
-        self.write(Method::PATCH, &path, &order_body(submission, remote, (&loa, &bill))).await?;
-        let body = self.call(Method::POST, &format!("{path}/actions/confirm")).await?;
-        let numbers: Vec<Value> =
-            remote.numbers.iter().map(|one| json!({"phone_number": one.number})).collect();
-        Ok(RemotePort {
-            id: remote.id.clone(),
-            ..remote_port(body.get("data").unwrap_or(&Value::Null), &numbers)
-        })
-    }
-
     /// The port-outs that Telnyx has announced, narrowed by a filter.
     pub async fn port_outs(&self, filter: &[(&str, &str)]) -> Result<Vec<PortOut>> {
         Ok(self.list("/portouts", filter).await?.iter().map(port_out).collect())
@@ -102,7 +75,11 @@ impl Porting for Telnyx {
         Ok(found)
     }
 
-    async fn submit_port(&self, submission: &Submission, found: &mut Vec<RemotePort>) -> Result<()> {
+    async fn submit_port(
+        &self,
+        submission: &Submission,
+        found: &mut Vec<RemotePort>,
+    ) -> Result<Vec<PortRequirement>> {
         let port = &submission.port;
         let unsent = unsent_numbers(port, found);
         let created = if unsent.is_empty() { Ok(()) } else { self.create_drafts(port, unsent, found).await };
@@ -116,10 +93,10 @@ impl Porting for Telnyx {
             }
             other => other?,
         }
-        let due = orders_to_confirm(port, found);
+        let (due, mut asked) = (orders_to_confirm(port, found), Vec::new());
         for remote in found {
             if due.contains(&remote.id) {
-                match self.confirm(submission, remote).await {
+                match self.confirm(submission, remote, &mut asked).await {
                     Err(error) if error.is_rejected() => {
                         remote.object(PortState::ActionRequired, refusal(&error).unwrap_or_default())
                     }
@@ -127,7 +104,7 @@ impl Porting for Telnyx {
                 }
             }
         }
-        Ok(())
+        Ok(asked)
     }
 
     async fn cancel_port(&self, remote: &RemotePort) -> Result<()> {
@@ -164,33 +141,6 @@ pub(super) fn orders_to_confirm(port: &PortOrder, found: &[RemotePort]) -> Vec<S
             || (remote.stage == Stage::Open && entry.state == Some(PortState::ActionRequired))
     });
     due.map(|(remote, _)| remote.id.clone()).collect()
-}
-
-/// The holder, the documents, the requested FOC date and the routing of an order.
-pub(super) fn order_body(submission: &Submission, remote: &RemotePort, (loa, bill): (&str, &str)) -> Value {
-    let holder = &submission.port.holder;
-    let address = holder.address.clone().unwrap_or_default();
-    let admin = json!({
-        "entity_name": address.name,
-        "auth_person_name": holder.contact,
-        "account_number": holder.account_number,
-        "pin_passcode": holder.pin.0,
-        "billing_phone_number": remote.numbers.first().map(|one| &one.number),
-    });
-    let location = json!({
-        "street_address": address.street,
-        "extended_address": address.street_2,
-        "postal_code": address.postcode,
-        "locality": address.city,
-        "administrative_area": address.region,
-        "country_code": address.country,
-    });
-    without_blanks(json!({
-        "end_user": {"admin": admin, "location": location},
-        "documents": {"loa": loa, "invoice": bill},
-        "activation_settings": {"foc_datetime_requested": submission.port.requested.map(ClusterTime::rfc3339)},
-        "phone_number_configuration": {"connection_id": submission.connection},
-    }))
 }
 
 pub(super) fn remote_port(order: &Value, numbers: &[Value]) -> RemotePort {

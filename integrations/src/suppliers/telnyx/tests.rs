@@ -1,9 +1,10 @@
+use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
-use tandem_state::commerce::{OrderLine, PortState};
+use tandem_state::commerce::{OrderLine, PortState, RemainingNumbers};
 
+use super::submission::{Filing, first_allowed, order_body};
 use super::*;
 use crate::suppliers::api::{RemotePort, Stage};
-use crate::suppliers::error::UNAVAILABLE;
 use crate::suppliers::samples::{FIRST, FOC, SECOND, port, submission};
 
 fn filter(prefix: &str, contains: &str) -> String {
@@ -30,7 +31,7 @@ fn a_search_names_the_country_and_the_national_digits() {
 fn an_offer_has_its_locality_and_cost_and_takes_calls() {
     let mut row = json!({
         "phone_number": FIRST,
-        "cost_information": {"currency": "USD", "monthly_cost": "0.80000"},
+        "cost_information": {"currency": "USD", "monthly_cost": "0.80000", "upfront_cost": "1.00000"},
         "region_information": [
             {"region_type": "state", "region_name": "ENG"},
             {"region_type": "location", "region_name": "London"},
@@ -40,6 +41,7 @@ fn an_offer_has_its_locality_and_cost_and_takes_calls() {
         number: FIRST.into(),
         locality: "London".into(),
         monthly_cost: Money(800_000),
+        setup_cost: Money(1_000_000),
         currency: "USD".into(),
     };
     assert_eq!(numbers::offer(&row), Some(expected));
@@ -89,10 +91,10 @@ fn the_answers_to_the_requirements_of_the_numbers_type_form_a_group() {
     let answers =
         json!([{"requirement_id": "a", "field_value": "9"}, {"requirement_id": "t", "field_value": "HRB 1"}]);
     assert_eq!(
-        numbers::group_body(&request, &required, Some("9")).unwrap()["regulatory_requirements"],
+        numbers::group_body(&request, "local", &required, Some("9")).unwrap()["regulatory_requirements"],
         answers
     );
-    assert_eq!(numbers::group_body(&request, &[], Some("9")), None);
+    assert_eq!(numbers::group_body(&request, "local", &[], Some("9")), None);
 }
 
 fn remote(id: &str, status: &str, number: &str) -> RemotePort {
@@ -146,8 +148,51 @@ fn a_port_order_carries_the_holder_the_documents_the_date_and_the_routing() {
         "documents": {"loa": "l", "invoice": "b"},
         "activation_settings": {"foc_datetime_requested": "2027-01-15T08:00:00.000Z"},
         "phone_number_configuration": {"connection_id": "12"},
+        "misc": {"type": "full"},
     });
-    assert_eq!(porting::order_body(&submission(), &remote("a", "draft", FIRST), ("l", "b")), expected);
+    assert_eq!(order_body(&submission(), &remote("a", "draft", FIRST), &filing(&Value::Null)), expected);
+}
+
+fn filing(order: &Value) -> Filing<'_> {
+    Filing { order, loa: "l", bill: "b", foc: Some(FOC), messaging_profile: "" }
+}
+
+#[test]
+fn a_correction_in_the_portal_stays_unless_the_holder_says_otherwise() {
+    let order = json!({"end_user": {"admin": {"billing_phone_number": "+442079460009"}}, "misc": {"type": "partial"}});
+    let (mut given, remote) = (submission(), remote("a", "exception", FIRST));
+    let body = order_body(&given, &remote, &filing(&order));
+    assert_eq!(
+        (text(&body, "/end_user/admin/billing_phone_number"), body.get("misc")),
+        ("+442079460009", None)
+    );
+
+    given.port.holder.billing_number = "+442079460008".into();
+    given.port.holder.remaining_numbers = Some(RemainingNumbers::Keep);
+    let body = order_body(&given, &remote, &filing(&order));
+    assert_eq!(text(&body, "/end_user/admin/billing_phone_number"), "+442079460008");
+    let partial = json!({"type": "partial", "remaining_numbers_action": "keep", "new_billing_phone_number": "+442079460008"});
+    assert_eq!(body.get("misc"), Some(&partial));
+}
+
+#[test]
+fn only_a_north_american_port_moves_sms_apart_from_calls() {
+    let with_profile = Filing { messaging_profile: "p", ..filing(&Value::Null) };
+    for (number, expected) in [("+12025550900", Some(true)), (FIRST, None)] {
+        let body = order_body(&submission(), &remote("a", "draft", number), &with_profile);
+        assert_eq!(flag(&body, "/messaging/enable_messaging"), expected);
+        assert_eq!(text(&body, "/phone_number_configuration/messaging_profile_id"), "p");
+    }
+}
+
+#[test]
+fn a_port_is_never_requested_before_the_wish() {
+    let at = |hour: u64| ClusterTime(hour * 3_600_000);
+    let windows = [(30, 34), (10, 14)]
+        .map(|(start, end)| json!({"started_at": at(start).rfc3339(), "ended_at": at(end).rfc3339()}));
+    let chosen = [1, 12, 15, 35].map(|wish| first_allowed(&windows, at(wish)));
+    assert_eq!(chosen, [Some(at(10)), Some(at(12)), Some(at(30)), None]);
+    assert_eq!(first_allowed(&[], at(1)), Some(at(1)));
 }
 
 #[test]

@@ -20,6 +20,19 @@ pub(super) struct NumberType {
     price: &'static str,
 }
 
+impl NumberType {
+    /// Whether a regulation asks for anything, and is for this type. A search for local numbers includes national ones.
+    pub(super) fn is_regulated_by(self, regulation: &Value) -> bool {
+        let kind = text(regulation, "/number_type").replace(['-', '_'], " ");
+        let has = |list: &str| {
+            let is_given = |one: &Value| one.as_array().is_none_or(|choices| !choices.is_empty());
+            items(regulation, list).iter().any(is_given)
+        };
+        (kind == self.price || (kind == "national" && self.price == "local"))
+            && (has("/requirements/end_user") || has("/requirements/supporting_document"))
+    }
+}
+
 pub(super) const TYPES: [NumberType; 3] = [
     NumberType { resource: "Local", price: "local" },
     NumberType { resource: "Mobile", price: "mobile" },
@@ -46,29 +59,29 @@ pub(super) fn offers(kind: NumberType, rows: &[Value], prices: &Value) -> Vec<Nu
         number: text(row, "/phone_number").to_owned(),
         locality: text(row, "/locality").to_owned(),
         monthly_cost: cost.unwrap_or_default(),
+        setup_cost: Money(0),
         currency: cost.map_or("", |_| text(prices, "/price_unit")).to_uppercase(),
     };
     rows.iter().map(offer).collect()
 }
 
-/// A search tells only whether a number needs an address. Outside North America, such a number also needs a bundle.
-pub(super) fn requirements(row: &Value) -> Vec<Requirement> {
+/// A bundle has the address in it. Without one, the search tells whether a number needs an address.
+pub(super) fn requirements(row: &Value, needs_bundle: bool) -> Vec<Requirement> {
     let requirement = |id: &str, name: &str, description: &str, kind: &str| {
         let [id, name, description, kind] = [id, name, description, kind].map(str::to_owned);
-        Requirement { id, name, description, kind }
+        Requirement { id, name, description, kind, takes_file: false }
     };
+    if needs_bundle {
+        let description = "The ID of the approved regulatory bundle that your provider has filed for you";
+        return vec![requirement(BUNDLE, "Regulatory bundle", description, "document")];
+    }
     let address = match text(row, "/address_requirements") {
         "" | "none" => return Vec::new(),
         "local" => "The user's address in the area of the number",
         "foreign" => "The user's address outside the country of the number",
         _ => "The user's address",
     };
-    let mut all = vec![requirement("address", "Address", address, "address")];
-    if !text(row, "/phone_number").starts_with("+1") {
-        let description = "The ID of the approved regulatory bundle that your provider has filed for you";
-        all.push(requirement(BUNDLE, "Regulatory bundle", description, "document"));
-    }
-    all
+    vec![requirement("address", "Address", address, "address")]
 }
 
 pub(super) fn address_form(address: &PostalAddress, is_for_emergencies: bool) -> Value {

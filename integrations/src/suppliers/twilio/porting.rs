@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tandem_state::ClusterTime;
-use tandem_state::commerce::{PortOrder, PortState};
+use tandem_state::commerce::{PortOrder, PortRequirement, PortState};
 
 use super::Twilio;
 use super::numbers::region;
@@ -22,6 +22,9 @@ const NO_EMAIL: &str =
 const EXPIRED: &str = "The carrier's LOA was not signed in time. Submit the port order again.";
 /// The allowance for the difference between the clocks of Tandem and Twilio.
 const CLOCK_MARGIN_MS: u64 = 600_000;
+/// The days of notice that Twilio needs, by calling code.
+const NOTICE_DAYS: [(&str, u64); 2] = [("+1", 7), ("+81", 10)];
+const DAY_MS: u64 = 24 * 3_600_000;
 
 impl Twilio {
     /// The SIDs of the requests that were made since the port order was created.
@@ -90,24 +93,28 @@ impl Porting for Twilio {
         Ok(found)
     }
 
-    async fn submit_port(&self, submission: &Submission, found: &mut Vec<RemotePort>) -> Result<()> {
+    async fn submit_port(
+        &self,
+        submission: &Submission,
+        found: &mut Vec<RemotePort>,
+    ) -> Result<Vec<PortRequirement>> {
         for remote in found.iter_mut() {
             self.withdraw_objected(remote).await?;
         }
         let unsent = unsent_numbers(&submission.port, found);
         if unsent.is_empty() {
-            return Ok(());
+            return Ok(Vec::new());
         }
         let objection = |why: &str| RemotePort::refused(&unsent, PortState::ActionRequired, why);
         if submission.email.is_empty() {
             found.push(objection(NO_EMAIL));
-            return Ok(());
+            return Ok(Vec::new());
         }
         found.push(match self.create_request(submission, &unsent).await {
             Err(error) if error.is_rejected() => objection(refusal(&error).unwrap_or_default()),
             other => other?,
         });
-        Ok(())
+        Ok(Vec::new())
     }
 
     async fn cancel_port(&self, remote: &RemotePort) -> Result<()> {
@@ -156,14 +163,15 @@ pub(super) fn request_body(account: &str, submission: &Submission, numbers: &[St
         "customer_name": address.name,
         "customer_type": if address.name == holder.contact { "Individual" } else { "Business" },
         "account_number": holder.account_number,
-        "account_telephone_number": numbers.first(),
+        "account_telephone_number": submission.billing_number(numbers).or(numbers.first().map(String::as_str)),
         "authorized_representative": holder.contact,
         "authorized_representative_email": submission.email,
         "address": location,
     });
     let entries: Vec<Value> =
         numbers.iter().map(|number| json!({"phone_number": number, "pin": holder.pin.0})).collect();
-    let requested = requested.map(ClusterTime::rfc3339).unwrap_or_default();
+    let earliest = earliest_date(submission.now, numbers);
+    let requested = requested.map(|wish| wish.max(earliest).rfc3339()).unwrap_or_default();
     without_blanks(json!({
         "account_sid": account,
         "documents": [bill],
@@ -171,6 +179,11 @@ pub(super) fn request_body(account: &str, submission: &Submission, numbers: &[St
         "losing_carrier_information": losing_carrier,
         "target_port_in_date": requested.split('T').next(),
     }))
+}
+
+fn earliest_date(now: ClusterTime, numbers: &[String]) -> ClusterTime {
+    let applying = NOTICE_DAYS.iter().filter(|(code, _)| numbers.iter().any(|one| one.starts_with(code)));
+    now.plus_ms(applying.map(|(_, days)| days * DAY_MS).max().unwrap_or(0) + CLOCK_MARGIN_MS)
 }
 
 /// Twilio writes its states in several ways, such as `Action Required` and `action_required`.

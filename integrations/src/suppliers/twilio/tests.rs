@@ -64,13 +64,24 @@ fn an_offer_has_the_price_of_its_type_if_that_is_known() {
 }
 
 #[test]
-fn a_regulated_number_needs_an_address_and_a_bundle() {
-    let kinds = |need: &str| {
+fn a_regulated_number_needs_a_bundle_or_else_an_address() {
+    let kinds = |need: &str, needs_bundle| {
         let row = json!({"phone_number": FIRST, "address_requirements": need});
-        numbers::requirements(&row).into_iter().map(|one| one.kind).collect::<Vec<_>>()
+        numbers::requirements(&row, needs_bundle).into_iter().map(|one| one.kind).collect::<Vec<_>>()
     };
-    assert_eq!(kinds("local"), ["address", "document"]);
-    assert!(kinds("none").is_empty());
+    assert_eq!([kinds("local", true), kinds("none", true)], [["document"], ["document"]]);
+    assert_eq!(kinds("local", false), ["address"]);
+    assert!(kinds("none", false).is_empty());
+}
+
+#[test]
+fn a_regulation_counts_for_its_type_if_it_asks_for_something() {
+    let applies = |kind: &str, requirements: Value| {
+        let regulation = json!({"number_type": kind, "requirements": requirements});
+        numbers::TYPES.map(|one| one.is_regulated_by(&regulation))
+    };
+    assert_eq!(applies("toll-free", json!({"end_user": [{"type": "business"}]})), [false, false, true]);
+    assert_eq!(applies("local", json!({"end_user": [], "supporting_document": [[]]})), [false; 3]);
 }
 
 #[test]
@@ -115,4 +126,13 @@ fn a_port_in_request_has_the_bill_the_pin_and_the_date() {
     assert_eq!(body["phone_numbers"], json!([{"phone_number": FIRST, "pin": "1234"}]));
     assert_eq!(body["target_port_in_date"], "2027-01-15");
     assert_eq!(body["losing_carrier_information"]["authorized_representative_email"], "ann@acme.example");
+}
+
+#[test]
+fn an_american_port_gets_seven_days_of_notice_and_the_holders_billing_number() {
+    let mut urgent = submission();
+    (urgent.now, urgent.port.holder.billing_number) = (FOC, "+13125550100".into());
+    let body = porting::request_body("AC1", &urgent, &["+13125550900".to_owned()], "RD1");
+    assert_eq!(body["target_port_in_date"], "2027-01-22");
+    assert_eq!(body["losing_carrier_information"]["account_telephone_number"], "+13125550100");
 }

@@ -101,15 +101,16 @@ impl Quote {
         let tax: Money = parts.into_iter().map(|(kind, amount)| added_tax(page, kind, amount)).sum();
         let fees = Quote { setup, monthly: monthly.plus(plans), ..Quote::default() };
         let gateway = view.gateway_of_seller(&page.reseller, &page.currency);
-        Ok(gateway.map_or(fees, |gateway| fees.with_payment(page, tax, gateway.minimum)))
+        let Some(gateway) = gateway else { return Ok(fees) };
+        Ok(fees.with_payment(page, tax, |due| gateway.collected(&view.common, due, &page.currency)))
     }
 
-    /// Adds the first payment. An amount below the gateway's minimum is raised, and the rest is credit.
-    fn with_payment(self, page: &SignupPage, tax: Money, minimum: Money) -> Quote {
+    /// Adds the first payment. It is raised to an amount that the gateway takes, and the rest is credit.
+    fn with_payment(self, page: &SignupPage, tax: Money, collected: impl Fn(Money) -> Money) -> Quote {
         let net = self.setup.plus(self.monthly).plus(page.first_credit).rounded_up(&page.currency);
         let tax = tax.rounded_up(&page.currency);
         let due = net.plus(tax);
-        let total = if due.is_zero() { due } else { due.max(minimum.rounded_up(&page.currency)) };
+        let total = if due.is_zero() { due } else { collected(due) };
         Quote { credit: page.first_credit.plus(total.minus(due)), tax, total, ..self }
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tandem_billing::offers::{NumberOffer, NumberSearch, Requirement};
 use tandem_state::commerce::SupplierOffer;
-use tandem_state::config::NumberSupplier;
+use tandem_state::config::{NumberSupplier, SupplierKind};
 use tandem_state::{State, TenantId};
 use tokio::time::timeout;
 
@@ -34,12 +34,13 @@ async fn ask<T>(api: &Api, supplier: &NumberSupplier, request: SupplierFuture<'_
         Err(_) => Err("too many requests to suppliers are waiting".to_owned()),
     };
     answer.map_err(|error| {
-        tracing::warn!(supplier = %supplier.name, %error, "a number supplier did not answer a search");
+        tracing::warn!(supplier = %supplier.name, %error, "a number supplier did not answer a request");
         format!("{}: {error}", supplier.name)
     })
 }
 
-/// Sends each search to all suppliers that serve its prefix, concurrently. Numbers of the inventory are left out.
+/// Sends each search to all suppliers that serve its prefix, concurrently. Numbers of the inventory are left out, and
+/// so are those above a supplier's ceilings.
 pub(super) async fn search(api: &Api, state: &State, searches: &[NumberSearch]) -> Answers {
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
     for supplier in state.all_of::<NumberSupplier>(TenantId::PROVIDER) {
@@ -53,9 +54,13 @@ pub(super) async fn search(api: &Api, state: &State, searches: &[NumberSearch]) 
     let (results, mut answers) = (join_all(requests).await, Answers::default());
     for ((supplier, search), result) in asked.into_iter().zip(results) {
         let offers = result.map_err(|error| answers.errors.push(error)).unwrap_or_default();
-        let is_wanted = |NumberOffer { number, .. }: &NumberOffer| {
+        let is_wanted = |offer: &NumberOffer| {
+            let number = &offer.number;
             let matches = number.starts_with(&search.prefix) && number.contains(&search.contains);
-            matches && supplier.serves(number) && !state.numbers.is_in_inventory(&state.common, number)
+            matches
+                && offer.is_affordable(supplier)
+                && supplier.serves(number)
+                && !state.numbers.is_in_inventory(&state.common, number)
         };
         answers
             .offers
@@ -87,11 +92,30 @@ pub(crate) async fn requirements_of(
     state: &State,
     number: &str,
 ) -> Result<Vec<Requirement>, Problem> {
+    let supplier = supplier_of(api, state, number).await?;
+    ask(api, supplier, api.suppliers.requirements(supplier, number)).await.map_err(|_| unreachable(number))
+}
+
+/// Hands a file to the supplier that offers a number, and returns its ID there.
+pub(super) async fn upload_for(
+    api: &Api,
+    state: &State,
+    number: &str,
+    name: &str,
+    bytes: &[u8],
+) -> Result<String, Problem> {
+    let supplier = supplier_of(api, state, number).await?;
+    if supplier.kind != SupplierKind::Telnyx {
+        return Err(Problem::conflict(format!("the order of {number} takes no files; ask your provider")));
+    }
+    ask(api, supplier, api.suppliers.upload(supplier, name, bytes)).await.map_err(|_| unreachable(number))
+}
+
+async fn supplier_of<'a>(api: &Api, state: &'a State, number: &str) -> Result<&'a NumberSupplier, Problem> {
     let offer = offer_of(api, state, number).await?;
     let supplier = offer.and_then(|offer| state.find::<NumberSupplier>(TenantId::PROVIDER, &offer.supplier));
     let taken = || Problem::conflict(format!("{number} is not available; choose another number"));
-    let supplier = supplier.ok_or_else(taken)?;
-    ask(api, supplier, api.suppliers.requirements(supplier, number)).await.map_err(|_| unreachable(number))
+    supplier.ok_or_else(taken)
 }
 
 fn unreachable(number: &str) -> Problem {

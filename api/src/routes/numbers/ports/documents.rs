@@ -21,7 +21,7 @@ use crate::session::Session;
 use crate::views::numbers::port::PortOrderView;
 use crate::views::variant_name;
 
-const BYTES_MAX: usize = 10 * 1024 * 1024;
+pub(crate) const BYTES_MAX: usize = 10 * 1024 * 1024;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(upload), Access::TENANT_ADMIN, BodyLimit::File(BYTES_MAX), ListKind::No);
@@ -75,7 +75,8 @@ pub(super) async fn upload(
     Ok(JsonResponse::created(done.position, done.body))
 }
 
-fn format_of(bytes: &[u8]) -> Result<(&'static str, &'static str), Problem> {
+/// The media type and the file name extension of an uploaded file.
+pub(crate) fn format_of(bytes: &[u8]) -> Result<(&'static str, &'static str), Problem> {
     let known = FORMATS.into_iter().find(|(start, ..)| bytes.starts_with(start));
     let known =
         known.ok_or_else(|| Problem::invalid("body", "a document must be a PDF, PNG or JPEG file"))?;

@@ -1,11 +1,11 @@
 //! Turns the bodies of port order requests into the state machine's forms and updates.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use tandem_state::bounds::truncate;
-use tandem_state::commerce::{PortDirection, PortForm, PortOrder, PortState, PortUpdate};
-use tandem_state::config::{NumberSupplier, NumberTarget, PostalAddress, Tenant};
-use tandem_state::{ClusterTime, TenantId};
+use tandem_state::bounds::{PORT_NUMBERS_MAX, truncate};
+use tandem_state::commerce::{PortDirection, PortForm, PortOrder, PortState, PortUpdate, check_portable};
+use tandem_state::config::{NumberSupplier, NumberTarget, PostalAddress, Tenant, check_e164};
+use tandem_state::{ClusterTime, State, TenantId};
 
 use crate::problem::Problem;
 use crate::routes::commerce::orders::check_destination;
@@ -42,6 +42,9 @@ pub(super) fn port_form(
         return Err(Problem::invalid("direction", "the direction cannot change; create another port order"));
     }
     let numbers = routes(tenant, &body)?;
+    if former.is_none_or(|port| port.revision == 0) {
+        check_numbers(&session.view, id, direction, &numbers)?;
+    }
     if direction == PortDirection::In {
         check_routes(session, id, &numbers)?;
     }
@@ -49,6 +52,12 @@ pub(super) fn port_form(
     let requested = requested(session, tenant, body.requested.as_deref())?;
     let mut holder = body.holder;
     holder.address = holder.address.filter(|address| *address != PostalAddress::default());
+    for number in [&mut holder.billing_number, &mut holder.new_billing_number] {
+        if !number.is_empty() {
+            *number = typed::number(number, tenant.dial_rules.as_ref());
+        }
+    }
+    holder.answers.retain(|_, answer| !answer.trim().is_empty());
     Ok(PortForm { direction, numbers, holder, requested, supplier, supplier_ref: String::new() })
 }
 
@@ -63,6 +72,39 @@ fn routes(tenant: &Tenant, body: &PortOrderBody) -> Result<Routes, Problem> {
     }
     let to = |number: &String| own.get(number).copied().or(body.to.as_ref()).cloned();
     Ok(numbers.iter().map(|number| (number.clone(), to(number))).collect())
+}
+
+/// Names all entries that cannot be ported, where the state machine would stop at the first.
+fn check_numbers(
+    state: &State,
+    tenant: TenantId,
+    direction: PortDirection,
+    routes: &Routes,
+) -> Result<(), Problem> {
+    let (mut malformed, mut repeated, mut refused) = (Vec::new(), Vec::new(), Vec::new());
+    let mut seen = BTreeSet::new();
+    for (number, _) in routes.iter().take(PORT_NUMBERS_MAX) {
+        if check_e164("numbers", number).is_err() {
+            malformed.push(format!("{:?}", truncate(number, 32)));
+        } else if !seen.insert(number) {
+            repeated.push(number.clone());
+        } else if check_portable(&state.common, &state.numbers, tenant, direction, number).is_err() {
+            refused.push(number.clone());
+        }
+    }
+    let is_conflict = malformed.is_empty() && repeated.is_empty();
+    let refusal = match direction {
+        PortDirection::In => "already with this provider, or being ported",
+        PortDirection::Out => "not in service at this tenant",
+    };
+    let groups = [("not in E.164 form", malformed), ("listed twice", repeated), (refusal, refused)];
+    let bad = groups.iter().filter(|(_, numbers)| !numbers.is_empty());
+    let parts: Vec<String> = bad.map(|(why, numbers)| format!("{why}: {}", numbers.join(", "))).collect();
+    if parts.is_empty() {
+        return Ok(());
+    }
+    let detail = format!("some numbers are {}", parts.join("; "));
+    Err(if is_conflict { Problem::conflict(detail) } else { Problem::invalid("numbers", detail) })
 }
 
 fn check_routes(session: &Session, tenant: TenantId, routes: &Routes) -> Result<(), Problem> {
