@@ -149,6 +149,10 @@ pub struct PaymentSettingsView {
     pub currency: String,
     /// Minimum payment. The smallest amount that can be paid by card. Example: `"1.00"`.
     pub minimum: String,
+    /// Step. A card payment is a multiple of this amount. Example: `"0.01"`.
+    #[serde(default)]
+    #[schema(required)]
+    pub step: String,
     /// Cards. The saved cards. The first is the default, which automatic payments use.
     pub cards: Vec<Card>,
     /// Automatic top-up. Null if it is off.
@@ -172,11 +176,13 @@ impl PaymentSettingsView {
         let pause = customer.paused_until.filter(|until| state.time < *until);
         // Cards that another gateway saved cannot be charged.
         let has_cards = gateway.is_none_or(|gateway| gateway.name == customer.gateway);
+        let collected = |due: Money| gateway.map_or(due, |one| one.collected(&state.common, due, &currency));
+        let minimum = collected(Money(0));
+        let step = collected(minimum.plus(Money(1))).rounded_up(&currency).minus(minimum);
         PaymentSettingsView {
             available: gateway.is_some(),
-            minimum: gateway
-                .map_or(Money(0), |gateway| gateway.collected(&state.common, Money(0), &currency))
-                .in_currency(&currency),
+            minimum: minimum.in_currency(&currency),
+            step: step.in_currency(&currency),
             currency,
             cards: if has_cards { customer.cards.clone() } else { Vec::new() },
             auto_top_up: customer.auto_top_up,

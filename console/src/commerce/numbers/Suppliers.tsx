@@ -1,7 +1,7 @@
 import { Truck } from "lucide-react";
 import { type Schemas, api } from "../../api";
-import { nameError } from "../../customers/account";
-import { FieldRow, type FormState, NumberField, PickerField, TextField, plural } from "../../kit";
+import { amountErrors, nameError } from "../../customers/account";
+import { FieldRow, type FormState, MoneyField, NumberField, PickerField, TextField, plural } from "../../kit";
 import { ResourceTable } from "../../system/ResourceTable";
 import { ApiUrlField, KindControl, NameField, PrefixesField, StoredSecretField } from "../fields";
 import { agingError, prefixesError, useIsUrlChanged } from "../fields";
@@ -25,6 +25,28 @@ function ApiFields({ isTwilio, isNew }: { isTwilio: boolean; isNew: boolean }) {
           description="The supplier routes new numbers to it."
         />
         <ApiUrlField fallback={isTwilio ? "Twilio's public API" : "https://api.telnyx.com/v2"} />
+      </FieldRow>
+      {isTwilio ? (
+        <TextField
+          name="sms_url"
+          label="SMS URL"
+          description="The webhook URL of your SMS gateway. Without it, new numbers receive no SMS."
+        />
+      ) : (
+        <TextField
+          name="messaging_profile"
+          label="Messaging profile ID"
+          description="Without a profile, new numbers neither send nor receive SMS."
+        />
+      )}
+      <FieldRow>
+        <MoneyField
+          name="max_monthly_cost"
+          label="Highest monthly cost"
+          placeholder="No limit"
+          description="In the supplier's currency. Dearer numbers are not sold."
+        />
+        {!isTwilio && <MoneyField name="max_setup_cost" label="Highest set-up cost" placeholder="No limit" />}
       </FieldRow>
     </>
   );
@@ -83,6 +105,7 @@ export default function Suppliers() {
         name: !saved && nameError(supplier.name),
         prefixes: prefixesError(supplier.prefixes),
         aging_days: agingError(supplier.aging_days),
+        ...amountErrors(supplier, "max_monthly_cost", "max_setup_cost"),
       })}
       save={(body, isNew) => (isNew ? api.create : api.put)(PATH, { path: { key: body.name ?? "" }, body })}
       remove={(key) => api.delete(PATH, { path: { key } })}

@@ -55,10 +55,12 @@ function CardChoice({ cards }: Pick<Settings, "cards">) {
 
 function PayForm(props: Props & { title: string; settings: Settings }) {
   const { tenant, invoice, atLeast, title, settings, onClose, returnTo = tenantPath(tenant, "billing") } = props;
-  const { currency, minimum, cards } = settings;
+  const { currency, minimum, step, cards } = settings;
   const navigate = useNavigate();
   const due = Number(invoice?.open ?? atLeast ?? 0);
-  const suggested = due > 0 ? Math.max(due, Number(minimum)).toFixed(decimalsOf(currency)) : undefined;
+  // Without the margin, an error of the division would add a step to an amount that is a multiple of it.
+  const covering = Math.ceil(due / Number(step) - 1e-6) * Number(step);
+  const suggested = due > 0 ? Math.max(covering, Number(minimum)).toFixed(decimalsOf(currency)) : undefined;
   const form = useForm<Values, Payment>({
     initial: { amount: suggested, card: cards[0]?.id ?? NEW_CARD },
     validate: ({ amount }) => ({ amount: amountError(amount, currency, { min: minimum }) }),

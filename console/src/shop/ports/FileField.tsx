@@ -12,7 +12,7 @@ interface Props {
   stored?: string;
 }
 
-/** A port order's document in the surrounding form. */
+/** A document in the surrounding form. */
 export function FileField({ name, stored, ...props }: Props) {
   // A draft cannot hold a file, and `secret` keeps it out.
   const { value, error, onChange } = useField<File>(name, { ...props, secret: true });

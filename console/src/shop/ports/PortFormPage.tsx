@@ -23,7 +23,7 @@ import {
   toValues,
   upload,
 } from "./portForm";
-import { CarrierSection, DocumentsSection, HolderSection, NumbersSection } from "./sections";
+import { CarrierSection, DocumentsSection, HolderSection, NumbersSection, RequirementsSection } from "./sections";
 
 /** The product with the longest prefix that matches the number. */
 function productOf(catalog: Catalog, number: string) {
@@ -74,6 +74,12 @@ async function uploadAll(path: { tenant: string; id: string }, values: Values) {
       throw new ApiError(422, errorText(error, t("The file")), kind);
     });
   }
+  for (const [key, file] of Object.entries(values.files ?? {})) {
+    if (!file) continue;
+    await upload(path, "other", file).catch((error: unknown) => {
+      throw new ApiError(422, errorText(error, t("The file")), `files.${key}`);
+    });
+  }
 }
 
 function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; isIn: boolean }) {
@@ -84,7 +90,7 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
   const draft = `port-orders/${tenant}/${port?.id ?? (isIn ? "in" : "out")}`;
   const rules = customer.dial_rules;
   const save = async (values: Values) => {
-    const body = toBody(values, rules, isIn ? "in" : "out");
+    const body = toBody(values, rules, isIn ? "in" : "out", port?.requirements);
     const { id } = await (savedId
       ? api.put(PORT, { path: { tenant, id: savedId }, body })
       : api.post("/v1/tenants/{tenant}/port-orders", { path: { tenant }, body }));
@@ -120,8 +126,9 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
       <Form form={form} submitLabel={submitLabel} onCancel={back}>
         {catalog && isIn && <OrderBlocker catalog={catalog} />}
         {port && <Objections port={port} />}
+        {port && <RequirementsSection port={port} />}
         <NumbersSection {...{ values, numbers, isIn, isFixed }} />
-        <CarrierSection isIn={isIn} hasPin={port?.has_pin} />
+        <CarrierSection isIn={isIn} hasPin={port?.has_pin} keepsNumbers={values.holder?.remaining_numbers === "keep"} />
         {isIn && (
           <>
             <HolderSection />

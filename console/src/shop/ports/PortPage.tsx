@@ -11,7 +11,7 @@ import { isPositive } from "../money";
 import { PORT_STATES, StateBadge } from "../states";
 import { Comments } from "./Comments";
 import { Documents } from "./Documents";
-import { PORT, type Port } from "./portForm";
+import { PORT, type Port, REMAINING_NUMBERS } from "./portForm";
 import { Progress } from "./Progress";
 import { ProgressDialog, isInProgress } from "./ProgressDialog";
 
@@ -49,6 +49,12 @@ function Details({ port }: { port: Port }) {
         items={[
           { label: isIn ? t("Losing carrier") : t("Gaining carrier"), value: holder.carrier },
           isIn && { label: t("Account number"), value: holder.account_number },
+          !!holder.billing_number && { label: t("Billing number"), value: formatPhone(holder.billing_number) },
+          !!holder.remaining_numbers && {
+            label: t("Other numbers of this account"),
+            value: REMAINING_NUMBERS[holder.remaining_numbers],
+          },
+          ...port.requirements.map(({ id, name }) => ({ label: name, value: holder.answers?.[id] })),
           has_pin && { label: t("Port-out PIN"), value: t("Stored until the port ends") },
           isIn && { label: t("Account holder"), value: holder.address && addressLine(holder.address) },
           isIn && { label: t("Authorised person"), value: [holder.contact, holder.email].filter(Boolean).join(", ") },

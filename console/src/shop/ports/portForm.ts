@@ -11,6 +11,12 @@ type Rules = Schemas["DialRules"] | null | undefined;
 
 export const PORT = "/v1/tenants/{tenant}/port-orders/{id}";
 
+export const REMAINING_NUMBERS: Record<Schemas["RemainingNumbers"], string> = {
+  none: t("There are none"),
+  keep: t("They stay with the current carrier"),
+  disconnect: t("They are disconnected"),
+};
+
 export interface Values {
   /** The numbers as they were typed or pasted. */
   numbers?: string;
@@ -22,6 +28,9 @@ export interface Values {
   supplier?: string;
   loa?: File;
   bill?: File;
+  /** The texts and the new files that answer the carrier's requirements, by `answerKey`. */
+  answers?: Record<string, string | undefined>;
+  files?: Record<string, File | undefined>;
   isDraft?: boolean;
 }
 
@@ -34,16 +43,17 @@ export function parseNumbers(text: string | undefined, rules: Rules): string[] {
 export const isE164 = (number: string) => /^\+[1-9]\d{6,14}$/.test(number);
 
 export function numbersError(numbers: string[]): string | false {
-  const [first, ...others] = numbers.filter((number) => !isE164(number));
-  if (first === undefined) return false;
-  const more =
-    others.length > 0
-      ? ` ${t("The list has {count, plural, one {# more such entry} other {# more such entries}}.", { count: others.length })}`
-      : "";
-  return t("“{first}” is not a phone number. Write one number per line, such as +442079460000.{more}", { first, more });
+  const bad = numbers.filter((number) => !isE164(number));
+  if (bad.length === 0) return false;
+  return t("Write one phone number per line, such as +442079460000. Correct these entries: {entries}", {
+    entries: bad.join(", "),
+  });
 }
 
-export function toValues({ numbers, holder, requested, supplier }: Port, timeZone = "UTC"): Values {
+/** The key of a requirement in a form, whose paths cannot contain the dots of an ID. */
+export const answerKey = ({ id }: { id: string }) => `q${id.replace(/\W/g, "_")}`;
+
+export function toValues({ numbers, holder, requested, supplier, requirements }: Port, timeZone = "UTC"): Values {
   const to = numbers[0]?.to ?? undefined;
   return {
     numbers: numbers.map(({ number }) => number).join("\n"),
@@ -51,13 +61,26 @@ export function toValues({ numbers, holder, requested, supplier }: Port, timeZon
     routesEach: numbers.some((one) => !isSame(one.to ?? undefined, to)),
     destinations: Object.fromEntries(numbers.flatMap((one) => (one.to ? [[one.number, one.to]] : []))),
     holder,
+    answers: Object.fromEntries(requirements.map((one) => [answerKey(one), holder.answers?.[one.id]])),
     requested: requested ? new Date(requested).toLocaleDateString("sv", { timeZone }) : undefined,
     supplier: supplier ?? undefined,
   };
 }
 
-export function toBody(values: Values, rules: Rules, direction: Port["direction"]): Schemas["PortOrderBody"] {
-  const { to, routesEach, destinations = {}, holder, requested, supplier } = values;
+/** The answer for a document is the name of its file. */
+function toAnswers({ answers, files }: Values, requirements: Port["requirements"]): Record<string, string> {
+  const answer = (key: string) => files?.[key]?.name ?? answers?.[key] ?? "";
+  return Object.fromEntries(requirements.map((one) => [one.id, answer(answerKey(one))]));
+}
+
+export function toBody(
+  values: Values,
+  rules: Rules,
+  direction: Port["direction"],
+  requirements: Port["requirements"] = [],
+): Schemas["PortOrderBody"] {
+  const { to, routesEach, destinations = {}, requested, supplier } = values;
+  const holder = { ...values.holder, answers: toAnswers(values, requirements) };
   const numbers = parseNumbers(values.numbers, rules);
   const own = Object.entries(destinations).filter(([number]) => routesEach && numbers.includes(number));
   return { direction, numbers, to, destinations: Object.fromEntries(own), holder, requested, supplier };

@@ -10,7 +10,7 @@ import { DestinationField } from "../../pbx/DestinationField";
 import { BoundDestination } from "../../pbx/numbers/fields";
 import type { Destination } from "../../pbx/routing/destination";
 import { FileField } from "./FileField";
-import { type Port, type Values, isE164 } from "./portForm";
+import { type Port, REMAINING_NUMBERS, type Values, answerKey, isE164 } from "./portForm";
 
 /** A longer list gets one destination. Each number's own can be set when it has moved. */
 const ROUTED_SINGLY_MAX = 50;
@@ -81,7 +81,55 @@ function SupplierField() {
   );
 }
 
-export function CarrierSection({ isIn, hasPin }: { isIn: boolean; hasPin?: boolean }) {
+function ScopeFields({ keepsNumbers }: { keepsNumbers: boolean }) {
+  return (
+    <FieldRow>
+      <TextField
+        name="holder.billing_number"
+        label={t("Billing number")}
+        description={t("The main number on your bill. Leave it empty if it is the first of your list.")}
+      />
+      <SelectField
+        name="holder.remaining_numbers"
+        label={t("Other numbers of this account")}
+        placeholder={REMAINING_NUMBERS.none}
+        options={Object.entries(REMAINING_NUMBERS).map(([value, label]) => ({ value, label }))}
+      />
+      {keepsNumbers && (
+        <TextField
+          name="holder.new_billing_number"
+          label={t("New billing number")}
+          description={t("If the billing number moves, name one of the numbers that stay.")}
+        />
+      )}
+    </FieldRow>
+  );
+}
+
+export function RequirementsSection({ port: { requirements, holder } }: { port: Port }) {
+  if (requirements.length === 0) return null;
+  return (
+    <Section title={t("Regulatory information")} description={t("The carrier needs it to port your numbers.")}>
+      {requirements.map((one) => {
+        const props = { label: one.name, description: one.description, required: false };
+        return one.document ? (
+          <FileField key={one.id} name={`files.${answerKey(one)}`} stored={holder.answers?.[one.id]} {...props} />
+        ) : (
+          <TextField key={one.id} name={`answers.${answerKey(one)}`} {...props} />
+        );
+      })}
+    </Section>
+  );
+}
+
+interface CarrierProps {
+  isIn: boolean;
+  hasPin?: boolean;
+  /** Some numbers stay with the losing carrier. */
+  keepsNumbers: boolean;
+}
+
+export function CarrierSection({ isIn, hasPin, keepsNumbers }: CarrierProps) {
   const pinHelp = hasPin
     ? t("Leave it empty to keep the stored PIN.")
     : t("Some carriers issue a PIN or PAC on request.");
@@ -94,6 +142,7 @@ export function CarrierSection({ isIn, hasPin }: { isIn: boolean; hasPin?: boole
         )}
         {isIn && <SecretField name="holder.pin" label={t("Port-out PIN")} description={pinHelp} />}
       </FieldRow>
+      {isIn && <ScopeFields keepsNumbers={keepsNumbers} />}
     </Section>
   );
 }

@@ -1,7 +1,7 @@
 import { Button, Group, Text } from "@mantine/core";
 import { Hash } from "lucide-react";
 import { useState } from "react";
-import { ApiError, type Schemas, useGet, useSession, useTenant } from "../../api";
+import { ApiError, type Schemas, apiUrl, errorText, request, useGet, useSession, useTenant } from "../../api";
 import { rich, t, verbatim } from "../../i18n";
 import { EmptyState, ErrorAlert, Form, Loaded, Page, Section, TextField, TextLink } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useUrlState } from "../../kit";
@@ -10,6 +10,8 @@ import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
 import { type Catalog, productsOf, useCatalog } from "../catalog";
 import { EMERGENCY_HELP, EmergencyFields } from "../EmergencyFields";
+import { FileField } from "../ports/FileField";
+import { answerKey } from "../ports/portForm";
 import { Charges, OrderBlocker } from "./Charges";
 import { NumberSearch, type Offer } from "./NumberSearch";
 import { placeOrder } from "./placeOrder";
@@ -22,11 +24,26 @@ interface Values {
   hasAddress?: boolean;
   emergency_address?: Schemas["PostalAddress"];
   answers?: Record<string, string>;
+  files?: Record<string, File | undefined>;
 }
 
-/** A form path cannot contain the dots of an ID. */
-const answerKey = ({ id }: Requirement) => `q${id.replace(/\W/g, "_")}`;
 const isAddress = ({ kind }: Requirement) => kind === "address";
+
+/** Uploads the files, whose IDs become the answers. The supplier keeps a file only if the order follows soon. */
+async function withDocuments(tenant: string, values: Values, requirements: Requirement[]): Promise<Values> {
+  const answers = { ...values.answers };
+  const query = { number: values.offer?.number };
+  const url = apiUrl("/v1/tenants/{tenant}/number-documents", { path: { tenant }, query });
+  for (const key of requirements.filter((one) => one.takes_file).map(answerKey)) {
+    try {
+      answers[key] = (await request<Schemas["NumberDocumentView"]>("POST", url, values.files?.[key])).id;
+    } catch (error) {
+      const isAboutFile = error instanceof ApiError && [413, 422].includes(error.status);
+      throw isAboutFile ? new ApiError(422, errorText(error, t("The file")), `files.${key}`) : error;
+    }
+  }
+  return { ...values, answers };
+}
 
 function toItem({ offer, to, hasAddress, emergency_address, answers }: Values, requirements: Requirement[]) {
   const questions = requirements.filter((one) => !isAddress(one));
@@ -42,8 +59,8 @@ function toItem({ offer, to, hasAddress, emergency_address, answers }: Values, r
 function Questions({ requirements }: { requirements: Requirement[] }) {
   const questions = requirements.filter((one) => !isAddress(one));
   if (questions.length === 0) return null;
-  const help = ({ kind, description }: Requirement) =>
-    kind === "document"
+  const help = ({ kind, description, takes_file }: Requirement) =>
+    kind === "document" && !takes_file
       ? t("{description} Send the document to your provider, and enter its reference.", { description })
       : description;
   return (
@@ -51,9 +68,14 @@ function Questions({ requirements }: { requirements: Requirement[] }) {
       title={t("Regulatory information")}
       description={t("The number's regulator requires it before the activation.")}
     >
-      {questions.map((one) => (
-        <TextField key={one.id} name={`answers.${answerKey(one)}`} label={one.name} description={help(one)} required />
-      ))}
+      {questions.map((one) => {
+        const props = { label: one.name, description: help(one), required: true };
+        return one.takes_file ? (
+          <FileField key={one.id} name={`files.${answerKey(one)}`} {...props} />
+        ) : (
+          <TextField key={one.id} name={`answers.${answerKey(one)}`} {...props} />
+        );
+      })}
     </Section>
   );
 }
@@ -82,7 +104,7 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
 
   async function order(values: Values): Promise<Schemas["OrderView"]> {
     try {
-      return await placeOrder(tenant, toItem(values, requirements));
+      return await placeOrder(tenant, toItem(await withDocuments(tenant, values, requirements), requirements));
     } catch (error) {
       if (!(error instanceof ApiError && error.status === 409 && error.message.includes(verbatim("not available"))))
         throw error;
