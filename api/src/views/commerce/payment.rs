@@ -151,7 +151,7 @@ pub struct PaymentSettingsView {
     pub minimum: String,
     /// Step. A card payment is a multiple of this amount. Example: `"0.01"`.
     #[serde(default)]
-    #[schema(required)]
+    #[schema(required = true)]
     pub step: String,
     /// Cards. The saved cards. The first is the default, which automatic payments use.
     pub cards: Vec<Card>,

@@ -105,7 +105,7 @@ pub struct PortOrderView {
     pub missing: Vec<String>,
     /// Requirements. What the carrier has asked for besides the LOA and the bill. Answer in the holder's `answers`.
     #[serde(default)]
-    #[schema(required)]
+    #[schema(required = true)]
     pub requirements: Vec<PortRequirement>,
     /// Cancelling. A cancellation waits for the supplier's confirmation.
     pub cancelling: bool,
