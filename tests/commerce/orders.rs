@@ -291,7 +291,8 @@ fn regulated_numbers_are_bought_with_a_document_or_a_bundle_and_new_numbers_are_
         (SHOP.customer(1), "+46846500410", "+493023125110", "+12025550110");
     let item = |number: &str, requirements: Value| {
         let mut item = number_item(number);
-        item["emergency_address"] = json!({"name": "Acme Ltd", "street": "2 Main Street", "postcode": "10115", "city": "Berlin", "country": "DE"});
+        item["emergency_address"] = json!({"name": "Acme Ltd", "street": "2 Main Street", "postcode": "10115",
+            "city": "Berlin", "country": "DE"});
         item["requirements"] = requirements;
         item
     };

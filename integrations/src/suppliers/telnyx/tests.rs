@@ -171,7 +171,8 @@ fn a_correction_in_the_portal_stays_unless_the_holder_says_otherwise() {
     given.port.holder.remaining_numbers = Some(RemainingNumbers::Keep);
     let body = order_body(&given, &remote, &filing(&order));
     assert_eq!(text(&body, "/end_user/admin/billing_phone_number"), "+442079460008");
-    let partial = json!({"type": "partial", "remaining_numbers_action": "keep", "new_billing_phone_number": "+442079460008"});
+    let partial = json!({"type": "partial", "remaining_numbers_action": "keep",
+        "new_billing_phone_number": "+442079460008"});
     assert_eq!(body.get("misc"), Some(&partial));
 }
 
