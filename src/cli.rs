@@ -1,6 +1,7 @@
 //! The command line. Doc comments on the clap types are the help text and the generated CLI reference.
 
 mod access;
+pub(crate) mod accounting;
 mod billing;
 pub(crate) mod call_control;
 mod calls;

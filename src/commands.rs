@@ -1,6 +1,7 @@
 //! Dispatches each command to its implementation.
 
 mod account;
+mod accounting;
 mod backup;
 mod bans;
 mod bucket_backup;

@@ -3,6 +3,7 @@
 //! Some of the API's limits apply to the whole process, so `tests/run` gives each module a process of its own.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
+mod accounting;
 mod backups;
 mod chat;
 mod commerce;

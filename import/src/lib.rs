@@ -1,9 +1,11 @@
-//! Reads the tables that users import: carriers' rate sheets, dealers' lists of phones, and [`contacts`].
+//! Reads the tables that users import: carriers' rate sheets, dealers' lists of phones, [`contacts`], and [`bank`]
+//! statements.
 //!
 //! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
 //! meaning of each column, and the title and footer lines. [`rates`] and [`phones`] then interpret the cells; start
 //! reading there.
 
+pub mod bank;
 pub mod contacts;
 mod errors;
 mod layout;

@@ -4,7 +4,7 @@
 mod amount;
 mod columns;
 mod currency;
-mod date;
+pub(crate) mod date;
 mod identifiers;
 mod origins;
 mod prefix;

@@ -6,6 +6,7 @@ use clap::{ArgGroup, Args, Subcommand};
 use tandem_state::billing::money::Money;
 
 use super::Remote;
+use super::accounting::{AccountingCommand, BankCommand};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CommerceCommand {
@@ -21,9 +22,15 @@ pub(crate) enum CommerceCommand {
     /// Port numbers in and out
     #[command(subcommand, after_help = "Example:\n  tandem ports list")]
     Ports(PortsCommand),
-    /// List, request, enter and refund payments
+    /// List, request, enter and refund payments, and import bank statements
     #[command(subcommand, after_help = "Example:\n  tandem payments list --tenant acme")]
     Payments(PaymentsCommand),
+    /// Close a period: the journal, balances, aged receivables and tax
+    #[command(
+        subcommand,
+        after_help = "Example:\n  tandem accounting tax --since 2027-01-01 --until 2027-04-01"
+    )]
+    Accounting(AccountingCommand),
     /// Show or change a customer's standing
     #[command(subcommand, after_help = "Example:\n  tandem customer suspend acme --reason 'fraud review'")]
     Customer(CustomerCommand),
@@ -272,7 +279,12 @@ pub(crate) enum PaymentsCommand {
         /// The bank's reference. A second transfer with the same reference is refused
         #[arg(long, value_name = "TEXT")]
         reference: String,
+        /// The day on which the money arrived, such as 2027-01-14
+        #[arg(long, value_name = "DATE")]
+        value_date: Option<String>,
     },
+    #[command(flatten)]
+    Bank(BankCommand),
     /// Give a payment back, wholly or in part
     #[command(
         after_help = "Example:\n  tandem payments refund acme 1798313115125 10.00 --reason 'paid twice'"
@@ -296,7 +308,7 @@ pub(crate) struct NewPaymentArgs {
     pub(crate) amount: Money,
     /// The invoice that is paid first. Otherwise the oldest unpaid invoice is
     #[arg(long, value_name = "NUMBER")]
-    pub(crate) invoice: Option<u64>,
+    pub(crate) invoice: Option<String>,
 }
 
 #[derive(Debug, Subcommand)]

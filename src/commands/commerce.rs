@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 use tandem_api::List;
 
 use super::resources::format_value;
-use super::{scoped, with_client};
+use super::{accounting, scoped, with_client};
 use crate::cli::Remote;
 use crate::cli::commerce::*;
 use crate::client::{Client, segment};
 use crate::output::{columns, escape_controls, print, show};
 
 /// The fields of a table.
-type Fields = &'static [&'static str];
+pub(super) type Fields = &'static [&'static str];
 
 const NUMBER: Fields = &["number", "state", "tenant", "supplier", "range", "aging_until"];
 const SHARE: Fields = &[
@@ -71,6 +71,7 @@ pub(super) fn run(command: CommerceCommand) -> anyhow::Result<()> {
         CommerceCommand::Orders(command) => orders(command),
         CommerceCommand::Ports(command) => ports(command),
         CommerceCommand::Payments(command) => payments(command),
+        CommerceCommand::Accounting(command) => accounting::run(command),
         CommerceCommand::Customer(command) => customer(command),
         CommerceCommand::Tasks(remote) => list(&remote, "/v1/tasks", &[], usize::MAX, TASK),
     }
@@ -165,19 +166,19 @@ fn ports(command: PortsCommand) -> anyhow::Result<()> {
 }
 
 fn payments(command: PaymentsCommand) -> anyhow::Result<()> {
-    let invoice = |payment: &NewPaymentArgs| payment.invoice.map(|number| format!("{number:08}"));
     match command {
         PaymentsCommand::List(records) => records.list("payments", PAYMENT),
         PaymentsCommand::Link(payment) => payment.of.post(
             "payments",
-            &json!({"amount": payment.amount, "invoice": invoice(&payment)}),
+            &json!({"amount": payment.amount, "invoice": payment.invoice}),
             &PAYMENT_LINK,
         ),
-        PaymentsCommand::Transfer { payment, reference } => {
-            let body =
-                json!({"amount": payment.amount, "invoice": invoice(&payment), "reference": reference});
+        PaymentsCommand::Transfer { payment, reference, value_date } => {
+            let body = json!({"amount": payment.amount, "invoice": payment.invoice, "reference": reference,
+                    "value_date": value_date});
             payment.of.post("bank-transfers", &body, &ONE_PAYMENT)
         }
+        PaymentsCommand::Bank(command) => accounting::run_bank(command),
         PaymentsCommand::Refund { payment, amount, reason } => {
             let body = json!({"amount": amount, "reason": reason});
             payment.of.post(&payment.path("payments", "/refunds"), &body, &ONE_PAYMENT)
@@ -248,7 +249,7 @@ impl Layout {
     }
 }
 
-fn list(
+pub(super) fn list(
     remote: &Remote,
     path: &str,
     query: &[(&str, Option<String>)],
@@ -264,7 +265,7 @@ fn list(
 }
 
 /// The items of a list field. An object counts as a list of one.
-fn elements<'a>(record: &'a Value, list: &str) -> &'a [Value] {
+pub(super) fn elements<'a>(record: &'a Value, list: &str) -> &'a [Value] {
     match record.get(list) {
         Some(Value::Array(items)) => items,
         Some(one @ Value::Object(_)) => std::slice::from_ref(one),
@@ -272,7 +273,7 @@ fn elements<'a>(record: &'a Value, list: &str) -> &'a [Value] {
     }
 }
 
-fn rows(items: &[Value], fields: Fields) -> String {
+pub(super) fn rows(items: &[Value], fields: Fields) -> String {
     let head: Vec<String> = fields.iter().map(|field| field.replace('_', " ").to_uppercase()).collect();
     let row = |item: &Value| fields.iter().map(|field| format_value(item.get(field)).into()).collect();
     columns(head.iter().map(String::as_str).collect(), items.iter().map(row))

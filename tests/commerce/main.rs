@@ -2,6 +2,7 @@
 //!
 //! `tests/run e2e NAME` runs one file in its own process.
 
+mod accounting;
 mod dunning;
 mod e_invoices;
 mod order_faults;

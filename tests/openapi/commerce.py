@@ -85,6 +85,19 @@ def payments(api: Api) -> None:
     api.call("post_tenants_tenant_bank_transfers", TENANT, body=api.example("BankTransferBody", "invoice"))
 
 
+def bank_statements(api: Api) -> None:
+    statement = f"Date,Reference,Amount\n{time.strftime('%Y-%m-%d')},Thank you,12.34\n".encode()
+    currency = api.call("get_tenants_tenant", TENANT)["currency"]
+    transfer = api.call("post_bank_statements", body=statement, currency=currency)["transfers"][0]["id"]
+    assert transfer in [one["id"] for one in api.items("get_bank_transfers", unassigned=True)]
+    assert api.call("post_bank_transfers_id_ignore", transfer)["state"] == "ignored"
+    assert api.call("post_bank_transfers_id_assign", transfer, body={"parts": [{"tenant": TENANT}]})["payments"]
+    assert api.items("get_journal", tenant=TENANT)
+    assert api.items("get_reports_balances")
+    for report in ["receivables", "tax", "sales"]:
+        api.call(f"get_reports_{report}")
+
+
 def cards(api: Api) -> None:
     pay(api, api.call("post_tenants_tenant_cards", TENANT, body={})["id"])
     card = eventually("the card", lambda: api.call("get_tenants_tenant_payment_settings", TENANT)["cards"])[0]["id"]

@@ -38,6 +38,7 @@ SCENARIOS = [
     commerce.orders,
     commerce.ports,
     commerce.payments,
+    commerce.bank_statements,
     commerce.cards,
     commerce.webhook,
     commerce.invoices,

@@ -1,6 +1,7 @@
 //! Accounts, rates and invoices.
 
 pub(crate) mod account;
+mod accounting;
 mod charges;
 mod corrections;
 pub(crate) mod deck_rates;
@@ -12,6 +13,7 @@ use crate::route_table::RouteTable;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     account::add_to(table);
+    accounting::add_to(table);
     charges::add_to(table);
     deck_rates::add_to(table);
     invoices::add_to(table);

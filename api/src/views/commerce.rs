@@ -1,5 +1,6 @@
 //! Sign-up, orders, payments and a customer's standing.
 
+pub(crate) mod bank;
 pub mod catalog;
 pub mod order;
 pub mod payment;

@@ -10,7 +10,7 @@ const DAY_MS: u64 = 24 * 3_600_000;
 
 /// The order of day and month in a date such as `01/03/2027`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Order {
+pub(crate) enum Order {
     DayFirst,
     MonthFirst,
 }
@@ -24,7 +24,7 @@ pub(super) enum Bound {
 }
 
 /// The order that a date reveals: only one is possible, or it has dots, which follow the day.
-pub(super) fn revealed_order(cell: &str) -> Option<Order> {
+pub(crate) fn revealed_order(cell: &str) -> Option<Order> {
     if !cell.bytes().take(3).any(|byte| b"/.-".contains(&byte)) {
         return None;
     }
@@ -52,7 +52,7 @@ pub(super) fn parse(cell: &str, order: Order, bound: Bound) -> Option<ClusterTim
     })
 }
 
-fn day(text: &str, order: Order) -> Option<Date> {
+pub(crate) fn day(text: &str, order: Order) -> Option<Date> {
     let parts: Vec<&str> = text.split(['-', '/', '.', ',', ' ']).filter(|part| !part.is_empty()).collect();
     let (year, month, day) = match *parts.as_slice() {
         [all] if all.len() == 8 => (all.get(..4)?, all.get(4..6)?, all.get(6..)?),

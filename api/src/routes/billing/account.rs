@@ -2,7 +2,9 @@
 
 use std::ops::Bound;
 
+use jiff::tz::TimeZone;
 use serde::Deserialize;
+use tandem_billing::accounting::journal::Ledger;
 use tandem_cluster::archive::{Archive, ArchiveError};
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{BOOKS_SINCE, Corrected, LedgerAction};
@@ -11,6 +13,7 @@ use tandem_state::commerce::Action;
 use tandem_state::{ClusterTime, Command, EntryKind, LedgerEntry, NewEntry, Reply, TenantId};
 use utoipa::ToSchema;
 
+use super::accounting::scope::{END, PeriodQuery};
 use super::corrections::OldRates;
 use crate::api::Api;
 use crate::change::{JsonRequest, WriteRequest, execute};
@@ -18,7 +21,7 @@ use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
-use crate::query::Path;
+use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
@@ -71,14 +74,27 @@ pub(crate) async fn list(list: Listing) -> Listed {
 ///
 /// Returns every change of the balance, newest first. The ledger of a deleted tenant stays readable.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/ledger", tag = "money",
-    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+    params(("tenant" = String, Path), PeriodQuery, PageQuery, ReadConsistency),
         responses((status = 200, body = List<LedgerEntryView>)))]
-pub(crate) async fn ledger(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+pub(crate) async fn ledger(
+    api: Shared,
+    list: Listing,
+    Path(tenant): Path<String>,
+    Query(period): Query<PeriodQuery>,
+) -> Listed {
     list.read(move |session, page| {
-        let id = session.account(&tenant)?;
-        let found = api.cluster.archive().ledger(id, page.cursor(), page.limit()?)?;
-        let items = found.items.iter().map(|entry| LedgerEntryView::of(&session.view, entry)).collect();
-        Ok(List { items, next_cursor: found.next_cursor })
+        let (id, archive) = (session.account(&tenant)?, api.cluster.archive());
+        let ledger = Ledger { source: &archive, tenant: id, now: api.cluster.now() };
+        let numbers = match period.range(&TimeZone::UTC)? {
+            whole if whole == (ClusterTime(0)..END) => 1..u64::MAX,
+            period => ledger.numbers_in(&period).map_err(Problem::unavailable)?,
+        };
+        let end = numbers.end.to_string();
+        let found = archive.ledger(id, Some(page.cursor().unwrap_or(&end)), page.limit()?)?;
+        let has_more = found.items.last().is_some_and(|last| last.number > numbers.start);
+        let within = found.items.iter().filter(|entry| numbers.contains(&entry.number));
+        let items = within.map(|entry| LedgerEntryView::of(&session.view, entry)).collect();
+        Ok(List { items, next_cursor: found.next_cursor.filter(|_| has_more) })
     })
     .await
 }

@@ -2,6 +2,7 @@
 //!
 //! A request only commits a payment. A job on the leader talks to the gateway, and the response waits a while for it.
 
+mod bank;
 mod settings;
 mod staff;
 mod webhook;
@@ -41,6 +42,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(create), Access::PAYER, BodyLimit::JSON, ListKind::No);
     table.route(handler!(cancel), Access::PAYER, BodyLimit::None, ListKind::No);
+    bank::add_to(table);
     settings::add_to(table);
     staff::add_to(table);
     webhook::add_to(table);

@@ -156,7 +156,7 @@ async fn report(
     Ok(rows)
 }
 
-pub(super) fn time_zone(name: Option<&str>) -> Result<TimeZone, Problem> {
+pub(crate) fn time_zone(name: Option<&str>) -> Result<TimeZone, Problem> {
     let unknown = |_| Problem::bad_parameter("timezone", "expected an IANA time zone such as Europe/London");
     name.map_or(Ok(TimeZone::UTC), |name| TimeZone::get(name).map_err(unknown))
 }

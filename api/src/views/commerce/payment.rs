@@ -30,6 +30,8 @@ pub struct PaymentView {
     pub invoice: Option<String>,
     /// Bank reference. The reference of a bank transfer. Example: `"FP-20260115-0042"`.
     pub reference: Option<String>,
+    /// Value date. The day on which a bank transfer arrived, if it is known. Example: `"2026-01-14"`.
+    pub value_date: Option<String>,
     /// Card. The card that was charged or saved, while it is still saved.
     pub card: Option<Card>,
     /// Automatic. Tandem started the payment, as a top-up or to collect an invoice.
@@ -105,6 +107,7 @@ impl PaymentView {
             checkout_url: non_empty(&payment.checkout_url).filter(|_| !payment.is_cancelling),
             invoice: non_empty(&request.invoice),
             reference: non_empty(&request.reference),
+            value_date: non_empty(&request.value_date),
             card: state.commerce.customer(tenant).cards.iter().find(is_used).cloned(),
             automatic: payment.is_automatic,
             cancelling: payment.is_cancelling,
@@ -236,6 +239,8 @@ pub(crate) struct BankTransferBody {
     /// Bank reference. The reference on the bank statement. Each can be entered only once for a tenant.
     /// Example: `"FP-20260115-0042"`.
     pub(crate) reference: Option<String>,
+    /// Value date. The day on which the money arrived. Example: `"2026-01-14"`.
+    pub(crate) value_date: Option<String>,
 }
 
 /// A request to refund a payment.

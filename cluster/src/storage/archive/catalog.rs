@@ -5,7 +5,7 @@
 //! adds the rows of some CDRs and moves the position, so each CDR counts once.
 //!
 //! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P`, `Q` -> the next CDR to add to
-//! each [`Part`].
+//! each [`Part`]. The rows of [`sales`](super::sales) are added with them.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError};
@@ -24,9 +24,9 @@ use crate::version::read_stored;
 
 /// The most CDRs in one batch. A batch briefly locks the index against the archive's writer.
 const BATCH_CDRS: usize = 500;
-const BATCH_BYTES: usize = 128 * 1024;
+pub(super) const BATCH_BYTES: usize = 128 * 1024;
 /// A query waits for a catalogue that lags by at most this many CDRs.
-const QUERY_LAG_MAX: u64 = 20_000;
+pub(super) const QUERY_LAG_MAX: u64 = 20_000;
 
 /// Keys and their values.
 pub(super) type Rows = Vec<(Vec<u8>, Vec<u8>)>;
@@ -162,10 +162,10 @@ impl Archive {
         Ok(index)
     }
 
-    /// Adds one batch to each part. Returns how many CDRs below `end` are still missing.
+    /// Adds one batch to each part. Returns how many CDRs below `end`, or ledger entries, are still missing.
     pub(super) fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
         let missing = self.add_to_part(index, Part::SearchAndReports, end)?;
-        Ok(missing.max(self.add_to_part(index, Part::History, end)?))
+        Ok(missing.max(self.add_to_part(index, Part::History, end)?).max(self.add_sales(index)?))
     }
 
     fn add_to_part(&self, index: &SledIndex, part: Part, end: u64) -> Result<u64, ArchiveError> {

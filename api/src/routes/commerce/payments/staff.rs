@@ -57,6 +57,7 @@ pub(crate) async fn enter_transfer(
         method: PaymentMethod::BankTransfer,
         invoice: invoice_number(body.invoice),
         reference: body.reference.unwrap_or_default().trim().to_owned(),
+        value_date: body.value_date.unwrap_or_default(),
         ..NewPayment::default()
     };
     let amount = match body.amount {

@@ -1,0 +1,150 @@
+//! The reports with which an accountant closes a month, and the revenue that the traffic report lacks.
+
+mod journal;
+pub(super) mod scope;
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use tandem_billing::accounting::journal::{Ledger, currency_of, seller_of};
+use tandem_billing::accounting::reports::{Aged, taxes};
+use tandem_state::config::Invoice;
+use tandem_state::{EntryKind, TenantId};
+use utoipa::IntoParams;
+
+use self::scope::{BooksQuery, PeriodQuery, ZoneQuery, time_of};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Query;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::billing::accounting::{
+    AgedReceivableView, ClosingBalanceView, SalesView, TaxReportView, local_date,
+};
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(balances), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(receivables), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(tax), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(sales), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    journal::add_to(table);
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ClosingQuery {
+    /// The closing time (RFC 3339), or a date for the start of that day. The default is now.
+    #[param(format = DateTime)]
+    until: Option<String>,
+}
+
+/// Get the balances at a closing date
+///
+/// Returns each balance after the last ledger entry before `until`, also those of tenants that are deleted since. A
+/// reseller gets those of its customers.
+#[utoipa::path(get, path = "/v1/reports/balances", tag = "money",
+    params(ClosingQuery, ZoneQuery, BooksQuery, PageQuery, ReadConsistency),
+    responses((status = 200, body = List<ClosingBalanceView>)))]
+pub(crate) async fn balances(
+    api: Shared,
+    list: Listing,
+    Query(closing): Query<ClosingQuery>,
+    Query(zone): Query<ZoneQuery>,
+    Query(books): Query<BooksQuery>,
+) -> Listed {
+    let until = time_of("until", closing.until.as_deref(), &zone.zone()?)?.unwrap_or(scope::END);
+    list.read(move |session, page| {
+        let (archive, scope, now) = (api.cluster.archive(), books.scope(session)?, api.cluster.now());
+        let after = page.after::<TenantId>()?.unwrap_or_default();
+        let mut failure = None;
+        let last_of = |tenant| Ledger { source: &archive, tenant, now }.last_before(until);
+        let lasts = scope.tenants(session).filter(|tenant| *tenant > after).map(last_of);
+        let lasts = lasts.map_while(|last| last.map_err(|error| failure = Some(error)).ok()).flatten();
+        let (found, next_cursor) = page.paginate(lasts, |last| last.tenant)?;
+        let items = found.iter().map(|last| ClosingBalanceView::of(&session.view, last.tenant, last.balance));
+        failure.map_or(Ok(List { items: items.collect(), next_cursor }), |error| {
+            Err(Problem::unavailable(error))
+        })
+    })
+    .await
+}
+
+/// Get the aged receivables
+///
+/// Returns what each tenant owes now, by the time since it was due. Charges that await an invoice do not count. A
+/// reseller gets its customers.
+#[utoipa::path(get, path = "/v1/reports/receivables", tag = "money", params(BooksQuery, PageQuery, ReadConsistency),
+    responses((status = 200, body = List<AgedReceivableView>)))]
+pub(crate) async fn receivables(list: Listing, Query(books): Query<BooksQuery>) -> Listed {
+    list.read(move |session, page| {
+        let (scope, after) = (books.scope(session)?, page.after::<TenantId>()?.unwrap_or_default());
+        let tenants = scope.tenants(session).filter(|tenant| *tenant > after);
+        let aged = tenants.map(|tenant| (tenant, Aged::of(&session.view, tenant)));
+        let (found, next_cursor) =
+            page.paginate(aged.filter(|(_, aged)| !aged.total().is_zero()), |(id, _)| *id)?;
+        let items = found.iter().map(|(tenant, aged)| AgedReceivableView::of(&session.view, *tenant, aged));
+        Ok(List { items: items.collect(), next_cursor })
+    })
+    .await
+}
+
+/// Get the tax report
+///
+/// Sums the invoices and credit notes that were issued in a period, by issuer, currency, tax, rate and category. A
+/// reseller gets those of its customers.
+#[utoipa::path(get, path = "/v1/reports/tax", tag = "money", params(PeriodQuery, ZoneQuery, BooksQuery, ReadConsistency),
+    responses((status = 200, body = List<TaxReportView>)))]
+pub(crate) async fn tax(
+    session: Session,
+    list: Listing,
+    Query(period): Query<PeriodQuery>,
+    Query(zone): Query<ZoneQuery>,
+    Query(books): Query<BooksQuery>,
+) -> Listed {
+    let (period, scope) = (period.range(&zone.zone()?)?, books.scope(&session)?);
+    let sum = move || {
+        let all = session.view.all_of::<Invoice>(TenantId::PROVIDER);
+        let issued = all.filter(|one| period.contains(&one.made) && scope.has(&session, one.tenant));
+        taxes(issued).into_iter().map(TaxReportView::of).collect::<Vec<_>>()
+    };
+    list.whole(blocking(sum).await?).await
+}
+
+/// Get the sales report
+///
+/// Sums each day's recurring fees, one-off sales and SMS, which with the traffic report make up the revenue. They are
+/// those of the caller's own customers, so for an operator what a reseller pays counts, and not what it charges.
+#[utoipa::path(get, path = "/v1/reports/sales", tag = "reports", params(PeriodQuery, ZoneQuery, ReadConsistency),
+    responses((status = 200, body = List<SalesView>)))]
+pub(crate) async fn sales(
+    api: Shared,
+    session: Session,
+    list: Listing,
+    Query(period): Query<PeriodQuery>,
+    Query(zone): Query<ZoneQuery>,
+) -> Listed {
+    let (zone, archive, seller) = (zone.zone()?, api.cluster.archive(), scope::own_books(&session));
+    let period = period.range(&zone)?;
+    let sum = move || {
+        let mut days = BTreeMap::<(String, String), SalesView>::new();
+        archive.visit_sales(period, &mut |sale| {
+            if seller_of(&session.view, sale.tenant) != seller {
+                return;
+            }
+            let key = (local_date(sale.at, &zone), currency_of(&session.view, sale.tenant).to_owned());
+            let day = days.entry(key).or_default();
+            let sum = match sale.kind {
+                EntryKind::Invoice => &mut day.recurring,
+                EntryKind::Sms => &mut day.sms,
+                _ => &mut day.one_off,
+            };
+            *sum = sum.plus(sale.price);
+        })?;
+        let rows = days.into_iter().map(|((key, currency), day)| SalesView { key, currency, ..day });
+        Ok::<_, Problem>(rows.collect::<Vec<_>>())
+    };
+    list.whole(blocking(sum).await??).await
+}

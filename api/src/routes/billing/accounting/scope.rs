@@ -1,0 +1,125 @@
+//! The period and the tenants that a report on money covers.
+
+use std::ops::Range;
+
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use serde::Deserialize;
+use tandem_billing::accounting::journal::seller_of;
+use tandem_state::{ClusterTime, TenantId};
+use utoipa::IntoParams;
+
+use crate::problem::Problem;
+use crate::routes::reporting::cdrs::parse_time;
+use crate::routes::reporting::reports::time_zone;
+use crate::session::Session;
+
+/// The end of a period that has none.
+pub(crate) const END: ClusterTime = ClusterTime(u64::MAX);
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct PeriodQuery {
+    /// The period's start (RFC 3339), or a date for the start of that day. The default is the first entry.
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// The first time after the period (RFC 3339), or a date for the start of that day. The default is now.
+    #[param(format = DateTime)]
+    until: Option<String>,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct ZoneQuery {
+    /// The IANA time zone of dates. The default is UTC.
+    timezone: Option<String>,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct BooksQuery {
+    /// Only this tenant, which may be deleted.
+    tenant: Option<String>,
+    /// Only this reseller's customers.
+    #[param(example = "partner")]
+    reseller: Option<String>,
+    /// Only the caller's own customers. For an operator, those are the tenants without a reseller.
+    #[serde(default)]
+    own: bool,
+}
+
+impl PeriodQuery {
+    pub(crate) fn range(&self, zone: &TimeZone) -> Result<Range<ClusterTime>, Problem> {
+        let since = time_of("since", self.since.as_deref(), zone)?.unwrap_or_default();
+        let until = time_of("until", self.until.as_deref(), zone)?.unwrap_or(END);
+        if until < since {
+            return Err(Problem::bad_parameter("until", "until must not be before since"));
+        }
+        Ok(since..until)
+    }
+}
+
+/// Parses a time, or a date as the start of that day.
+pub(super) fn time_of(
+    name: &str,
+    text: Option<&str>,
+    zone: &TimeZone,
+) -> Result<Option<ClusterTime>, Problem> {
+    let text = text.filter(|text| !text.is_empty());
+    let date = text.filter(|text| text.len() == 10).and_then(|text| text.parse::<Date>().ok());
+    match date.and_then(|date| date.to_zoned(zone.clone()).ok()) {
+        Some(start) => Ok(Some(ClusterTime(start.timestamp().as_millisecond().try_into().unwrap_or(0)))),
+        None => parse_time(name, text),
+    }
+}
+
+impl ZoneQuery {
+    pub(super) fn zone(&self) -> Result<TimeZone, Problem> {
+        time_zone(self.timezone.as_deref())
+    }
+}
+
+/// The reseller whose books are the caller's own; `None` for the provider.
+pub(crate) fn own_books(session: &Session) -> Option<TenantId> {
+    (!session.is_operator()).then_some(session.identity.owner)
+}
+
+/// The tenants of a report.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Scope {
+    tenant: Option<TenantId>,
+    /// The reseller whose books are read; `None` for the provider.
+    pub(super) seller: Option<TenantId>,
+    /// The customers of all resellers count too.
+    has_resold: bool,
+}
+
+impl BooksQuery {
+    pub(super) fn scope(&self, session: &Session) -> Result<Scope, Problem> {
+        let find = |name: &Option<String>| {
+            name.as_deref().filter(|name| !name.is_empty()).map(|name| session.account(name)).transpose()
+        };
+        let (tenant, reseller) = (find(&self.tenant)?, find(&self.reseller)?);
+        if self.own && reseller.is_some() {
+            return Err(Problem::bad_parameter("own", "give either own or reseller"));
+        }
+        Ok(Scope {
+            tenant,
+            seller: reseller.or(own_books(session)),
+            has_resold: !self.own && reseller.is_none(),
+        })
+    }
+}
+
+impl Scope {
+    pub(super) fn has(self, session: &Session, tenant: TenantId) -> bool {
+        self.tenant.is_none_or(|only| only == tenant)
+            && session.sees_account(tenant)
+            && (self.has_resold || seller_of(&session.view, tenant) == self.seller)
+    }
+
+    /// The IDs in ascending order, also those of deleted tenants.
+    pub(super) fn tenants(self, session: &Session) -> impl Iterator<Item = TenantId> {
+        (1..=session.view.last_tenant.0).map(TenantId).filter(move |tenant| self.has(session, *tenant))
+    }
+}

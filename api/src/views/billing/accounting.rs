@@ -1,0 +1,281 @@
+//! JSON types for the journal, and for the reports on balances, receivables, tax and sales.
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use serde::Serialize;
+use tandem_billing::accounting::journal::{
+    BROUGHT_FORWARD, Item, PlainText, contra_account, currency_of, seller_of,
+};
+use tandem_billing::accounting::reports::{Aged, TaxKey, TaxTotals};
+use tandem_state::billing::TaxCategory;
+use tandem_state::billing::money::Money;
+use tandem_state::{ClusterTime, State, TenantId};
+use utoipa::ToSchema;
+
+use crate::time::rfc3339;
+use crate::views::{non_empty, variant_name};
+
+const KIND_BROUGHT_FORWARD: &str = "brought_forward";
+
+/// A transaction of the journal. It debits one account and credits another with the same amount.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+pub(crate) struct JournalEntryView {
+    /// ID. The ID of the ledger entry. A balance brought forward has that of the entry before the period, and `-b`.
+    /// Example: `"1-42"`.
+    id: String,
+    /// Date. The day of `time` in the requested time zone. Example: `"2026-01-15"`.
+    date: String,
+    /// Time. When the entry was posted.
+    #[schema(format = DateTime)]
+    time: String,
+    /// Value date. The day on which a bank transfer arrived, if it is known. Example: `"2026-01-14"`.
+    value_date: Option<String>,
+    /// Tenant. A deleted tenant's name ends with `#` and its ID. Example: `"acme"`.
+    tenant: String,
+    /// Reseller. The reseller in whose books the tenant is. Example: `"partner"`.
+    reseller: Option<String>,
+    /// Issuer. The issuer of the entry's invoice. Example: `"tandem-ltd"`.
+    issuer: Option<String>,
+    /// Kind. The kind of the ledger entry, or `brought_forward`. Example: `"top_up"`.
+    kind: String,
+    /// Debit account. The account that is debited. Example: `"assets:payments"`.
+    debit: String,
+    /// Credit account. The account that is credited. Example: `"assets:receivable:acme"`.
+    credit: String,
+    /// Amount. Always positive, with up to six decimal places. Example: `"25.00"`.
+    #[schema(value_type = String)]
+    amount: Money,
+    /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
+    currency: String,
+    /// Balance. The tenant's balance after this entry, which is negative for a debt. Example: `"31.55"`.
+    #[schema(value_type = String)]
+    balance: Money,
+    /// Invoice. The document with which the entry was booked. Example: `"00000017"`.
+    invoice: Option<String>,
+    /// CDR ID. The call that the entry refers to. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130-1"`.
+    cdr: Option<String>,
+    /// Reason. The entry's text. Example: `"bank transfer 1768469400000"`.
+    reason: String,
+}
+
+/// How a journal is written for its reader.
+#[derive(Debug, Clone)]
+pub(crate) struct JournalStyle {
+    pub(crate) zone: TimeZone,
+    /// The provider, or a reseller. The accounts of any other seller are below `resellers:NAME`.
+    pub(crate) seller: Option<TenantId>,
+}
+
+/// The day of a time, such as `2026-01-15`.
+pub(crate) fn local_date(time: ClusterTime, zone: &TimeZone) -> String {
+    let stamp = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    zone.to_datetime(stamp.unwrap_or(Timestamp::MAX)).date().to_string()
+}
+
+fn reseller_name(state: &State, tenant: TenantId) -> Option<String> {
+    seller_of(state, tenant).map(|reseller| state.billing.account_name(&state.common, reseller))
+}
+
+impl JournalEntryView {
+    pub(crate) const COLUMNS: [&'static str; 16] = [
+        "id",
+        "date",
+        "time",
+        "value_date",
+        "tenant",
+        "reseller",
+        "issuer",
+        "kind",
+        "debit",
+        "credit",
+        "amount",
+        "currency",
+        "balance",
+        "invoice",
+        "cdr",
+        "reason",
+    ];
+
+    pub(crate) fn of(state: &State, style: &JournalStyle, item: &Item) -> JournalEntryView {
+        let (Item::BroughtForward(last) | Item::Entry(last)) = item;
+        let own = matches!(item, Item::Entry(_)).then_some(last);
+        let (tenant, reseller) =
+            (state.billing.account_name(&state.common, last.tenant), reseller_name(state, last.tenant));
+        let foreign = reseller.as_ref().filter(|_| seller_of(state, last.tenant) != style.seller);
+        let books = foreign.map(|name| format!("resellers:{name}:")).unwrap_or_default();
+        let contra = own.map_or_else(|| BROUGHT_FORWARD.to_owned(), |one| contra_account(one.entry.kind));
+        let (customer, contra) = (format!("{books}assets:receivable:{tenant}"), format!("{books}{contra}"));
+        let amount = own.map_or(last.balance, |one| one.entry.amount);
+        let (debit, credit) = if amount > Money(0) { (contra, customer) } else { (customer, contra) };
+        let booking = own.and_then(|one| one.booking.as_deref());
+        JournalEntryView {
+            id: format!("{}-{}{}", last.tenant, last.number, if own.is_some() { "" } else { "-b" }),
+            date: local_date(last.at, &style.zone),
+            time: rfc3339(last.at),
+            value_date: booking.and_then(|one| non_empty(&one.value_date)),
+            tenant,
+            reseller,
+            issuer: own.and_then(|one| non_empty(one.issuer())),
+            kind: own.map_or_else(|| KIND_BROUGHT_FORWARD.to_owned(), |one| variant_name(one.entry.kind)),
+            debit,
+            credit,
+            amount: amount.max(amount.negated()),
+            currency: currency_of(state, last.tenant).to_owned(),
+            balance: last.balance,
+            invoice: booking.and_then(|one| non_empty(&one.invoice)),
+            cdr: own.and_then(|one| non_empty(&one.entry.cdr)),
+            reason: own.map(|one| one.entry.reason.clone()).unwrap_or_default(),
+        }
+    }
+
+    /// The transaction as hledger reads it.
+    pub(crate) fn plain_text(&self) -> String {
+        let tags = [
+            ("issuer", &self.issuer),
+            ("invoice", &self.invoice),
+            ("cdr", &self.cdr),
+            ("value_date", &self.value_date),
+        ]
+        .map(|(name, value)| (name, value.as_deref().unwrap_or_default()));
+        let description = format!("{} | {} {}", self.tenant, self.kind, self.reason);
+        let text = PlainText {
+            date: &self.date,
+            code: &self.id,
+            description: &description,
+            tags: &tags,
+            currency: &self.currency,
+        };
+        match (self.kind == KIND_BROUGHT_FORWARD, self.balance > Money(0)) {
+            (false, _) => text.transfer(&self.debit, &self.credit, self.amount),
+            (true, true) => text.assignment(&self.credit, &self.debit, self.balance.negated()),
+            (true, false) => text.assignment(&self.debit, &self.credit, self.balance.negated()),
+        }
+    }
+}
+
+/// A tenant's balance at a closing date.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+pub(crate) struct ClosingBalanceView {
+    /// Tenant. A deleted tenant's name ends with `#` and its ID. Example: `"acme"`.
+    tenant: String,
+    /// Reseller. The reseller in whose books the tenant is. Example: `"partner"`.
+    reseller: Option<String>,
+    /// Balance. Positive for credit, and negative for a debt. Example: `"-28.45"`.
+    balance: String,
+    /// Currency. The ISO 4217 code of the balance. Example: `"GBP"`.
+    currency: String,
+}
+
+impl ClosingBalanceView {
+    pub(crate) fn of(state: &State, tenant: TenantId, balance: Money) -> ClosingBalanceView {
+        ClosingBalanceView {
+            tenant: state.billing.account_name(&state.common, tenant),
+            reseller: reseller_name(state, tenant),
+            balance: balance.to_string(),
+            currency: currency_of(state, tenant).to_owned(),
+        }
+    }
+}
+
+/// What a tenant owes, by the time since it was due.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+pub(crate) struct AgedReceivableView {
+    /// Tenant. The tenant that owes. Example: `"acme"`.
+    tenant: String,
+    /// Reseller. The reseller in whose books the tenant is. Example: `"partner"`.
+    reseller: Option<String>,
+    /// Not due. Unpaid invoices that are not due yet. Example: `"28.45"`.
+    not_due: String,
+    /// Up to 30 days. Invoices that are overdue by up to 30 days. Example: `"30.10"`.
+    overdue_1_30: String,
+    /// Up to 60 days. Invoices that are overdue by 31 to 60 days. Example: `"0.00"`.
+    overdue_31_60: String,
+    /// Up to 90 days. Invoices that are overdue by 61 to 90 days. Example: `"0.00"`.
+    overdue_61_90: String,
+    /// Over 90 days. Invoices that are overdue by more than 90 days. Example: `"0.00"`.
+    overdue_over_90: String,
+    /// On no invoice. Debt such as an opening balance, or that of a tenant without invoices. Example: `"0.00"`.
+    uninvoiced: String,
+    /// Total. The sum of the other amounts. Example: `"58.55"`.
+    total: String,
+    /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
+    currency: String,
+}
+
+impl AgedReceivableView {
+    pub(crate) fn of(state: &State, tenant: TenantId, aged: &Aged) -> AgedReceivableView {
+        let currency = currency_of(state, tenant);
+        let [overdue_1_30, overdue_31_60, overdue_61_90, overdue_over_90] =
+            aged.overdue.map(|sum| sum.in_currency(currency));
+        AgedReceivableView {
+            tenant: state.billing.account_name(&state.common, tenant),
+            reseller: reseller_name(state, tenant),
+            not_due: aged.not_due.in_currency(currency),
+            overdue_1_30,
+            overdue_31_60,
+            overdue_61_90,
+            overdue_over_90,
+            uninvoiced: aged.uninvoiced.in_currency(currency),
+            total: aged.total().in_currency(currency),
+            currency: currency.to_owned(),
+        }
+    }
+}
+
+/// The sums of one tax at one rate on an issuer's invoices and credit notes.
+#[derive(Debug, Clone, Serialize, ToSchema)]
+pub(crate) struct TaxReportView {
+    /// Issuer. Null for older documents whose issuer is not known. Example: `"tandem-ltd"`.
+    issuer: Option<String>,
+    /// Tax name. Null for lines without a tax. Example: `"Tax"`.
+    name: Option<String>,
+    /// Rate. The percentage. Null for older documents whose taxes are not stored yet, and then `net` is their total.
+    /// Example: `"20.00"`.
+    percent: Option<String>,
+    /// Category. The tax category of the lines.
+    category: Option<TaxCategory>,
+    /// Documents. The number of invoices and credit notes. Example: `120`.
+    documents: u64,
+    /// Net. The amount on which the tax is levied. A line with several taxes counts in each of their rows.
+    /// Example: `"1000.00"`.
+    net: String,
+    /// Tax. The tax as the documents state it. Example: `"200.00"`.
+    tax: String,
+    /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
+    currency: String,
+}
+
+impl TaxReportView {
+    pub(crate) fn of((key, totals): (TaxKey<'_>, TaxTotals)) -> TaxReportView {
+        TaxReportView {
+            issuer: non_empty(key.issuer),
+            name: key.tax.and_then(|(name, ..)| non_empty(name)),
+            percent: key.tax.map(|(_, percent, _)| percent.to_string()),
+            category: key.tax.map(|(.., category)| category),
+            documents: totals.documents,
+            net: totals.net.in_currency(key.currency),
+            tax: totals.tax.in_currency(key.currency),
+            currency: key.currency.to_owned(),
+        }
+    }
+}
+
+/// A day's revenue other than that of calls, in one currency. Amounts are prices, so gross prices include their tax.
+#[derive(Debug, Clone, Default, Serialize, ToSchema)]
+pub(crate) struct SalesView {
+    /// Key. The date. Example: `"2026-01-15"`.
+    pub(crate) key: String,
+    /// Recurring fees. The fees for plans, numbers, extensions and add-ons, on the day that their month is billed.
+    /// Example: `"310.00"`.
+    #[schema(value_type = String)]
+    pub(crate) recurring: Money,
+    /// One-off sales. Set-up and porting fees, handsets and one-off charges, less discounts and undone orders.
+    /// Example: `"89.00"`.
+    #[schema(value_type = String)]
+    pub(crate) one_off: Money,
+    /// SMS. The prices of sent messages. Example: `"1.20"`.
+    #[schema(value_type = String)]
+    pub(crate) sms: Money,
+    /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
+    pub(crate) currency: String,
+}

@@ -1,0 +1,9 @@
+//! What an accountant needs to close a month: the [`journal`], the [`reports`] on tax and unpaid invoices, and the
+//! matching of [`bank`] transfers.
+
+pub mod bank;
+mod invoice_numbers;
+pub mod journal;
+pub mod reports;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,230 @@
+use std::ops::Range;
+use std::sync::Arc;
+
+use serde_json::json;
+use tandem_state::billing::money::Money;
+use tandem_state::billing::{LedgerSource, Receivable, TaxCategory, TaxSum};
+use tandem_state::bounds::DAY_MS;
+use tandem_state::commerce::bank::{BankCredit, BankTransfer};
+use tandem_state::config::{ConfigChange, Invoice, RateDeck, Tenant};
+use tandem_state::*;
+
+use super::bank::{Plan, UnmatchedReason};
+use super::journal::{Item, Journal, Ledger};
+use super::reports::{Aged, taxes};
+
+const ACME: TenantId = TenantId(1);
+const NOW: ClusterTime = ClusterTime(10_000);
+
+fn money(text: &str) -> Money {
+    text.parse().unwrap()
+}
+
+/// The times of each tenant's entries, which each debit one millionth.
+struct Times(Vec<u64>);
+
+impl LedgerSource for Times {
+    fn entries_before(
+        &self,
+        tenant: TenantId,
+        before: u64,
+        limit: usize,
+    ) -> Result<Vec<LedgerEntry>, String> {
+        let entry = |number: u64| LedgerEntry {
+            tenant,
+            number,
+            at: ClusterTime(self.0[usize::try_from(number).unwrap() - 1]),
+            entry: NewEntry {
+                kind: EntryKind::Call,
+                amount: Money(-1),
+                cdr: String::new(),
+                reason: String::new(),
+            },
+            balance: Money(-i64::try_from(number).unwrap()),
+            author: Principal::Node(NodeId(1)),
+            booking: None,
+        };
+        Ok((1..before.min(self.0.len() as u64 + 1)).rev().take(limit).map(entry).collect())
+    }
+
+    fn cdr_by_id(&self, _: &str) -> Result<Option<Cdr>, String> {
+        Ok(None)
+    }
+
+    fn visit_cdrs(&self, _: TenantId, _: Range<ClusterTime>, _: &mut dyn FnMut(Cdr)) -> Result<(), String> {
+        Ok(())
+    }
+}
+
+fn journal(times: &Times, period: Range<u64>, after: Option<(TenantId, u64)>) -> Vec<Item> {
+    let (tenants, period) =
+        ([ACME, TenantId(2)].into_iter(), ClusterTime(period.start)..ClusterTime(period.end));
+    let source: &dyn LedgerSource = times;
+    Journal::new((source, NOW), tenants, period, after).map(Result::unwrap).collect()
+}
+
+#[test]
+fn consecutive_periods_have_each_entry_once_even_after_a_step_of_the_clock() {
+    let times = Times((1..400).chain(300..700).collect());
+    let mut numbers = Vec::new();
+    for period in [0..100, 100..350, 350..351, 351..2_000] {
+        for item in journal(&times, period.clone(), None).into_iter().filter(|item| item.key().0 == ACME) {
+            match item {
+                Item::BroughtForward(last) => assert_eq!(Some(&last.number), numbers.last()),
+                Item::Entry(entry) => {
+                    assert!(period.contains(&entry.at.0));
+                    numbers.push(entry.number);
+                }
+            }
+        }
+    }
+    assert_eq!(numbers, (1..=799).collect::<Vec<u64>>());
+}
+
+#[test]
+fn entries_from_a_clock_that_was_ahead_do_not_hide_the_later_ones() {
+    let times = Times(vec![1, 2, 3, 99_000, 99_001, 4, 5, 6, 7]);
+    let last = Ledger { source: &times, tenant: ACME, now: NOW }.last_before(ClusterTime(6)).unwrap();
+    assert_eq!(last.unwrap().number, 7);
+}
+
+#[test]
+fn a_journal_continues_after_any_of_its_items() {
+    let times = Times((1..10).collect());
+    let keys = |after| journal(&times, 4..7, after).iter().map(Item::key).collect::<Vec<_>>();
+    let all = keys(None);
+    assert_eq!(all.iter().map(|key| key.1).collect::<Vec<_>>(), [3, 4, 5, 6, 3, 4, 5, 6]);
+    for (at, key) in all.iter().enumerate() {
+        assert_eq!(keys(Some(*key)), all[at + 1..]);
+    }
+}
+
+/// The tenant acme with unpaid invoices of these numbers and totals, due at time 0.
+fn owing(invoices: &[(&str, &str)]) -> State {
+    let deck: RateDeck = serde_json::from_value(json!({"name": "retail", "currency": "EUR"})).unwrap();
+    let tenant = json!({"name": "acme", "domain": "acme.example", "currency": "EUR", "account": {"rate_deck": "retail"}});
+    let tenant: Tenant = serde_json::from_value(tenant).unwrap();
+    let (mut state, mut changes) =
+        (State::default().at_version(5), vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)]);
+    for (nth, (number, total)) in (1..).zip(invoices) {
+        let (number, total, currency) = (number.to_string(), money(total), "EUR".to_owned());
+        let invoice =
+            Invoice { number, tenant: ACME, total, currency, made: ClusterTime(nth), ..Invoice::default() };
+        changes.push(ConfigChange::put("", invoice));
+    }
+    let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
+    let (principal, command) = (Principal::Node(NodeId(1)), Command::Configure { changes });
+    let proposals = vec![Proposal { origin, principal, idempotency: None, command }];
+    state.apply(1, &Batch { stamp: ClusterTime(1), proposals }).outcomes.remove(0).unwrap();
+    for (number, total) in invoices {
+        let unpaid = Receivable { open: money(total), due: ClusterTime(0), attempts: 0 };
+        state.billing.edit().receivables.insert((ACME, number.to_string()), unpaid);
+    }
+    state
+}
+
+fn credit(amount: &str, text: &str) -> BankCredit {
+    let (date, currency) = ("2027-01-05".to_owned(), "EUR".to_owned());
+    BankCredit { date, amount: money(amount), currency, text: text.into(), ..BankCredit::default() }
+}
+
+/// The invoices that each new transfer pays, or the reason why it pays none.
+fn matches(state: &State, credits: Vec<BankCredit>) -> Vec<Result<String, UnmatchedReason>> {
+    let mut found = Vec::new();
+    for (transfer, unmatched) in Plan::of(state, TenantId::PROVIDER, credits).new {
+        let invoices: Vec<String> = transfer.parts.into_iter().map(|part| part.invoice).collect();
+        found.push(unmatched.map_or(Ok(invoices.join(" ")), |one| Err(one.reason)));
+    }
+    found
+}
+
+#[test]
+fn a_transfer_is_matched_by_invoice_number_and_amount() {
+    let state = owing(&[("00000017", "10"), ("00000018", "20"), ("R2027-00001001", "40")]);
+    let (none, other) = (Err(UnmatchedReason::NoInvoice), Err(UnmatchedReason::OtherAmount));
+    for (amount, text, expected) in [
+        ("10", "ACME 00000017 thanks", Ok("00000017")),
+        ("10", "Rechnungs-Nr. 17 vom 18.01.2027", Ok("00000017")),
+        ("10", "17", Ok("00000017")),
+        ("10", "Invoice 0000 0017", Ok("00000017")),
+        ("30", "00000018, 00000017", Ok("00000017 00000018")),
+        ("30", "Invoice #18", Ok("00000018")),
+        ("40", "r2027-1001", Ok("R2027-00001001")),
+        ("40", "SVWZ+R202700001001", Ok("R2027-00001001")),
+        ("40", "invoice 1001", Ok("R2027-00001001")),
+        ("10", "Invoice 17.01.2027", none),
+        ("10", "Customer 17", none),
+        ("10", "KD00000017", none),
+        ("10", "DE02120300000000017", none),
+        ("9.99", "00000017", other),
+    ] {
+        assert_eq!(matches(&state, vec![credit(amount, text)]), [expected.map(str::to_owned)], "{text}");
+    }
+    let dollars = BankCredit { currency: "USD".into(), ..credit("10", "17") };
+    assert_eq!(matches(&state, vec![dollars]), [Err(UnmatchedReason::OtherCurrency)]);
+    let twice = matches(&state, vec![credit("30", "18"), credit("10", "17")]);
+    assert_eq!(twice, [Ok("00000018".to_owned()), Err(UnmatchedReason::AlreadyPaid)]);
+    assert!(
+        Plan::of(&state, TenantId(9), vec![credit("10", "17")]).new[0].0.parts.is_empty(),
+        "another seller"
+    );
+}
+
+#[test]
+fn a_stored_transfer_accounts_for_exactly_one_of_a_later_file() {
+    let with = |reference: &str| BankCredit { reference: reference.into(), ..credit("5", "Top-up") };
+    for (stored, file, new) in [
+        (vec![""], vec!["", ""], vec![""]),
+        (vec!["", ""], vec![""], vec![]),
+        (vec!["A"], vec!["B"], vec!["B"]),
+        (vec!["A"], vec!["B", "A"], vec!["B"]),
+        (vec!["", "A"], vec!["B", "A", "C"], vec!["C"]),
+        (vec!["A", "B"], vec!["", "", ""], vec![""]),
+    ] {
+        let mut state = owing(&[]);
+        for (number, reference) in (1..).zip(&stored) {
+            let transfer = BankTransfer { credit: with(reference), ..BankTransfer::default() };
+            let key = (TenantId::PROVIDER, transfer.credit.date.clone(), number);
+            state.commerce.edit().transfers.insert(key, Arc::new(transfer));
+        }
+        let plan = Plan::of(&state, TenantId::PROVIDER, file.iter().copied().map(with).collect());
+        let found: Vec<&str> = plan.new.iter().map(|(one, _)| one.credit.reference.as_str()).collect();
+        assert_eq!((&found, plan.known), (&new, file.len() - new.len()), "{stored:?} {file:?}");
+    }
+}
+
+#[test]
+fn an_unpaid_invoice_ages_from_its_due_time() {
+    let mut state = owing(&[("00000001", "10")]);
+    for (ms, column) in
+        [(0, None), (1, Some(0)), (30 * DAY_MS, Some(0)), (30 * DAY_MS + 1, Some(1)), (91 * DAY_MS, Some(3))]
+    {
+        state.time = ClusterTime(ms);
+        let aged = Aged::of(&state, ACME);
+        assert_eq!((aged.overdue.iter().position(|sum| !sum.is_zero()), aged.total()), (column, money("10")));
+    }
+}
+
+#[test]
+fn a_credit_note_reduces_its_rate_and_a_document_with_unknown_taxes_has_its_own_row() {
+    let document = |percent: &str, net: &str, tax: &str| {
+        let (percent, net, tax) = (money(percent), money(net), money(tax));
+        let sum = TaxSum {
+            name: "VAT".into(),
+            percent,
+            category: TaxCategory::Standard,
+            net,
+            tax,
+            included: Money(0),
+        };
+        Invoice { issuer: "us".into(), total: net.plus(tax), taxes: vec![sum], ..Invoice::default() }
+    };
+    let older = Invoice { total: money("3"), ..Invoice::default() };
+    let documents =
+        [document("20", "100", "20"), document("5", "10", "0.5"), document("20", "-10", "-2"), older];
+    let rows: Vec<String> = taxes(documents.iter())
+        .values()
+        .map(|row| format!("{} {} {}", row.documents, row.net, row.tax))
+        .collect();
+    assert_eq!(rows, ["1 3.00 0.00", "1 10.00 0.50", "2 90.00 18.00"]);
+}

@@ -1,0 +1,92 @@
+//! The ledger's sales other than calls, by time, so that a revenue report need not read each call's entry.
+//!
+//! The rows are a part of the [`catalog`](super::catalog). Keys: `Z time seq` -> tenant, kind and amount; `Y` -> the
+//! next ledger record to add.
+
+use std::ops::Range;
+use std::sync::PoisonError;
+
+use tandem_encoding::encode;
+use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::billing::money::Money;
+use tandem_state::{ClusterTime, EntryKind, TenantId};
+
+use super::catalog::{BATCH_BYTES, QUERY_LAG_MAX, Rows};
+use super::index::Index;
+use super::runs::number;
+use super::sled_index::SledIndex;
+use super::{Archive, ArchiveError};
+use crate::version::read_stored;
+
+const POSITION: &[u8] = b"Y";
+const KINDS: [EntryKind; 4] = [EntryKind::Invoice, EntryKind::Order, EntryKind::Charge, EntryKind::Sms];
+
+/// A ledger entry for monthly fees, an order, a one-off charge or an SMS.
+#[derive(Debug, Clone, Copy)]
+pub struct Sale {
+    pub at: ClusterTime,
+    pub tenant: TenantId,
+    pub kind: EntryKind,
+    /// Negative for a refund or a discount.
+    pub price: Money,
+}
+
+fn key(at: ClusterTime, seq: u64) -> Vec<u8> {
+    [&b"Z"[..], &at.0.to_be_bytes(), &seq.to_be_bytes()].concat()
+}
+
+impl Archive {
+    /// Passes the sales that were booked in a period to `visit`, oldest first.
+    pub fn visit_sales(
+        &self,
+        period: Range<ClusterTime>,
+        visit: &mut dyn FnMut(Sale),
+    ) -> Result<(), ArchiveError> {
+        let index = self.shared.current_index()?;
+        let (done, end) = (self.sales_position(&index)?, index.range(Stream::Ledger)?.1);
+        if end.saturating_sub(done) > QUERY_LAG_MAX {
+            return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
+        }
+        while self.sales_position(&index)? < end {
+            self.add_sales(&index)?;
+        }
+        for row in index.rows(key(period.start, 0)..key(period.end.max(period.start), 0)) {
+            let (found, value) = row?;
+            let (tenant, kind, price) = read_stored::<(TenantId, EntryKind, Money)>(&value)
+                .map_err(|error| ArchiveError::Storage(error.to_string()))?;
+            visit(Sale { at: ClusterTime(number(&found, 1).unwrap_or(0)), tenant, kind, price });
+        }
+        Ok(())
+    }
+
+    /// Adds one batch of ledger records. Returns how many are still missing.
+    pub(super) fn add_sales(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
+        let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let (first, end) = (self.sales_position(index)?, index.range(Stream::Ledger)?.1);
+        if first >= end {
+            return Ok(0);
+        }
+        let (mut rows, mut next) = (Rows::new(), first);
+        for (seq, stored) in (first..end).zip(self.shared.stored_from(Stream::Ledger, first, BATCH_BYTES)?) {
+            if let ArchivePayload::Entry(one) = stored.decode()?.payload
+                && KINDS.contains(&one.entry.kind)
+            {
+                rows.push((
+                    key(one.at, seq),
+                    encode(&(one.tenant, one.entry.kind, one.entry.amount.negated())),
+                ));
+            }
+            next = seq + 1;
+        }
+        if next == first {
+            return Err(ArchiveError::Storage(format!("ledger record {first} cannot be read")));
+        }
+        rows.push((POSITION.to_vec(), next.to_be_bytes().to_vec()));
+        index.insert_all(rows)?;
+        Ok(end - next)
+    }
+
+    fn sales_position(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
+        Ok(index.get_u64(POSITION)?.unwrap_or(0).max(self.shared.floor(Stream::Ledger).count))
+    }
+}

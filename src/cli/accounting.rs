@@ -1,0 +1,126 @@
+//! The commands for an accountant: the journal, the reports on money, and bank statements.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+
+use super::Remote;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum AccountingCommand {
+    /// Print a period's ledger entries of all tenants as double-entry transactions
+    #[command(
+        after_help = "Example:\n  tandem accounting journal --since 2027-01-01 --until 2027-02-01 --layout ledger"
+    )]
+    Journal {
+        #[command(flatten)]
+        period: PeriodArgs,
+        /// Write a file instead of --output. `ledger` is the plain text that hledger reads
+        #[arg(long, value_parser = ["csv", "ledger"])]
+        layout: Option<String>,
+        #[command(flatten)]
+        books: BooksArgs,
+    },
+    /// List the balances at a closing date
+    #[command(after_help = "Example:\n  tandem accounting balances --until 2027-02-01")]
+    Balances {
+        #[command(flatten)]
+        end: EndArgs,
+        #[command(flatten)]
+        books: BooksArgs,
+    },
+    /// List what each tenant owes, by the time since it was due
+    #[command(after_help = "Example:\n  tandem accounting receivables")]
+    Receivables(BooksArgs),
+    /// Sum the net amounts and taxes of the invoices that were issued in a period
+    #[command(after_help = "Example:\n  tandem accounting tax --since 2027-01-01 --until 2027-04-01")]
+    Tax {
+        #[command(flatten)]
+        period: PeriodArgs,
+        #[command(flatten)]
+        books: BooksArgs,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PeriodArgs {
+    /// The period's start: a date for the start of that day, or an RFC 3339 time
+    #[arg(long, value_name = "TIME")]
+    pub(crate) since: Option<String>,
+    #[command(flatten)]
+    pub(crate) end: EndArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct EndArgs {
+    /// The first time that does not count: a date for the start of that day, or an RFC 3339 time. Default: now
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<String>,
+    /// The IANA time zone of dates. Default: UTC
+    #[arg(long, value_name = "ZONE")]
+    pub(crate) timezone: Option<String>,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct BooksArgs {
+    /// Only this tenant
+    #[arg(long)]
+    pub(crate) tenant: Option<String>,
+    /// Only this reseller's customers
+    #[arg(long, value_name = "NAME")]
+    pub(crate) reseller: Option<String>,
+    /// Only your own customers, without those of resellers
+    #[arg(long, conflicts_with = "reseller")]
+    pub(crate) own: bool,
+    #[command(flatten)]
+    pub(crate) remote: Remote,
+}
+
+/// The subcommands of `tandem payments` for bank statements.
+#[derive(Debug, Subcommand)]
+pub(crate) enum BankCommand {
+    /// Import a bank statement, and book the transfers that match invoices. Transfers of earlier imports are skipped
+    #[command(after_help = "Example:\n  tandem payments import statement.xml --dry-run")]
+    Import(StatementArgs),
+    /// List the imported transfers that wait to be assigned
+    #[command(after_help = "Example:\n  tandem payments unassigned")]
+    Unassigned(Remote),
+    /// Book an imported transfer for a tenant
+    #[command(after_help = "Example:\n  tandem payments assign 2027-01-15-3 acme --invoice 17")]
+    Assign {
+        /// The transfer's ID, from `tandem payments unassigned`
+        id: String,
+        /// The tenant that is credited
+        tenant: String,
+        /// The invoice that is paid first. Otherwise the oldest unpaid invoice is
+        #[arg(long, value_name = "NUMBER")]
+        invoice: Option<String>,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// Note that an imported transfer is not to be booked
+    #[command(after_help = "Example:\n  tandem payments ignore 2027-01-15-3")]
+    Ignore {
+        /// The transfer's ID, from `tandem payments unassigned`
+        id: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct StatementArgs {
+    /// A CAMT.053, CSV or XLSX file
+    pub(crate) file: PathBuf,
+    /// Show what the import would do, and book nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Map a field to a column's header or number, such as text=Memo; can be repeated
+    #[arg(long, value_name = "FIELD=COLUMN")]
+    pub(crate) map: Vec<String>,
+    /// The currency of a table that states none
+    #[arg(long, value_name = "CODE")]
+    pub(crate) currency: Option<String>,
+    #[command(flatten)]
+    pub(crate) remote: Remote,
+}

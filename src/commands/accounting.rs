@@ -1,0 +1,154 @@
+//! `tandem accounting`, and the subcommands of `tandem payments` for bank statements.
+
+use std::io::{self, Write as _};
+
+use anyhow::Context;
+use serde_json::{Value, json};
+use tandem_api::views::ImportColumnView;
+
+use super::commerce::{Fields, elements, list, rows};
+use super::table_import::{format_columns, format_notes, upload};
+use super::with_client;
+use crate::cli::Remote;
+use crate::cli::accounting::{AccountingCommand, BankCommand, BooksArgs, EndArgs, PeriodArgs, StatementArgs};
+use crate::client::{Client, segment};
+use crate::output::show;
+
+const JOURNAL: Fields = &["id", "date", "kind", "debit", "credit", "amount", "currency", "reason"];
+const BALANCE: Fields = &["tenant", "reseller", "balance", "currency"];
+const RECEIVABLE: Fields = &[
+    "tenant",
+    "not_due",
+    "overdue_1_30",
+    "overdue_31_60",
+    "overdue_61_90",
+    "overdue_over_90",
+    "uninvoiced",
+    "total",
+    "currency",
+];
+const TAX: Fields = &["issuer", "name", "percent", "category", "documents", "net", "tax", "currency"];
+const UNASSIGNED: Fields =
+    &["id", "amount", "currency", "payer", "text", "reason", "suggested_tenant", "similar_to"];
+const TRANSFER: Fields = &["id", "state", "amount", "currency", "payer", "text"];
+const PAYMENT: Fields = &["tenant", "invoice", "amount"];
+
+type Query = Vec<(&'static str, Option<String>)>;
+
+pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
+    match command {
+        AccountingCommand::Journal { period, layout: None, books } => {
+            books.list("/v1/journal", period.query(), JOURNAL)
+        }
+        AccountingCommand::Journal { period, layout, books } => {
+            let query = [period.query(), books.query(), vec![("format", layout)]].concat();
+            with_client(&books.remote, |client| download_journal(client, query))
+        }
+        AccountingCommand::Balances { end, books } => {
+            books.list("/v1/reports/balances", end.query(), BALANCE)
+        }
+        AccountingCommand::Receivables(books) => {
+            books.list("/v1/reports/receivables", Vec::new(), RECEIVABLE)
+        }
+        AccountingCommand::Tax { period, books } => books.list("/v1/reports/tax", period.query(), TAX),
+    }
+}
+
+impl EndArgs {
+    fn query(self) -> Query {
+        vec![("until", self.until), ("timezone", self.timezone)]
+    }
+}
+
+impl PeriodArgs {
+    fn query(self) -> Query {
+        [vec![("since", self.since)], self.end.query()].concat()
+    }
+}
+
+impl BooksArgs {
+    fn query(&self) -> Query {
+        let own = self.own.then(|| "true".to_owned());
+        vec![("tenant", self.tenant.clone()), ("reseller", self.reseller.clone()), ("own", own)]
+    }
+
+    fn list(&self, path: &str, more: Query, fields: Fields) -> anyhow::Result<()> {
+        list(&self.remote, path, &[self.query(), more].concat(), usize::MAX, fields)
+    }
+}
+
+/// Copies the file to standard output as it arrives. A broken pipe is not an error.
+async fn download_journal(client: Client, query: Query) -> anyhow::Result<()> {
+    let query: Vec<(&str, &str)> =
+        query.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?))).collect();
+    let mut response = client.stream("/v1/journal", &query).await?;
+    while let Some(chunk) = response.chunk().await.context("the download was interrupted")? {
+        match io::stdout().write_all(&chunk) {
+            Err(error) if error.kind() == io::ErrorKind::BrokenPipe => return Ok(()),
+            written => written?,
+        }
+    }
+    Ok(())
+}
+
+pub(super) fn run_bank(command: BankCommand) -> anyhow::Result<()> {
+    match command {
+        BankCommand::Import(args) => with_client(&args.remote, |client| import(client, &args)),
+        BankCommand::Unassigned(remote) => list(
+            &remote,
+            "/v1/bank-transfers",
+            &[("unassigned", Some("true".to_owned()))],
+            usize::MAX,
+            UNASSIGNED,
+        ),
+        BankCommand::Assign { id, tenant, invoice, remote } => {
+            act(&remote, &id, "assign", &json!({"parts": [{"tenant": tenant, "invoice": invoice}]}))
+        }
+        BankCommand::Ignore { id, remote } => act(&remote, &id, "ignore", &json!({})),
+    }
+}
+
+fn act(remote: &Remote, id: &str, action: &str, body: &Value) -> anyhow::Result<()> {
+    with_client(remote, async |client: Client| {
+        let path = format!("/v1/bank-transfers/{}/{action}", segment(id));
+        let transfer: Value = client.once()?.post(&path, &[], body).await?;
+        show(remote.format(), &transfer, |transfer| rows(std::slice::from_ref(transfer), TRANSFER))
+    })
+}
+
+async fn import(client: Client, args: &StatementArgs) -> anyhow::Result<()> {
+    let (map, dry_run) = (args.map.join(","), args.dry_run.to_string());
+    let query = [
+        ("map", map.as_str()),
+        ("dry_run", dry_run.as_str()),
+        ("currency", args.currency.as_deref().unwrap_or_default()),
+    ];
+    let result: Value = upload(&client, "/v1/bank-statements", &query, &args.file).await?;
+    show(args.remote.format(), &result, |result| format_import(result, args.dry_run))
+}
+
+fn format_import(result: &Value, is_dry_run: bool) -> String {
+    let field = |name: &str| result.get(name).cloned().unwrap_or_default();
+    let columns: Vec<ImportColumnView> = serde_json::from_value(field("columns")).unwrap_or_default();
+    let notes: Vec<String> = serde_json::from_value(field("notes")).unwrap_or_default();
+    let transfers = elements(result, "transfers");
+    let payments: Vec<Value> = transfers.iter().flat_map(|one| elements(one, "payments")).cloned().collect();
+    let left_over: Vec<Value> =
+        transfers.iter().filter(|one| elements(one, "payments").is_empty()).cloned().collect();
+    let mut text = if is_dry_run && !columns.is_empty() { format_columns(&columns) } else { String::new() };
+    for (title, items, fields) in
+        [("Payments", payments, PAYMENT), ("Unassigned transfers", left_over, UNASSIGNED)]
+    {
+        if !items.is_empty() {
+            text += &format!("{title}:\n{}\n", rows(&items, fields));
+        }
+    }
+    let [booked, unassigned, known, debits, pending] =
+        ["booked", "unassigned", "known", "debits", "pending"].map(field);
+    let verb = if is_dry_run { "dry run: would book" } else { "booked" };
+    format!(
+        "{text}{}{verb} {booked}; unassigned: {unassigned}; imported before: {known}; outgoing: {debits}; pending: \
+         {pending}\n",
+        format_notes(&notes)
+    )
+}
