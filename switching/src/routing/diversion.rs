@@ -15,7 +15,7 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_state::calls::{DIVERSIONS_MAX, Diversion, DiversionReason};
 use tandem_state::config::{Extension, ForwardedCallerId, Number, NumberTarget, Trunk};
 use tandem_state::numbers::caller_id::presented;
-use tandem_state::{Attempt, Call, Cause, State, TenantId};
+use tandem_state::{Attempt, Call, CallDirection, Cause, State, TenantId};
 
 use super::caller_id::requests_privacy;
 use super::numbering_plan::NumberingPlan;
@@ -203,11 +203,7 @@ pub(crate) fn on_arrival(
     let mut has_returned = history.iter().any(|one| is_did_of(one, tenant) && one.number == did);
     let mut forwarders: Vec<&str> = Vec::new();
     let mut anonymous_rounds = BTreeSet::new();
-    // Between tenants the history arrives whole, so nothing is guessed about an on-net attempt.
-    let is_on_net = history.iter().any(|one| one.tenant != TenantId::PROVIDER);
-    let may_be_lost = |(_, attempt): &(&Call, &Attempt)| !is_on_net || !attempt.trunk.is_empty();
-    for (call, attempt) in state.calls.forwarded_out(tenant).filter(may_be_lost) {
-        let Some((by, is_certain)) = echo_of(state, call, attempt, caller, &history) else { continue };
+    for (call, by, is_certain) in echoes(state, tenant, caller, &history) {
         forwarders.push(by);
         let is_same_did = [call.timeline.dialled(), call.to.number.as_str()].contains(&did);
         has_returned |= is_certain && is_same_did;
@@ -227,6 +223,37 @@ pub(crate) fn on_arrival(
         }
     }
     Ok(entering(&history, tenant, did))
+}
+
+/// The calls that an inbound call from `caller` may be an echo of, each with its forwarder and whether that is certain.
+/// Such a call may be an echo itself, in a loop through several mobiles.
+fn echoes<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    caller: &str,
+    history: &[Diversion],
+) -> Vec<(&'a Call, &'a str, bool)> {
+    // Between tenants the history arrives whole, so nothing is guessed about an on-net attempt.
+    let is_on_net = history.iter().any(|one| one.tenant != TenantId::PROVIDER);
+    let direct = |caller: &str, history: &[Diversion]| {
+        let attempts =
+            state.calls.forwarded_out(tenant).filter(|(_, attempt)| !is_on_net || !attempt.trunk.is_empty());
+        let found = attempts
+            .filter_map(|(call, attempt)| Some((call, echo_of(state, call, attempt, caller, history)?)));
+        found.map(|(call, (by, is_certain))| (call, by, is_certain)).collect::<Vec<_>>()
+    };
+    let (mut found, mut next) = (direct(caller, history), 0);
+    while let Some(&(call, _, is_certain)) = found.get(next) {
+        if is_certain && call.direction == CallDirection::Inbound {
+            let mut earlier = direct(&call.from.number, &[]);
+            earlier.retain(|(one, _, is_certain)| {
+                *is_certain && found.iter().all(|(known, ..)| known.id != one.id)
+            });
+            found.append(&mut earlier);
+        }
+        next += 1;
+    }
+    found
 }
 
 /// The forwarder of a ringing outbound attempt, if an inbound call from `caller` may be that attempt coming back, and
