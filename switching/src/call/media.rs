@@ -400,7 +400,7 @@ impl Leg {
     }
 
     /// The payload type for DTMF (RFC 4733 telephone-event).
-    fn dtmf_payload_type(&self) -> Option<u8> {
+    pub(super) fn dtmf_payload_type(&self) -> Option<u8> {
         self.media.local_sdp()?.audio()?.telephone_event()
     }
 
@@ -481,8 +481,13 @@ impl Legs {
         let codecs_of = |leg: &Leg| {
             leg.payloads().into_iter().map(|payload| payload.codec).filter(|codec| !codec.is_event())
         };
-        let callee_codecs: Vec<Codec> = codecs_of(callee).collect();
-        !codecs_of(&self.caller).any(|codec| callee_codecs.contains(&codec))
+        let [own, other] = [&self.caller, callee].map(|leg| codecs_of(leg).collect::<Vec<Codec>>());
+        // A party sends with its first codec, whichever others it shares with its peer.
+        let lacks_first =
+            |from: &[Codec], to: &[Codec]| from.first().is_some_and(|first| !to.contains(first));
+        let is_decodable = [&self.caller, callee].into_iter().all(Leg::has_own_codec);
+        !own.iter().any(|codec| other.contains(codec))
+            || (is_decodable && (lacks_first(&own, &other) || lacks_first(&other, &own)))
     }
 
     /// Whether the call is bridged through a transcoder.
