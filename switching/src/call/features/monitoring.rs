@@ -21,6 +21,14 @@ pub struct Monitoring {
     pub plays_beep: bool,
 }
 
+impl Monitoring {
+    /// Whether the party gets its peer's audio from the mix, which carries no DTMF events.
+    pub(in crate::call) fn mixes_for(&self, leg: &Leg) -> bool {
+        self.mode == MonitorMode::Barge
+            || (self.mode == MonitorMode::Whisper && leg.party.number == self.agent)
+    }
+}
+
 /// The conference that mixes a monitored call with its supervisors.
 pub(in crate::call) fn monitoring_conference(call: CallId) -> ConferenceId {
     ConferenceId(format!("call {call}").into())
@@ -35,7 +43,12 @@ impl MediaPlanner<'_> {
         monitoring: &Monitoring,
         legs: [&Leg; 2],
     ) {
-        for leg in legs {
+        let [one, other] = legs;
+        for (leg, peer) in [(one, other), (other, one)] {
+            if monitoring.mixes_for(peer) {
+                let own = plan.ends.iter_mut().filter(|end| end.end == leg.media.end);
+                own.for_each(|end| end.dtmf_payload_type = leg.dtmf_payload_type());
+            }
             let (end, is_agent) = (leg.media.end, leg.party.number == monitoring.agent);
             let hears_supervisor = plan
                 .processors

@@ -6,9 +6,9 @@ use tandem_media::plan::{OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;
 use tandem_state::LegId;
 
-use crate::call::Phase;
 use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
+use crate::call::{Monitoring, Phase};
 
 /// The digits that a plan repeats, in case that the relay has not seen the plans before it.
 const LATEST_MAX: usize = tandem_state::calls::DTMF_DIGITS_MAX;
@@ -80,7 +80,12 @@ impl Leg {
 
 impl Legs {
     /// Passes a digit that leg `id` sent as an RTP event or as tones to its peer, unless the relay has done so.
-    pub(in crate::call) fn convert_dtmf_event(&mut self, id: LegId, digit: char) {
+    pub(in crate::call) fn convert_dtmf_event(
+        &mut self,
+        id: LegId,
+        digit: char,
+        monitoring: Option<&Monitoring>,
+    ) {
         let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
         let Some((leg, peer)) = self.find_leg(id).zip(peer.and_then(|peer| self.find_leg(peer))) else {
             return;
@@ -90,7 +95,8 @@ impl Legs {
             self.leg_mut(id).into_iter().for_each(|leg| leg.generated_dtmf.takes_tones = true);
             return self.send_dtmf_in_media(to, digit);
         }
-        match (leg.has_events_unknown_to(peer), peer.id) {
+        let is_mixed = monitoring.is_some_and(|monitoring| monitoring.mixes_for(peer));
+        match (is_mixed || leg.has_events_unknown_to(peer), peer.id) {
             (false, _) => {}
             (true, to) if peer.takes_dtmf_in_media() => self.send_dtmf_in_media(to, digit),
             (true, to) => self.send_dtmf_by_info(to, digit),
