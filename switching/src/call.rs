@@ -287,7 +287,7 @@ impl Call {
             Input::Monitoring(heard) => self.set_monitoring(heard),
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
             Input::Control(order) => self.on_control(now, *order, None),
-            Input::ExtensionsFound { numbers, order } => self.on_control(now, *order, Some(numbers)),
+            Input::LinksInspected { found, order } => self.on_control(now, *order, Some(*found)),
             Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit),
             Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),
             Input::FaxNegotiated => self.flow.on_fax_negotiated(&mut self.legs),

@@ -48,6 +48,8 @@ pub(super) struct FlowRunner {
     left_queue: Option<Box<agent_drop::LeftQueue>>,
     /// The number of [`Effect::ResolveTargets`] that have no result yet.
     resolving: u8,
+    /// The first step after a transfer is starting.
+    follows_transfer: bool,
 }
 
 /// The call's part in a step's action.
@@ -524,7 +526,7 @@ impl Call {
         let mut legs = self.legs.confirmed_legs();
         if let Some(id) = legs.find(|leg| leg.media.end == end).map(|leg| leg.id) {
             drop(legs);
-            self.legs.convert_dtmf_event(id, digit);
+            self.legs.convert_dtmf_event(id, digit, self.monitoring.as_ref());
             self.follow_up(now);
             self.on_in_call_dtmf(now, id, digit);
         }
@@ -556,8 +558,8 @@ impl Call {
     pub(super) fn checkpoint_progress(&mut self) {
         let can_checkpoint = self.legs.creation == Creation::Created
             && matches!(self.legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
-        // An agent whose leg has ended and who is rung again must not be idle in between, or a queue would ring too.
-        let is_between_legs = self.flow.is_resolving() && !self.legs.discarded_legs.is_empty();
+        // A transferor whom the flow rings again must not be idle in between, or a queue would ring too.
+        let is_between_legs = self.flow.is_resolving() && self.flow.follows_transfer;
         if can_checkpoint
             && !is_between_legs
             && self.flow.running.as_ref().is_some_and(|running| running.needs_checkpoint)

@@ -59,8 +59,11 @@ pub enum Input {
     Pickup(Box<Pickup>),
     /// An order of call control. It has no effect unless [`super::Call::check_control`] accepts it.
     Control(Box<tandem_state::calls::ControlOrder>),
-    /// The answer to [`crate::features::Request::FindExtensions`].
-    ExtensionsFound { numbers: Vec<String>, order: Box<tandem_state::calls::ControlOrder> },
+    /// The answer to [`crate::features::Request::InspectLinks`].
+    LinksInspected {
+        found: Box<crate::features::linked_calls::BehindLinks>,
+        order: Box<tandem_state::calls::ControlOrder>,
+    },
     /// A DTMF digit: 0 to 9, `*`, `#` or A to D.
     Dtmf {
         /// The sender's media end.

@@ -12,9 +12,10 @@ use tandem_state::{
     Call, CallId, CallPhase, Command, Flow, LegId, LegRecord, Party, State, TenantId, Transport,
 };
 
-use crate::call::ResolveRequest;
+use crate::call::{FlowPosition, ResolveRequest};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
+use crate::failover::takeover;
 use crate::requests::authentication::User;
 use crate::routing::{self, Target, ThisNode};
 
@@ -99,6 +100,24 @@ pub(crate) fn is_requested_by_call(view: &State, call: &Call, invite: &Message) 
     };
     let by = named().and_then(|by: CallId| view.calls.active().get(&by));
     by.is_some_and(|by| by.tenant == call.tenant && by.id != call.id)
+}
+
+/// What is behind a call's links.
+#[derive(Debug, Clone, Default)]
+pub struct BehindLinks {
+    /// The parties that are extensions.
+    pub(crate) extensions: Vec<String>,
+    /// The step of the call flow in which a linked call keeps this call's party.
+    pub(crate) step: Option<FlowPosition>,
+}
+
+/// Looks behind the links of the call `id`, which have the parties `numbers`.
+pub(crate) fn inspect(ctx: &NodeContext<'_>, id: CallId, mut numbers: Vec<String>) -> BehindLinks {
+    let Some(call) = ctx.view.calls.active().get(&id) else { return BehindLinks::default() };
+    numbers.retain(|number| ctx.view.extension(call.tenant, number).is_some());
+    let conversation = ctx.view.calls.conversation(call);
+    let in_flow = conversation.calls().iter().find(|other| other.id != id && other.is_in_flow());
+    BehindLinks { extensions: numbers, step: in_flow.and_then(|other| takeover::flow_position(ctx, other)) }
 }
 
 /// An extension's legs in connected two-party calls, each with its call.

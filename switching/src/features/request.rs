@@ -5,7 +5,7 @@ use tandem_callflow::{ConferenceCommand, Event, Setting};
 use tandem_state::Command;
 use tandem_state::calls::{ControlAction, ControlOrder};
 
-use super::{conference, monitoring, queue, settings, voicemail};
+use super::{conference, linked_calls, monitoring, queue, settings, voicemail};
 use crate::call::{Call, Input};
 use crate::context::NodeContext;
 
@@ -28,9 +28,9 @@ pub enum Request {
     Monitor { target: String, extension: Option<String> },
     /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::RecordingDecision`].
     ToggleRecording { extension: String },
-    /// Finds the extensions among these parties, one of which pays for the transfer `order`; answered with
-    /// [`Input::ExtensionsFound`].
-    FindExtensions { numbers: Vec<String>, order: Box<ControlOrder> },
+    /// Looks behind the call's links, which have these parties, before the transfer `order`; answered with
+    /// [`Input::LinksInspected`].
+    InspectLinks { numbers: Vec<String>, order: Box<ControlOrder> },
     /// Looks up the mobile of the extension on this leg; answered with [`Input::Control`] if it has one.
     HandOver { leg: tandem_state::LegId, extension: String },
 }
@@ -84,9 +84,8 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
             let input = Some(Input::FlowEvent(Event::MonitorTarget(found)));
             Response { input, ..propose(monitoring::refusal_audit(view, tenant, by, &target)) }
         }
-        Request::FindExtensions { mut numbers, order } => {
-            numbers.retain(|number| view.extension(tenant, number).is_some());
-            answer(Input::ExtensionsFound { numbers, order })
+        Request::InspectLinks { numbers, order } => {
+            answer(Input::LinksInspected { found: Box::new(linked_calls::inspect(ctx, id, numbers)), order })
         }
         Request::HandOver { leg, extension } => {
             let mobile = view.extension(tenant, &extension).map(|own| own.mobile.clone());

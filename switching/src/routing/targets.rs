@@ -247,9 +247,9 @@ impl Resolver<'_> {
             .then(|| self.forward(&to, (to.number.as_str(), reason), number, diversions));
         match onward {
             Some(onward) if onward.resolved.position.is_none() => onward,
-            // The extension forwards to the call flow that is ringing it, as for follow-me.
+            // The extension forwards to the call flow that is ringing it, as for follow-me, or an agent to a queue.
             Some(Destination { resolved: ResolvedTarget { position: Some(flow), .. }, .. })
-                if flow.name() == self.request.flow =>
+                if flow.name() == self.request.flow || (self.request.is_at_queue && flow.is_queue()) =>
             {
                 own
             }

@@ -17,6 +17,7 @@ use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Phase};
 use crate::features::Request;
+use crate::features::linked_calls::BehindLinks;
 use crate::machine::Now;
 use crate::routing::feature_codes::{self, FeatureCode};
 
@@ -130,8 +131,8 @@ impl Call {
     }
 
     /// Carries out an order, unless the call has changed so that it does not take it any more. `linked` is the answer
-    /// to [`Request::FindExtensions`].
-    pub(in crate::call) fn on_control(&mut self, now: Now, order: ControlOrder, linked: Option<Vec<String>>) {
+    /// to [`Request::InspectLinks`].
+    pub(in crate::call) fn on_control(&mut self, now: Now, order: ControlOrder, linked: Option<BehindLinks>) {
         let Some(first) = order.legs.first().copied().filter(|_| self.check_control(&order).is_ok()) else {
             return;
         };
@@ -150,13 +151,13 @@ impl Call {
                 if linked.is_none() && self.legs.linked_parties().next().is_some() =>
             {
                 let numbers = self.legs.linked_parties().map(str::to_owned).collect();
-                self.legs.emit(Request::FindExtensions { numbers, order: Box::new(order) });
+                self.legs.emit(Request::InspectLinks { numbers, order: Box::new(order) });
             }
             ControlAction::Transfer { to, domain } => {
-                self.transfer_party(now, first, &to, domain, None, &linked.unwrap_or_default())
+                self.transfer_party(now, first, &to, domain, None, linked.unwrap_or_default())
             }
             ControlAction::AttendedTransfer { consultation, to, domain } => {
-                self.transfer_party(now, first, &to, domain, Some(consultation), &linked.unwrap_or_default())
+                self.transfer_party(now, first, &to, domain, Some(consultation), linked.unwrap_or_default())
             }
             ControlAction::ToMobile(number) => self.start_handover(now, first, Some(number)),
             ControlAction::ToPhones => self.start_handover(now, first, None),
@@ -170,7 +171,7 @@ fn require(condition: bool, refusal: ControlRefusal) -> Result<(), ControlRefusa
 
 impl Leg {
     /// Whether Tandem can encode and decode the leg's audio.
-    fn has_own_codec(&self) -> bool {
+    pub(in crate::call) fn has_own_codec(&self) -> bool {
         self.negotiated_codec().is_some_and(|codec| own::is_supported(&codec))
     }
 

@@ -284,6 +284,10 @@ impl FlowPosition {
         FlowPosition::built_in(QUEUE, name, QueueStep::in_queue(name).into())
     }
 
+    pub(crate) fn is_queue(&self) -> bool {
+        self.flow.name == QUEUE
+    }
+
     /// A flow in which a supervisor monitors this extension's call.
     pub(crate) fn monitor(of: &str) -> Option<FlowPosition> {
         FlowPosition::built_in(MONITOR, of, Supervise(of.to_owned()).into())

@@ -45,6 +45,8 @@ pub struct ResolveRequest {
     pub rejected_by: Vec<String>,
     /// The name of the call flow that dials.
     pub flow: String,
+    /// The step that dials is a queue.
+    pub is_at_queue: bool,
     /// The parties that are already ringing.
     pub ringing: Vec<String>,
     /// The caller has entered the PIN that outbound calls require.
@@ -140,6 +142,7 @@ impl FlowRunner {
             diversions: running.map(|running| running.position.diversions.clone()).unwrap_or_default(),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
+            is_at_queue: running.is_some_and(|running| running.position.is_at_queue()),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
             ..ResolveRequest::default()
         }
@@ -365,10 +368,12 @@ impl Call {
         if let Some(running) = &mut self.flow.running {
             (running.position, running.needs_checkpoint) = (position, true);
         }
+        self.flow.follows_transfer = !only_rings && self.transfers.is_active();
         if !only_rings {
             self.complete_transfer(now);
         }
         self.run_step(now, Event::Started);
+        self.flow.follows_transfer = false;
     }
 
     /// No target answered: a plain call ends, and a call flow continues.

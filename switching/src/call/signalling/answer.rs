@@ -195,6 +195,7 @@ impl Call {
         }
         leg.confirm(message);
         leg.update_session_from_2xx(now, message);
+        leg.read_answering_party(message);
         leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
         let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
@@ -234,6 +235,7 @@ impl Call {
         if self.flow.is_running() {
             self.attempts.promote_winner(&mut self.legs, now, id, self.transfers.transferor());
         }
+        self.legs.leg_mut(id).into_iter().for_each(Leg::take_answering_party);
         self.attempts.answer(now);
         self.legs.phase = Phase::Answering { winner: id };
         self.transfers.release_callees(

@@ -27,6 +27,8 @@ pub(in crate::call) struct ConnectedLine {
     is_due: bool,
     /// Whether the phone's `Allow` header lists UPDATE. `None` if it sent no such header.
     allows_update: Option<bool>,
+    /// The party that has answered behind a link, until the leg has won the call.
+    answered_by: Option<Box<Party>>,
 }
 
 impl ConnectedLine {
@@ -59,6 +61,23 @@ impl Leg {
     /// The identity that other parties see of this leg's party.
     pub(in crate::call) fn identity(&self, domain: &str) -> Identity {
         if self.is_private { caller_id::anonymous() } else { caller_id::named(&self.party, domain) }
+    }
+
+    /// Notes who has answered behind a link, because the linked call may have been forwarded or picked up.
+    pub(in crate::call) fn read_answering_party(&mut self, response: &Message) {
+        if self.is_transfer_link() {
+            self.connected.answered_by = asserted_party(response).map(Box::new);
+        }
+    }
+
+    /// Names that party before the answer is committed, so that its recording rule applies and not the forwarder's.
+    pub(in crate::call) fn take_answering_party(&mut self) {
+        if let Some(party) =
+            self.connected.answered_by.take().filter(|party| party.number != self.party.number)
+        {
+            self.is_private = party.number == "anonymous";
+            self.party = *party;
+        }
     }
 
     /// The host by which the phone knows its tenant.
@@ -152,6 +171,7 @@ impl Legs {
             leg.is_private = party.number == "anonymous";
             leg.party = party;
             self.request(Due::Checkpoint(None));
+            self.peer_of(id).into_iter().for_each(|peer| self.end_control_hold(peer));
         }
     }
 }

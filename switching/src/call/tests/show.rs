@@ -228,6 +228,7 @@ fn feature(request: &Request) -> String {
         Request::ControlConference(order) => format!("control the conference: {order:?}"),
         Request::Monitor { target, .. } => format!("find the call of {target} to monitor"),
         Request::ToggleRecording { extension } => format!("{extension} toggles the recording"),
+        Request::InspectLinks { numbers, .. } => format!("inspect the links to {}", numbers.join(", ")),
         Request::HandOver { extension, .. } => format!("{extension} asks for its mobile"),
     }
 }

@@ -12,6 +12,7 @@ use crate::call::flow::position::FlowPosition;
 
 use crate::call::legs::Legs;
 use crate::call::{Call, Phase};
+use crate::features::linked_calls::BehindLinks;
 use crate::machine::Now;
 
 impl FlowRunner {
@@ -27,17 +28,21 @@ impl FlowRunner {
 impl Legs {
     /// A transfer ends the hold and the playback that call control has put on the transferee.
     pub(super) fn end_transferee_hold(&mut self) {
-        if self.is_in_flow() && (self.caller.control.is_on_hold || self.caller.control.playback.is_some()) {
-            self.change_controls(&[self.caller.id], |control| {
-                (control.is_on_hold, control.playback) = (false, None)
-            });
+        if self.is_in_flow() {
+            self.end_control_hold(self.caller.id);
+        }
+    }
+
+    /// Ends the hold and the playback that call control has put on a party whose peer leaves.
+    pub(in crate::call) fn end_control_hold(&mut self, id: LegId) {
+        if self.find_leg(id).is_some_and(|leg| leg.control.is_on_hold || leg.control.playback.is_some()) {
+            self.change_controls(&[id], |control| (control.is_on_hold, control.playback) = (false, None));
         }
     }
 }
 
 impl Call {
     /// Transfers the party on leg `id` to the target `to`, or else to the peer of the transferor's leg `replaces`.
-    /// The parties in `linked` are extensions behind a link.
     pub(in crate::call) fn transfer_party(
         &mut self,
         now: Now,
@@ -45,7 +50,7 @@ impl Call {
         to: &str,
         domain: String,
         replaces: Option<LegId>,
-        linked: &[String],
+        linked: BehindLinks,
     ) {
         let Some(position) = FlowPosition::transfer(to) else { return };
         self.legs.leg_mut(id).into_iter().for_each(|leg| leg.begin_move(MoveKind::Transfer, to));
@@ -57,17 +62,25 @@ impl Call {
         let own = [peer, id]
             .into_iter()
             .filter_map(|id| self.legs.find_leg(id))
-            .find(|leg| leg.may_use_feature_codes() || linked.contains(&leg.party.number));
+            .find(|leg| leg.may_use_feature_codes() || linked.extensions.contains(&leg.party.number));
         let payer = own.map_or_else(
             || self.flow.responsible_party(&self.legs, &self.attempts, &self.transfers),
             |leg| leg.party.clone(),
         );
-        self.transfers.current = Some(Transfer { replaces, ..Transfer::by(peer, transferor) }.paid_by(payer));
+        // The party leaves a linked call's flow at once, and returns to its step in this call.
+        let is_link = self.legs.find_leg(peer).is_some_and(|leg| leg.is_transfer_link());
+        let step = linked.step.filter(|step| is_link && !step.only_dials() && step.forwarder().is_none());
+        let (leaves_flow, origin) = (step.is_some(), step.map(Box::new));
+        self.transfers.current =
+            Some(Transfer { replaces, origin, ..Transfer::by(peer, transferor) }.paid_by(payer));
         self.transfers.note_start(&mut self.legs, now, to);
         if peer == self.legs.caller.id {
             self.legs.swap_with_caller(id);
         }
         self.transfer_to_flow(now, position, domain);
+        if leaves_flow {
+            self.legs.release_leg(&mut self.attempts, now, peer, Cause::NormalClearing);
+        }
         self.legs.end_transferee_hold();
         self.follow_up(now);
         self.checkpoint(None);
