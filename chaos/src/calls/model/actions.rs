@@ -456,6 +456,7 @@ impl Model {
                 (call.history, call.payer, call.redirector) =
                     (second.history, second.payer, second.redirector);
                 call.restart = second.restart;
+                call.history.0.extend(by.extension().map(history::Hop::Transfer));
                 call.transfer.iter_mut().for_each(|transfer| transfer.is_semi_attended = true);
             }
         }

@@ -61,11 +61,16 @@ impl Model {
         });
         for (_, queue, id) in waiting.collect::<BTreeSet<_>>() {
             let mut idle = self.setup.members(queue);
+            let rings_all = self.setup.has(&Setting::RingAll { queue });
+            for agent in idle.iter().filter(|_| rings_all) {
+                if self.rests.get(agent).is_some_and(|timer| timer.may_be_over()) && self.may() {
+                    self.rests.remove(agent);
+                }
+            }
             idle.retain(|agent| {
                 let states = self.agent_states(*agent);
                 states.contains(&AgentState::Idle) && (states.len() == 1 || self.may())
             });
-            let rings_all = self.setup.has(&Setting::RingAll { queue });
             let agents = if rings_all { idle } else { Vec::from_iter(self.one_of(&idle)) };
             if !agents.is_empty() {
                 self.change(id, |model, call| model.offer(call, agents));

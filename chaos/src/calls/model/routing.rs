@@ -138,9 +138,11 @@ impl Model {
     }
 
     fn ring_free_phones(&mut self, call: &mut Call, number: Number, branch: &Branch) {
+        if call.rings.iter().any(|ring| ring.leg.extension() == Some(number)) {
+            return;
+        }
         for phone in Party::phones_of(number) {
-            let rings = call.rings.iter().any(|ring| ring.leg.party() == Some(phone));
-            if rings || self.setup.is_offline(phone) {
+            if self.setup.is_offline(phone) {
                 continue;
             }
             let leg = Leg { caller_ids: call.caller.numbers.clone(), ..self.leg_of(phone) };
@@ -220,7 +222,11 @@ impl Model {
         };
         // "An agent who forwards all calls to a queue still gets the calls of queues."
         let is_own = |number: Number| {
-            own_flow.is_some_and(|own| own == number || [own, number].map(kind_of) == [Kind::Queue; 2])
+            own_flow.is_some_and(|own| {
+                let has_overflowed = self.setup.overflow(number) == Some(Target::Internal(own))
+                    && call.history.count(Hop::Flow(number)) > 0;
+                own == number || has_overflowed || [own, number].map(kind_of) == [Kind::Queue; 2]
+            })
         };
         let is_skipped = when == Some(Condition::Always)
             && to.is_some_and(|to| !to.within(call.tenant).is_some_and(is_own));
@@ -409,6 +415,7 @@ impl Model {
     pub(super) fn on_redirect(&mut self, call: &mut Call, leg: Id, to: Target) {
         let Some(Ring { leg, history, payer, .. }) = call.take_ring(leg) else { return };
         let Some(by) = leg.extension() else { return };
+        self.notes.released.push(by);
         let is_back = call.caller.numbers.contains(&to)
             || to.within(call.tenant) == Some(by)
             || history.is_guessed()

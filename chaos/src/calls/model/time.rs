@@ -34,6 +34,10 @@ impl Timer {
         Timer { earliest_ms: self.earliest_ms.max(other.earliest_ms), ..self.or(other) }
     }
 
+    pub(super) fn may_be_over(self) -> bool {
+        self.earliest_ms == 0
+    }
+
     /// The timer may have run out already.
     pub(super) fn or_never(self) -> Timer {
         Timer { earliest_ms: 0, ..self }
