@@ -209,6 +209,12 @@ impl Devices {
         std::mem::take(&mut self.digits)
     }
 
+    /// Whether a device's own signalling is still in progress.
+    pub fn is_waiting(&self) -> bool {
+        let retries = |device: &Device| device.lines.iter().any(|line| line.retry_ms.is_some());
+        self.devices.values().any(|device| device.wire.is_waiting() || retries(device))
+    }
+
     pub fn poll_timeout(&self) -> Option<u64> {
         self.devices.values().filter_map(Device::poll_timeout).min()
     }

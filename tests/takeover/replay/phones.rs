@@ -145,11 +145,10 @@ impl Phones {
         }
     }
 
-    /// The time of the last message, if no transaction is open and that message is not recent.
+    /// The time of the last message, if no device waits for a node and that message is not recent.
     pub(super) fn quiet_since_ms(&self) -> Option<u64> {
         let wired = self.lock();
-        let is_quiet =
-            wired.devices.poll_timeout().is_none() && wired.signalled_ms + QUIET_MS <= wired.now_ms();
+        let is_quiet = !wired.devices.is_waiting() && wired.signalled_ms + QUIET_MS <= wired.now_ms();
         is_quiet.then_some(wired.signalled_ms)
     }
 

@@ -209,6 +209,12 @@ impl Wire {
         true
     }
 
+    /// Whether a request or a 2xx is being retransmitted. The ACK for a failure changes nothing, and may never come.
+    pub(super) fn is_waiting(&self) -> bool {
+        let mut repeated = self.unconfirmed.iter().filter(|sent| sent.next_ms < u64::MAX);
+        repeated.any(|sent| sent.datagram.message.status().is_none_or(|status| status < 300))
+    }
+
     pub(super) fn poll_timeout(&self) -> Option<u64> {
         self.unconfirmed.iter().map(|sent| sent.next_ms.min(sent.until_ms)).filter(|at| *at < u64::MAX).min()
     }
