@@ -104,21 +104,24 @@ fn owing(invoices: &[(&str, &str)]) -> State {
     let deck: RateDeck = serde_json::from_value(json!({"name": "retail", "currency": "EUR"})).unwrap();
     let tenant = json!({"name": "acme", "domain": "acme.example", "currency": "EUR", "account": {"rate_deck": "retail"}});
     let tenant: Tenant = serde_json::from_value(tenant).unwrap();
-    let (mut state, mut changes) =
-        (State::default().at_version(5), vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)]);
-    for (nth, (number, total)) in (1..).zip(invoices) {
-        let (number, total, currency) = (number.to_string(), money(total), "EUR".to_owned());
-        let invoice =
-            Invoice { number, tenant: ACME, total, currency, made: ClusterTime(nth), ..Invoice::default() };
-        changes.push(ConfigChange::put("", invoice));
-    }
+    let mut state = State::default().at_version(5);
+    let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)];
     let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
     let (principal, command) = (Principal::Node(NodeId(1)), Command::Configure { changes });
     let proposals = vec![Proposal { origin, principal, idempotency: None, command }];
     state.apply(1, &Batch { stamp: ClusterTime(1), proposals }).outcomes.remove(0).unwrap();
-    for (number, total) in invoices {
-        let unpaid = Receivable { open: money(total), due: ClusterTime(0), attempts: 0 };
-        state.billing.edit().receivables.insert((ACME, number.to_string()), unpaid);
+    for (nth, (number, total)) in (1..).zip(invoices) {
+        let (number, total, currency) = (number.to_string(), money(total), "EUR".to_owned());
+        let unpaid = Receivable { open: total, due: ClusterTime(0), attempts: 0 };
+        state.billing.edit().receivables.insert((ACME, number.clone()), unpaid);
+        let invoice =
+            Invoice { number, tenant: ACME, total, currency, made: ClusterTime(nth), ..Invoice::default() };
+        state
+            .common
+            .edit()
+            .0
+            .invoices
+            .insert((TenantId::PROVIDER, invoice.number.clone()), Arc::new(invoice));
     }
     state
 }
