@@ -1,0 +1,217 @@
+//! Numbers, times, durations and prices as carriers write them in CDRs.
+
+use std::fmt;
+use std::num::NonZeroU64;
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use tandem_state::ClusterTime;
+use tandem_state::billing::money::Money;
+
+use super::{BilledCall, Field, Sheet};
+use crate::errors::excerpt;
+use crate::rates::date::{self, Bound, Order};
+use crate::rates::{amount, currency};
+use crate::table::Row;
+
+/// The most digits of a short code, such as an emergency number. It has no country.
+const SHORT_CODE_MAX: usize = 6;
+const NOT_A_TIME: &str = "is not a date and time such as 2026-11-22 13:00:05";
+
+/// A called number. Its digits follow a 1, which keeps their leading zeros.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Number(u64);
+
+impl Number {
+    /// The digits of a text, up to the eighteenth.
+    pub fn of(text: &str) -> Number {
+        let digits = text.chars().filter_map(|c| c.to_digit(10)).take(18);
+        Number(digits.fold(1, |number, digit| number * 10 + u64::from(digit)))
+    }
+}
+
+impl fmt::Display for Number {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let text = self.0.to_string();
+        let digits = text.get(1..).unwrap_or_default();
+        write!(out, "{}{digits}", if digits.len() > SHORT_CODE_MAX { "+" } else { "" })
+    }
+}
+
+/// The FNV-1a hash of a SIP Call-ID.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct CallKey(NonZeroU64);
+
+impl CallKey {
+    pub fn of(call_id: &str) -> Option<CallKey> {
+        let step = |hash: u64, byte: u8| (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3);
+        let hash = call_id.bytes().fold(0xcbf2_9ce4_8422_2325, step);
+        NonZeroU64::new(hash).filter(|_| !call_id.is_empty()).map(CallKey)
+    }
+}
+
+/// How one file writes its values.
+pub(super) struct Formats<'a> {
+    zone: &'a TimeZone,
+    order: Order,
+    amounts: amount::Format<'a>,
+    /// Every price is written as a debit, with a minus sign.
+    is_negated: bool,
+    /// The calling code of national numbers.
+    country: &'a str,
+    /// The tech prefix in front of each number.
+    strip: &'a str,
+}
+
+impl<'a> Formats<'a> {
+    pub(super) fn of(sheet: &Sheet<'a>, currency: &'a str, zone: &'a TimeZone) -> Result<Formats<'a>, String> {
+        let mapping = sheet.mapping;
+        let country = mapping.get("country").unwrap_or_default().trim_start_matches('+');
+        if country.len() > 3 || !country.bytes().all(|byte| byte.is_ascii_digit()) {
+            return Err(format!("country must be a calling code such as 44, not {:?}", excerpt(country)));
+        }
+        let in_cents = match mapping.get("unit") {
+            None => false,
+            Some("cents") => true,
+            Some(other) => return Err(format!("unit must be cents, not {:?}", excerpt(other))),
+        };
+        let header = sheet.label_of(Field::Price);
+        if let Some(other) = currency::named_in(&header).find(|name| !currency::means(name, currency)) {
+            return Err(format!("the prices are in {other}, but the trunk's rate deck is in {currency}"));
+        }
+        let prices = || sheet.rows.iter().map(|row| sheet.cell(*row, Field::Price));
+        let has_decimal_comma = prices().any(amount::shows_decimal_comma);
+        Ok(Formats {
+            zone,
+            order: date_order(sheet)?,
+            amounts: amount::Format { currency, has_decimal_comma, in_cents, has_marked_cents: false },
+            is_negated: prices().all(|cell| cell.starts_with('-') || !cell.contains(|c| matches!(c, '1'..='9'))),
+            country,
+            strip: mapping.get("strip").unwrap_or_default(),
+        })
+    }
+
+    /// The call of a row, or `None` if it has neither seconds nor a price.
+    pub(super) fn call(&self, sheet: &Sheet<'a>, row: Row<'a>) -> Result<Option<BilledCall>, (Field, String)> {
+        let cell = |field: Field| sheet.cell(row, field);
+        let fault = |field: Field, cause: &str| (field, cause.to_owned());
+        // A file that has both columns is read by the finer one, unless the mapping names the other.
+        let in_minutes = !sheet.has(Field::Seconds) || sheet.mapping.get("minutes").is_some();
+        let (length, unit_s) = if in_minutes { (Field::Minutes, 60) } else { (Field::Seconds, 1) };
+        let seconds = duration(cell(length), unit_s)
+            .ok_or_else(|| fault(length, "is not a duration such as 65 or 0:01:05"))?;
+        let price = self.price(cell(Field::Price)).map_err(|cause| (Field::Price, cause))?;
+        if seconds == 0 && price == Money(0) {
+            return Ok(None);
+        }
+        let (named, own) = (cell(Field::Currency), self.amounts.currency);
+        if !named.is_empty() && !own.is_empty() && !currency::means(named, own) {
+            return Err((Field::Currency, format!("differs from the currency of the trunk's rate deck, {own}")));
+        }
+        let to = self.number(cell(Field::To)).map_err(|cause| fault(Field::To, cause))?;
+        let when = if sheet.has(Field::Start) { Field::Start } else { Field::Date };
+        let time = self.time(cell(Field::Date), cell(Field::Start)).ok_or_else(|| fault(when, NOT_A_TIME))?;
+        let call_id = CallKey::of(cell(Field::CallId));
+        Ok(Some(BilledCall { line: row.line(), to, time, seconds, price, call_id }))
+    }
+
+    fn price(&self, cell: &str) -> Result<Money, String> {
+        match cell.strip_prefix('-').filter(|_| self.is_negated).unwrap_or(cell) {
+            "" => Ok(Money(0)),
+            cell => amount::parse(cell, self.amounts).map(|(price, _)| price),
+        }
+    }
+
+    fn number(&self, cell: &str) -> Result<Number, &'static str> {
+        let user = cell.split_once(':').map_or(cell, |(_, rest)| rest);
+        let user = user.split(['@', ';']).next().unwrap_or(user);
+        let user = user.strip_prefix(self.strip).unwrap_or(user);
+        let digits: String = user.chars().filter(char::is_ascii_digit).collect();
+        if digits.is_empty() || !user.chars().all(|c| c.is_ascii_digit() || "+-()./' ".contains(c)) {
+            return Err("is not a phone number; a spreadsheet must keep numbers as text");
+        }
+        if user.contains('+') || digits.len() <= SHORT_CODE_MAX {
+            return Ok(Number::of(&digits));
+        }
+        // Elsewhere 011 starts a national number, as in Leeds.
+        let exit = if matches!(self.country, "" | "1") && digits.starts_with("011") { "011" } else { "00" };
+        if let Some(international) = digits.strip_prefix(exit) {
+            return Ok(Number::of(international));
+        }
+        match (self.country, digits.strip_prefix('0')) {
+            ("", Some(_)) => Err("is a national number; give its calling code, as in --map country=44"),
+            // Italian numbers keep their zero.
+            ("39", Some(_)) => Ok(Number::of(&format!("39{digits}"))),
+            (country, Some(national)) => Ok(Number::of(&format!("{country}{national}"))),
+            ("1", None) if digits.len() == 10 => Ok(Number::of(&format!("1{digits}"))),
+            (_, None) => Ok(Number::of(&digits)),
+        }
+    }
+
+    /// Either cell can hold the whole time, or they hold the date and the time of day.
+    fn time(&self, day: &str, start: &str) -> Option<ClusterTime> {
+        let joined = || self.whole_time(&format!("{day} {start}"));
+        self.whole_time(start).or_else(joined).or_else(|| self.whole_time(day))
+    }
+
+    fn whole_time(&self, text: &str) -> Option<ClusterTime> {
+        let Some((_, after_hour)) = text.split_once(':') else { return unix_time(text) };
+        let time = date::parse(text, self.order, Bound::Start)?;
+        // The last two letters are those of UTC and GMT.
+        if after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
+            return Some(time);
+        }
+        let clock = TimeZone::UTC.to_datetime(Timestamp::from_millisecond(i64::try_from(time.0).ok()?).ok()?);
+        u64::try_from(self.zone.to_timestamp(clock).ok()?.as_millisecond()).ok().map(ClusterTime)
+    }
+}
+
+/// Seconds or milliseconds since 1970.
+fn unix_time(text: &str) -> Option<ClusterTime> {
+    let whole = text.split('.').next()?;
+    match (whole.len(), whole.parse::<u64>().ok()?) {
+        (10, seconds) => Some(ClusterTime(seconds * 1_000)),
+        (13, ms) => Some(ClusterTime(ms)),
+        _ => None,
+    }
+}
+
+fn date_order(sheet: &Sheet<'_>) -> Result<Order, String> {
+    let columns = [Field::Date, Field::Start].into_iter().filter_map(|field| sheet.column(field));
+    let mut cells = columns.flat_map(|column| sheet.values(column));
+    let is_ambiguous = |cell: &str| {
+        let read = |order: Order| date::parse(cell, order, Bound::Start);
+        cell.bytes().take(3).any(|byte| b"/-".contains(&byte)) && read(Order::DayFirst) != read(Order::MonthFirst)
+    };
+    let mut has_ambiguous = false;
+    let revealed = match sheet.mapping.get("dates") {
+        Some("dmy") => Some(Order::DayFirst),
+        Some("mdy") => Some(Order::MonthFirst),
+        Some(other) => return Err(format!("dates must be dmy or mdy, not {:?}", excerpt(other))),
+        None => cells.find_map(|cell| {
+            has_ambiguous = has_ambiguous || is_ambiguous(cell);
+            date::revealed_order(cell)
+        }),
+    };
+    match revealed {
+        None if has_ambiguous => {
+            Err("the dates can be read in two ways; use --map dates=dmy or --map dates=mdy".to_owned())
+        }
+        order => Ok(order.unwrap_or(Order::DayFirst)),
+    }
+}
+
+/// Parses `1:05`, `0:01:05`, or a decimal number of units, to the nearest second. An empty cell is zero.
+fn duration(cell: &str, unit_s: u64) -> Option<u32> {
+    if cell.is_empty() {
+        return Some(0);
+    }
+    let (whole, fraction) = cell.split_once(['.', ',']).unwrap_or((cell, ""));
+    let add = |sum: u64, part: &str| sum.checked_mul(60)?.checked_add(part.parse().ok()?);
+    let units = whole.split(':').try_fold(0, add)?;
+    let mut places = fraction.chars().chain(std::iter::repeat('0')).take(3);
+    let thousandths = places.try_fold(0_u64, |sum, c| Some(sum * 10 + u64::from(c.to_digit(10)?)))?;
+    let unit_s = if whole.contains(':') { 1 } else { unit_s };
+    let ms = units.checked_mul(1_000)?.checked_add(thousandths)?.checked_mul(unit_s)?;
+    u32::try_from(ms.checked_add(500)? / 1_000).ok()
+}

@@ -1,0 +1,52 @@
+//! The options of `tandem trunks reconcile`.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+
+use super::Remote;
+
+#[derive(Debug, Subcommand)]
+pub(crate) enum TrunksCommand {
+    /// Compare a carrier's CDR file with the trunk's calls
+    #[command(after_help = "Example:\n  tandem trunks reconcile carrier-a november.csv --timezone Europe/London")]
+    Reconcile(Box<ReconcileArgs>),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct ReconcileArgs {
+    /// The trunk's name
+    pub(crate) trunk: String,
+    /// The carrier's CDRs as CSV, XLSX or ZIP
+    pub(crate) file: PathBuf,
+    /// Map a field to a column's header or number, or set an option. Fields: to, start, date, seconds, minutes, price,
+    /// currency, call_id, ignore. Options: country, strip, unit, dates, sheet, file, encoding
+    #[arg(long, value_name = "FIELD=HEADER")]
+    pub(crate) map: Vec<String>,
+    /// The IANA time zone of the file's times that have no offset
+    #[arg(long, value_name = "ZONE", default_value = "UTC")]
+    pub(crate) timezone: String,
+    /// The calls that the file covers
+    #[arg(long, value_parser = ["outbound", "inbound", "both"], default_value = "outbound")]
+    pub(crate) direction: String,
+    /// The start of the bill's period: an RFC 3339 time or a date (UTC). If omitted, the file's first call
+    #[arg(long, value_name = "TIME")]
+    pub(crate) since: Option<String>,
+    /// The end of the bill's period; same formats as --since. If omitted, the file's last call
+    #[arg(long, value_name = "TIME")]
+    pub(crate) until: Option<String>,
+    /// The seconds by which a call may differ
+    #[arg(long, value_name = "SECONDS", default_value_t = 1)]
+    pub(crate) tolerance: u32,
+    /// The most differences to list, up to 100000. The default is 50 in a table, and otherwise 100000
+    #[arg(long, value_name = "COUNT")]
+    pub(crate) limit: Option<usize>,
+    /// Leave out this many differences at the start of the list
+    #[arg(long, value_name = "COUNT", default_value_t = 0)]
+    pub(crate) skip: usize,
+    /// Print only the differences, as CSV
+    #[arg(long, conflicts_with = "output")]
+    pub(crate) csv: bool,
+    #[command(flatten)]
+    pub(crate) remote: Remote,
+}
