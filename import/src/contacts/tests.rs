@@ -135,3 +135,35 @@ fn the_cards_of_a_file_and_the_numbers_of_a_card_are_bounded() {
     assert_eq!(list.contacts[0].numbers.len(), NUMBERS_PER_CONTACT_MAX);
     assert_eq!(list.notes, ["only the first ten numbers of a contact are kept: Ann"]);
 }
+
+/// The name and the count of numbers of a vCard with these lines and a work number.
+fn card(lines: &str, line_end: &str) -> (String, usize) {
+    let file = format!("BEGIN:VCARD\nVERSION:2.1\n{lines}\nTEL;WORK:+442079460321\nEND:VCARD\n");
+    let book = read(file.replace('\n', line_end).as_bytes()).unwrap();
+    (book.contacts[0].name.clone(), book.contacts[0].numbers.len())
+}
+
+#[test]
+fn a_soft_break_at_the_end_of_a_value_does_not_swallow_the_next_property() {
+    let name = "FN;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:=4A=C3=B6=\n=72=67=";
+    for line_end in ["\n", "\r\n", "\r", "\r\r\n"] {
+        for rest in ["\n\nTEL;CELL:+447700900123", "\nTEL;CELL:+447700900123", "\n\nNOTE:a\nTEL:+447700900123"] {
+            assert_eq!(card(&format!("{name}{rest}"), line_end), ("Jörg".to_owned(), 2), "{rest:?} {line_end:?}");
+        }
+    }
+}
+
+#[test]
+fn quoted_printable_text_keeps_its_accents_whatever_its_charset_says() {
+    let names = [
+        "FN;ENCODING=QUOTED-PRINTABLE:J=F6rg Andr=E9",
+        "FN;ENCODING=QUOTED-PRINTABLE:J=C3=B6rg Andr=C3=A9",
+        "FN;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:J=F6rg Andr=E9",
+        "FN;CHARSET=\"macintosh\";ENCODING=QUOTED-PRINTABLE:J=9Arg Andr=8E",
+        "FN;CHARSET=ISO-8859-1;\n ENCODING=QUOTED-PRINTABLE:J=F6rg An=\ndr=E9",
+    ];
+    for name in names {
+        assert_eq!(card(name, "\r\n"), ("Jörg André".to_owned(), 1), "{name}");
+    }
+    assert_eq!(card("FN;ENCODING=QUOTED-PRINTABLE:Andr=E9", "\r\n").0, "André");
+}

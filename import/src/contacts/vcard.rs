@@ -1,6 +1,6 @@
 //! Reads vCards of the versions 2.1 (Android, Outlook), 3.0 (RFC 2426; Apple, Google) and 4.0 (RFC 6350).
 
-use encoding_rs::{Encoding, UTF_8};
+use encoding_rs::{Encoding, UTF_8, WINDOWS_1252};
 use tandem_state::bounds::truncate;
 
 use super::{Entry, label_of};
@@ -67,24 +67,45 @@ fn set(entry: &mut Entry, name: &str, parameters: &str, value: &str) {
 
 /// Joins folded lines, and the lines that quoted-printable breaks with `=`.
 fn unfolded(text: &str) -> impl Iterator<Item = String> {
-    let mut lines = text.split(['\r', '\n']).filter(|line| !line.is_empty()).peekable();
+    // A file that was converted twice ends its lines with CR CR LF.
+    let mut lines = text.split('\n').flat_map(|line| line.trim_end_matches('\r').split('\r')).peekable();
     std::iter::from_fn(move || {
-        let mut line = lines.next()?.to_owned();
-        let is_quoted =
-            line.split(':').next().is_some_and(|head| head.to_lowercase().contains(QUOTED_PRINTABLE));
+        let mut line = lines.find(|line| !line.is_empty())?.to_owned();
+        // The parameters can be folded too, so the encoding is known only once the colon has come.
+        let mut is_quoted = is_quoted_printable(&line);
         while let Some(&next) = lines.peek() {
-            if is_quoted && line.ends_with('=') && !next.eq_ignore_ascii_case("END:VCARD") {
+            if is_quoted == Some(true) && line.ends_with('=') {
                 line.pop();
+                if starts_property(next) {
+                    break;
+                }
                 line.push_str(next);
             } else if let Some(rest) = next.strip_prefix([' ', '\t']) {
                 line.push_str(rest);
-            } else {
+                if is_quoted.is_none() && rest.contains(':') {
+                    is_quoted = is_quoted_printable(&line);
+                }
+            } else if !next.is_empty() {
                 break;
             }
             lines.next();
         }
         Some(line)
     })
+}
+
+/// `None` if the line has no value yet.
+fn is_quoted_printable(line: &str) -> Option<bool> {
+    line.split_once(':').map(|(head, _)| head.to_lowercase().contains(QUOTED_PRINTABLE))
+}
+
+/// Whether the line after a soft break is a property that a contact needs. Some programs end a value with a soft break.
+fn starts_property(line: &str) -> bool {
+    let Some((head, value)) = line.split_once(':') else { return false };
+    let name = head.split(';').next().and_then(|name| name.rsplit('.').next()).unwrap_or(head);
+    // A note can have a line such as `Tel: 123`, so only a name in capitals counts, and no space may follow the colon.
+    line.eq_ignore_ascii_case("END:VCARD")
+        || (["FN", "N", "NICKNAME", "ORG", "EMAIL", "TEL"].contains(&name) && !value.starts_with(' '))
 }
 
 fn decoded(value: &str, parameters: &str) -> String {
@@ -100,8 +121,19 @@ fn decoded(value: &str, parameters: &str) -> String {
         bytes.extend(escape.map_or(piece, |(_, rest)| rest).bytes());
     }
     let charset = parameters.split(';').find_map(|parameter| parameter.strip_prefix("charset="));
-    let encoding = charset.and_then(|label| Encoding::for_label(label.as_bytes())).unwrap_or(UTF_8);
+    let named = charset.and_then(|label| Encoding::for_label(label.trim_matches('"').as_bytes()));
+    // Outlook writes Windows-1252 without saying so, and some programs call it UTF-8.
+    let encoding = match named.unwrap_or(UTF_8) {
+        encoding if encoding == UTF_8 && !is_utf8(&bytes) => WINDOWS_1252,
+        encoding => encoding,
+    };
     encoding.decode(&bytes).0.into_owned()
+}
+
+/// Whether bytes are UTF-8. A value that was cut short can end within a character, as the ones before it show.
+fn is_utf8(bytes: &[u8]) -> bool {
+    let Err(error) = str::from_utf8(bytes) else { return true };
+    error.error_len().is_none() && bytes.get(..error.valid_up_to()).is_some_and(|valid| !valid.is_ascii())
 }
 
 /// Splits a value at its semicolons, and resolves its backslashes.
