@@ -596,6 +596,10 @@ bench_reports() {
         take "$own" "reports/$size/idle" .commit_idle_p99_ms
         take "$own" "reports/$size/busy" .commit_busy_p99_ms
         take "$own" "reports/$size/catalog" .catalog_s
+        say "a carrier's bill of $size calls"
+        own=$("$bin/examples/reports" "$size" --reconcile) || { say "reconcile failed"; continue; }
+        take "$own" "reports/$size/reconcile/time" .seconds
+        take "$own" "reports/$size/reconcile/memory" .memory_mb
     done
 }
 
@@ -748,6 +752,8 @@ table() { # table PART
             row '... the slowest of these pages, ms' "reports/$size/history/max" - ''
             row "... one tenant's month of missed calls by number and hour, ms" "reports/$size/history/report" - ''
             row '... building the catalogue from the CDRs, s' "reports/$size/catalog" - ''
+            row "... reconciling a carrier's file of as many calls, s" "reports/$size/reconcile/time" - ''
+            row '... the memory that this adds, MB' "reports/$size/reconcile/memory" - ''
         done
         ;;
     esac

@@ -18,6 +18,7 @@ mod objects;
 pub(crate) mod quality;
 pub(crate) mod sms;
 mod trash;
+pub(crate) mod trunks;
 
 use std::path::PathBuf;
 
@@ -126,9 +127,11 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// List SIP trunks
-    #[command(after_help = "Example:\n  tandem trunks")]
+    /// List SIP trunks, or check a carrier's bill
+    #[command(args_conflicts_with_subcommands = true, after_help = "Example:\n  tandem trunks")]
     Trunks {
+        #[command(subcommand)]
+        action: Option<trunks::TrunksCommand>,
         #[command(flatten)]
         remote: Remote,
     },

@@ -26,6 +26,7 @@ mod objects;
 mod owner;
 mod quality;
 mod rates;
+mod reconcile;
 mod registrations;
 mod resources;
 mod runbook;
@@ -93,7 +94,10 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Registrations { tenant, refused: false, remote } => {
             with_client(&remote, |client| registrations::list(client, tenant, remote.format()))
         }
-        Command::Trunks { remote } => {
+        Command::Trunks { action: Some(crate::cli::trunks::TrunksCommand::Reconcile(args)), .. } => {
+            with_client(&args.remote, |client| reconcile::run(client, &args))
+        }
+        Command::Trunks { action: None, remote } => {
             with_client(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
         }
         Command::Trash(TrashCommand::List { tenant, remote }) => {

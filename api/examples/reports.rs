@@ -1,9 +1,10 @@
 //! Measures CDR searches, traffic reports and the call history over HTTP, and the Raft commits that run beside the
 //! first two. Prints one JSON line.
 //!
-//! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE]`
+//! `cargo run --release -p tandem-api --example reports [CDRS] [CSV_FILE | --reconcile]`
 //!
-//! One node holds a month of CDRs from 100 tenants. `CSV_FILE` gets their export, for a peer to load.
+//! One node holds a month of CDRs from 100 tenants. `CSV_FILE` gets their export, for a peer to load. With
+//! `--reconcile`, it measures the check of a carrier's bill of that many calls instead.
 #![allow(clippy::unwrap_used, clippy::print_stdout, reason = "a benchmark")]
 
 #[path = "../tests/node/mod.rs"]
@@ -27,6 +28,11 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 async fn main() {
     let mut args = std::env::args().skip(1);
     let count: u64 = args.next().map_or(1_000_000, |text| text.parse().unwrap());
+    let file = args.next();
+    if file.as_deref() == Some("--reconcile") {
+        println!("{}", reconcile(count).await);
+        return;
+    }
     let node = Node::start().await;
     let catalog_s = fill(&node, count).await;
     let mut result =
@@ -45,11 +51,50 @@ async fn main() {
         () = query_for_ever(&node) => 0.0,
     };
     result.insert("commit_busy_p99_ms".to_owned(), busy.into());
-    if let Some(file) = args.next() {
+    if let Some(file) = file {
         std::fs::write(file, export(&node).await).unwrap();
     }
     println!("{}", Value::Object(result));
     node.stop().await;
+}
+
+/// Reconciles a bill of `count` calls, of which one in a hundred is too long. The memory is what the request adds to the
+/// process, including the client's copy of the request.
+async fn reconcile(count: u64) -> Value {
+    let node = Node::with_tenants().await;
+    node.add_carriers().await;
+    let tenants = [node.tenant_id("acme")];
+    let billable = |nth: &u64| node::cdrs::cdr(*nth, &tenants).answer.is_some();
+    let mut order: Vec<u64> = (0..).filter(billable).take(usize::try_from(count).unwrap()).collect();
+    let call = |nth: &u64| {
+        let mut cdr = Cdr { trunk: "north".into(), ..node::cdrs::cdr(*nth, &tenants) };
+        cdr.carrier_cost.iter_mut().for_each(|cost| cost.currency = "GBP".into());
+        cdr
+    };
+    order.sort_by_cached_key(|nth| call(nth).start);
+    node.archive(order.iter().map(call)).await;
+    let mut file = node::bill::HEADER.to_owned();
+    for (at, mut cdr) in order.iter().map(call).enumerate() {
+        cdr.billed_s += if at.is_multiple_of(100) { 30 } else { 0 };
+        file += &node::bill::line(&cdr);
+    }
+    let archive = node.cluster.archive();
+    tokio::task::spawn_blocking(move || while archive.update_catalog().unwrap() > 0 {}).await.unwrap();
+    // This resets the peak of the resident memory.
+    std::fs::write("/proc/self/clear_refs", "5").unwrap();
+    let (before_mb, began) = (peak_mb(), Instant::now());
+    let reply = node.reconcile("north", "", &file).await;
+    let result = json!({"seconds": began.elapsed().as_secs_f64(), "memory_mb": peak_mb() - before_mb});
+    assert_eq!(reply.status, 200, "{}", reply.text);
+    assert_eq!(reply.body.get("difference_count"), Some(&json!(count.div_ceil(100))));
+    node.stop().await;
+    result
+}
+
+fn peak_mb() -> f64 {
+    let status = std::fs::read_to_string("/proc/self/status").unwrap();
+    let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:")).unwrap();
+    peak.trim().trim_end_matches(" kB").parse::<f64>().unwrap() * 1_024.0 / 1e6
 }
 
 /// One call in four is inbound.

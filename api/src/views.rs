@@ -47,6 +47,7 @@ pub use reporting::interaction::{
     CallbackView, InteractionDetailView, InteractionOutcome, InteractionView, MissedCallsView,
 };
 pub use reporting::quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
+pub use reporting::reconciliation::{CallDifferenceView, ReconciledSumsView, ReconciliationView};
 pub use reporting::timeline::TimelineEntryView;
 pub use reporting::traffic::TrafficView;
 pub use search::{SearchKind, SearchResultView};

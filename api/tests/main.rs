@@ -27,6 +27,7 @@ mod payments;
 mod people;
 mod provision;
 mod quality_reports;
+mod reconciliation;
 mod references;
 mod reports;
 mod resellers;

@@ -43,8 +43,12 @@ async fn a_bill_differs_by_exactly_the_faults_that_it_has() {
     foreign.to.number = "+5352345678".into();
     cdrs.push(foreign);
     let wrong = node.reconcile("north", MONTH, &file(&cdrs)).await.body;
-    let listed: Vec<_> =
-        wrong["differences"].as_array().unwrap().iter().map(|one| json!([one["kind"], one["line"], one["cdr"]])).collect();
+    let listed: Vec<_> = wrong["differences"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|one| json!([one["kind"], one["line"], one["cdr"]]))
+        .collect();
     let expected = [
         json!(["only_carrier", cdrs.len() + 1, null]),
         json!(["price", 3, cdrs[1].id]),
@@ -74,7 +78,9 @@ async fn an_inbound_call_counts_once_and_only_in_its_direction() {
     agent.to.number = "101".into();
     let bill = format!("{HEADER}{}", line(&menu));
     node.archive([menu, agent].into_iter()).await;
-    for (direction, expected) in [("inbound", [1, 0]), ("both", [cdrs.len() + 1, 0]), ("outbound", [cdrs.len(), 1])] {
+    for (direction, expected) in
+        [("inbound", [1, 0]), ("both", [cdrs.len() + 1, 0]), ("outbound", [cdrs.len(), 1])]
+    {
         let reply = node.reconcile("north", &format!("{MONTH}&direction={direction}"), &bill).await;
         let total = &reply.body["total"];
         assert_eq!(json!([total["tandem_calls"], total["only_carrier"]]), json!(expected), "{}", reply.text);

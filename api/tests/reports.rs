@@ -91,7 +91,13 @@ async fn a_report_equals_the_sum_of_its_cdrs_for_any_period() {
         [(at(0, 0), at(720, 0)), (at(29, 123_456), at(530, 2_000_001)), (at(50, 0), at(70, 0))]
     {
         let period = format!("since={}&until={}", since.rfc3339(), until.rfc3339());
-        let cases: [(&str, &str, Condition<'_>); 5] = [
+        let cases: [(&str, &str, Condition<'_>); 7] = [
+            ("/v1/reports/traffic?by=destination&trunk=north", "+44", &|cdr| {
+                cdr.trunk == "north" && cdr.to.number.starts_with("+44")
+            }),
+            ("/v1/reports/traffic?by=day&direction=outbound&tenant=acme", "2026-11-03", &|cdr| {
+                cdr.tenant == acme && (at(48, 0)..at(72, 0)).contains(&cdr.start)
+            }),
             ("/v1/reports/traffic?by=trunk", "north", &|cdr| cdr.trunk == "north"),
             ("/v1/reports/traffic?by=tenant", "acme", &|cdr| cdr.tenant == acme),
             ("/v1/reports/traffic?by=tenant&tenant=acme", "acme", &|cdr| cdr.tenant == acme),
@@ -122,8 +128,8 @@ async fn a_report_equals_the_sum_of_its_cdrs_for_any_period() {
     assert_eq!(json!([flaky["attempts"], flaky["asr_percent"], flaky["acd_s"]]), json!([refused, 0.0, null]));
     assert_eq!(node.get("/v1/reports/traffic?by=trunk&trunk=flaky").await.column("key"), ["flaky"]);
     assert_eq!(node.get("/v1/reports/traffic?by=trunk&trunk=nobody").await.body["items"], json!([]));
-    node.get("/v1/reports/traffic?by=day&trunk=flaky").await.assert_problem(400, "by=trunk");
-    node.get("/v1/reports/traffic?direction=inbound").await.assert_problem(400, "direction");
+    assert_eq!(node.get("/v1/reports/traffic?direction=inbound").await.body["items"], json!([]));
+    assert_eq!(node.get("/v1/reports/traffic?direction=sideways").await.body["field"], "direction");
     node.stop().await;
 }
 

@@ -54,7 +54,11 @@ const SCHEMA: Schema<Field> = Schema {
              chargedseconds chargedduration | seconds secs duration durations durationsec durationsecs \
              durationseconds callduration dauer",
         ),
-        (Field::Minutes, "minutes", "billedminutes billableminutes | minutes mins durationmin durationminutes"),
+        (
+            Field::Minutes,
+            "minutes",
+            "billedminutes billableminutes | minutes mins durationmin durationminutes",
+        ),
         (
             Field::Price,
             "price",
@@ -115,7 +119,9 @@ pub fn read(bytes: Vec<u8>, mapping: &Mapping, currency: &str, zone: &TimeZone) 
         match formats.call(&sheet, row) {
             Ok(Some(call)) => calls.push(call),
             Ok(None) => notes.add("lines without seconds and price are left out as unanswered", line),
-            Err((field, cause)) => errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause),
+            Err((field, cause)) => {
+                errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause)
+            }
         }
     }
     errors.check()?;

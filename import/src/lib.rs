@@ -1,4 +1,4 @@
-//! Reads the tables that users import: carriers' rate sheets, dealers' lists of phones, [`contacts`], and [`bank`]
+//! Reads the tables that users import: carriers' rate sheets and CDRs, dealers' lists of phones, [`contacts`], and [`bank`]
 //! statements.
 //!
 //! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
@@ -6,6 +6,7 @@
 //! reading there.
 
 pub mod bank;
+pub mod carrier_cdrs;
 pub mod contacts;
 mod errors;
 mod layout;

@@ -1,9 +1,9 @@
 //! Carriers' rate sheets. Where a price depends on something that the sheet leaves open, the import is refused with a
 //! message that says how to decide it.
 
-mod amount;
+pub(crate) mod amount;
 mod columns;
-mod currency;
+pub(crate) mod currency;
 pub(crate) mod date;
 mod identifiers;
 mod origins;

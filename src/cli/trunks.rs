@@ -9,7 +9,9 @@ use super::Remote;
 #[derive(Debug, Subcommand)]
 pub(crate) enum TrunksCommand {
     /// Compare a carrier's CDR file with the trunk's calls
-    #[command(after_help = "Example:\n  tandem trunks reconcile carrier-a november.csv --timezone Europe/London")]
+    #[command(
+        after_help = "Example:\n  tandem trunks reconcile carrier-a november.csv --timezone Europe/London"
+    )]
     Reconcile(Box<ReconcileArgs>),
 }
 

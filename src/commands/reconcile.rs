@@ -80,8 +80,16 @@ fn format_sums(view: &ReconciliationView) -> String {
             amount(&sums.difference),
         ]
     };
-    let head =
-        ["DESTINATION", "CARRIER CALLS", "TANDEM CALLS", "CARRIER S", "TANDEM S", "PRICE", "COST", "DIFFERENCE"];
+    let head = [
+        "DESTINATION",
+        "CARRIER CALLS",
+        "TANDEM CALLS",
+        "CARRIER S",
+        "TANDEM S",
+        "PRICE",
+        "COST",
+        "DIFFERENCE",
+    ];
     let rows = view.destinations.iter().map(|sums| row(&sums.destination, sums));
     table(head, rows.chain([row("total", &view.total)]))
 }
@@ -96,7 +104,8 @@ fn format_rest(view: &ReconciliationView, skipped: usize) -> String {
 }
 
 fn format_summary(view: &ReconciliationView) -> String {
-    let ReconciledSumsView { only_carrier, only_tandem, seconds_differ, price_differs, uncosted, .. } = view.total;
+    let ReconciledSumsView { only_carrier, only_tandem, seconds_differ, price_differs, uncosted, .. } =
+        view.total;
     let unpriced = match uncosted {
         0 => String::new(),
         count => format!("calls without a carrier cost, whose prices are not compared: {count}\n"),

@@ -33,6 +33,7 @@ SCENARIOS = [
     resources.configuration,
     resources.examples,
     resources.rate_import,
+    resources.carrier_bill,
     resources.billing,
     resources.desk_phones,
     commerce.orders,

@@ -145,6 +145,13 @@ def rate_import(api: Api) -> None:
     api.call("delete_rate_decks_key", deck)
 
 
+def carrier_bill(api: Api) -> None:
+    trunk = api.items("get_trunks")[0]["name"]
+    bill = b"to,start,seconds,cost\n+442079460000,2020-01-22T13:00:00Z,65,0.013\n"
+    result = api.call("post_trunks_key_reconciliation", trunk, body=bill)
+    assert [one["kind"] for one in result["differences"]] == ["only_carrier"]
+
+
 def billing(api: Api) -> None:
     number = api.items("get_tenants_tenant_invoices", TENANT)[0]["number"]
     api.call("get_tenants_tenant_invoices_number", TENANT, number)

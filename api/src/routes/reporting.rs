@@ -4,6 +4,7 @@ pub(crate) mod cdrs;
 pub(crate) mod interactions;
 pub(crate) mod missed_calls;
 pub(crate) mod quality_reports;
+pub(crate) mod reconciliation;
 pub(crate) mod reports;
 
 use crate::route_table::RouteTable;
@@ -13,5 +14,6 @@ pub(super) fn add_to(table: &mut RouteTable) {
     interactions::add_to(table);
     missed_calls::add_to(table);
     quality_reports::add_to(table);
+    reconciliation::add_to(table);
     reports::add_to(table);
 }

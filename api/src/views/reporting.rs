@@ -2,5 +2,6 @@
 
 pub(crate) mod interaction;
 pub(super) mod quality_report;
+pub(super) mod reconciliation;
 pub(crate) mod timeline;
 pub(crate) mod traffic;

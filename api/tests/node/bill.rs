@@ -16,9 +16,7 @@ pub fn line(cdr: &Cdr) -> String {
 impl Node {
     /// Creates the trunks `north` and `south`, with rate decks in their currencies.
     pub async fn add_carriers(&self) {
-        let trunk = |name: &str, host: u8| {
-            serde_json::json!({"name": name, "proxy": format!("sip:127.0.0.{host}:9"), "rate_deck": name})
-        };
+        let trunk = |name: &str, host: u8| serde_json::json!({"name": name, "proxy": format!("sip:127.0.0.{host}:9"), "rate_deck": name});
         self.apply(serde_json::json!({
             "rate_decks": [{"name": "north", "currency": "GBP"}, {"name": "south", "currency": "USD"}],
             "trunks": [trunk("north", 1), trunk("south", 2)],
@@ -27,9 +25,12 @@ impl Node {
     }
 
     pub async fn reconcile(&self, trunk: &str, query: &str, file: &str) -> Reply {
-        let head = format!("POST /v1/trunks/{trunk}/reconciliation?{query} HTTP/1.1\r\nhost: x\r\nconnection: close");
+        let head = format!(
+            "POST /v1/trunks/{trunk}/reconciliation?{query} HTTP/1.1\r\nhost: x\r\nconnection: close"
+        );
         let (token, length) = (&self.operator, file.len());
-        let request = format!("{head}\r\nauthorization: Bearer {token}\r\ncontent-length: {length}\r\n\r\n{file}");
+        let request =
+            format!("{head}\r\nauthorization: Bearer {token}\r\ncontent-length: {length}\r\n\r\n{file}");
         self.raw(request.as_bytes()).await
     }
 }

@@ -2,6 +2,7 @@
 #![allow(dead_code, unreachable_pub, missing_docs, reason = "the benchmark uses a part of it")]
 #![allow(clippy::unwrap_used, reason = "tests")]
 
+pub mod bill;
 pub mod cdrs;
 pub mod shop;
 pub mod suppliers;

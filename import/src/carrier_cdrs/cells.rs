@@ -64,7 +64,11 @@ pub(super) struct Formats<'a> {
 }
 
 impl<'a> Formats<'a> {
-    pub(super) fn of(sheet: &Sheet<'a>, currency: &'a str, zone: &'a TimeZone) -> Result<Formats<'a>, String> {
+    pub(super) fn of(
+        sheet: &Sheet<'a>,
+        currency: &'a str,
+        zone: &'a TimeZone,
+    ) -> Result<Formats<'a>, String> {
         let mapping = sheet.mapping;
         let country = mapping.get("country").unwrap_or_default().trim_start_matches('+');
         if country.len() > 3 || !country.bytes().all(|byte| byte.is_ascii_digit()) {
@@ -85,14 +89,19 @@ impl<'a> Formats<'a> {
             zone,
             order: date_order(sheet)?,
             amounts: amount::Format { currency, has_decimal_comma, in_cents, has_marked_cents: false },
-            is_negated: prices().all(|cell| cell.starts_with('-') || !cell.contains(|c| matches!(c, '1'..='9'))),
+            is_negated: prices()
+                .all(|cell| cell.starts_with('-') || !cell.contains(|c| matches!(c, '1'..='9'))),
             country,
             strip: mapping.get("strip").unwrap_or_default(),
         })
     }
 
     /// The call of a row, or `None` if it has neither seconds nor a price.
-    pub(super) fn call(&self, sheet: &Sheet<'a>, row: Row<'a>) -> Result<Option<BilledCall>, (Field, String)> {
+    pub(super) fn call(
+        &self,
+        sheet: &Sheet<'a>,
+        row: Row<'a>,
+    ) -> Result<Option<BilledCall>, (Field, String)> {
         let cell = |field: Field| sheet.cell(row, field);
         let fault = |field: Field, cause: &str| (field, cause.to_owned());
         // A file that has both columns is read by the finer one, unless the mapping names the other.
@@ -106,7 +115,10 @@ impl<'a> Formats<'a> {
         }
         let (named, own) = (cell(Field::Currency), self.amounts.currency);
         if !named.is_empty() && !own.is_empty() && !currency::means(named, own) {
-            return Err((Field::Currency, format!("differs from the currency of the trunk's rate deck, {own}")));
+            return Err((
+                Field::Currency,
+                format!("differs from the currency of the trunk's rate deck, {own}"),
+            ));
         }
         let to = self.number(cell(Field::To)).map_err(|cause| fault(Field::To, cause))?;
         let when = if sheet.has(Field::Start) { Field::Start } else { Field::Date };
@@ -181,7 +193,8 @@ fn date_order(sheet: &Sheet<'_>) -> Result<Order, String> {
     let mut cells = columns.flat_map(|column| sheet.values(column));
     let is_ambiguous = |cell: &str| {
         let read = |order: Order| date::parse(cell, order, Bound::Start);
-        cell.bytes().take(3).any(|byte| b"/-".contains(&byte)) && read(Order::DayFirst) != read(Order::MonthFirst)
+        cell.bytes().take(3).any(|byte| b"/-".contains(&byte))
+            && read(Order::DayFirst) != read(Order::MonthFirst)
     };
     let mut has_ambiguous = false;
     let revealed = match sheet.mapping.get("dates") {

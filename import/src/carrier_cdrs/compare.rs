@@ -136,8 +136,12 @@ pub fn compare<'a>(billed: &'a mut [BilledCall], own: &'a mut [OwnCall], rules: 
             *flag = true;
         }
     }
-    let of_carrier = || billed.iter().zip(&partners).map(move |(call, at)| (Some(call), at.and_then(|at| own.get(at))));
-    let missing = own.iter().zip(is_paired).filter(|(call, is_paired)| !is_paired && rules.period.contains(&call.start));
+    let of_carrier =
+        || billed.iter().zip(&partners).map(move |(call, at)| (Some(call), at.and_then(|at| own.get(at))));
+    let missing = own
+        .iter()
+        .zip(is_paired)
+        .filter(|(call, is_paired)| !is_paired && rules.period.contains(&call.start));
     let judge = Judge { rules, basis: basis_of(of_carrier()), price_unit: price_unit(billed) };
     let (basis, total) = (judge.basis, Sums::default());
     let mut result = Comparison { basis, total, destinations: BTreeMap::new(), differences: Vec::new() };
@@ -145,11 +149,20 @@ pub fn compare<'a>(billed: &'a mut [BilledCall], own: &'a mut [OwnCall], rules: 
         let (kind, excess) = (judge.kind(sides), judge.excess(sides));
         result.total.add(kind, sides, excess, basis);
         result.destinations.entry(destination(sides)).or_default().add(kind, sides, excess, basis);
-        result.differences.extend(kind.map(|kind| Difference { kind, billed: sides.0, own: sides.1, excess }));
+        result.differences.extend(kind.map(|kind| Difference {
+            kind,
+            billed: sides.0,
+            own: sides.1,
+            excess,
+        }));
     }
     result.differences.sort_unstable_by_key(|one| {
         let size = one.excess.unwrap_or_default().0.unsigned_abs();
-        (Reverse(size), one.billed.map(|call| call.line), one.own.map(|call| (call.start, call.call, call.attempt)))
+        (
+            Reverse(size),
+            one.billed.map(|call| call.line),
+            one.own.map(|call| (call.start, call.call, call.attempt)),
+        )
     });
     result
 }

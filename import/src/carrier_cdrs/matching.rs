@@ -20,7 +20,8 @@ struct Pairs<'a> {
 
 /// For each billed call, the index of its own call. No call is in two pairs. Both lists are sorted by number and time.
 pub(super) fn pair(billed: &[BilledCall], own: &[OwnCall]) -> Vec<Option<usize>> {
-    let mut pairs = Pairs { billed, own, partners: vec![None; billed.len()], is_taken: vec![false; own.len()] };
+    let mut pairs =
+        Pairs { billed, own, partners: vec![None; billed.len()], is_taken: vec![false; own.len()] };
     pairs.by_call_id();
     // Calls that agree go first, so that a call which only the carrier has cannot take the partner of another.
     pairs.by_time(|time_ms, seconds| time_ms <= 2_000 && seconds <= 1);

@@ -17,10 +17,19 @@ fn one_call_is_read_in_the_forms_that_carriers_write() {
     let files = [
         ("to,start,seconds,cost\n+442079460000,2026-11-22T13:00:00Z,65,0.013\n", ""),
         ("Datum;Uhrzeit;Zielrufnummer;Dauer;Betrag\n22.11.2026;14:00:00;00442079460000;0:01:05;0,013\n", ""),
-        ("Call Date,Dialled Number,Duration,Cost (GBP)\n22/11/2026 14:00,020 7946 0000,1:05,£0.013\n", "country=44"),
+        (
+            "Call Date,Dialled Number,Duration,Cost (GBP)\n22/11/2026 14:00,020 7946 0000,1:05,£0.013\n",
+            "country=44",
+        ),
         ("To,Start Time,Duration,Price\nsip:011442079460000@example.com,1795352400,64.6,-0.013\n", ""),
-        ("B,When,Length,Pence\n99#442079460000,2026-11-22 08:00:00 -05:00,1.083,1.3\n", "to=B,start=When,minutes=Length,price=Pence,unit=cents,strip=99#"),
-        ("to,start,seconds,cost\n442079460000,2026-11-22 14:00:00,65,0.013\n442079460001,2026-11-22 14:00:00,0,0\nTotal,,65,0.013\n", ""),
+        (
+            "B,When,Length,Pence\n99#442079460000,2026-11-22 08:00:00 -05:00,1.083,1.3\n",
+            "to=B,start=When,minutes=Length,price=Pence,unit=cents,strip=99#",
+        ),
+        (
+            "to,start,seconds,cost\n442079460000,2026-11-22 14:00:00,65,0.013\n442079460001,2026-11-22 14:00:00,0,0\nTotal,,65,0.013\n",
+            "",
+        ),
     ];
     for (file, map) in files {
         let (to, price) = (Number::of(LONDON), Money(13_000));
@@ -124,7 +133,8 @@ fn a_call_id_pairs_calls_whose_times_disagree() {
 fn one_extra_call_among_thousands_to_the_same_number_is_the_only_difference() {
     let talk_s = |nth: u64| 10 + u32::try_from(nth * 37 % 500).unwrap();
     let mut ours: Vec<OwnCall> = (0..3_000).map(|nth| own(nth, LONDON, nth / 3, talk_s(nth))).collect();
-    let mut theirs: Vec<BilledCall> = ours.iter().enumerate().map(|(at, call)| billed(at + 3, call)).collect();
+    let mut theirs: Vec<BilledCall> =
+        ours.iter().enumerate().map(|(at, call)| billed(at + 3, call)).collect();
     theirs.push(billed(2, &own(0, LONDON, 500, 900)));
     assert_eq!(listed(&compare(&mut theirs, &mut ours, &rules())), [(Kind::OnlyCarrier, Some(2), 180_000)]);
 }

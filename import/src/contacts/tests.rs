@@ -147,8 +147,14 @@ fn card(lines: &str, line_end: &str) -> (String, usize) {
 fn a_soft_break_at_the_end_of_a_value_does_not_swallow_the_next_property() {
     let name = "FN;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:=4A=C3=B6=\n=72=67=";
     for line_end in ["\n", "\r\n", "\r", "\r\r\n"] {
-        for rest in ["\n\nTEL;CELL:+447700900123", "\nTEL;CELL:+447700900123", "\n\nNOTE:a\nTEL:+447700900123"] {
-            assert_eq!(card(&format!("{name}{rest}"), line_end), ("Jörg".to_owned(), 2), "{rest:?} {line_end:?}");
+        for rest in
+            ["\n\nTEL;CELL:+447700900123", "\nTEL;CELL:+447700900123", "\n\nNOTE:a\nTEL:+447700900123"]
+        {
+            assert_eq!(
+                card(&format!("{name}{rest}"), line_end),
+                ("Jörg".to_owned(), 2),
+                "{rest:?} {line_end:?}"
+            );
         }
     }
 }

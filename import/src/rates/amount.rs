@@ -8,13 +8,13 @@ pub(super) const NOT_AN_AMOUNT: &str = "is not an amount such as 0.012";
 
 /// How a sheet writes its amounts.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct Format<'a> {
-    pub(super) currency: &'a str,
+pub(crate) struct Format<'a> {
+    pub(crate) currency: &'a str,
     /// Some amount shows that a comma is the decimal mark.
-    pub(super) has_decimal_comma: bool,
-    pub(super) in_cents: bool,
+    pub(crate) has_decimal_comma: bool,
+    pub(crate) in_cents: bool,
     /// Some amount has a unit such as `p`, so one with a currency sign is not in that unit.
-    pub(super) has_marked_cents: bool,
+    pub(crate) has_marked_cents: bool,
 }
 
 /// Splits a cell into its number and the text before and after it.
@@ -41,7 +41,7 @@ pub(super) fn is_fraction(cell: &str) -> bool {
 }
 
 /// Whether a cell has a comma that cannot be a thousands separator.
-pub(super) fn shows_decimal_comma(cell: &str) -> bool {
+pub(crate) fn shows_decimal_comma(cell: &str) -> bool {
     cell.contains(',')
         && split(cell).is_some_and(|(number, _)| !number.contains('.') && !may_be_thousands(number))
 }
@@ -56,7 +56,7 @@ fn may_be_thousands(number: &str) -> bool {
 }
 
 /// Parses an amount, and tells whether it was rounded to six decimal places.
-pub(super) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), String> {
+pub(crate) fn parse(cell: &str, format: Format<'_>) -> Result<(Money, bool), String> {
     let (number, units) = split(cell).ok_or(NOT_AN_AMOUNT)?;
     for unit in units.into_iter().filter(|unit| !unit.is_empty() && !currency::means(unit, format.currency)) {
         match currency::meanings(unit) {

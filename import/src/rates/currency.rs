@@ -50,7 +50,7 @@ pub(super) fn meanings(word: &str) -> Option<&'static str> {
 }
 
 /// Whether a sign, name or code can mean this currency.
-pub(super) fn means(word: &str, currency: &str) -> bool {
+pub(crate) fn means(word: &str, currency: &str) -> bool {
     word.eq_ignore_ascii_case(currency) || meanings(word).is_some_and(|codes| codes.contains(currency))
 }
 
@@ -79,7 +79,7 @@ fn tokens(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The currency signs, names and codes in a text.
-pub(super) fn named_in(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn named_in(text: &str) -> impl Iterator<Item = &str> {
     tokens(text).filter(|token| meanings(token).is_some())
 }
 

@@ -17,7 +17,7 @@ pub(crate) enum Order {
 
 /// The start or the end of a row's validity.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Bound {
+pub(crate) enum Bound {
     Start,
     /// A date without a time includes that day.
     End,
@@ -35,7 +35,7 @@ pub(crate) fn revealed_order(cell: &str) -> Option<Order> {
     }
 }
 
-pub(super) fn parse(cell: &str, order: Order, bound: Bound) -> Option<ClusterTime> {
+pub(crate) fn parse(cell: &str, order: Order, bound: Bound) -> Option<ClusterTime> {
     let (date, time) = match cell.find(':') {
         Some(colon) => cell.split_at_checked(cell.get(..colon)?.rfind([' ', 'T'])?)?,
         None => (cell, ""),

@@ -119,7 +119,8 @@ impl Job {
         }
         let listed_max = options.max_differences.unwrap_or(DIFFERENCES_DEFAULT);
         if listed_max > DIFFERENCES_MAX {
-            let why = format!("at most {DIFFERENCES_MAX} differences are listed at once; use skip for the rest");
+            let why =
+                format!("at most {DIFFERENCES_MAX} differences are listed at once; use skip for the rest");
             return Err(Problem::bad_parameter("max_differences", why));
         }
         Ok(Job {
@@ -140,7 +141,8 @@ impl Job {
         let Bill { mut calls, has_prices, mut report } =
             carrier_cdrs::read(file, &self.mapping, &self.currency, &self.zone)?;
         let times = || calls.iter().map(|call| call.time);
-        let (first, end) = (times().min().unwrap_or_default(), times().max().unwrap_or_default().plus_ms(1_000));
+        let (first, end) =
+            (times().min().unwrap_or_default(), times().max().unwrap_or_default().plus_ms(1_000));
         let period = self.since.unwrap_or(first)..self.until.unwrap_or(end);
         let outside = times().filter(|time| !period.contains(time)).count();
         let earliest = ClusterTime(first.0.saturating_sub(MARGIN_MS)).min(period.start);
@@ -172,13 +174,19 @@ impl Job {
     }
 
     /// The trunk's answered calls that started in the period.
-    fn own_calls(&self, api: &Api, view: &State, period: Range<ClusterTime>) -> Result<Vec<OwnCall>, Problem> {
+    fn own_calls(
+        &self,
+        api: &Api,
+        view: &State,
+        period: Range<ClusterTime>,
+    ) -> Result<Vec<OwnCall>, Problem> {
         let (archive, mut calls) = (api.cluster.archive(), Vec::new());
         let is_backdated = !carrier_costs::backdated_periods(view).is_empty();
         archive.scan_cdrs(TenantId::PROVIDER, period, &mut |mut cdr: Cdr| {
             let is_inbound = cdr.direction == CallDirection::Inbound;
             let left_out = if is_inbound { Covered::Outbound } else { Covered::Inbound };
-            if cdr.trunk != self.trunk || cdr.answer.is_none() || cdr.is_stream() || self.covered == left_out {
+            if cdr.trunk != self.trunk || cdr.answer.is_none() || cdr.is_stream() || self.covered == left_out
+            {
                 return Ok(());
             }
             if is_backdated {

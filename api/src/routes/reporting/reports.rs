@@ -6,10 +6,10 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Unit, Zoned, ZonedRound};
 use serde::Deserialize;
 use tandem_cluster::archive::{Dimension, Group};
-use tandem_state::{Cdr, ClusterTime, TenantId};
+use tandem_state::{CallDirection, Cdr, ClusterTime, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
-use super::cdrs::parse_time;
+use super::cdrs::{parse_time, variant};
 use crate::api::Api;
 use crate::carrier_costs;
 use crate::freshness::ReadConsistency;
@@ -59,8 +59,11 @@ pub(crate) struct ReportQuery {
     until: Option<String>,
     /// The IANA time zone of days and hours. The default is UTC.
     timezone: Option<String>,
-    /// Only the rows of this trunk. It needs `by=trunk`, because the other groupings are sums over all trunks.
+    /// Only the calls of this trunk. Unless `by` is `trunk`, the report reads every CDR of its period.
     trunk: Option<String>,
+    /// Only `internal`, `inbound` or `outbound` calls. The report reads every CDR of its period.
+    #[param(example = "outbound")]
+    direction: Option<String>,
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -124,10 +127,10 @@ async fn report(
         return Err(Problem::bad_parameter("until", "until must not be before since"));
     }
     let trunk = query.trunk.as_deref().filter(|name| !name.is_empty());
-    if trunk.is_some() && by != GroupBy::Trunk {
-        let why = "trunk needs by=trunk, because the other groupings are sums over all trunks";
-        return Err(Problem::bad_parameter("trunk", why));
-    }
+    // The rows by trunk also count the calls that a trunk has refused, so that report is filtered by its keys.
+    let carried_by = trunk.filter(|_| by != GroupBy::Trunk).map(str::to_owned);
+    let direction = query.direction.clone().filter(|name| !name.is_empty());
+    let direction: Option<CallDirection> = direction.map(|name| variant("direction", name)).transpose()?;
     let (api, archive, view) = (Api::clone(api), api.cluster.archive(), session.view.clone());
     let items = blocking(move || {
         let Some(span) = archive.cdr_span()? else { return Ok(Vec::new()) };
@@ -136,8 +139,20 @@ async fn report(
         let stale =
             if viewer == Viewer::Operator { carrier_costs::backdated_periods(&view) } else { Vec::new() };
         let correct = |cdr: &mut Cdr| carrier_costs::correct(&api, &view, cdr);
-        let traffic =
-            archive.corrected_traffic(tenants.as_deref(), by.dimension(), &periods, &stale, &correct)?;
+        let select = |cdr: &mut Cdr| {
+            let is_selected = direction.is_none_or(|direction| cdr.direction == direction)
+                && carried_by.as_ref().is_none_or(|trunk| cdr.trunk == *trunk);
+            if is_selected && !stale.is_empty() {
+                correct(cdr);
+            }
+            is_selected
+        };
+        let traffic = match direction.is_some() || carried_by.is_some() {
+            true => archive.selected_traffic(tenants.as_deref(), by.dimension(), &periods, &select)?,
+            false => {
+                archive.corrected_traffic(tenants.as_deref(), by.dimension(), &periods, &stale, &correct)?
+            }
+        };
         let name = |label: &String, name: String| match by {
             GroupBy::Day | GroupBy::Hour => label.clone(),
             GroupBy::Tenant => name.parse().map_or(name, |id| view.tenant_name(TenantId(id))),
@@ -152,7 +167,7 @@ async fn report(
         Ok::<_, Problem>(rows.collect())
     });
     let mut rows: Vec<TrafficView> = items.await??;
-    rows.retain(|row| trunk.is_none_or(|trunk| row.key == trunk));
+    rows.retain(|row| by != GroupBy::Trunk || trunk.is_none_or(|trunk| row.key == trunk));
     Ok(rows)
 }
 

@@ -52,6 +52,32 @@ impl Archive {
         };
         periods.iter().map(of_period).collect()
     }
+
+    /// Like [`Archive::traffic`] for a condition that the rollups do not have. It reads every CDR of the periods, which
+    /// are adjacent and ascending, and counts those that `select` accepts, as it leaves them.
+    pub fn selected_traffic(
+        &self,
+        tenants: Option<&[TenantId]>,
+        dimension: Dimension,
+        periods: &[Range<ClusterTime>],
+        select: &dyn Fn(&mut Cdr) -> bool,
+    ) -> Result<Vec<Traffic>, ArchiveError> {
+        let mut all = vec![Traffic::new(); periods.len()];
+        let whole = periods.first().zip(periods.last()).map(|(first, last)| first.start..last.end);
+        let Some(whole) = whole.filter(|whole| !whole.is_empty()) else { return Ok(all) };
+        for scope in tenants.unwrap_or(&[TenantId::PROVIDER]) {
+            self.scan_cdrs(*scope, whole.clone(), &mut |mut cdr: Cdr| {
+                let at = periods.partition_point(|period| period.end <= cdr.start);
+                if let Some(traffic) = all.get_mut(at).filter(|_| select(&mut cdr)) {
+                    for (group, totals) in contributions(&cdr, dimension) {
+                        traffic.entry(group).or_default().add(&totals);
+                    }
+                }
+                Ok(())
+            })?;
+        }
+        Ok(all)
+    }
 }
 
 /// Sums the traffic of one scope.
