@@ -1,5 +1,5 @@
 import { ArrowRightLeft, Boxes, CreditCard, Hash, Landmark, Send, ShoppingBag } from "lucide-react";
-import { Building2, PackageCheck, ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
+import { Banknote, BookOpen, Building2, PackageCheck, ShoppingCart, Tags, Truck, UserPlus } from "lucide-react";
 import type { LucideIcon } from "lucide-react";
 import { lazy } from "react";
 import type { Operation } from "../api";
@@ -46,6 +46,14 @@ export const routes: PageRoute[] = [
   {
     ...page("/payments", "GET /v1/payments", () => import("./payments/Payments")),
     ...entry("sales", 50, "Payments", CreditCard),
+  },
+  {
+    ...page("/bank-transfers", "GET /v1/bank-transfers", () => import("./accounting/BankTransfers")),
+    ...entry("sales", 53, "Bank transfers", Banknote),
+  },
+  {
+    ...page("/accounting", "GET /v1/journal", () => import("./accounting/Accounting")),
+    ...entry("sales", 56, "Accounting", BookOpen),
   },
   {
     ...page("/payment-settings", "GET /v1/payment-gateways", () => import("./payments/PaymentSettings")),

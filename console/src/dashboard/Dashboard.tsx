@@ -7,7 +7,7 @@ import { GettingStarted } from "./GettingStarted";
 import { PeriodSwitch, usePeriod } from "./period";
 import { Carriers, TopCustomers } from "./rankings";
 import { TopAlerts } from "./TopAlerts";
-import { useTraffic } from "./traffic";
+import { useSales, useTraffic } from "./traffic";
 import { TrafficStats } from "./TrafficStats";
 
 function Now() {
@@ -43,6 +43,7 @@ export default function Dashboard() {
   const isOperator = useMay()("GET /v1/cluster");
   const period = usePeriod();
   const traffic = useTraffic(period.step, period);
+  const sales = useSales(period).data;
   return (
     <Page title="Dashboard" description={isOperator ? <Now /> : "Your customers' calls."} actions={<PeriodSwitch />}>
       {isOperator && <GettingStarted />}
@@ -50,10 +51,10 @@ export default function Dashboard() {
       <Loaded query={traffic}>
         {(rows) => (
           <>
-            <TrafficStats rows={rows} />
+            <TrafficStats rows={rows} sales={sales} />
             <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="lg">
               <CallsChart rows={rows} period={period} />
-              <MoneyChart rows={rows} period={period} />
+              <MoneyChart rows={rows} sales={sales} period={period} />
             </SimpleGrid>
           </>
         )}

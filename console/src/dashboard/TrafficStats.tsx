@@ -2,7 +2,7 @@ import { useMay } from "../api";
 import { t } from "../i18n";
 import { Stat, StatGrid, TextLink, formatDuration, formatNumber, formatPercent } from "../kit";
 import { Amounts } from "./Amounts";
-import { type TrafficRow, lacksExchangeRate, sum } from "./traffic";
+import { type SalesRow, type TrafficRow, lacksExchangeRate, sum, withSales } from "./traffic";
 
 function MarginHint({ rows }: { rows: TrafficRow[] }) {
   const may = useMay();
@@ -17,11 +17,18 @@ function MarginHint({ rows }: { rows: TrafficRow[] }) {
   }
   return uncosted > 0
     ? t("Without {count, plural, one {# call} other {# calls}} of unknown cost", { count: uncosted })
-    : t("Revenue less cost");
+    : t("Call revenue less cost");
+}
+
+interface Props {
+  rows: TrafficRow[];
+  /** Without them, the revenue is only that of calls. */
+  sales?: SalesRow[];
+  isUsage?: boolean;
 }
 
 /** The totals of a report. With `isUsage`, the amounts are what a tenant was charged. */
-export function TrafficStats({ rows, isUsage }: { rows: TrafficRow[]; isUsage?: boolean }) {
+export function TrafficStats({ rows, sales, isUsage }: Props) {
   const total = sum(rows);
   return (
     <StatGrid>
@@ -34,8 +41,8 @@ export function TrafficStats({ rows, isUsage }: { rows: TrafficRow[]; isUsage?: 
       <Stat label={t("Minutes")} value={formatNumber(total.minutes, 0)} hint={`ACD ${formatDuration(total.acd)}`} />
       <Stat
         label={isUsage ? t("Charges") : t("Revenue")}
-        value={<Amounts amounts={total.revenue} />}
-        hint={t("For calls")}
+        value={<Amounts amounts={withSales(total.revenue, sales)} />}
+        hint={sales ? t("For calls, fees and sales") : t("For calls")}
       />
       {!isUsage && (
         <Stat label={t("Margin")} value={<Amounts amounts={total.margin} />} hint={<MarginHint rows={rows} />} />

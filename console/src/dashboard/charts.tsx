@@ -7,7 +7,7 @@ import { t } from "../i18n";
 import { apiWord } from "../i18n/apiWords";
 import { type ChartSeries, EmptyState, Section, TimeChart, formatMoney, formatNumber } from "../kit";
 import { type Period, startOf, stepsOf } from "./period";
-import { type Totals, type TrafficRow, sum, totalsByKey } from "./traffic";
+import { type SalesRow, type Totals, type TrafficRow, sum, totalsByKey, withSales } from "./traffic";
 
 /** A grey that recedes on both light and dark cards. */
 const MUTED = "#98a2b366";
@@ -54,10 +54,10 @@ export function CallsChart(props: Props) {
 }
 
 /** Shows one currency at a time, at first that with the most minutes. */
-export function MoneyChart({ isUsage, ...props }: Props & { isUsage?: boolean }) {
+export function MoneyChart({ isUsage, sales = [], ...props }: Props & { isUsage?: boolean; sales?: SalesRow[] }) {
   const [chosen, choose] = useState("");
   const minutes = (currency: string) => sum(props.rows.filter((row) => row.currency === currency)).minutes;
-  const currencies = Object.keys(sum(props.rows).revenue).sort((a, b) => minutes(b) - minutes(a));
+  const currencies = Object.keys(withSales(sum(props.rows).revenue, sales)).sort((a, b) => minutes(b) - minutes(a));
   const currency = currencies.includes(chosen) ? chosen : currencies[0];
   const title = isUsage ? t("Charges") : t("Revenue and margin");
   if (!currency) {
@@ -73,8 +73,12 @@ export function MoneyChart({ isUsage, ...props }: Props & { isUsage?: boolean })
   }
   const { times, values } = timeline(props);
   const margins = values(({ revenue, margin }) => (currency in revenue ? (margin[currency] ?? null) : 0));
+  const revenues = values(({ revenue }) => revenue[currency] ?? 0).map((calls, step) => {
+    const sold = sales.filter(({ key }) => startOf(key).getTime() === times[step]);
+    return calls === null ? null : calls + (withSales({}, sold)[currency] ?? 0);
+  });
   const series: ChartSeries[] = [
-    { label: isUsage ? t("Charges") : t("Revenue"), values: values(({ revenue }) => revenue[currency] ?? 0) },
+    { label: isUsage ? t("Charges") : t("Revenue"), values: revenues },
     ...(isUsage ? [] : [{ label: t("Margin"), color: "teal", values: margins }]),
   ];
   const picker = currencies.length > 1 && (

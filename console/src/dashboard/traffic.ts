@@ -6,6 +6,7 @@ import { NO_VALUE } from "../kit";
 import type { Period } from "./period";
 
 export type TrafficRow = Schemas["TrafficView"];
+export type SalesRow = Schemas["SalesView"];
 export type Dimension = "trunk" | "tenant" | "day" | "hour" | "destination";
 
 /** Amounts by currency. `null` stands for an amount that is unknown. */
@@ -34,6 +35,28 @@ export function useTraffic(by: Dimension, period: Period, scope?: Scope) {
     refetchInterval: RELOAD_MS,
     placeholderData: keepPreviousData,
   });
+}
+
+/** The revenue other than that of calls. */
+export function useSales({ since, until, step }: Period) {
+  const timezone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const query = { since: since.toISOString(), until: until.toISOString(), timezone, hourly: step === "hour" };
+  const url = apiUrl("/v1/reports/sales", { query });
+  return useQuery({
+    queryKey: [url, "all"],
+    queryFn: () => fetchAll<SalesRow>(url),
+    refetchInterval: RELOAD_MS,
+    placeholderData: keepPreviousData,
+  });
+}
+
+/** Adds recurring fees, one-off sales and SMS to the revenue of calls. */
+export function withSales(calls: Money, sales: SalesRow[] = []): Money {
+  const totals = { ...calls };
+  for (const { currency, recurring, one_off, sms } of sales) {
+    totals[currency] = (totals[currency] ?? 0) + Number(recurring) + Number(one_off) + Number(sms);
+  }
+  return totals;
 }
 
 export const formatPdd = (ms?: number | null) => (typeof ms === "number" ? `${(ms / 1000).toFixed(2)} s` : NO_VALUE);

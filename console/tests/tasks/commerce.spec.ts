@@ -77,3 +77,33 @@ test("a reseller adds a plan and a rate deck of its own", async ({ page, api, ma
   await expect(page.getByRole("button", { name: "Add rate", exact: true })).toBeVisible();
   expect(await api.get(`/v1/rate-decks/${reseller}.retail`)).toMatchObject({ reseller });
 });
+
+test("an operator imports a statement, assigns a transfer, and finds it in the journal", async ({
+  page,
+  api,
+  makeTenant,
+  logIn,
+}) => {
+  const [deck, payer] = [unique("retail"), unique("payer")];
+  await api.put(`/v1/rate-decks/${deck}`, { currency: "GBP" });
+  const tenant = await makeTenant({ currency: "GBP", account: { rate_deck: deck } });
+  const today = new Date().toISOString().slice(0, 10);
+  const buffer = Buffer.from(`Date,Name,Reference,Amount,Currency\n${today},${payer},Top-up,12.34,GBP\n`);
+  await logIn("operator", { path: "/bank-transfers" });
+
+  await press(page, "Import statement");
+  await page.locator("input[type=file]").setInputFiles({ name: "statement.csv", mimeType: "text/csv", buffer });
+  await press(page, "Import 1 transfer");
+  await expect(page.getByRole("dialog")).toBeHidden();
+  const row = page.getByRole("row", { name: payer });
+  await press(row, "Assign");
+  await choose(page, "Customer", tenant);
+  await press(page, "Book transfer");
+  await expect(row).toContainText("Booked");
+
+  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Accounting" }).click();
+  await expect(page.getByRole("row", { name: tenant })).toContainText("£12.34");
+  await page.getByRole("tab", { name: "Balances" }).click();
+  await page.getByRole("searchbox", { name: "Search closing balances" }).fill(tenant);
+  await expect(page.getByRole("row", { name: tenant })).toContainText("£12.34");
+});

@@ -43,8 +43,14 @@ test("the dashboard shows a call's revenue and margin, and an alert leads to its
   const total = items.find(({ key, currency }) => key === "+64" && currency === CURRENCY);
   const region = (name: string) => page.getByRole("region", { name, exact: true });
   const stat = (name: string) => page.getByRole("group", { name, exact: true });
+  await api.post(`/v1/tenants/${name}/ledger`, { kind: "top_up", amount: "7.00", reason: "For the installation" });
+  await api.post(`/v1/tenants/${name}/charges`, { amount: "7.00", text: "Installation" });
+  const sales = await api.get<{ items: Schemas["SalesView"][] }>("/v1/reports/sales");
+  const sold = sales.items.filter(({ currency }) => currency === CURRENCY).map((day) => Number(day.one_off));
+  const revenue = sold.reduce((sum, amount) => sum + amount, Number(total?.revenue));
+  expect(revenue).toBeGreaterThan(7);
   await logIn("operator");
-  await expect(stat("Revenue")).toContainText(`NZ$${total?.revenue}`);
+  await expect(stat("Revenue")).toContainText(`NZ$${revenue.toFixed(2)}`);
   await expect(stat("Margin")).toContainText(`NZ$${total?.margin}`);
   await expect(page.getByRole("img", { name: "Calls per day" })).toBeVisible();
   await expect(region("Cluster").getByRole("group", { name: "Node n1" })).toContainText("Up");

@@ -22,7 +22,7 @@ use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::billing::accounting::{
-    AgedReceivableView, ClosingBalanceView, SalesView, TaxReportView, local_date,
+    AgedReceivableView, ClosingBalanceView, SalesView, TaxReportView, local_date, local_hour,
 };
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -113,11 +113,19 @@ pub(crate) async fn tax(
     list.whole(blocking(sum).await?).await
 }
 
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct StepQuery {
+    /// A row for each hour instead of each day.
+    #[serde(default)]
+    hourly: bool,
+}
+
 /// Get the sales report
 ///
 /// Sums each day's recurring fees, one-off sales and SMS, which with the traffic report make up the revenue. They are
 /// those of the caller's own customers, so for an operator what a reseller pays counts, and not what it charges.
-#[utoipa::path(get, path = "/v1/reports/sales", tag = "reports", params(PeriodQuery, ZoneQuery, ReadConsistency),
+#[utoipa::path(get, path = "/v1/reports/sales", tag = "reports", params(PeriodQuery, ZoneQuery, StepQuery, ReadConsistency),
     responses((status = 200, body = List<SalesView>)))]
 pub(crate) async fn sales(
     api: Shared,
@@ -125,6 +133,7 @@ pub(crate) async fn sales(
     list: Listing,
     Query(period): Query<PeriodQuery>,
     Query(zone): Query<ZoneQuery>,
+    Query(step): Query<StepQuery>,
 ) -> Listed {
     let (zone, archive, seller) = (zone.zone()?, api.cluster.archive(), scope::own_books(&session));
     let period = period.range(&zone)?;
@@ -134,7 +143,8 @@ pub(crate) async fn sales(
             if seller_of(&session.view, sale.tenant) != seller {
                 return;
             }
-            let key = (local_date(sale.at, &zone), currency_of(&session.view, sale.tenant).to_owned());
+            let start = if step.hourly { local_hour(sale.at, &zone) } else { local_date(sale.at, &zone) };
+            let key = (start, currency_of(&session.view, sale.tenant).to_owned());
             let day = days.entry(key).or_default();
             let sum = match sale.kind {
                 EntryKind::Invoice => &mut day.recurring,

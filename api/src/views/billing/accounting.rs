@@ -66,10 +66,18 @@ pub(crate) struct JournalStyle {
     pub(crate) seller: Option<TenantId>,
 }
 
+fn timestamp(time: ClusterTime) -> Timestamp {
+    i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok()).unwrap_or(Timestamp::MAX)
+}
+
 /// The day of a time, such as `2026-01-15`.
 pub(crate) fn local_date(time: ClusterTime, zone: &TimeZone) -> String {
-    let stamp = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-    zone.to_datetime(stamp.unwrap_or(Timestamp::MAX)).date().to_string()
+    zone.to_datetime(timestamp(time)).date().to_string()
+}
+
+/// The start of a time's hour, such as `2026-01-15T09:00:00+01:00`.
+pub(crate) fn local_hour(time: ClusterTime, zone: &TimeZone) -> String {
+    timestamp(time).to_zoned(zone.clone()).strftime("%Y-%m-%dT%H:00:00%:z").to_string()
 }
 
 fn reseller_name(state: &State, tenant: TenantId) -> Option<String> {
@@ -260,10 +268,10 @@ impl TaxReportView {
     }
 }
 
-/// A day's revenue other than that of calls, in one currency. Amounts are prices, so gross prices include their tax.
+/// The revenue of a day or hour other than that of calls, in one currency. Gross prices include their tax.
 #[derive(Debug, Clone, Default, Serialize, ToSchema)]
 pub(crate) struct SalesView {
-    /// Key. The date. Example: `"2026-01-15"`.
+    /// Key. The date, or the start of the hour. Example: `"2026-01-15"`.
     pub(crate) key: String,
     /// Recurring fees. The fees for plans, numbers, extensions and add-ons, on the day that their month is billed.
     /// Example: `"310.00"`.

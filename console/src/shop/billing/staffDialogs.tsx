@@ -36,6 +36,7 @@ export function TransferDialog({ tenant, currency, invoice, onClose }: TransferP
         label="Bank reference"
         description="The reference on the bank statement. It prevents booking a transfer twice."
       />
+      <TextField name="value_date" type="date" label="Value date" description="The day on which the money arrived." />
     </FormDialog>
   );
 }

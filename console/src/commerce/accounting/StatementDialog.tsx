@@ -1,0 +1,125 @@
+import { Alert, Button, FileInput, Group, List, Modal, Stack, Text, TextInput } from "@mantine/core";
+import { useMutation } from "@tanstack/react-query";
+import { TriangleAlert, Upload } from "lucide-react";
+import { useState } from "react";
+import { type Schemas, api } from "../../api";
+import { ErrorAlert, Loading, SimpleTable, plural, sentence, toast } from "../../kit";
+import { TRANSFER_COLUMNS, type Transfer } from "./transfer";
+
+type Report = Schemas["BankImportView"];
+
+interface Statement {
+  file: File;
+  map: string;
+  currency: string;
+}
+
+const ROWS_SHOWN = 20;
+
+function send({ file, map, currency }: Statement, isPreview: boolean): Promise<Report> {
+  const body = new Blob([file], { type: "application/octet-stream" });
+  return api.post("/v1/bank-statements", { query: { dry_run: isPreview, map, currency }, body });
+}
+
+function Preview({ report: { booked, unassigned, known, debits, pending, transfers, notes } }: { report: Report }) {
+  const counts = Object.entries({
+    "to book": booked,
+    "left to assign": unassigned,
+    "imported before": known,
+    outgoing: debits,
+    "not booked by the bank": pending,
+  });
+  const summary = counts.flatMap(([label, count]) => (count > 0 ? `${count} ${label}` : [])).join(", ");
+  return (
+    <>
+      <Text size="sm" fw={600} role="status">
+        {summary || "The file has no transfers to import."}
+      </Text>
+      {transfers.length > 0 && (
+        <SimpleTable<Transfer>
+          rows={transfers.slice(0, ROWS_SHOWN)}
+          label="First new transfers of the file"
+          rowKey={(transfer) => transfer.id}
+          columns={TRANSFER_COLUMNS}
+        />
+      )}
+      {notes.length > 0 && (
+        <Alert role="note" color="yellow" icon={<TriangleAlert size={18} />}>
+          <List size="sm" listStyleType="none" p={0}>
+            {notes.map((note) => (
+              <List.Item key={note}>{sentence(note)}</List.Item>
+            ))}
+          </List>
+        </Alert>
+      )}
+    </>
+  );
+}
+
+export function StatementDialog({ onClose }: { onClose: () => void }) {
+  const [file, setFile] = useState<File | null>(null);
+  const [map, setMap] = useState("");
+  const [currency, setCurrency] = useState("");
+  const preview = useMutation({ mutationFn: (statement: Statement) => send(statement, true) });
+  const store = useMutation({
+    mutationFn: (statement: Statement) => send(statement, false),
+    onSuccess: ({ booked, unassigned }) => {
+      toast.success(`${plural(booked, "transfer")} booked, ${unassigned} left to assign`);
+      onClose();
+    },
+  });
+  const check = (chosen: File | null) => {
+    setFile(chosen);
+    if (chosen) preview.mutate({ file: chosen, map, currency });
+  };
+  const previewed = preview.variables;
+  const isCurrent = previewed?.map === map && previewed.currency === currency;
+  const count = preview.data && isCurrent ? preview.data.booked + preview.data.unassigned : 0;
+  return (
+    <Modal opened title="Import a bank statement" size="xl" onClose={onClose}>
+      <Stack>
+        <FileInput
+          label="File"
+          description="CAMT.053, CSV or XLSX. Transfers of earlier imports are skipped, so files may overlap."
+          placeholder="Choose a file"
+          leftSection={<Upload size={15} />}
+          accept=".xml,.csv,.txt,.xlsx"
+          value={file}
+          onChange={check}
+        />
+        {previewed && (
+          <Group gap="xs" align="flex-end">
+            <TextInput
+              label="Columns"
+              placeholder="text=Memo,date_order=dmy"
+              flex="1 1 200px"
+              value={map}
+              onChange={(event) => setMap(event.currentTarget.value)}
+            />
+            <TextInput
+              label="Currency"
+              w={100}
+              maxLength={3}
+              value={currency}
+              onChange={(event) => setCurrency(event.currentTarget.value.toUpperCase())}
+            />
+            <Button variant="default" onClick={() => check(file)}>
+              Read again
+            </Button>
+          </Group>
+        )}
+        {preview.isPending && <Loading />}
+        {preview.data && <Preview report={preview.data} />}
+        <ErrorAlert error={preview.error ?? store.error} />
+        <Group justify="flex-end" gap="xs">
+          <Button variant="default" onClick={onClose}>
+            Cancel
+          </Button>
+          <Button disabled={count === 0} loading={store.isPending} onClick={() => previewed && store.mutate(previewed)}>
+            {count > 0 ? `Import ${plural(count, "transfer")}` : "Import"}
+          </Button>
+        </Group>
+      </Stack>
+    </Modal>
+  );
+}
