@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::commerce::bank::{BankCredit, NewTransfer, PARTS_MAX, TransferPart};
+use tandem_state::commerce::bank::{BankCredit, BankTransfer, NewTransfer, PARTS_MAX, TransferPart};
 use tandem_state::config::Invoice;
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
@@ -18,6 +18,7 @@ use super::invoice_numbers::{InvoiceNumbers, plain};
 /// - `other_currency`: the invoice has another currency.
 /// - `already_paid`: nothing of the invoice is unpaid.
 /// - `already_entered`: staff have entered a transfer with its bank reference.
+/// - `possible_duplicate`: the tenant has a transfer of that day and amount from an earlier file, which this one lacks.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum UnmatchedReason {
@@ -26,6 +27,7 @@ pub enum UnmatchedReason {
     OtherCurrency,
     AlreadyPaid,
     AlreadyEntered,
+    PossibleDuplicate,
 }
 
 /// Why a transfer is left for staff, and the first invoice that it names.
@@ -145,10 +147,21 @@ impl<'a> Plan<'a> {
         for (date, credits) in days {
             let stored = || state.commerce.transfers_on(owner, &date);
             let (count, last) = (credits.len(), stored().next_back().map_or(0, |(number, _)| number));
-            let new = without_known(credits, stored().map(|(_, one)| &one.credit).collect());
+            let (new, unpaired) = pair(credits, stored().map(|(_, one)| one).collect());
+            // Two formats can word one transfer differently, and a part payment would match twice.
+            let payments = unpaired
+                .iter()
+                .flat_map(|one| one.payments.iter().map(|(tenant, _)| (*tenant, one.credit.amount)));
+            let booked: BTreeSet<(TenantId, Money)> = payments.collect();
             plan.known += count - new.len();
             for (credit, number) in new.into_iter().zip(last.saturating_add(1)..) {
                 let (parts, unmatched) = match matcher.parts_of(&credit) {
+                    Ok(parts) if parts.iter().any(|part| booked.contains(&(part.tenant, credit.amount))) => {
+                        let invoice = parts
+                            .first()
+                            .and_then(|part| state.find::<Invoice>(TenantId::PROVIDER, &part.invoice));
+                        (Vec::new(), Some(Unmatched { reason: UnmatchedReason::PossibleDuplicate, invoice }))
+                    }
                     Ok(parts) => (parts, None),
                     Err(unmatched) => (Vec::new(), Some(unmatched)),
                 };
@@ -160,8 +173,11 @@ impl<'a> Plan<'a> {
     }
 }
 
-/// Removes a day's transfers that are stored. Each stored one accounts for one, so equal transfers all count.
-fn without_known(mut credits: Vec<BankCredit>, mut stored: Vec<&BankCredit>) -> Vec<BankCredit> {
+/// Pairs a day's transfers with the stored ones, one to one, and returns the rest of each.
+fn pair(
+    mut credits: Vec<BankCredit>,
+    mut stored: Vec<&BankTransfer>,
+) -> (Vec<BankCredit>, Vec<&BankTransfer>) {
     // The closest likeness goes first, so that a weaker one does not take another transfer's partner.
     for (by_reference, by_text) in [(true, true), (true, false), (false, true)] {
         let key = |credit: &BankCredit| {
@@ -173,19 +189,19 @@ fn without_known(mut credits: Vec<BankCredit>, mut stored: Vec<&BankCredit>) -> 
                 if by_text { plain(&credit.text) } else { String::new() },
             )
         };
-        let mut alike = BTreeMap::<_, Vec<&BankCredit>>::new();
+        let mut alike = BTreeMap::<_, Vec<&BankTransfer>>::new();
         for known in stored {
-            alike.entry(key(known)).or_default().push(known);
+            alike.entry(key(&known.credit)).or_default().push(known);
         }
         credits.retain(|credit| {
             let is_comparable = by_text || !credit.reference.is_empty();
             let Some(candidates) = alike.get_mut(&key(credit)).filter(|_| is_comparable) else { return true };
-            let partner = candidates.iter().position(|known| can_be_same(known, credit));
+            let partner = candidates.iter().position(|known| can_be_same(&known.credit, credit));
             partner.map(|at| candidates.remove(at)).is_none()
         });
         stored = alike.into_values().flatten().collect();
     }
-    credits
+    (credits, stored)
 }
 
 /// Whether no fact that both have differs. A table often lacks the reference and the account, and shortens names.

@@ -102,7 +102,8 @@ fn a_journal_continues_after_any_of_its_items() {
 /// The tenant acme with unpaid invoices of these numbers and totals, due at time 0.
 fn owing(invoices: &[(&str, &str)]) -> State {
     let deck: RateDeck = serde_json::from_value(json!({"name": "retail", "currency": "EUR"})).unwrap();
-    let tenant = json!({"name": "acme", "domain": "acme.example", "currency": "EUR", "account": {"rate_deck": "retail"}});
+    let tenant = json!({"name": "acme", "domain": "acme.example", "currency": "EUR",
+        "account": {"rate_deck": "retail"}});
     let tenant: Tenant = serde_json::from_value(tenant).unwrap();
     let mut state = State::default().at_version(5);
     let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)];
@@ -194,6 +195,24 @@ fn a_stored_transfer_accounts_for_exactly_one_of_a_later_file() {
         let found: Vec<&str> = plan.new.iter().map(|(one, _)| one.credit.reference.as_str()).collect();
         assert_eq!((&found, plan.known), (&new, file.len() - new.len()), "{stored:?} {file:?}");
     }
+}
+
+#[test]
+fn a_part_payment_that_another_file_words_differently_is_not_booked_again() {
+    let mut state = owing(&[("00000017", "10")]);
+    let first =
+        BankTransfer { credit: credit("10", "Invoice 17"), payments: vec![(ACME, 1)], is_ignored: false };
+    state
+        .commerce
+        .edit()
+        .transfers
+        .insert((TenantId::PROVIDER, first.credit.date.clone(), 1), Arc::new(first));
+    assert_eq!(
+        matches(&state, vec![credit("10", "SVWZ+Invoice 17")]),
+        [Err(UnmatchedReason::PossibleDuplicate)]
+    );
+    let both = vec![credit("10", "Invoice 17"), credit("10", "Invoice 17")];
+    assert_eq!(matches(&state, both), [Ok("00000017".to_owned())]);
 }
 
 #[test]

@@ -95,7 +95,8 @@ pub(crate) async fn receivables(list: Listing, Query(books): Query<BooksQuery>) 
 ///
 /// Sums the invoices and credit notes that were issued in a period, by issuer, currency, tax, rate and category. A
 /// reseller gets those of its customers.
-#[utoipa::path(get, path = "/v1/reports/tax", tag = "money", params(PeriodQuery, ZoneQuery, BooksQuery, ReadConsistency),
+#[utoipa::path(get, path = "/v1/reports/tax", tag = "money",
+    params(PeriodQuery, ZoneQuery, BooksQuery, ReadConsistency),
     responses((status = 200, body = List<TaxReportView>)))]
 pub(crate) async fn tax(
     session: Session,
@@ -125,7 +126,8 @@ pub(crate) struct StepQuery {
 ///
 /// Sums each day's recurring fees, one-off sales and SMS, which with the traffic report make up the revenue. They are
 /// those of the caller's own customers, so for an operator what a reseller pays counts, and not what it charges.
-#[utoipa::path(get, path = "/v1/reports/sales", tag = "reports", params(PeriodQuery, ZoneQuery, StepQuery, ReadConsistency),
+#[utoipa::path(get, path = "/v1/reports/sales", tag = "reports",
+    params(PeriodQuery, ZoneQuery, StepQuery, ReadConsistency),
     responses((status = 200, body = List<SalesView>)))]
 pub(crate) async fn sales(
     api: Shared,

@@ -47,14 +47,16 @@ pub(crate) struct BankTransferView {
     reference: Option<String>,
     /// Payments. The payments that the transfer has become.
     payments: Vec<TransferPaymentView>,
-    /// Reason. Why an unassigned transfer matches no invoice. Null if it has matched since its import.
+    /// Reason. Why an unassigned transfer matches no invoice. A list has the present reason, or null if the transfer
+    /// matches by now or was held as a possible duplicate.
     reason: Option<UnmatchedReason>,
     /// Suggested tenant. For an unassigned transfer, the tenant of the invoice that its text names. Example: `"acme"`.
     suggested_tenant: Option<String>,
     /// Suggested invoice. The number of that invoice. Example: `"00000017"`.
     suggested_invoice: Option<String>,
     /// Similar transfer. For an unassigned transfer, an earlier one with the same date, amount and payer. Two files may
-    /// describe one transfer differently, so compare with the statement before you assign it. Example: `"2026-01-15-2"`.
+    /// describe one transfer differently, so compare with the statement before you assign it.
+    /// Example: `"2026-01-15-2"`.
     similar_to: Option<String>,
 }
 
@@ -185,8 +187,8 @@ pub(crate) struct AssignmentBody {
 pub(crate) struct AssignedPart {
     /// Tenant. The tenant that is credited. Example: `"acme"`.
     pub(crate) tenant: String,
-    /// Invoice. The invoice that is paid first. If omitted, the oldest unpaid invoices are paid, and the rest is credit.
-    /// Example: `"17"`.
+    /// Invoice. The invoice that is paid first. If omitted, the oldest unpaid invoices are paid, and the rest is
+    /// credit. Example: `"17"`.
     pub(crate) invoice: Option<String>,
     /// Amount. If omitted, it is what the other parts leave of the transfer. Example: `"28.45"`.
     #[schema(value_type = Option<String>)]

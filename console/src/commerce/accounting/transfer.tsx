@@ -24,6 +24,7 @@ const REASONS: Record<Schemas["UnmatchedReason"], string> = {
   other_currency: "The invoice has another currency.",
   already_paid: "The invoice is paid already.",
   already_entered: "A transfer with its bank reference was entered by hand.",
+  possible_duplicate: "The customer has an equal transfer of that day from an earlier file.",
 };
 
 const SIMILAR = "An earlier transfer has the same date, amount and payer.";
