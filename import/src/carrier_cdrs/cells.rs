@@ -169,7 +169,7 @@ impl<'a> Formats<'a> {
     fn whole_time(&self, text: &str) -> Option<ClusterTime> {
         let Some((_, after_hour)) = text.split_once(':') else { return unix_time(text) };
         let time = date::parse(text, self.order, Bound::Start)?;
-        // The last two letters are those of UTC and GMT.
+        // Only UTC and GMT have a T.
         if after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
             return Some(time);
         }

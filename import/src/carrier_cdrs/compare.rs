@@ -128,7 +128,7 @@ pub struct Comparison<'a> {
 pub fn compare<'a>(billed: &'a mut [BilledCall], own: &'a mut [OwnCall], rules: &Rules) -> Comparison<'a> {
     billed.sort_unstable_by_key(|call| (call.to, call.time, call.line));
     own.sort_unstable_by_key(|call| (call.to, call.start, call.call, call.attempt));
-    let (billed, own): (&'a [BilledCall], &'a [OwnCall]) = (billed, own);
+    let (billed, own) = (&*billed, &*own);
     let partners = matching::pair(billed, own);
     let mut is_paired = vec![false; own.len()];
     for at in partners.iter().flatten() {

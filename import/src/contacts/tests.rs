@@ -146,7 +146,7 @@ fn card(lines: &str, line_end: &str) -> (String, usize) {
 #[test]
 fn a_soft_break_at_the_end_of_a_value_does_not_swallow_the_next_property() {
     let name = "FN;CHARSET=UTF-8;ENCODING=QUOTED-PRINTABLE:=4A=C3=B6=\n=72=67=";
-    for line_end in ["\n", "\r\n", "\r", "\r\r\n"] {
+    for line_end in ["\n", "\r\n", "\r", "\r\r\n", "\n\n"] {
         for rest in
             ["\n\nTEL;CELL:+447700900123", "\nTEL;CELL:+447700900123", "\n\nNOTE:a\nTEL:+447700900123"]
         {
@@ -172,4 +172,13 @@ fn quoted_printable_text_keeps_its_accents_whatever_its_charset_says() {
         assert_eq!(card(name, "\r\n"), ("Jörg André".to_owned(), 1), "{name}");
     }
     assert_eq!(card("FN;ENCODING=QUOTED-PRINTABLE:Andr=E9", "\r\n").0, "André");
+}
+
+#[test]
+fn an_8_bit_value_is_read_in_its_charset() {
+    for name in [&b"\xc8\xe2\xe0\xed"[..], "Иван".as_bytes()] {
+        let file =
+            [&b"BEGIN:VCARD\r\nFN;CHARSET=windows-1251:"[..], name, b"\r\nTEL:+74951234567\r\nEND:VCARD\r\n"];
+        assert_eq!(read(&file.concat()).unwrap().contacts[0].name, "Иван");
+    }
 }

@@ -73,10 +73,11 @@ fn unfolded(text: &str) -> impl Iterator<Item = String> {
         let mut line = lines.find(|line| !line.is_empty())?.to_owned();
         // The parameters can be folded too, so the encoding is known only once the colon has come.
         let mut is_quoted = is_quoted_printable(&line);
+        let mut follows_empty = false;
         while let Some(&next) = lines.peek() {
-            if is_quoted == Some(true) && line.ends_with('=') {
+            if is_quoted == Some(true) && line.ends_with('=') && !next.is_empty() {
                 line.pop();
-                if starts_property(next) {
+                if starts_property(next) || (follows_empty && next.contains(':')) {
                     break;
                 }
                 line.push_str(next);
@@ -88,6 +89,7 @@ fn unfolded(text: &str) -> impl Iterator<Item = String> {
             } else if !next.is_empty() {
                 break;
             }
+            follows_empty = next.is_empty();
             lines.next();
         }
         Some(line)
@@ -109,8 +111,10 @@ fn starts_property(line: &str) -> bool {
 }
 
 fn decoded(value: &str, parameters: &str) -> String {
+    let charset = parameters.split(';').find_map(|parameter| parameter.strip_prefix("charset="));
+    let named = charset.and_then(|label| Encoding::for_label(label.trim_matches('"').as_bytes()));
     if !parameters.contains(QUOTED_PRINTABLE) {
-        return value.to_owned();
+        return named.and_then(|encoding| in_charset(value, encoding)).unwrap_or_else(|| value.to_owned());
     }
     let mut pieces = value.split('=');
     let mut bytes = pieces.next().unwrap_or_default().as_bytes().to_vec();
@@ -120,14 +124,19 @@ fn decoded(value: &str, parameters: &str) -> String {
         bytes.extend(escape.map(|(byte, _)| byte));
         bytes.extend(escape.map_or(piece, |(_, rest)| rest).bytes());
     }
-    let charset = parameters.split(';').find_map(|parameter| parameter.strip_prefix("charset="));
-    let named = charset.and_then(|label| Encoding::for_label(label.trim_matches('"').as_bytes()));
     // Outlook writes Windows-1252 without saying so, and some programs call it UTF-8.
     let encoding = match named.unwrap_or(UTF_8) {
         encoding if encoding == UTF_8 && !is_utf8(&bytes) => WINDOWS_1252,
         encoding => encoding,
     };
     encoding.decode(&bytes).0.into_owned()
+}
+
+/// Decodes an 8-bit value again. Its line was not UTF-8, and so has been read as Windows-1252, which keeps every byte.
+fn in_charset(value: &str, encoding: &'static Encoding) -> Option<String> {
+    let (bytes, _, has_other_letters) = WINDOWS_1252.encode(value);
+    let is_legacy = encoding != UTF_8 && encoding.is_ascii_compatible() && !has_other_letters;
+    is_legacy.then(|| encoding.decode_without_bom_handling(&bytes).0.into_owned())
 }
 
 /// Whether bytes are UTF-8. A value that was cut short can end within a character, as the ones before it show.
