@@ -41,13 +41,13 @@ commands! {
     }
     Action {
         generated: SignUp BillMonths Review BackfillInvoices;
-        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault;
+        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault Bank;
     }
     TenantAction {
         generated: PlaceOrder CancelOrder ReportDelivery SubmitPort UpdatePort StartPayment ReportPayment
             RefundPayment SetPaymentSettings SetStanding IssueCreditNote CancelNextPlan;
         others: CreatePort EditPort AddPortDocument CommentOnPort CancelPort CancelPayment RemoveCard LiftProbation
-            PostponeDunning SetFrozen Take ShipOrder SetDeliveryAddress;
+            PostponeDunning SetFrozen Take ShipOrder SetDeliveryAddress AddPortRequirements;
     }
     LedgerAction {
         generated: Charge WriteOff RefundCall;
