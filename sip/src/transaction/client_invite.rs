@@ -64,8 +64,8 @@ impl ClientInvite {
             ClientInput::Response(response) => self.on_response(now_ms, response),
             ClientInput::Cancel(cancel) => self.request_cancel(now_ms, cancel),
             ClientInput::Cancelled if self.state == State::Proceeding => self.on_cancel_sent(now_ms),
-            // The transaction is over, or ends by its own timers.
-            ClientInput::Cancelled => {}
+            // An INVITE that arrived after its CANCEL would ring. The transaction is over, or ends by its own timers.
+            ClientInput::Cancelled => self.retransmit_at = None,
             ClientInput::Time => self.on_timeout(now_ms),
             ClientInput::TransportError => self.on_transport_error(),
         }

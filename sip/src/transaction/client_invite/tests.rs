@@ -45,6 +45,14 @@ fn an_invite_is_retransmitted_at_doubling_intervals_until_timer_b() {
 }
 
 #[test]
+fn an_invite_is_not_retransmitted_after_its_cancel_but_takes_a_late_response() {
+    let mut machine = started(false);
+    assert_eq!(after(&mut machine, 100, ClientInput::Cancelled), []);
+    assert_eq!(machine.poll_timeout(), Some(32_000));
+    assert_eq!(answer(&mut machine, 900, 200), [Output::Deliver(response(&invite(), 200))]);
+}
+
+#[test]
 fn a_reliable_transport_has_no_retransmissions() {
     let mut machine = started(true);
     assert_eq!(machine.poll_timeout(), Some(32_000));
