@@ -11,6 +11,7 @@ export const routes: PageRoute[] = [
   { path: "/trunks/new", needs: "PUT /v1/trunks/{key}", load: () => import("./trunks/NewTrunk") },
   { path: "/trunks/:name", needs: "GET /v1/trunks/{key}", load: () => import("./trunks/TrunkPage") },
   { path: "/trunks/:name/edit", needs: "PUT /v1/trunks/{key}", load: () => import("./trunks/EditTrunk") },
+  { path: "/trunks/:name/bill", needs: "POST /v1/trunks/{key}/reconciliation", load: () => import("./bill/BillPage") },
   {
     path: "/rate-decks",
     needs: "GET /v1/rate-decks",

@@ -18,9 +18,11 @@ export default function Reports() {
   const offered = (Object.keys(DIMENSIONS) as Dimension[]).filter(isOffered);
   const [chosen] = useUrlState("by");
   const [customer, setCustomer] = useUrlState("customer");
+  const [trunk, setTrunk] = useUrlState("trunk");
+  const [direction, setDirection] = useUrlState("direction");
   const by = offered.find((one) => one === chosen) ?? "day";
   const period = usePeriod();
-  const scope = isUsage ? { tenant } : { customer };
+  const scope = isUsage ? { tenant } : { customer, trunk, direction };
   const traffic = useTraffic(period.step, period, scope);
   const description = isUsage
     ? t("Calls, minutes and charges. Days are in your browser's time zone.")
@@ -44,6 +46,23 @@ export default function Reports() {
             placeholder={t("All customers")}
             value={customer}
             onChange={(next) => setCustomer(next ?? null)}
+          />
+        )}
+        {seesTrunks && (
+          <Picker kind="trunk" label={t("Trunk")} value={trunk} onChange={(next) => setTrunk(next ?? null)} />
+        )}
+        {!isUsage && (
+          <Select
+            label={t("Direction")}
+            placeholder={t("All calls")}
+            w={160}
+            data={[
+              { value: "outbound", label: t("Outbound") },
+              { value: "inbound", label: t("Inbound") },
+              { value: "internal", label: t("Internal") },
+            ]}
+            value={direction || null}
+            onChange={setDirection}
           />
         )}
       </Group>

@@ -17,13 +17,17 @@ export interface Scope {
   tenant?: string;
   /** Narrows the provider's report to one customer. */
   customer?: string;
+  trunk?: string;
+  direction?: string;
 }
 
 const RELOAD_MS = 60_000;
 
-export function trafficUrl(by: Dimension, { since, until }: Period, { tenant, customer }: Scope = {}): string {
+export function trafficUrl(by: Dimension, { since, until }: Period, scope: Scope = {}): string {
+  const { tenant, customer, trunk, direction } = scope;
   const timezone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const query = { by, since: since.toISOString(), until: until.toISOString(), timezone, tenant: customer || undefined };
+  const only = { tenant: customer || undefined, trunk: trunk || undefined, direction: direction || undefined };
+  const query = { by, since: since.toISOString(), until: until.toISOString(), timezone, ...only };
   return apiUrl(tenant ? "/v1/tenants/{tenant}/reports/traffic" : "/v1/reports/traffic", { path: { tenant }, query });
 }
 
@@ -32,7 +36,8 @@ export function useTraffic(by: Dimension, period: Period, scope?: Scope) {
   return useQuery({
     queryKey: [url, "all"],
     queryFn: () => fetchAll<TrafficRow>(url),
-    refetchInterval: RELOAD_MS,
+    // For these conditions, the server reads every CDR of the period.
+    refetchInterval: scope?.trunk || scope?.direction ? false : RELOAD_MS,
     placeholderData: keepPreviousData,
   });
 }

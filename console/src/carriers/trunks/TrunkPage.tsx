@@ -88,6 +88,11 @@ export default function TrunkPage() {
       >
         Delete
       </ConfirmButton>
+      {!query.data.teams && (
+        <Button component={Link} href={`${trunkPath(name)}/bill`} variant="default">
+          Check a bill
+        </Button>
+      )}
       <Button component={Link} href={`${trunkPath(name)}/edit`} leftSection={<Pencil size={15} />}>
         Edit
       </Button>
