@@ -58,8 +58,8 @@ async fn main() {
     node.stop().await;
 }
 
-/// Reconciles a bill of `count` calls, of which one in a hundred is too long. The memory is what the request adds to the
-/// process, including the client's copy of the request.
+/// Reconciles a bill of `count` calls, of which one in a hundred is too long. The memory is what the request adds to
+/// the process, including the client's copy of the request.
 async fn reconcile(count: u64) -> Value {
     let node = Node::with_tenants().await;
     node.add_carriers().await;

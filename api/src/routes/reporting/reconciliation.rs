@@ -49,8 +49,8 @@ enum Covered {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReconcileOptions {
-    /// Comma-separated mappings of a field to a column's header or number, such as `to=B number,price=7`. The fields are
-    /// `to`, `start`, `date`, `seconds`, `minutes`, `price`, `currency` and `call_id`.
+    /// Comma-separated mappings of a field to a column's header or number, such as `to=B number,price=7`. The fields
+    /// are `to`, `start`, `date`, `seconds`, `minutes`, `price`, `currency` and `call_id`.
     #[serde(default)]
     map: String,
     /// The IANA time zone of the file's times that have no offset. The default is UTC.

@@ -3,6 +3,7 @@
 const CALL = ["direction", "from", "from_name", "to", "to_name", "status", "cause", "sip_code"];
 const CHARGE = ["billed_s", "cost", "currency"];
 const CARRIER = ["trunk", "carrier_cost", "carrier_currency"];
+const CARRIER_DETAILS = ["carriers", "carrier_prefix", "carrier_per_minute", "carrier_billed_s", "sip_call_id"];
 const TIMING = ["answer", "end", "duration_s", "pdd_ms"];
 const MEDIA = [
   "mos_x100",
@@ -19,6 +20,6 @@ const NESTED = ["tariff", "faults", "quality.from_caller", "quality.from_callee"
 
 export function csvFields(isProviderWide: boolean, isOperator: boolean) {
   const csv = ["start", ...(isProviderWide ? ["tenant"] : []), ...CALL, ...CHARGE, ...(isOperator ? CARRIER : [])];
-  const rest = [...TIMING, ...MEDIA, ...ORIGIN, ...NESTED, ...(isOperator ? ["carriers"] : [])];
+  const rest = [...TIMING, ...MEDIA, ...ORIGIN, ...NESTED, ...(isOperator ? CARRIER_DETAILS : [])];
   return { csv, fullCsv: [...new Set([...csv, ...rest])] };
 }

@@ -62,7 +62,7 @@ export function BillForm({ bill, onChange }: Props) {
           allowDeselect={false}
           data={DIRECTIONS}
           value={bill.direction}
-          onChange={(next) => onChange({ direction: DIRECTIONS.find(({ value }) => value === next)?.value ?? "outbound" })}
+          onChange={(next) => onChange({ direction: (next ?? "outbound") as Direction })}
         />
         <Picker
           kind="timeZone"
