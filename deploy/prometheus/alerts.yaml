@@ -297,7 +297,7 @@ groups:
         for: 15s
         labels: {severity: page, kind: books_differ}
         annotations:
-          summary: "Balances, ledger and CDRs do not agree"
+          summary: "Balances, invoices, ledger and CDRs do not agree"
           runbook: deploy/runbooks/books-differ.md
       - alert: TandemTwoForks
         expr: max(tandem_alerts{job="tandem", kind="cluster_forked"}) > 0
@@ -339,7 +339,7 @@ groups:
         for: 15s
         labels: {severity: ticket, kind: deliveries_skipped}
         annotations:
-          summary: "A webhook, CRM or CDR feed lacks skipped items, which wait to be retried or dismissed"
+          summary: "A webhook, CRM or CDR feed has skipped deliveries, which wait to be retried or dismissed"
           runbook: deploy/runbooks/work-lost.md
       - alert: TandemJobFailing
         expr: max(tandem_alerts{job="tandem", kind="job_failing"}) > 0
