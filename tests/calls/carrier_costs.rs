@@ -26,6 +26,20 @@ fn await_costs(demo: &Demo, expected: [&str; 3]) {
     });
 }
 
+/// Checks that the last CDR of a direction has the Call-ID that the carrier saw, and reconciles a bill of 0.50 for it.
+/// Returns the difference.
+fn overcharge(demo: &Demo, direction: &str, to: &str, call_id: &str) -> Value {
+    let cdr = demo.items(2, &format!("/v1/cdrs?direction={direction}")).remove(0);
+    assert_eq!(json!([cdr["sip_call_id"], cdr["carrier_billed_s"]]), json!([call_id, 60]), "{cdr}");
+    let (file, start) = (demo.dir.join("bill.csv"), cdr["start"].as_str().expect("a time"));
+    std::fs::write(&file, format!("Called,Start,Billsec,Cost\n{to},{start},60,0.50\n"))
+        .expect("the demo's directory");
+    let path = file.display().to_string();
+    let result = demo.json(2, &["trunks", "reconcile", "carrier", &path, "--direction", direction]);
+    assert_eq!(json!([result["difference_count"], result["differences"][0]["cdr"]]), json!([1, cdr["id"]]));
+    result["total"]["difference"].clone()
+}
+
 #[test]
 fn a_backdated_sheet_corrects_the_costs_of_past_calls_until_it_is_withdrawn() {
     let demo = Demo::start();
@@ -43,6 +57,7 @@ fn a_backdated_sheet_corrects_the_costs_of_past_calls_until_it_is_withdrawn() {
     ann.expect(&mut out, 200);
     ann.hang_up(&mut out);
     pstn.await_bye(&inc);
+    let sent_id = inc.leg.call_id.clone();
     let mut out = pstn.call_unauthenticated("sip:+44800123456@127.0.0.1");
     let inc = answer_next_call(&mut ann);
     pstn.expect(&mut out, 200);
@@ -53,6 +68,8 @@ fn a_backdated_sheet_corrects_the_costs_of_past_calls_until_it_is_withdrawn() {
     backdate(&demo, "out", "code,origin,rate,pulse\n49,,0.50,60\n49,44,0.30,60\n");
     backdate(&demo, "in", "code,rate,pulse\n44800,0.05,60\n");
     await_costs(&demo, ["0.30", "0.05", "0.35"]);
+    assert_eq!(overcharge(&demo, "outbound", "+4930123", &sent_id), "0.20");
+    assert_eq!(overcharge(&demo, "inbound", "+44800123456", &out.leg.call_id), "0.45");
     assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "out"]).0, 0);
     await_costs(&demo, ["0.10", "0.05", "0.15"]);
 
