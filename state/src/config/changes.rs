@@ -131,6 +131,11 @@ impl Common {
             if tenant.is_empty() { Some(&TenantId::PROVIDER) } else { self.index.by_name.get(tenant) };
         known.copied().ok_or_else(|| Refusal::NoTenant(excerpt(tenant)))
     }
+
+    /// A tenant that returns from the trash has its ID before its settings.
+    fn is_being_restored(&self, tenant: &str) -> bool {
+        self.index.by_name.get(tenant).is_some_and(|id| self.tenant(*id).is_none())
+    }
 }
 
 /// Makes one change to a copy of the state, outside the Raft log.
@@ -153,6 +158,7 @@ fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange
                 state.trunks.reset_trunk_health(&state.common, step, trunk);
             }
             if let AnyResource::Tenant(wanted) = resource
+                && !state.common.is_being_restored(&wanted.name)
                 && let Some(completed) = crate::billing::strict_classes::completed(&state.common, wanted)
             {
                 return put_one(state, step, tenant, &completed);
