@@ -11,7 +11,13 @@ import { NextPlan } from "../NextPlan";
 
 type Subscription = Schemas["SubscriptionView"];
 
-const KINDS = { plan: t("Plan"), extensions: t("Extensions"), number: t("Number"), addon: t("Add-on") };
+const KINDS = {
+  plan: t("Plan"),
+  extensions: t("Extensions"),
+  number: t("Number"),
+  addon: t("Add-on"),
+  surcharge: t("Surcharge"),
+};
 
 function Item({ item: { title, number, customer } }: { item: Subscription }) {
   const tenant = useTenant();
