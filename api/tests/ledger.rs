@@ -25,7 +25,7 @@ async fn a_charge_keeps_its_tax_and_its_tenant_until_it_is_invoiced() {
     for (amount, text, field) in [("0", "Visit", "amount"), ("5.001", "Visit", "amount"), ("5", " ", "text")]
     {
         assert_eq!(
-            post(&node, "charges", json!({"amount": amount, "text": text})).await.field("field"),
+            post(&node, "charges", json!({"amount": amount, "text": text})).await.body["field"],
             field
         );
     }
@@ -66,7 +66,7 @@ async fn the_ledger_and_the_payments_outlive_their_tenant() {
 async fn a_peppol_id_stays_until_it_is_cleared() {
     let node = start(json!({"rate_deck": "retail", "invoices": {"issuer": "us"}})).await;
     let put = |body: Value| node.send("PUT", "/v1/tenants/shop/billing-details", &node.operator, body);
-    assert_eq!(put(json!({"peppol_id": "0088:5790000435969"})).await.field("field"), "peppol_id");
+    assert_eq!(put(json!({"peppol_id": "0088:5790000435969"})).await.body["field"], "peppol_id");
     assert_eq!(put(json!({"peppol_id": "0088:5790000435968"})).await.status, 200);
     assert_eq!(put(json!({"buyer_reference": "PO-1"})).await.field("peppol_id"), "0088:5790000435968");
     assert_eq!(put(json!({"peppol_id": ""})).await.status, 200);

@@ -54,7 +54,7 @@ async fn staff_ship_the_handsets_of_orders_with_and_without_an_address() {
         shop.send("POST", &shop.acme, "acme/orders", body).await
     };
     let refused = order(json!({"name": "Acme"})).await;
-    assert_eq!((refused.status, refused.field("field")), (422, "delivery_address".into()));
+    assert_eq!((refused.status, refused.body["field"].as_str()), (422, Some("delivery_address")));
     let first = order(address()).await;
     assert_eq!(first.body["shipment"]["address"], address());
     let second = shop.order(&shop.acme, "acme", json!([{"product": "t54w"}])).await;
