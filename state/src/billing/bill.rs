@@ -84,7 +84,7 @@ impl State {
                 self.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
             }
         }
-        let covered = self.billing.covered(&self.common, tenant);
+        let covered = self.billing.take_covered(&self.common, tenant);
         if issued.is_some() || (self.apply_version >= BOOKS_SINCE && covered > Money(0)) {
             let State { common, outbox, commerce, billing, .. } = self;
             billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));

@@ -88,8 +88,8 @@ impl State {
         if requested.kind == EntryKind::Adjustment {
             self.billing.add_goodwill(tenant, requested.amount);
             // An adjustment may undo another one, so it first reduces the debt that is on no invoice.
-            if self.billing.knows_debt(tenant) {
-                settled = self.billing.covered(&self.common, tenant);
+            if requested.amount > Money(0) && self.billing.knows_debt(tenant) {
+                settled = self.billing.take_covered(&self.common, tenant);
             }
         }
         if requested.amount > Money(0) {

@@ -121,7 +121,7 @@ fn write_off(
     step.effects
         .push(Publication::Audit(format!("write off {amount} of account {}", state.tenant_name(tenant))));
     state.billing.add_goodwill(tenant, amount);
-    let settled = if invoice.is_empty() { state.billing.covered(&state.common, tenant) } else { amount };
+    let settled = if invoice.is_empty() { state.billing.take_covered(&state.common, tenant) } else { amount };
     state.use_credit(step, tenant, invoice, settled);
     Ok(Reply::Entered(number, balance))
 }

@@ -129,8 +129,26 @@ impl Billing {
     }
 
     /// The part of the unpaid invoices that the balance covers.
-    pub(super) fn covered(&self, common: &Common, tenant: TenantId) -> Money {
+    fn covered(&self, common: &Common, tenant: TenantId) -> Money {
         self.total_open(tenant).minus(self.debt(common, tenant)).max(Money(0))
+    }
+
+    /// Like [`Billing::covered`], without the refunds that await their invoice.
+    fn covered_without_refunds(&self, common: &Common, tenant: TenantId) -> Money {
+        let refunds = self.accounts.get(&tenant).map_or(Money(0), |account| account.unbilled().credits);
+        self.total_open(tenant).minus(self.debt_after(common, tenant, refunds)).max(Money(0))
+    }
+
+    /// The covered amount, for settling it. The part that refunds cover is noted, so that they do not count twice.
+    pub(super) fn take_covered(&mut self, common: &Common, tenant: TenantId) -> Money {
+        let covered = self.covered(common, tenant);
+        let early = covered.minus(self.covered_without_refunds(common, tenant));
+        if early > Money(0)
+            && let Some(account) = self.accounts.get_mut(&tenant)
+        {
+            account.settled_early = account.settled_early.plus(early);
+        }
+        covered
     }
 
     /// Whether the state knows which part of the balance awaits an invoice.
@@ -211,7 +229,10 @@ impl Billing {
             self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
         let issued = |number: &str| common.find::<Invoice>(TenantId::PROVIDER, number).map(|one| one.made);
         unpaid.sort_by_cached_key(|(number, _)| (number != first, issued(number)));
-        let (mut left, mut goodwill) = (amount, self.take_used_goodwill(tenant));
+        // An unpaid amount is rounded up, so a payment of the exact debt is a little less.
+        let covered = self.knows_debt(tenant).then(|| self.covered_without_refunds(common, tenant));
+        let (mut left, mut goodwill) =
+            (amount.max(covered.unwrap_or(amount)), self.take_used_goodwill(tenant));
         for (number, one) in unpaid {
             let paid = one.open.min(left.max(Money(0)));
             let unfunded = paid.min(goodwill);

@@ -492,6 +492,26 @@ fn an_invoice_whose_payment_went_back_is_not_paid_by_an_adjustment() {
 }
 
 #[test]
+fn a_refund_between_a_months_end_and_its_invoice_counts_once() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    provider.travel(hour("02-01T00"));
+    provider.post(EntryKind::Refund, "31");
+    provider.call("10.00");
+    provider.bill();
+    provider.bill_at("03-01T00");
+    let open: Vec<Money> = provider.state.billing.receivables_of(ACME).map(|(_, one)| one.open).collect();
+    assert_eq!((open, provider.invoice(1).carried), (vec![money("31"), money("10")], Money(0)));
+}
+
+#[test]
+fn a_payment_of_the_exact_debt_leaves_nothing_unpaid() {
+    let mut provider = Provider::open(5, json!({"balance": "-0.00621", "invoices": {"issuer": "us"}}));
+    provider.bill_at("02-01T00");
+    provider.post(EntryKind::TopUp, "0.00621");
+    assert_eq!(provider.status(0), PaymentStatus::Paid);
+}
+
+#[test]
 fn the_fees_of_a_tenant_without_invoices_are_rounded() {
     let mut provider = Provider::open(5, json!({}));
     provider.travel(hour("01-10T07"));
