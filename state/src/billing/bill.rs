@@ -89,6 +89,7 @@ impl State {
             let State { common, outbox, commerce, billing, .. } = self;
             billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
         }
+        self.billing.end_early_settlements(&self.common, tenant);
         Ok(())
     }
 

@@ -6,9 +6,9 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
-use crate::billing::{Corrected, Coverage, InvoiceBuyer, TaxSum};
+use crate::billing::{Corrected, Coverage, InvoiceBuyer, Tax, TaxSum, Treatment};
 use crate::bounds::INVOICES_MAX;
-use crate::config::{Common, Kind, Reference, Resource, ValidationError};
+use crate::config::{Common, Kind, Pricing, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 
 /// A tenant's invoice for one month. Its document is a file that is replicated to all nodes.
@@ -114,6 +114,20 @@ impl Invoice {
     /// The total without tax.
     pub fn net(&self) -> Money {
         self.total.minus(self.tax())
+    }
+
+    /// The treatment of the charges on an invoice from before version 5, once its one rate is backfilled. `issuer`
+    /// stands in for an unknown one.
+    pub(super) fn former_treatment(&self, issuer: &str) -> Option<Treatment> {
+        let sum = self.taxes.first().filter(|_| self.coverage.is_none())?;
+        let tax = Tax { name: sum.name.clone(), percent: sum.percent, on: Vec::new() };
+        Some(Treatment {
+            issuer: if self.issuer.is_empty() { issuer.to_owned() } else { self.issuer.clone() },
+            pricing: if sum.included == sum.tax { Pricing::Gross } else { Pricing::Net },
+            category: sum.category,
+            exemption_reason: String::new(),
+            taxes: if sum.percent.is_zero() { Vec::new() } else { vec![tax] },
+        })
     }
 
     fn has(&self, charge: &Corrected) -> bool {

@@ -264,7 +264,7 @@ impl Billing {
     ) -> (u64, Money) {
         self.start_books(common, tenant);
         let account = self.accounts.entry(tenant).or_default();
-        let booking = account.books.book(common, &entry, facts);
+        let booking = account.books.book(common, tenant, &entry, facts);
         account.balance = account.balance.plus(entry.amount);
         account.entries = account.entries.saturating_add(1);
         let (number, balance) = (account.entries, account.balance);
@@ -277,10 +277,17 @@ impl Billing {
 
 impl Books {
     /// Completes an entry's booking, and adds a charge to the running period. `None` until the books are started.
-    fn book(&mut self, common: &Common, entry: &NewEntry, facts: Facts) -> Option<Box<Booking>> {
+    fn book(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        entry: &NewEntry,
+        facts: Facts,
+    ) -> Option<Box<Booking>> {
         let current = self.treatment.clone()?;
         let Facts { treatment, product, call, customer, corrects, invoice, value_date } = facts;
-        let original = corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, one, &current));
+        let original =
+            corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, tenant, one, &current));
         let treatment = treatment.or(original).unwrap_or(current);
         let product = product.or_else(|| entry.product());
         if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
@@ -293,14 +300,18 @@ impl Books {
     fn treatment_of_corrected(
         &self,
         common: &Common,
+        tenant: TenantId,
         corrected: &Corrected,
         current: &Treatment,
     ) -> Option<Arc<Treatment>> {
-        let original = corrected.treatment.as_ref().or(self.first_treatment.as_ref())?;
+        let invoiced =
+            || common.invoice_with(tenant, corrected)?.former_treatment(&current.issuer).map(Arc::new);
+        let original =
+            corrected.treatment.clone().or_else(invoiced).or_else(|| self.first_treatment.clone())?;
         if !original.is_invoiced() || common.find::<Issuer>(TenantId::PROVIDER, &original.issuer).is_some() {
-            return Some(Arc::clone(original));
+            return Some(original);
         }
-        Some(Arc::new(Treatment { issuer: current.issuer.clone(), ..Treatment::clone(original) }))
+        Some(Arc::new(Treatment { issuer: current.issuer.clone(), ..Treatment::clone(&original) }))
     }
 }
 

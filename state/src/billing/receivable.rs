@@ -247,6 +247,7 @@ impl Billing {
                 }
             }
         }
+        self.place_goodwill(common, tenant, goodwill);
         commerce.update_dunning(common, outbox, self, step, tenant);
     }
 
@@ -259,12 +260,41 @@ impl Billing {
             reversed,
             Receivable { open: Money(0), due: common.time, attempts: u32::MAX },
         );
-        self.write_off_used_goodwill(common, tenant);
+        // Goodwill that takes the place of the payment keeps the invoices settled, but not paid.
+        let used = self.take_used_goodwill(tenant);
+        let rest = self.write_off_latest(common, tenant, used);
+        self.place_goodwill(common, tenant, rest);
     }
 
-    /// Goodwill that takes the place of a reversed payment keeps the latest invoices settled, but not paid.
-    fn write_off_used_goodwill(&mut self, common: &Common, tenant: TenantId) {
-        let mut left = self.take_used_goodwill(tenant);
+    /// Accounts for used goodwill that has settled no invoice. It takes the place of refunds that have settled one
+    /// early, and the rest has paid debt that was on no invoice. While the debt is an estimate, the goodwill is kept.
+    fn place_goodwill(&mut self, common: &Common, tenant: TenantId, used: Money) {
+        if used <= Money(0) {
+            return;
+        }
+        if !self.knows_debt(tenant) {
+            return self.add_goodwill(tenant, used);
+        }
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        let replaced = used.min(account.settled_early);
+        account.settled_early = account.settled_early.minus(replaced);
+        self.write_off_latest(common, tenant, replaced);
+    }
+
+    /// After a bill, only the refunds that still await their invoice can count twice.
+    pub(super) fn end_early_settlements(&mut self, common: &Common, tenant: TenantId) {
+        if !self.knows_debt(tenant) {
+            return;
+        }
+        let used = self.take_used_goodwill(tenant);
+        self.place_goodwill(common, tenant, used);
+        if let Some(account) = self.accounts.get_mut(&tenant) {
+            account.settled_early = account.settled_early.min(account.unbilled().credits);
+        }
+    }
+
+    /// Records the settled parts of the latest invoices as written off, up to `left`. Returns the rest.
+    fn write_off_latest(&mut self, common: &Common, tenant: TenantId, mut left: Money) -> Money {
         for invoice in common.invoices_of(tenant).rev().filter(|invoice| invoice.due.is_some()) {
             if left <= Money(0) {
                 break;
@@ -275,6 +305,7 @@ impl Billing {
             self.add_written_off(&invoice.number, part);
             left = left.minus(part);
         }
+        left
     }
 
     /// The part of an invoice, and of the debt that it carries, that needs money.

@@ -210,6 +210,9 @@ pub(super) fn fail_sms(
 ) {
     state.sms.take(id);
     let bookings = refund_sms(&state.common, &mut state.billing, step, id, sms);
+    if state.apply_version >= crate::billing::BOOKS_SINCE {
+        bookings.iter().for_each(|(payer, _)| state.use_refund(step, *payer));
+    }
     let details = sms.details(DeliveryState::Failed, truncate(why, ERROR_BYTES_MAX));
     publish_sms(&state.chat, step, id, sms, SmsDetails { bookings, ..details });
 }

@@ -512,6 +512,29 @@ fn a_payment_of_the_exact_debt_leaves_nothing_unpaid() {
 }
 
 #[test]
+fn an_adjustment_that_takes_the_place_of_a_refund_is_written_off() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    provider.bill_at("02-01T00");
+    provider.post(EntryKind::Refund, "1");
+    provider.post(EntryKind::Adjustment, "100");
+    provider.bill_at("03-01T00");
+    let written_off: Vec<Money> = provider.state.billing.written_off().values().copied().collect();
+    assert_eq!(written_off, ["31", "30"].map(money));
+}
+
+#[test]
+fn an_adjustment_in_the_month_of_the_upgrade_pays_no_invoice() {
+    let mut provider = Provider::open(4, invoiced());
+    provider.call("5.00");
+    // The state does not count a one-time fee from before the upgrade either.
+    provider.state.billing.edit().accounts.get_mut(&ACME).unwrap().month.spent = Money(0);
+    provider.state.apply_version = 5;
+    provider.post(EntryKind::Adjustment, "5");
+    provider.bill_at("02-01T00");
+    assert_eq!(provider.status(0), PaymentStatus::WrittenOff);
+}
+
+#[test]
 fn the_fees_of_a_tenant_without_invoices_are_rounded() {
     let mut provider = Provider::open(5, json!({}));
     provider.travel(hour("01-10T07"));
