@@ -119,7 +119,9 @@ fn check_balances(demo: &Demo, files: &[&PathBuf], until: &[&str]) {
             "{tenant} in {files:?}"
         );
         if until.is_empty() {
-            assert_eq!(money(&demo.json(1, &["account", "show", tenant])["balance"]), own, "{tenant}");
+            let accounts = demo.items(1, "/v1/accounts");
+            let account = accounts.iter().find(|one| one["tenant"] == tenant).expect("an account");
+            assert_eq!(money(&account["balance"]), own, "{tenant}");
         }
     }
 }
