@@ -247,8 +247,8 @@ impl Generator {
             Verb::Refund | Verb::TopUp => ("", self.cents()),
             Verb::Card | Verb::AutoTopUp => ("", 5 * ONE + self.cents()),
             Verb::WriteOff => (if sign < 0 { "" } else { self.nth() }, self.of(&[0, 0, 1]) * self.cents()),
-            Verb::Transfer if sign < 0 => ("", self.cents()),
-            Verb::Transfer => (self.nth(), self.of(&[0, 0, 1]) * self.cents()),
+            Verb::Transfer | Verb::Statement if sign < 0 => ("", self.cents()),
+            Verb::Transfer | Verb::Statement => (self.nth(), self.of(&[0, 0, 1]) * self.cents()),
             Verb::CreditNote | Verb::PayBack => (self.nth(), self.of(&[10, 33, 50, 100]) * ONE),
             _ => ("", 0),
         }

@@ -91,13 +91,12 @@ impl Run {
             Ok(()) => {
                 self.coverage.note_step(step, &self.model);
                 self.model.follow(step, settings);
-                if matches!(step.verb, Verb::Join | Verb::SignUp) {
-                    self.shell.open_periods();
-                }
+                
             }
             Err(why) => self.log(format_args!("    refused: {why}")),
         }
         self.compare(&step.subject)?;
+if matches!(step.verb, Verb::Join | Verb::SignUp) { self.open_periods()?; self.compare("")?; }
         if step.verb == Verb::Zone && self.model.is_version_4 {
             self.step(&Step::new(Verb::Upgrade, "", "", 0))?;
         }
@@ -115,8 +114,7 @@ impl Run {
             if hang_up == Some(next) {
                 self.shell.hang_up();
             } else {
-                self.shell.open_periods();
-                self.model.close_months(&self.shell.accounts())?;
+                self.open_periods()?;
             }
             self.compare("")?;
         }
@@ -128,7 +126,12 @@ impl Run {
         self.compare("")
     }
 
-    fn set_time(&mut self, time: u64) {
+    fn open_periods(&mut self) -> Checked {
+self.shell.open_periods();
+self.model.close_months(&self.shell.accounts())
+}
+
+fn set_time(&mut self, time: u64) {
         self.model.now = self.model.now.max(time);
         self.shell.set_time(self.model.now);
     }

@@ -79,6 +79,7 @@ verbs! {
     WriteOff "write-off" "TENANT #INVOICE AMOUNT. Without an invoice, of the debt. Without an amount, all of it.",
     CreditNote "credit-note" "TENANT #INVOICE PERCENT",
     Transfer "transfer" "TENANT #INVOICE AMOUNT. Without an amount, it pays the invoice's total.",
+    Statement "statement" "TENANT #INVOICE AMOUNT. Such a transfer, from a bank statement that is imported twice.",
     Card "card" "TENANT AMOUNT. Starts a payment that saves the card.",
     AutoTopUp "auto-top-up" "TENANT AMOUNT",
     Confirm "confirm" "TENANT. The pending card payments succeed. With `failed`, they fail.",

@@ -1,5 +1,6 @@
 //! Runs the steps on the production `state` and `billing` code, as the API, the jobs and the switch would.
 
+mod bank;
 mod calls;
 pub(super) mod commands;
 mod config;
@@ -129,7 +130,8 @@ impl Shell {
             Verb::Refund | Verb::Adjust | Verb::TopUp => self.post(tenant, step.verb, step.amount),
             Verb::Settle => self.settle(tenant),
             Verb::Transfer => self.transfer(tenant, step),
-            Verb::Card => self.start_checkout(tenant, step.amount),
+            Verb::Statement => self.import_statement(tenant, step),
+Verb::Card => self.start_checkout(tenant, step.amount),
             Verb::AutoTopUp => self.set_auto_top_up(tenant, step.amount),
             Verb::Confirm => self.confirm(tenant, step.item.is_empty()),
             Verb::PayBack => self.pay_back(tenant, step),
@@ -169,14 +171,15 @@ impl Shell {
         self.state.check_invariants().err().map(|broken| broken.to_string())
     }
 
-    /// The accounts, oldest first.
+    /// The accounts, oldest first. Version 4 keeps the empty account of a deleted tenant, which is left out.
     pub(super) fn accounts(&self) -> Vec<AccountView> {
         let view = |(tenant, account): (&TenantId, &tandem_state::Account)| {
             let (ledger_sum, ledger_tax) = self.sums.get(tenant).copied().unwrap_or_default();
             let (balance, service) = (account.balance.0, self.service_of(*tenant));
             AccountView { tenant: self.name_of(*tenant), balance, ledger_sum, ledger_tax, service }
         };
-        self.state.billing.accounts().iter().map(view).collect()
+        let counts = |(tenant, account): &(&TenantId, &tandem_state::Account)| self.state.tenant(**tenant).is_some() || !account.balance.is_zero();
+self.state.billing.accounts().iter().filter(counts).map(view).collect()
     }
 
     fn service_of(&self, tenant: TenantId) -> Service {

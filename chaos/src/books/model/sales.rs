@@ -63,10 +63,10 @@ impl Model {
             Fact::Rerated { sale, payer, credit } | Fact::CallRefunded { sale, payer, credit } => {
                 let call =
                     self.charges_of(&sale).into_iter().find(|(of, _)| *of == payer).map(|(_, call)| call);
-                self.correct(
-                    &payer,
-                    Charge { line: "Correction", amount: -credit, ..call.unwrap_or_default() },
-                )
+                // An entry of version 4 does not name the reseller's customer.
+let call = call.unwrap_or_default();
+let customer = if self.is_version_4 { String::new() } else { call.customer.clone() };
+self.correct(&payer, Charge { line: "Correction", customer, amount: -credit, ..call })
             }
             Fact::Charged { tenant, product, amount } => {
                 self.book(&tenant, Charge { began: self.now, ..charge("OneTime", &product, amount) })

@@ -40,8 +40,8 @@ commands! {
             Privacy Emergency RegisterAddress StoreResponse LockKey Advance OfferCalls;
     }
     Action {
-        generated: SignUp BillMonths Review BackfillInvoices;
-        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault Bank;
+        generated: SignUp BillMonths Review BackfillInvoices Bank;
+        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault;
     }
     TenantAction {
         generated: PlaceOrder CancelOrder ReportDelivery SubmitPort UpdatePort StartPayment ReportPayment

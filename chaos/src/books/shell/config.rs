@@ -44,33 +44,40 @@ pub(super) fn catalogue(settings: &Settings) -> Vec<ConfigChange> {
     items.chain(settings.issuers.iter().map(|name| issuer(name, ""))).chain(rest).collect()
 }
 
+/// Adds fields to a JSON object.
+fn extend(object: &mut Value, more: Value) {
+    if let (Value::Object(object), Value::Object(more)) = (object, more) {
+        object.extend(more);
+    }
+}
+
 /// A rate deck, plan or product at its current prices.
 fn item(settings: &Settings, name: &str) -> ConfigChange {
     let price = |field: &str| decimal(settings.price(name, field));
     let mut item = json!({"name": name, "currency": CURRENCY});
     if ["retail", "wholesale"].contains(&name) {
-        item["rates"] = json!([{"prefix": "+49", "per_minute": price("minute"), "increments": "1/1"}]);
-        item["sms"] = json!([{"prefix": "+49", "per_part": price("sms")}]);
+        let rate = json!({"prefix": "+49", "per_minute": price("minute"), "increments": "1/1"});
+        extend(&mut item, json!({"rates": [rate], "sms": [{"prefix": "+49", "per_part": price("sms")}]}));
         return ConfigChange::put("", of::<RateDeck>(item));
     }
-    (item["monthly"], item["reseller_monthly"]) = (price("monthly").into(), price("wholesale").into());
+    extend(&mut item, json!({"monthly": price("monthly"), "reseller_monthly": price("wholesale")}));
     if PLANS.contains(&name) {
-        item["public"] = (name != STAFF_PLAN).into();
-        item["free_minutes"] = (settings.price(name, "minutes") / ONE).into();
-        item["included_extensions"] = INCLUDED_EXTENSIONS.into();
-        item["per_extension"] = price("extension").into();
-        item["reseller_per_extension"] = price("wholesale-extension").into();
+        let terms = json!({"public": name != STAFF_PLAN, "free_minutes": settings.price(name, "minutes") / ONE,
+            "included_extensions": INCLUDED_EXTENSIONS, "per_extension": price("extension"),
+            "reseller_per_extension": price("wholesale-extension")});
+        extend(&mut item, terms);
         if name == RESELLERS_PLAN {
-            (item["reseller"], item["base"]) = ("partner".into(), BASE_PLAN.into());
+            extend(&mut item, json!({"reseller": "partner", "base": BASE_PLAN}));
         }
         return ConfigChange::put("", of::<Plan>(item));
     }
-    (item["setup"], item["reseller_setup"]) = (price("setup").into(), price("wholesale-setup").into());
-    match name {
-        QUOTA_ADDON => (item["kind"], item["recording"]) = ("addon".into(), json!({"minutes_monthly": 600})),
-        EXTENSION_ADDON => (item["kind"], item["per_extension"]) = ("addon".into(), true.into()),
-        _ => (item["prefixes"], item["porting"]) = (json!(["+49"]), price("porting").into()),
-    }
+    let of_kind = match name {
+        QUOTA_ADDON => json!({"kind": "addon", "recording": {"minutes_monthly": 600}}),
+        EXTENSION_ADDON => json!({"kind": "addon", "per_extension": true}),
+        _ => json!({"prefixes": ["+49"], "porting": price("porting")}),
+    };
+    extend(&mut item, of_kind);
+    extend(&mut item, json!({"setup": price("setup"), "reseller_setup": price("wholesale-setup")}));
     ConfigChange::put("", of::<Product>(item))
 }
 
@@ -78,10 +85,10 @@ fn item(settings: &Settings, name: &str) -> ConfigChange {
 fn issuer(name: &str, prefix: &str) -> ConfigChange {
     let mut issuer = json!({"name": name, "address": [name], "vat_id": "DE123456789"});
     if !prefix.is_empty() {
-        issuer["series"] = json!({"prefix": prefix, "first": 1001});
+        extend(&mut issuer, json!({"series": {"prefix": prefix, "first": 1001}}));
     }
     if name == RESELLERS_ISSUER {
-        issuer["reseller"] = "partner".into();
+        extend(&mut issuer, json!({"reseller": "partner"}));
     }
     ConfigChange::put("", of::<Issuer>(issuer))
 }
@@ -103,9 +110,9 @@ fn invoice_settings(invoicing: &Invoicing, is_newest: bool) -> Value {
             |(on, percent): &(String, i64)| json!({"name": "Levy", "percent": decimal(*percent), "on": [on]});
         let fee =
             |(per, fee): &(String, i64)| json!({"name": "Line fee", "monthly": decimal(*fee), "per": per});
-        settings["taxes"] = levy.iter().map(tax).collect();
-        settings["surcharges"] = surcharge.iter().map(fee).collect();
-        settings["tax_category"] = category.unwrap_or("standard").into();
+        extend(&mut settings, json!({"taxes": levy.iter().map(tax).collect::<Value>()}));
+        extend(&mut settings, json!({"surcharges": surcharge.iter().map(fee).collect::<Value>()}));
+        extend(&mut settings, json!({"tax_category": category.unwrap_or("standard")}));
     }
     settings
 }
@@ -136,8 +143,8 @@ impl Shell {
         let mut account = json!({"balance": decimal(opening), "credit_limit": decimal(terms.limit),
             "rate_deck": deck_of(name), "plans": plans});
         if !terms.invoicing.issuer.is_empty() {
-            account["invoices"] =
-                invoice_settings(&terms.invoicing, self.state.apply_version >= NEWEST_APPLY_VERSION);
+            let is_newest = self.state.apply_version >= NEWEST_APPLY_VERSION;
+extend(&mut account, json!({"invoices": invoice_settings(&terms.invoicing, is_newest)}));
         }
         Ok(of(json!({"name": name, "domain": format!("{name}.example"), "currency": CURRENCY,
             "timezone": terms.zone, "reseller": terms.reseller, "account": account})))

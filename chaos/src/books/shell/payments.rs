@@ -53,7 +53,7 @@ impl Shell {
         self.post(tenant, if debt > 0 { Verb::TopUp } else { Verb::Adjust }, debt)
     }
 
-    fn receive(&mut self, tenant: TenantId, id: u64, amount: i64, is_card: bool) {
+    pub(super) fn receive(&mut self, tenant: TenantId, id: u64, amount: i64, is_card: bool) {
         self.payments.push(Received { tenant, id, is_card, left: amount, disputed: None });
         self.facts.push(Fact::Paid { tenant: self.name_of(tenant), amount });
     }
@@ -70,11 +70,14 @@ impl Shell {
         self.commit_for(tenant, TenantAction::ReportPayment(payment, Box::new(report))).map(drop)
     }
 
+    /// The invoice that a transfer names, if any, and its amount.
+    pub(super) fn transfer_of(&self, tenant: TenantId, step: &Step) -> (String, Money) {
+        let (invoice, total) = self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
+        (invoice, if step.amount == 0 { total } else { Money(step.amount) })
+    }
+
     pub(super) fn transfer(&mut self, tenant: TenantId, step: &Step) -> Acted {
-        let (invoice, total) =
-            self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
-        let (method, amount) =
-            (PaymentMethod::BankTransfer, if step.amount == 0 { total } else { Money(step.amount) });
+        let (method, (invoice, amount)) = (PaymentMethod::BankTransfer, self.transfer_of(tenant, step));
         let request = NewPayment { method, amount, invoice, ..NewPayment::default() };
         let id = self.commit_for(tenant, TenantAction::StartPayment(request))?;
         self.receive(tenant, id, amount.0, false);
