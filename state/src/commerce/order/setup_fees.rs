@@ -72,7 +72,7 @@ pub(super) fn charge(
     fees_of(common, tenant, order).into_iter().filter_map(book).collect()
 }
 
-/// Refunds the fees, at the tax rate at which they were charged.
+/// Refunds the fees, at the tax rate at which they were charged. A reseller that has left gets nothing.
 pub(super) fn refund(
     common: &Common,
     billing: &mut Billing,
@@ -81,6 +81,9 @@ pub(super) fn refund(
     order: &Order,
 ) {
     for fee in fees_of(common, tenant, order) {
+        if billing.account_of(common, fee.payer).is_err() {
+            continue;
+        }
         let booked = order.booked.iter().find(|one| (one.payer, one.item) == (fee.payer, fee.index));
         let unknown = || Corrected { entry: 0, at: order.finished.unwrap_or(order.created), treatment: None };
         let charge = booked.map_or_else(unknown, |one| one.entry.clone());
