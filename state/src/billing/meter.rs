@@ -192,9 +192,11 @@ impl Billing {
         for (key, meter) in own {
             let quantity = wanted.remove(&key.2).map_or(0, |(quantity, _)| quantity);
             if quantity != meter.quantity {
+                // A meter that is counted to the month's end was filled before, perhaps for another issuer.
+                let unfilled = account.filter(|account| meter.changed < account.month.ends);
                 let mut meter = meter.clone();
                 meter.accrue(now);
-                if let Some(account) = account.filter(|_| has_left_quota(common, user, &key.2)) {
+                if let Some(account) = unfilled.filter(|_| has_left_quota(common, user, &key.2)) {
                     meter.fill(account.month_start.max(account.books.since), account.month.ends);
                 }
                 changed.push((key.clone(), Meter { quantity, ..meter }));
