@@ -91,12 +91,14 @@ impl Run {
             Ok(()) => {
                 self.coverage.note_step(step, &self.model);
                 self.model.follow(step, settings);
-                
             }
             Err(why) => self.log(format_args!("    refused: {why}")),
         }
         self.compare(&step.subject)?;
-if matches!(step.verb, Verb::Join | Verb::SignUp) { self.open_periods()?; self.compare("")?; }
+        if matches!(step.verb, Verb::Join | Verb::SignUp) {
+            self.open_periods()?;
+            self.compare("")?;
+        }
         if step.verb == Verb::Zone && self.model.is_version_4 {
             self.step(&Step::new(Verb::Upgrade, "", "", 0))?;
         }
@@ -127,11 +129,11 @@ if matches!(step.verb, Verb::Join | Verb::SignUp) { self.open_periods()?; self.c
     }
 
     fn open_periods(&mut self) -> Checked {
-self.shell.open_periods();
-self.model.close_months(&self.shell.accounts())
-}
+        self.shell.open_periods();
+        self.model.close_months(&self.shell.accounts())
+    }
 
-fn set_time(&mut self, time: u64) {
+    fn set_time(&mut self, time: u64) {
         self.model.now = self.model.now.max(time);
         self.shell.set_time(self.model.now);
     }

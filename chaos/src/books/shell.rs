@@ -131,7 +131,7 @@ impl Shell {
             Verb::Settle => self.settle(tenant),
             Verb::Transfer => self.transfer(tenant, step),
             Verb::Statement => self.import_statement(tenant, step),
-Verb::Card => self.start_checkout(tenant, step.amount),
+            Verb::Card => self.start_checkout(tenant, step.amount),
             Verb::AutoTopUp => self.set_auto_top_up(tenant, step.amount),
             Verb::Confirm => self.confirm(tenant, step.item.is_empty()),
             Verb::PayBack => self.pay_back(tenant, step),
@@ -178,8 +178,10 @@ Verb::Card => self.start_checkout(tenant, step.amount),
             let (balance, service) = (account.balance.0, self.service_of(*tenant));
             AccountView { tenant: self.name_of(*tenant), balance, ledger_sum, ledger_tax, service }
         };
-        let counts = |(tenant, account): &(&TenantId, &tandem_state::Account)| self.state.tenant(**tenant).is_some() || !account.balance.is_zero();
-self.state.billing.accounts().iter().filter(counts).map(view).collect()
+        let counts = |(tenant, account): &(&TenantId, &tandem_state::Account)| {
+            self.state.tenant(**tenant).is_some() || !account.balance.is_zero()
+        };
+        self.state.billing.accounts().iter().filter(counts).map(view).collect()
     }
 
     fn service_of(&self, tenant: TenantId) -> Service {

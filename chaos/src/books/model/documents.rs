@@ -53,8 +53,11 @@ impl Account {
         for document in documents {
             batches.entry((document.until, document.issuer.clone())).or_default().documents.push(document);
         }
-        let (mut fees, mut periods) = (0, 0);
+        let (mut fees, mut periods, mut is_estimate) = (0, 0, false);
         for ((until, issuer), mut batch) in batches {
+            // An invoice does not know the debt while a later period has entries of version 4.
+            let is_older = batch.periods.iter().any(|period| period.began_at_version_4);
+            is_estimate = batch.documents.is_empty() && (is_estimate || is_older);
             if issuer.is_empty() {
                 fees += batch.charges().map(|fee| fee.amount).sum::<i64>();
                 periods += count(&batch.periods);
@@ -70,7 +73,7 @@ impl Account {
         compare("balance", what, debit, fees, periods * (CENT / 2 + DUST))?;
         ensure(debit % CENT == 0, "rounding", || format!("{} is {}", what(), decimal(debit)))?;
         self.uninvoiced += debit;
-        last.filter(|_| periods == 0).map_or(Ok(()), |due| self.check_demand(due))
+        last.filter(|_| periods == 0 && !is_estimate).map_or(Ok(()), |due| self.check_demand(due))
     }
 
     fn file(&mut self, batch: Batch) -> Checked {

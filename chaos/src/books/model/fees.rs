@@ -33,8 +33,6 @@ struct Meter {
     counted: u64,
     /// Price times quantity times milliseconds, in the running period.
     sum: i128,
-    /// The item was given up, and is paid for to the end of the month.
-    is_paid_up: bool,
 }
 
 /// The things that one account pays for in its running month, by the tenant that has them.
@@ -87,13 +85,14 @@ impl Meters {
         let mut started = Vec::new();
         for (item, meter) in meters {
             let (quantity, price) = wanted.remove(item).unwrap_or_default();
+            let is_paid_up = meter.counted >= self.month.end;
             meter.count_until(now);
             if user.is_empty() && item.0 == "Plan" && quantity > meter.quantity {
                 meter.price = price;
                 started.push((item.1.clone(), price));
             }
-            if quota_ends && item.1 == QUOTA_ADDON && quantity < meter.quantity && !meter.is_paid_up {
-                (meter.sum, meter.counted, meter.is_paid_up) = (0, self.period_start, true);
+            if quota_ends && item.1 == QUOTA_ADDON && quantity < meter.quantity && !is_paid_up {
+                (meter.sum, meter.counted) = (0, self.period_start);
                 meter.count_until(self.month.end);
             }
             meter.quantity = quantity;

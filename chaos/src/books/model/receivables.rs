@@ -77,11 +77,11 @@ impl Account {
         };
         ensure(written_off <= self.waived, "paid", text)?;
         // A write-off of the exact debt also ends the fraction of a cent by which the unpaid amount was rounded up.
-let covered = |one: &Listed| {
-let rest = (one.total - one.open - one.written_off).max(0);
-if one.written_off > 0 { rest / CENT * CENT } else { rest }
-};
-let covered: i64 = self.listed.iter().map(covered).sum();
+        let covered = |one: &Listed| {
+            let rest = (one.total - one.open - one.written_off).max(0);
+            if one.written_off > 0 { rest / CENT * CENT } else { rest }
+        };
+        let covered: i64 = self.listed.iter().map(covered).sum();
         let credits: i64 = self.listed.iter().map(|one| (-one.total).max(0)).sum();
         let money = (self.money + credits + self.pending_credits()).max(0);
         let text =

@@ -64,9 +64,9 @@ impl Model {
                 let call =
                     self.charges_of(&sale).into_iter().find(|(of, _)| *of == payer).map(|(_, call)| call);
                 // An entry of version 4 does not name the reseller's customer.
-let call = call.unwrap_or_default();
-let customer = if self.is_version_4 { String::new() } else { call.customer.clone() };
-self.correct(&payer, Charge { line: "Correction", customer, amount: -credit, ..call })
+                let call = call.unwrap_or_default();
+                let customer = if self.is_version_4 { String::new() } else { call.customer.clone() };
+                self.correct(&payer, Charge { line: "Correction", customer, amount: -credit, ..call })
             }
             Fact::Charged { tenant, product, amount } => {
                 self.book(&tenant, Charge { began: self.now, ..charge("OneTime", &product, amount) })

@@ -14,7 +14,8 @@ impl Shell {
     pub(super) fn import_statement(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let (invoice, amount) = self.transfer_of(tenant, step);
         let (owner, date) = (self.state.reseller(tenant).unwrap_or(TenantId::PROVIDER), date_of(self.now.0));
-        let number = self.state.commerce.transfers_on(owner, &date).next_back().map_or(1, |(last, _)| last + 1);
+        let number =
+            self.state.commerce.transfers_on(owner, &date).next_back().map_or(1, |(last, _)| last + 1);
         let credit = credit_of(&date, amount);
         let (is_matched, parts) = (!invoice.is_empty(), vec![TransferPart { tenant, invoice, amount }]);
         let import = |parts| BankAction::Import(vec![NewTransfer { number, credit, parts }]);

@@ -144,7 +144,7 @@ impl Shell {
             "rate_deck": deck_of(name), "plans": plans});
         if !terms.invoicing.issuer.is_empty() {
             let is_newest = self.state.apply_version >= NEWEST_APPLY_VERSION;
-extend(&mut account, json!({"invoices": invoice_settings(&terms.invoicing, is_newest)}));
+            extend(&mut account, json!({"invoices": invoice_settings(&terms.invoicing, is_newest)}));
         }
         Ok(of(json!({"name": name, "domain": format!("{name}.example"), "currency": CURRENCY,
             "timezone": terms.zone, "reseller": terms.reseller, "account": account})))

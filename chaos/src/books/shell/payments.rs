@@ -72,7 +72,8 @@ impl Shell {
 
     /// The invoice that a transfer names, if any, and its amount.
     pub(super) fn transfer_of(&self, tenant: TenantId, step: &Step) -> (String, Money) {
-        let (invoice, total) = self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
+        let (invoice, total) =
+            self.pick_invoice(tenant, step).map(|one| (one.number, one.total)).unwrap_or_default();
         (invoice, if step.amount == 0 { total } else { Money(step.amount) })
     }
 
