@@ -127,12 +127,12 @@ fn port_from_two_carriers(supplier: Supplier, name: &str, numbers: [&str; 2]) {
         assert_eq!(instant(text(&scheduled[index], "foc")), instant(&dates[index]));
         SHOP.assert_rings(number, 3, &mut phone);
     }
-    port.customer.assert_paid(&[]);
+    port.customer.assert_paid_and_held(&[], &[PORTING_FEE, PORTING_FEE]);
     port.await_notice("scheduled");
 
     cause(supplier, SupplierEvent::CompletePort { number: numbers[0].into() });
     port.await_states(&["completed", "scheduled"]);
-    port.customer.assert_paid(&[PORTING_FEE]);
+    port.customer.assert_paid_and_held(&[PORTING_FEE], &[PORTING_FEE]);
     cause(supplier, SupplierEvent::CompletePort { number: numbers[1].into() });
     port.await_states(&["completed", "completed"]);
     port.customer.assert_paid(&[PORTING_FEE, PORTING_FEE]);

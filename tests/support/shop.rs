@@ -254,12 +254,18 @@ impl Customer<'_> {
     /// The customer has paid exactly these fees, no credit is held, and the ledger adds up to the balance.
     #[track_caller]
     pub fn assert_paid(&self, fees: &[&str]) {
+        self.assert_paid_and_held(fees, &[]);
+    }
+
+    /// Likewise, but credit is held for the fees in `held`.
+    #[track_caller]
+    pub fn assert_paid_and_held(&self, fees: &[&str], held: &[&str]) {
         self.shop.demo.await_applied();
         let account = self.get("account");
         let balance = micros(OPENING_BALANCE) - fees.iter().copied().map(micros).sum::<i64>();
         assert_eq!(
             (micros(text(&account, "balance")), micros(text(&account, "held"))),
-            (balance, 0),
+            (balance, held.iter().copied().map(micros).sum()),
             "{account}"
         );
         let amount = |entry: &Value| micros(text(entry, "amount"));
