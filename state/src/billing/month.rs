@@ -145,7 +145,10 @@ impl Billing {
             was = "has calls or plans that are on no invoice yet: end its plans and wait for the month's end, or take \
                    `invoices` away"
         );
-        let is_used = is_used || !account.closed_months.is_empty();
+        // Only the archive knows whether entries without a booking await their invoice.
+        let has_legacy =
+            common.apply_version >= BOOKS_SINCE && account.entries > 1 && !self.knows_debt(tenant);
+        let is_used = is_used || has_legacy || !account.closed_months.is_empty();
         ((gets_invoices && is_used) || account.awaits_invoice_of(|_| true)).then_some(why)
     }
 

@@ -2,6 +2,8 @@
 
 mod older;
 
+mod upgrade;
+
 use serde_json::{Value, json};
 use tandem_state::billing::money::Tariff;
 use tandem_state::billing::{
@@ -307,40 +309,6 @@ fn each_issuer_invoices_its_part_of_a_month_in_its_own_series() {
 }
 
 #[test]
-fn the_month_of_the_upgrade_repeats_and_skips_nothing() {
-    let mut provider = Provider::open(4, taxed("20", "net"));
-    provider.call("1.00");
-    provider.travel(hour("02-01T00"));
-    provider.call_since(ACME, hour("01-31T23"), "2.00");
-    provider.call("4.00");
-    provider.call("0");
-    provider.post(EntryKind::Refund, "0.50");
-    provider.state.apply_version = 5;
-    provider.call_since(ACME, hour("01-31T23"), "8.00");
-    provider.call("0");
-    provider.put("acme", taxed("10", "net"), json!({}));
-    provider.call("16.00");
-    provider.bill();
-    provider.bill_at("03-01T00");
-    assert_eq!(provider.totals(), ["3.60", "31.40"]);
-    assert_eq!(provider.itemised(0), ["2.00", "1.00"]);
-    assert_eq!(provider.itemised(1), ["16.00", "0.00", "8.00", "4.00", "0.00"]);
-    assert_eq!((provider.issued[1].statement.usage[0].calls, provider.balance()), (5, "-35.00".into()));
-}
-
-#[test]
-fn before_version_5_a_call_belongs_to_the_month_of_its_start() {
-    let mut provider = Provider::open(4, invoiced());
-    provider.travel(hour("02-01T00"));
-    provider.call_since(ACME, hour("01-31T23"), "2.00");
-    provider.bill();
-    provider.call("0.50");
-    provider.state.apply_version = 5;
-    provider.bill_at("03-01T00");
-    assert_eq!(provider.totals(), ["2.00", "0.50"]);
-}
-
-#[test]
 fn a_clock_that_is_set_back_loses_no_call() {
     let mut provider = Provider::open(5, invoiced());
     provider.call("1.00");
@@ -520,18 +488,6 @@ fn an_adjustment_that_takes_the_place_of_a_refund_is_written_off() {
     provider.bill_at("03-01T00");
     let written_off: Vec<Money> = provider.state.billing.written_off().values().copied().collect();
     assert_eq!(written_off, ["31", "30"].map(money));
-}
-
-#[test]
-fn an_adjustment_in_the_month_of_the_upgrade_pays_no_invoice() {
-    let mut provider = Provider::open(4, invoiced());
-    provider.call("5.00");
-    // The state does not count a one-time fee from before the upgrade either.
-    provider.state.billing.edit().accounts.get_mut(&ACME).unwrap().month.spent = Money(0);
-    provider.state.apply_version = 5;
-    provider.post(EntryKind::Adjustment, "5");
-    provider.bill_at("02-01T00");
-    assert_eq!(provider.status(0), PaymentStatus::WrittenOff);
 }
 
 #[test]
