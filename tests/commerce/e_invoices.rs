@@ -171,7 +171,7 @@ fn check_list(demo: &Demo, invoice: &Value) {
     };
     assert_eq!(rows("since"), [format!("{},0.00,0,us,FR12345678901,FR", text(&invoice["total"]))]);
     assert!(rows("until").is_empty());
-    assert_eq!(demo.json(1, &["invoices", "--until", "2020-01-01T00:00:00Z"])["items"], json!([]));
+    assert_eq!(demo.json(1, &["invoices", "--until", "2020-01-01T00:00:00Z"]), json!([]));
     let xml = String::from_utf8(demo.download(1, &format!("{}/ubl", path(invoice)))).expect("text");
     assert!(xml.contains("poacc:billing:3.0") && xml.contains("\"9957\">FR12345678901<"), "{xml}");
 }
