@@ -78,6 +78,8 @@ struct FlowState {
     needs_confirmation: bool,
     /// The caller hears ringback during the dial. Otherwise the previous audio continues.
     plays_ringback: bool,
+    /// The step has set a ring time for the current dial.
+    has_ring_time: bool,
     /// A queue event that arrived before the caller was answered.
     pending_queue_event: Option<QueueDecision>,
     /// The caller's membership of a conference.
@@ -156,6 +158,7 @@ impl FlowState {
             clips: 0,
             needs_confirmation: false,
             plays_ringback: true,
+            has_ring_time: false,
             pending_queue_event: None,
             participant: None,
             t38_policy: None,
@@ -330,6 +333,7 @@ impl FlowRunner {
             Action::Dial { to, ring, is_screened: requires_confirmation, plays_ringback } => {
                 (running.needs_confirmation, running.plays_ringback) =
                     (requires_confirmation, plays_ringback);
+                running.has_ring_time = ring.is_some();
                 let ring_ms = ring.map_or(legs.settings.ring_ms, |Span(ms)| ms);
                 return Some(FlowOutput::Dial { to, ring_ms });
             }

@@ -76,8 +76,9 @@ impl FlowRunner {
         let common = self.resolve_request(legs, vec![to]);
         let Some(position) = self.position() else { return };
         let is_alone = common.ringing.is_empty();
-        // Any other step keeps its ring time.
-        if is_alone && position.only_dials() {
+        // A ring time that a step has set goes on.
+        let has_ring_time = self.running.as_ref().is_some_and(|running| running.has_ring_time);
+        if is_alone && (position.only_dials() || !has_ring_time) {
             legs.wait_for_targets(now, legs.settings.ring_ms);
         }
         let forwarding = match position.redirect_forwarding() {
