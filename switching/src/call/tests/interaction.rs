@@ -268,7 +268,7 @@ fn call_control_transfers_a_party_into_a_consultation() {
         "0 start sdp targets=102a beside=103a
         {TALKING}
         1000 api 101 join 103
-        + seek 103
+        + seek who talks to
         1005 found 103=103a
         1010 log shape ok
         1015 log shape ok
