@@ -29,8 +29,8 @@ impl OfferAnswer {
 }
 
 impl Legs {
-    /// Whether a successor would ring again for a call that has had no media. Its end is then proposed together with the
-    /// caller's final response, without a wait for statistics: no re-INVITE would show that the caller is gone.
+    /// Whether a successor would ring again for a call that has had no media. Its end is then proposed together with
+    /// the caller's final response, without a wait for statistics: no re-INVITE would show that the caller is gone.
     fn would_ring_again(&self) -> bool {
         let is_ringing = matches!(self.phase, Phase::Dialling { .. })
             && matches!(self.caller.stage, Stage::Invited { .. });

@@ -85,8 +85,8 @@ impl Endpoint {
         }
     }
 
-    /// Sends 503 to the callers of lost dialogs whose calls no other node continues. A caller that has had a provisional
-    /// response does not retransmit, and would wait for ever. Returns the dialogs that got the 503.
+    /// Sends 503 to the callers of lost dialogs whose calls no other node continues. A caller that has had a
+    /// provisional response does not retransmit, and would wait for ever. Returns the dialogs that got the 503.
     fn refuse_orphaned_invites(
         &mut self,
         ctx: &NodeContext<'_>,
@@ -179,7 +179,8 @@ impl Endpoint {
     /// Forwards a message if the replicated state names another owner. A remaining local state machine is about to end.
     pub(super) fn forward_to_owner(&mut self, ctx: &NodeContext<'_>, flow: Flow, message: Message) {
         if message.to().tag().is_none() {
-            // A pickup's INVITE has had its 100 Trying and is not retransmitted, so it goes on even from another node's flow.
+            // A pickup's INVITE has had its 100 Trying and is not retransmitted, so it goes on even from another node's
+            // flow.
             if let MessageOwner::At(owner) = self.invite_owner(ctx, &flow, &message) {
                 self.emit(Output::Forward { owner, flow, message });
             }

@@ -51,8 +51,8 @@ pub(super) fn is_unclaimed(ctx: &NodeContext<'_>, flow: &Flow, message: &Message
     })
 }
 
-/// Whether the output retransmits an INVITE whose leg has ended, as one that was abandoned with its flow. The phone would
-/// ring when that flow is back, and no call would cancel it.
+/// Whether the output retransmits an INVITE whose leg has ended, as one that was abandoned with its flow. The phone
+/// would ring when that flow is back, and no call would cancel it.
 pub(super) fn is_orphaned_invite(ctx: &NodeContext<'_>, output: &Output) -> bool {
     let Output::Send { bytes, .. } = output else { return false };
     bytes.starts_with(b"INVITE ")

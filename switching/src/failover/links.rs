@@ -10,11 +10,12 @@
 
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::calls::DecisionKind;
+use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::{
     BridgeRole, Call, ClusterTime, DialogRecord, LegDirection, LegId, LegRecord, MediaRecord, State,
 };
 
+use crate::call::FlowPosition;
 use crate::call::{epoch_of_cseq, invite_of_link, legs_of};
 use crate::features::linked_calls::is_loopback_flow;
 
@@ -65,12 +66,7 @@ pub(super) fn complete_transfer(view: &State, call: &mut Call, now: ClusterTime)
 /// The transferor's leg in the consultation call, if the call's step is an attended transfer that has not replaced it.
 /// The two calls have one interaction by then.
 pub(super) fn pending_consultation(view: &State, call: &Call) -> Option<LegId> {
-    let mut decisions = call.timeline.entries().iter().map(|entry| &entry.decision);
-    let transfer = decisions.rfind(|decision| decision.kind == DecisionKind::Transfer)?;
-    let is_step = call.is_in_flow() && call.program.path.last().is_some_and(|step| step.id == transfer.to);
-    if transfer.result != "attended" || !is_step || call.timeline.is_truncated() {
-        return None;
-    }
+    let transfer = attended_transfer(call)?;
     let is_consultation = |other: &&Call| other.interaction == call.interaction && other.id != call.id;
     let is_transferor = |other: &Call, leg: &LegRecord| {
         let is_party = other.bridge.contains_key(&leg.id) || leg.direction == LegDirection::In;
@@ -78,6 +74,28 @@ pub(super) fn pending_consultation(view: &State, call: &Call) -> Option<LegId> {
     };
     let mut others = view.calls.active().values().filter(is_consultation);
     others.find_map(|other| legs_of(view, other).find(|leg| is_transferor(other, leg))).map(|leg| leg.id)
+}
+
+/// The attended transfer that the call's step carries out.
+fn attended_transfer(call: &Call) -> Option<&Decision> {
+    let mut decisions = call.timeline.entries().iter().map(|entry| &entry.decision);
+    let transfer = decisions.rfind(|decision| decision.kind == DecisionKind::Transfer)?;
+    let is_step = call.is_in_flow() && call.program.path.last().is_some_and(|step| step.id == transfer.to);
+    (transfer.result == "attended" && is_step && !call.timeline.is_truncated()).then_some(transfer)
+}
+
+/// The step that rings the phone which an attended transfer was joining. The number that the transferor had dialled
+/// may be a queue's or a group's, and lead to somebody else.
+pub(super) fn consulted_phone(call: &Call, legs: &[&LegRecord]) -> Option<FlowPosition> {
+    let transfer = attended_transfer(call)?;
+    let is_joined = |leg: &&&LegRecord| {
+        leg.direction == LegDirection::Out
+            && leg.answered.is_none()
+            && leg.trunk.is_empty()
+            && !is_loopback_flow(&leg.flow)
+    };
+    let phone = legs.iter().find(is_joined).filter(|leg| leg.party.number != transfer.to)?;
+    Some(FlowPosition::transfer(&phone.party.number)?.paid_by(call.program.payer.as_deref()))
 }
 
 fn answered_link(view: &State, call: &Call, link: &LegRecord, now: ClusterTime) -> Option<LegRecord> {

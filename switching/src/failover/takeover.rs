@@ -134,8 +134,9 @@ fn answered_call(
     let legs = callers.into_iter().chain(others);
     let flow_position = match record.is_in_flow() && link.is_none() {
         true => {
-            let position =
-                supervisors_target(record, &ringing_legs).or_else(|| flow_position(ctx, record))?;
+            let position = supervisors_target(record, &ringing_legs)
+                .or_else(|| links::consulted_phone(record, &ringing_legs))
+                .or_else(|| flow_position(ctx, record))?;
             Some((position, ctx.view.tenant(record.tenant)?.domain.clone()))
         }
         false => None,

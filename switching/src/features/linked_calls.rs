@@ -63,8 +63,8 @@ pub(crate) fn target(ctx: &NodeContext<'_>, leg: &LegRecord, other: &Party, by: 
     Some(Target { replaces, ..Target::new(flow, sent_by, contact) })
 }
 
-/// The requesting call, and the leg whose place it takes. For a supervisor that is the agent's present leg, which a call
-/// pull or a handover may have changed since the monitoring began.
+/// The requesting call, and the leg whose place it takes. For a supervisor that is the agent's present leg, which a
+/// call pull or a handover may have changed since the monitoring began.
 pub(crate) fn leg_to_replace(view: &State, request: &ResolveRequest) -> Option<(CallId, LegId)> {
     let (by, named) = request.replaces_leg?;
     let present = || {

@@ -374,7 +374,8 @@ impl Call {
     }
 
     /// Fails the requests that were pending on a lost flow. Their timeout would say nothing about the phone, and must
-    /// not end its dialog. An offer gets 491, so that its sender repeats it after our re-INVITE (RFC 3261 section 14.1).
+    /// not end its dialog. An offer gets 491, so that its sender repeats it after our re-INVITE (RFC 3261 section
+    /// 14.1).
     fn fail_pending_requests(&mut self, now: Now, id: LegId) {
         if let Some(exchange) = self.offers.exchange_awaiting(id) {
             self.offers.on_rejected(&mut self.legs, exchange, 491);

@@ -106,8 +106,8 @@ impl Legs {
         }
     }
 
-    /// Resends an inbound leg's 200, which may be missing, with this node's Contact. It is retransmitted until the phone
-    /// sends an ACK or accepts the re-INVITE.
+    /// Resends an inbound leg's 200, which may be missing, with this node's Contact. It is retransmitted until the
+    /// phone sends an ACK or accepts the re-INVITE.
     pub(in crate::call) fn resend_answer(&mut self, now: Now, id: LegId, invite: Message) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
@@ -333,16 +333,19 @@ pub fn call_of_invite<'a>(view: &'a State, request: &Message) -> Option<&'a stat
         .find(|call| invite_of(call).as_ref().is_some_and(is_same_transaction))
 }
 
-/// Finds the replicated call and leg that this INVITE to a pickup code has made. Such an INVITE is not replicated.
+/// Finds the replicated call and leg that this INVITE to a pickup code, or with `Replaces`, has made. Such an INVITE
+/// is not replicated.
 pub(crate) fn leg_of_pickup<'a>(view: &'a State, invite: &Message) -> Option<(&'a state::Call, LegId)> {
     let is_code = Uri::parse(invite.request_uri()).ok()?.number()?.starts_with('*');
-    let call = view.calls.calls_by_sip_call_id(invite.call_id()).next().filter(|_| is_code)?;
+    let is_pickup = is_code || invite.header(tandem_sip::header::Header::Replaces).is_some();
+    let call = view.calls.calls_by_sip_call_id(invite.call_id()).next().filter(|_| is_pickup)?;
     let is_own = |leg: &&LegRecord| {
         let tag = NameAddr::parse(&leg.dialog.remote).ok().and_then(|remote| remote.tag());
         leg.direction == LegDirection::In
             && leg.dialog.call_id == invite.call_id()
             && leg.dialog.remote_cseq == invite.cseq().number
             && tag == invite.from().tag()
+            && (is_code || call.bridge.contains_key(&leg.id))
     };
     Some((call, legs_of(view, call).find(is_own)?.id))
 }

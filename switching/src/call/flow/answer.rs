@@ -105,6 +105,10 @@ impl Call {
             }
             self.legs.caller.media.remote = answer;
             self.legs.caller.store_negotiated_codec();
+            // A successor cannot get the answer again from a linked call that has moved too.
+            if self.legs.caller.is_link() {
+                self.checkpoint(None);
+            }
         } else if answer.is_some() && self.legs.caller.t38().is_some() {
             self.legs.caller.media.remote = answer;
         }
