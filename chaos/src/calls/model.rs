@@ -139,6 +139,10 @@ impl Model {
         let is_late =
             is_kill && matches!(step.action, Action::Dial { .. }) && !self.calls.is_empty() && self.may();
         self.notes.has_kill = is_kill;
+        // An originated call begins with the next tick, so a timeout may come first.
+        if matches!(step.action, Action::ApiOriginate { .. }) && self.quiet_ms() == Some(0) && self.may() {
+            self.run_timers();
+        }
         if !is_lost && !is_late {
             self.act(&step.action);
             self.settle();
@@ -414,7 +418,8 @@ impl Model {
             // A caller who gives up is not refused.
             call.is_answered = true;
             self.end(call, why);
-        } else if call.take_ring(leg).is_some() {
+        } else if let Some(ring) = call.take_ring(leg) {
+            self.notes.released.extend(ring.leg.extension());
             self.allow_wrap_ups(call);
             self.on_ring_failed(call, why);
         } else if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {

@@ -462,8 +462,8 @@ impl Model {
         }
     }
 
-    /// A phone answers an INVITE with `Replaces` at once, and ends the replaced dialog. If the node dies before that answer
-    /// is committed, no node has it, and the phone rings again as after any other lost answer.
+    /// A phone answers an INVITE with `Replaces` at once, and ends the replaced dialog. If the node dies before that
+    /// answer is committed, no node has it, and the phone rings again as after any other lost answer.
     fn may_lose_replacement(&mut self, target: &Leg) -> bool {
         let replaces = |of: Party| of.extension().is_some() && !self.setup.has(&Setting::NoReplaces { of });
         self.notes.has_kill && target.party().is_some_and(replaces) && self.may()
@@ -494,7 +494,10 @@ impl Model {
                 parties.retain(|leg| leg.extension() != Some(agent));
                 let lost = parties.first().filter(|other| self.may_lose_replacement(other));
                 if let Some(number) = lost.and_then(Leg::extension) {
-                    self.change(monitored, |model, call| model.end(call, Failure::Unreachable));
+                    self.change(monitored, |model, former| {
+                        call.recording = former.recording;
+                        model.end(former, Failure::Unreachable);
+                    });
                     return self.dial(call, Target::Internal(number));
                 }
                 let (supervisor, features) = (call.caller.clone(), call.features);

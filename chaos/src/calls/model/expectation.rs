@@ -150,7 +150,8 @@ impl Model {
     }
 
     fn talks(&self, extension: Number) -> bool {
-        self.calls.values().flat_map(Call::parties).any(|leg| leg.extension() == Some(extension))
+        let mut lines = self.calls.values().flat_map(|call| call.legs().map(|leg| call.line(leg)));
+        lines.any(|line| line.state != LineState::Ringing && line.leg.extension() == Some(extension))
     }
 
     /// The supervisors who monitor this call, or may.

@@ -230,8 +230,7 @@ impl Model {
         };
         let is_skipped = when == Some(Condition::Always)
             && to.is_some_and(|to| !to.within(call.tenant).is_some_and(is_own));
-        // A parked call may follow such a forward, or ring the phones.
-        let is_skipped = is_skipped && (own_flow.is_some() || self.may());
+
         match is_busy || is_skipped {
             true => call.failure = call.failure.max(Failure::Busy),
             false => {
@@ -243,14 +242,15 @@ impl Model {
         }
     }
 
-    /// "A member's `no_answer` applies if its `after` is shorter than the step's ring time." Only a group's is longer.
+    /// "A member's `no_answer` applies if its `after` is shorter than the step's ring time." A queue's is longer only
+    /// while a mobile confirms.
     fn forward_on_no_answer(
         &mut self,
         call: &mut Call,
         of: Number,
         branch: &Branch,
     ) -> Option<(Timer, Target)> {
-        if !matches!(call.stage, Stage::Group { .. }) || self.ignores_forwarding(call) {
+        if !matches!(call.stage, Stage::Group { .. } | Stage::Queue { .. }) || self.ignores_forwarding(call) {
             return None;
         }
         let to = self.forward(call, &branch.history, of, &Condition::NoAnswer)?;
@@ -268,7 +268,7 @@ impl Model {
             return;
         }
         call.rings.retain(|ring| !is_own(ring));
-        let branch = Branch { history: ring.history, payer: ring.payer, agent: None };
+        let branch = Branch { history: ring.history, payer: ring.payer, agent: ring.leg.agent };
         self.ring_instead(call, to, branch.diverted(by, Hop::Forward(by)));
         self.decide_confirmations(call);
         self.on_ring_failed(call, Failure::NoAnswer);
@@ -399,9 +399,7 @@ impl Model {
     pub(super) fn recall_parker(&mut self, call: &mut Call, by: Number) {
         call.stage = Stage::Parked { by: Some(by), is_recalling: true };
         self.ring_member(call, by, Branch::of(call));
-        if call.rings.is_empty() && self.setup.forward(by, &Condition::Always).is_some() && self.may() {
-            return self.dial(call, Target::Internal(by));
-        }
+
         self.await_answer(call, PARK_RECALL_S);
     }
 
@@ -432,10 +430,7 @@ impl Model {
         let is_direct = matches!(call.stage, Stage::Extension(_));
         // The extension's other phone rings on, or the whole call follows.
         if is_direct && (call.rings.is_empty() || self.may()) {
-            // The ring time of a forward may go on.
-            let is_timed = self.setup.forward(by, &Condition::NoAnswer).is_some()
-                || !call.history.forwarders().is_empty();
-            let timer = call.timer.filter(|_| is_timed);
+            let timer = call.timer.filter(|_| self.setup.forward(by, &Condition::NoAnswer).is_some());
             let former = (Target::Internal(by), call.history.clone(), call.payer);
             (call.history, call.payer, call.redirector) = (branch.history, branch.payer, Some(by));
             self.dial(call, to);
@@ -498,9 +493,16 @@ impl Model {
         {
             return;
         }
+        // A successor hangs up on the transferor before the target fails.
+        if self.notes.has_kill && call.transfer.as_ref().is_some_and(|one| one.leg.is_some()) && self.may() {
+            self.drop_transferor(call);
+        }
         match call.transfer.take() {
             Some(Transfer { leg: Some(transferor), .. }) => self.connect(call, transferor),
-            Some(Transfer { origin: Some(origin), .. }) => self.resume_step(call, *origin),
+            Some(Transfer { origin: Some(origin), .. }) => {
+                call.history = call.history.after_transfer(None);
+                self.resume_step(call, *origin);
+            }
             Some(Transfer { recalls: Some(by), .. }) => {
                 call.features.add("recall");
                 call.transfer =
@@ -539,9 +541,9 @@ fn add_ring(call: &mut Call, leg: Leg, branch: &Branch, confirmation: Confirmati
 
 fn condition_of(failure: Failure) -> Condition {
     match failure {
-        Failure::Busy => Condition::Busy,
+        Failure::Busy | Failure::Limit => Condition::Busy,
         Failure::NoAnswer => Condition::NoAnswer,
-        Failure::Unreachable | Failure::Loop | Failure::Limit => Condition::Unreachable,
+        Failure::Unreachable | Failure::Loop => Condition::Unreachable,
     }
 }
 

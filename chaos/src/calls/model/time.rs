@@ -105,7 +105,10 @@ impl Model {
     /// Other agents may become idle at the same moment, so that a `ring_all` queue rings them together.
     fn end_rest(&mut self, agent: Number) {
         self.rests.remove(&agent);
-        let rings_all = |call: &Call| matches!(call.stage, Stage::Queue { number, .. } if self.setup.has(&Setting::RingAll { queue: number }));
+        let rings_all = |call: &Call| match call.stage {
+            Stage::Queue { number, .. } => self.setup.has(&Setting::RingAll { queue: number }),
+            _ => false,
+        };
         if !self.calls.values().any(rings_all) {
             return;
         }
@@ -173,6 +176,7 @@ impl Model {
         transfer.is_semi_attended = false;
         if let Some(transferor) = transfer.leg.take() {
             self.release(&transferor, Failure::Unreachable);
+            self.allow_wrap_ups(call);
         }
         if let Payer::Caller(by) = call.payer {
             call.payer = Payer::Transferor(by);
@@ -196,7 +200,12 @@ impl Model {
             Stage::Queue { offered, .. } => offered.clear(),
             &mut Stage::Extension(number) => self.dial(call, Target::Internal(number)),
             &mut Stage::Outside(to) => self.dial(call, to),
-            &mut Stage::Group { number, member } => self.ring_group(call, number, member),
+            &mut Stage::Group { number, member } => {
+                if !is_consultation_only {
+                    self.complete_transfer(call);
+                }
+                self.ring_group(call, number, member);
+            }
             &mut Stage::Parked { by: Some(by), .. } => self.recall_parker(call, by),
             &mut Stage::Originating { from, to } => self.originate(call, from, to),
             _ => {}
