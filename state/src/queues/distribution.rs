@@ -11,7 +11,7 @@ use super::misses::is_blocked;
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
-use crate::calls::{Attempt, Call, Calls, StepKind};
+use crate::calls::{Attempt, Call, Calls, LegDirection, StepKind};
 use crate::config::{Common, Kind, Queue, QueueAgent, QueueStrategy, Reference};
 use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
@@ -490,6 +490,16 @@ fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantI
     }
 }
 
+/// Whether agents still ring for an offer that a takeover has withdrawn. A new offer to all would leave them out.
+fn awaits_withdrawn_offer(state: &State, queue: &Queue, call: &Call) -> bool {
+    if state.apply_version < CORRECTED_SINCE || queue.strategy != QueueStrategy::RingAll {
+        return false;
+    }
+    let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));
+    legs.filter(|leg| leg.direction == LegDirection::Out && leg.answered.is_none())
+        .any(|leg| queue.agents.iter().any(|agent| leg.stands_for(&agent.extension)))
+}
+
 /// The next caller, the agents to ring, and the ring time. A caller is passed over while every idle agent lacks the
 /// required skill or blocks the caller.
 fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<String>, u64)> {
@@ -500,7 +510,7 @@ fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<
     }
     let callers = state.queues.callers_of(tenant, name, None).take(SKILL_SEARCH_MAX);
     callers.filter_map(|call| state.calls.active().get(call)).find_map(|call| {
-        let step_state = call.queue_step()?;
+        let step_state = call.queue_step().filter(|_| !awaits_withdrawn_offer(state, queue, call))?;
         let skilled =
             idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
         let willing =
