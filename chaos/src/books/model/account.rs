@@ -72,6 +72,9 @@ pub(super) struct Account {
     pub(super) waived: i64,
     /// Debits that are on no invoice.
     pub(super) uninvoiced: i64,
+    /// The calls that version 4 has booked after the end of their month. It takes them for the next month's, and so for
+    /// prepaid on their invoice.
+    pub(super) late_calls: i64,
     /// The tax that the ledger must have.
     pub(super) tax: i64,
     /// The debt that the unpaid invoices must add up to, just after an invoice.
@@ -146,6 +149,7 @@ impl Account {
 
     pub(super) fn book(&mut self, charge: Charge) {
         if self.is_version_4 {
+            self.late_calls += if charge.began < self.meters.month.start { charge.amount } else { 0 };
             self.running.push(charge);
         } else {
             let kept = self.fix_taxes(charge);
@@ -230,13 +234,18 @@ impl Account {
         (self.is_version_4, self.allowance.is_set_by_staff) = (false, true);
     }
 
-    /// Whether an invoice with a line of at least a cent is still to come.
+    /// Whether an invoice with a line of at least a cent is still to come. Version 4 waits only for a debit.
     pub(super) fn awaits_invoice(&mut self, now: u64) -> bool {
         let running = self.meters.take_fees(now, &self.invoicing);
         let fees = self.closed.iter().flat_map(|period| &period.fees).chain(&running);
         let has_issuer = |one: &&Charge| {
             !(if self.is_version_4 { &self.invoicing } else { &one.invoicing }).issuer.is_empty()
         };
-        self.pending().chain(fees).filter(has_issuer).any(|one| one.amount.abs() >= CENT)
+        let mut amounts = self.pending().chain(fees).filter(has_issuer).map(|one| one.amount);
+        if self.is_version_4 {
+            amounts.sum::<i64>() >= CENT
+        } else {
+            amounts.any(|amount| amount.abs() >= CENT)
+        }
     }
 }

@@ -85,6 +85,9 @@ impl Meters {
         let mut started = Vec::new();
         for (item, meter) in meters {
             let (quantity, price) = wanted.remove(item).unwrap_or_default();
+            if quantity == meter.quantity {
+                continue;
+            }
             let is_paid_up = meter.counted >= self.month.end;
             meter.count_until(now);
             if user.is_empty() && item.0 == "Plan" && quantity > meter.quantity {
