@@ -88,6 +88,7 @@ impl Billing {
         cost: Money,
         incurred: ClusterTime,
     ) {
+        self.start_books(common, tenant);
         let now = common.time;
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         account.month.spent = account.month.spent.plus(cost);
@@ -319,6 +320,7 @@ impl Billing {
         initiator: Initiator,
     ) {
         self.settle_resale(common, step, cdr);
+        self.start_books(common, cdr.tenant);
         let Some((cost, account)) = cdr.cost.zip(self.accounts.get_mut(&cdr.tenant)) else {
             cdr.cost = None;
             return;
@@ -353,6 +355,7 @@ impl Billing {
         let seconds = cdr.billed_s.min(charge.paid_s);
         let mut level = charge.reseller_charge.as_deref_mut();
         while let Some(ResellerCharge { reseller, charge, cost }) = level {
+            self.start_books(common, *reseller);
             let paid = charge.price(answer, seconds).zip(self.accounts.get_mut(reseller));
             *cost = paid.map(|(paid, account)| {
                 account.day.spent = Money(account.day.spent.0.saturating_add(paid.0));
