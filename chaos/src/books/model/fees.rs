@@ -69,8 +69,8 @@ impl Meters {
         };
     }
 
-    /// `wanted` has the quantity and today's price of each item. A change between the month's end and its closing counts
-    /// from that end. Returns the payer's own plans that start, with their fees.
+    /// `wanted` has the quantity and today's price of each item. A change between the month's end and its closing
+    /// counts from that end. Returns the payer's own plans that start, with their fees.
     fn set(
         &mut self,
         user: &str,
