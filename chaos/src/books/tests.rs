@@ -24,8 +24,7 @@ fn chosen_seeds() -> RangeInclusive<u64> {
 }
 
 fn run_seeds(seeds: &RangeInclusive<u64>) -> (Coverage, BTreeMap<u64, Failure>) {
-    let is_long = seeds.end() - seeds.start() > SEEDS;
-    let threads = if is_long { std::thread::available_parallelism().unwrap().get() } else { 1 };
+    let threads = std::thread::available_parallelism().unwrap().get();
     let (next, results) =
         (AtomicU64::new(*seeds.start()), Mutex::new((Coverage::default(), BTreeMap::new())));
     let work = || {
