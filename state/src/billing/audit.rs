@@ -93,7 +93,8 @@ fn written_off_by_tenant(state: &State) -> BTreeMap<TenantId, Money> {
     for (number, amount) in state.billing.written_off() {
         let Some(invoice) = state.find::<Invoice>(TenantId::PROVIDER, number) else { continue };
         let sum = sums.entry(invoice.tenant).or_default();
-        *sum = sum.plus(*amount);
+        // An unpaid amount is rounded up, so writing off the exact debt settles that much.
+        *sum = sum.plus(amount.rounded_up(&invoice.currency));
     }
     sums
 }
