@@ -1,4 +1,4 @@
-//! What an accountant needs to close a month: the [`journal`], the [`reports`] on tax and unpaid invoices, and the
+//! The exports for closing a month: the [`journal`], the [`reports`] on tax and unpaid invoices, and the
 //! matching of [`bank`] transfers.
 
 pub mod bank;

@@ -6,7 +6,7 @@
 //! | [`generate()`] | Makes a year from a seed |
 //! | `settings` | The prices and terms that the steps have set |
 //! | `shell` | Turns steps into commands for the production `state` and `billing` code |
-//! | `facts` | What the shell reports, in plain numbers |
+//! | `facts` | The shell's reports, in plain numbers |
 //! | `model` | The expected charges, fees and taxes, and their comparison with the actual ones |
 //!
 //! Only the shell knows Tandem's code.

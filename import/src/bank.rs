@@ -17,7 +17,7 @@ use crate::table::decode_text;
 /// The most bytes of a statement.
 pub const BYTES_MAX: usize = 32 * 1024 * 1024;
 
-/// What banks write in place of a reference.
+/// The texts that banks write in place of a reference.
 const NO_REFERENCE: [&str; 3] = ["NOTPROVIDED", "NONREF", "NOT PROVIDED"];
 
 /// The contents of a statement.

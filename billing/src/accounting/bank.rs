@@ -128,7 +128,7 @@ impl<'a> Matcher<'a> {
     }
 }
 
-/// What an import does.
+/// The effects of an import.
 #[derive(Debug, Default)]
 pub struct Plan<'a> {
     /// The transfers that no earlier import had, by date, each with the reason if it is left for staff.

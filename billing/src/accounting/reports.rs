@@ -8,7 +8,7 @@ use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Invoice;
 use tandem_state::{State, TenantId};
 
-/// What the documents of one row of the tax report share.
+/// The key of a row of the tax report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct TaxKey<'a> {
     pub issuer: &'a str,
@@ -44,7 +44,7 @@ pub fn taxes<'a>(documents: impl Iterator<Item = &'a Invoice>) -> BTreeMap<TaxKe
     rows
 }
 
-/// What a tenant owes.
+/// A tenant's debt.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Aged {
     pub not_due: Money,

@@ -10,7 +10,7 @@ use super::shell::commands::GENERATED;
 /// A step this close to its tenant's month's end counts as being at it.
 const NEAR_MS: u64 = 10_000;
 
-/// What a set of years has exercised.
+/// The actions and commands that a set of years has exercised.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Coverage {
     /// How often each verb was accepted: in all, near a month's end, and at version 4.

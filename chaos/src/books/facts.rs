@@ -1,4 +1,4 @@
-//! What the shell reports to the model. Amounts are in millionths, and times in milliseconds.
+//! The shell's reports to the model. Amounts are in millionths, and times in milliseconds.
 
 /// Something that has happened outside the books. `sale` names a call, an SMS or an order.
 #[derive(Debug, Clone, PartialEq, Eq)]

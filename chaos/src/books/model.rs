@@ -1,4 +1,4 @@
-//! What an accountant expects of the books, by the manual. It uses none of Tandem's code.
+//! The expected books, by the manual. The model uses none of Tandem's code.
 //!
 //! The model learns what was sold and paid, and which things each tenant can use. From that and the settings, it
 //! computes each balance and the content of each invoice.

@@ -19,7 +19,7 @@ pub const CLOSING_LAG_MS: u64 = 1_000;
 
 macro_rules! verbs {
     ($($verb:ident $word:literal $usage:literal,)*) => {
-        /// What a step does.
+        /// The action of a step.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Verb {
             $(#[doc = concat!("`", $word, "`: ", $usage)] $verb,)*

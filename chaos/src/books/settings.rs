@@ -55,7 +55,7 @@ pub(super) const FIRST_PRICES: &[(&str, i64)] = &[
     ("softphone.wholesale", 55 * CENT),
 ];
 
-/// Who invoices a tenant, and with which taxes.
+/// A tenant's issuer and taxes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Invoicing {
     /// Empty if the tenant gets no invoices.

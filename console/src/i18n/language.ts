@@ -1,4 +1,4 @@
-// Which language the console speaks. It is fixed for a page load, so that a module's constants can be translated.
+// The console's language. It is fixed for a page load, so that a module's constants can be translated.
 
 export const LANGUAGES = { en: "English", de: "Deutsch", fr: "Français", es: "Español" } as const;
 export type Language = keyof typeof LANGUAGES;

@@ -25,7 +25,7 @@ pub struct OwnCall {
     pub call_id: Option<CallKey>,
 }
 
-/// What counts as a difference.
+/// The thresholds for a difference.
 #[derive(Debug, Clone)]
 pub struct Rules {
     /// The time that the bill covers. An own call outside it is not missing.
@@ -34,7 +34,7 @@ pub struct Rules {
     pub has_prices: bool,
 }
 
-/// What a file's seconds are.
+/// The meaning of a file's seconds.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Basis {
     Talk,
@@ -65,7 +65,7 @@ pub struct Difference<'a> {
     pub kind: Kind,
     pub billed: Option<&'a BilledCall>,
     pub own: Option<&'a OwnCall>,
-    /// What the carrier charges more. `None` if a side has the call, but no price.
+    /// The carrier's extra charge. `None` if a side has the call, but no price.
     pub excess: Option<Money>,
 }
 
@@ -84,7 +84,7 @@ pub struct Sums {
     pub own_s: u64,
     pub carrier_price: i64,
     pub own_cost: i64,
-    /// What the carrier charges more, without the uncosted calls.
+    /// The carrier's extra charge, without the uncosted calls.
     pub excess: i64,
 }
 

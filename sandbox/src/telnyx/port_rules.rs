@@ -1,4 +1,4 @@
-//! What a porting order must keep to: its FOC windows, its type, and its country's requirements.
+//! The rules for a porting order: its FOC windows, its type, and its country's requirements.
 
 use jiff::civil::Weekday;
 use jiff::tz::TimeZone;

@@ -102,7 +102,7 @@ pub(crate) fn is_requested_by_call(view: &State, call: &Call, invite: &Message) 
     by.is_some_and(|by| by.tenant == call.tenant && by.id != call.id)
 }
 
-/// What is behind a call's links.
+/// The far ends of a call's links.
 #[derive(Debug, Clone, Default)]
 pub struct BehindLinks {
     /// The parties that are extensions.

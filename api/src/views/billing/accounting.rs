@@ -185,7 +185,7 @@ impl ClosingBalanceView {
     }
 }
 
-/// What a tenant owes, by the time since it was due.
+/// A tenant's debt, by the time since it was due.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 pub(crate) struct AgedReceivableView {
     /// Tenant. The tenant that owes. Example: `"acme"`.

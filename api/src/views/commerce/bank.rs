@@ -152,7 +152,7 @@ impl BankTransferView {
     }
 }
 
-/// What the import of a bank statement did, or would do.
+/// The result of importing a bank statement, or of a dry run.
 #[derive(Debug, Clone, Default, Serialize, ToSchema)]
 pub(crate) struct BankImportView {
     /// Booked. The new transfers that match invoices. Example: `118`.

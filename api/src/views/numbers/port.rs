@@ -103,7 +103,7 @@ pub struct PortOrderView {
     /// Missing. The parts that a port-in needs before it can be submitted: `address`, `contact`, `loa` and `bill`.
     /// Example: `["loa"]`.
     pub missing: Vec<String>,
-    /// Requirements. What the carrier has asked for besides the LOA and the bill. Answer in the holder's `answers`.
+    /// Requirements. The carrier's demands besides the LOA and the bill. Answer in the holder's `answers`.
     #[serde(default)]
     #[schema(required = true)]
     pub requirements: Vec<PortRequirement>,

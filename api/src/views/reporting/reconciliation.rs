@@ -63,7 +63,7 @@ pub struct ReconciledSumsView {
     pub carrier_price: Option<String>,
     /// Tandem's cost. The sum of the carrier costs in Tandem's CDRs. Example: `"16.22"`.
     pub tandem_cost: String,
-    /// Difference. What the carrier charges more, leaving out the calls without a cost. `null` if the file has no
+    /// Difference. The carrier's extra charge, leaving out the calls without a cost. `null` if the file has no
     /// prices. Example: `"0.028"`.
     pub difference: Option<String>,
 }
@@ -90,7 +90,7 @@ pub struct CallDifferenceView {
     pub carrier_price: Option<String>,
     /// Tandem's cost. The carrier cost in Tandem's CDR. Example: `"0.012"`.
     pub tandem_cost: Option<String>,
-    /// Difference. What the carrier charges more, or `null` if a price is unknown. Example: `"0.014"`.
+    /// Difference. The carrier's extra charge, or `null` if a price is unknown. Example: `"0.014"`.
     pub difference: Option<String>,
 }
 

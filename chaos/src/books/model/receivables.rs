@@ -54,7 +54,7 @@ impl Account {
         self.pending().map(|charge| (-charge.amount).max(0)).sum()
     }
 
-    /// What the tenant owes without the charges and refunds that wait for an invoice.
+    /// The tenant's debt without the charges and refunds that wait for an invoice.
     fn invoiced_debt(&self) -> i64 {
         -self.balance() - self.pending().map(|charge| charge.amount).sum::<i64>()
     }

@@ -143,7 +143,7 @@ impl Shell {
         state.invoices_of(tenant).map(listed).collect()
     }
 
-    /// What `tandem doctor` would report.
+    /// The differences that `tandem doctor` would report.
     pub(in crate::books) fn audit(&mut self) -> Option<String> {
         let Archive { audit, sums, .. } = &mut self.archive;
         let (tenant, text) =

@@ -33,7 +33,7 @@ pub(super) struct Leg {
     /// Call control has put the party on hold.
     pub(super) is_held: bool,
     pub(super) is_muted: bool,
-    /// The party has called the tenant from outside.
+    /// The party has made an inbound call to the tenant.
     pub(super) has_called_in: bool,
     /// The extensions whose forwards led to the party.
     pub(super) forwarders: Vec<Number>,

@@ -16,7 +16,7 @@ const TOO_EARLY: &str =
 const QUESTIONS: &str =
     "The carrier needs more information. Edit the port order to give it, and submit it again.";
 
-/// What Telnyx has or allows for one order.
+/// The state and the limits of one order at Telnyx.
 pub(super) struct Filing<'a> {
     /// The order as it is, with what staff may have corrected in Telnyx's portal.
     pub(super) order: &'a Value,
@@ -56,10 +56,10 @@ impl Telnyx {
         })
     }
 
-    async fn allowed_foc(&self, path: &str, wish: Option<ClusterTime>) -> Result<Option<ClusterTime>> {
-        let Some(wish) = wish else { return Ok(None) };
+    async fn allowed_foc(&self, path: &str, wanted: Option<ClusterTime>) -> Result<Option<ClusterTime>> {
+        let Some(wanted) = wanted else { return Ok(None) };
         let windows = self.list(&format!("{path}/allowed_foc_windows"), &[]).await;
-        Ok(first_allowed(&windows.unless_refused("list FOC windows")?.unwrap_or_default(), wish))
+        Ok(first_allowed(&windows.unless_refused("list FOC windows")?.unwrap_or_default(), wanted))
     }
 
     async fn upload_for(&self, submission: &Submission, file: &(PortDocument, Vec<u8>)) -> Result<String> {
@@ -129,13 +129,13 @@ fn question(row: &Value) -> PortRequirement {
     }
 }
 
-/// The first time from the wish on that is in a window. Without any windows, Telnyx gets the wish itself.
-pub(super) fn first_allowed(windows: &[Value], wish: ClusterTime) -> Option<ClusterTime> {
+/// The first time from the requested one on that is in a window. Without any windows, Telnyx gets the requested time.
+pub(super) fn first_allowed(windows: &[Value], wanted: ClusterTime) -> Option<ClusterTime> {
     if windows.is_empty() {
-        return Some(wish);
+        return Some(wanted);
     }
     let spans = windows.iter().filter_map(|one| time(one, "/started_at").zip(time(one, "/ended_at")));
-    spans.filter(|(_, end)| wish <= *end).map(|(start, _)| start.max(wish)).min()
+    spans.filter(|(_, end)| wanted <= *end).map(|(start, _)| start.max(wanted)).min()
 }
 
 /// The holder, the documents, the requested FOC date, the routing and the SMS settings of an order.

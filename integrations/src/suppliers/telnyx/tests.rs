@@ -191,7 +191,7 @@ fn a_port_is_never_requested_before_the_wish() {
     let at = |hour: u64| ClusterTime(hour * 3_600_000);
     let windows = [(30, 34), (10, 14)]
         .map(|(start, end)| json!({"started_at": at(start).rfc3339(), "ended_at": at(end).rfc3339()}));
-    let chosen = [1, 12, 15, 35].map(|wish| first_allowed(&windows, at(wish)));
+    let chosen = [1, 12, 15, 35].map(|hour| first_allowed(&windows, at(hour)));
     assert_eq!(chosen, [Some(at(10)), Some(at(12)), Some(at(30)), None]);
     assert_eq!(first_allowed(&[], at(1)), Some(at(1)));
 }

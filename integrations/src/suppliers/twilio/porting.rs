@@ -171,7 +171,7 @@ pub(super) fn request_body(account: &str, submission: &Submission, numbers: &[St
     let entries: Vec<Value> =
         numbers.iter().map(|number| json!({"phone_number": number, "pin": holder.pin.0})).collect();
     let earliest = earliest_date(submission.now, numbers);
-    let requested = requested.map(|wish| wish.max(earliest).rfc3339()).unwrap_or_default();
+    let requested = requested.map(|date| date.max(earliest).rfc3339()).unwrap_or_default();
     without_blanks(json!({
         "account_sid": account,
         "documents": [bill],
