@@ -103,6 +103,7 @@ fn an_extension_returns_with_its_voicemail_which_is_not_announced_again() {
 #[test]
 fn a_tenant_returns_from_a_snapshot_with_its_id_account_and_did_but_without_tokens() {
     let mut state = office();
+    state.billing.start_books(&state.common, ACME);
     let before = state.clone();
     state.put_resource(ACME, Token { id: "ci".into(), ..Token::default() });
     let id = delete::<Tenant>(&mut state, "acme");
