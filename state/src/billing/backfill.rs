@@ -10,7 +10,7 @@ use crate::ids::{FileHash, TenantId};
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-/// What a tax return needs to know of an invoice's recipient. A text that the document lacks is empty.
+/// An invoice's recipient, as a tax return needs it. A text that the document lacks is empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct InvoiceBuyer {
     #[n(1)]

@@ -95,7 +95,7 @@ pub struct PortHolder {
     #[n(86, since = 5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub billing_number: String,
-    /// Remaining numbers. What becomes of the account's numbers that are not ported. If omitted, the port is taken to
+    /// Remaining numbers. The fate of the account's numbers that are not ported. If omitted, the port is taken to
     /// have all of them.
     #[n(87, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -276,7 +276,7 @@ pub struct PortOrder {
     /// The credit that is reserved for the porting fees, by payer.
     #[n(79, since = 5)]
     pub held: Vec<(TenantId, crate::billing::money::Money)>,
-    /// What the supplier has asked for besides the LOA and the bill.
+    /// The supplier's demands besides the LOA and the bill.
     #[n(86, since = 5)]
     pub requirements: Vec<PortRequirement>,
     /// The numbers whose status staff have set, as the supplier last reported them.

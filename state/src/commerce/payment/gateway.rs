@@ -193,7 +193,7 @@ impl PaymentGateway {
         Money(listed.map_or(50, |(_, hundredths)| *hundredths) * HUNDREDTH)
     }
 
-    /// The smallest amount that the gateway takes and that covers `due`. What exceeds `due` stays as credit.
+    /// The smallest amount that the gateway takes and that covers `due`. Any excess stays as credit.
     pub fn collected(&self, common: &Common, due: Money, currency: &str) -> Money {
         let amount = due.max(self.least(common, currency)).rounded_up(currency);
         let step = step(common, currency).0;
