@@ -38,6 +38,7 @@ macro_rules! specs {
 specs! {
     call_control: "call-control" in start,
     calls: "calls" in start,
+    carrier_bill: "carrier-bill" in start,
     carriers: "carriers" in start,
     cdr_feeds: "cdr-feeds" in start,
     chat: "chat" in start,
