@@ -168,8 +168,9 @@ impl Billing {
             }
             // Only a refund that is a line of an invoice can count twice.
             if account.legacies().next().is_none() {
-                account.settled_early =
-                    account.settled_early.min(period.unbilled.credits.plus(account.unbilled().credits));
+                let currency = common.tenant(bill.tenant).map_or("", |config| &config.currency);
+                let refunds = period.unbilled.credits.plus(account.unbilled().credits);
+                account.settled_early = account.settled_early.min(refunds.rounded_up(currency));
             }
         }
         let books = &mut account.books;

@@ -142,7 +142,10 @@ impl Billing {
     /// The covered amount, for settling it. The part that refunds cover is noted, so that they do not count twice.
     pub(super) fn take_covered(&mut self, common: &Common, tenant: TenantId) -> Money {
         let covered = self.covered(common, tenant);
-        let early = covered.minus(self.covered_without_refunds(common, tenant));
+        // Refunds from before version 5 are not known, so until they are invoiced all of it may be theirs.
+        let has_legacy = self.accounts.get(&tenant).is_some_and(|one| one.legacies().next().is_some());
+        let early =
+            if has_legacy { covered } else { covered.minus(self.covered_without_refunds(common, tenant)) };
         if early > Money(0)
             && let Some(account) = self.accounts.get_mut(&tenant)
         {
@@ -288,8 +291,9 @@ impl Billing {
         }
         let used = self.take_used_goodwill(tenant);
         self.place_goodwill(common, tenant, used);
+        let currency = common.tenant(tenant).map_or("", |config| &config.currency);
         if let Some(account) = self.accounts.get_mut(&tenant) {
-            account.settled_early = account.settled_early.min(account.unbilled().credits);
+            account.settled_early = account.settled_early.min(account.unbilled().credits.rounded_up(currency));
         }
     }
 
