@@ -293,7 +293,8 @@ impl Billing {
         self.place_goodwill(common, tenant, used);
         let currency = common.tenant(tenant).map_or("", |config| &config.currency);
         if let Some(account) = self.accounts.get_mut(&tenant) {
-            account.settled_early = account.settled_early.min(account.unbilled().credits.rounded_up(currency));
+            account.settled_early =
+                account.settled_early.min(account.unbilled().credits.rounded_up(currency));
         }
     }
 

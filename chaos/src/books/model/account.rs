@@ -72,9 +72,8 @@ pub(super) struct Account {
     pub(super) waived: i64,
     /// Debits that are on no invoice.
     pub(super) uninvoiced: i64,
-    /// The calls that version 4 has booked after the end of their month. It takes them for the next month's, and so for
-    /// prepaid on their invoice.
-    pub(super) late_calls: i64,
+    /// What version 4 takes for prepaid: calls that end after their month, and refunds of a later month than it bills.
+    pub(super) misjudged: i64,
     /// The tax that the ledger must have.
     pub(super) tax: i64,
     /// The debt that the unpaid invoices must add up to, just after an invoice.
@@ -149,7 +148,7 @@ impl Account {
 
     pub(super) fn book(&mut self, charge: Charge) {
         if self.is_version_4 {
-            self.late_calls += if charge.began < self.meters.month.start { charge.amount } else { 0 };
+            self.misjudged += if charge.began < self.meters.month.start { charge.amount } else { 0 };
             self.running.push(charge);
         } else {
             let kept = self.fix_taxes(charge);

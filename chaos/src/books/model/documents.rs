@@ -73,6 +73,9 @@ impl Account {
         compare("balance", what, debit, fees, periods * (CENT / 2 + DUST))?;
         ensure(debit % CENT == 0, "rounding", || format!("{} is {}", what(), decimal(debit)))?;
         self.uninvoiced += debit;
+        if self.is_version_4 && last.is_some() {
+            self.misjudged += self.pending_credits();
+        }
         last.filter(|_| periods == 0 && !is_estimate).map_or(Ok(()), |due| self.check_demand(due))
     }
 

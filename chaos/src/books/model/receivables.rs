@@ -50,7 +50,7 @@ impl Account {
     }
 
     /// The refunds and discounts that wait for an invoice.
-    fn pending_credits(&self) -> i64 {
+    pub(super) fn pending_credits(&self) -> i64 {
         self.pending().map(|charge| (-charge.amount).max(0)).sum()
     }
 
@@ -86,7 +86,7 @@ impl Account {
         let money = (self.money + credits + self.pending_credits()).max(0);
         let text =
             || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
-        ensure(covered <= money + self.late_calls || !self.follows_ledger(), "paid", text)
+        ensure(covered <= money + payable(self.misjudged) || !self.follows_ledger(), "paid", text)
     }
 
     fn check_unpaid(&mut self) -> Checked {
