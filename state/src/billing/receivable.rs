@@ -256,6 +256,7 @@ impl Billing {
 
     /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.
     pub(crate) fn reopen_invoices(&mut self, common: &Common, tenant: TenantId, reversed: Money) {
+        let before = self.total_open(tenant);
         // A payment that was taken back is not collected again automatically.
         self.reopen(
             common,
@@ -267,6 +268,13 @@ impl Billing {
         let used = self.take_used_goodwill(tenant);
         let rest = self.write_off_latest(common, tenant, used);
         self.place_goodwill(common, tenant, rest);
+        // So does a refund that awaits its invoice, and it must not count twice.
+        let kept = reversed.minus(self.total_open(tenant).minus(before));
+        let currency = common.tenant(tenant).map_or("", |config| &config.currency);
+        if let Some(account) = self.accounts.get_mut(&tenant).filter(|account| account.has_books()) {
+            let refunds = account.unbilled().credits.rounded_up(currency);
+            account.settled_early = account.settled_early.plus(kept.min(refunds));
+        }
     }
 
     /// Accounts for used goodwill that has settled no invoice. It takes the place of refunds that have settled one
