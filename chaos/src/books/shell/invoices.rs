@@ -92,13 +92,23 @@ impl Shell {
         }
     }
 
+    /// A line can name a deleted tenant as `acme#2` or `#2`.
+    fn plain_name(&self, name: &str) -> String {
+        let id = name.split_once('#').and_then(|(_, id)| id.parse().ok());
+        id.map_or_else(|| name.to_owned(), |id| self.name_of(TenantId(id)))
+    }
+
     fn document(&self, number: &str) -> Acted<Document> {
         let invoice =
             self.state.find::<Invoice>(TenantId::PROVIDER, number).ok_or("an invoice is not stored")?;
         let statement = self.statement(number)?;
         let line = |line: &tandem_billing::invoice::Line| Line {
             kind: format!("{:?}", line.kind),
-            customer: line.description.split_once(": ").map(|(name, _)| name.to_owned()).unwrap_or_default(),
+            customer: line
+                .description
+                .split_once(": ")
+                .map(|(name, _)| self.plain_name(name))
+                .unwrap_or_default(),
             quantity: line.quantity.clone(),
             net: line.net.value().0,
             corrects: line.corrects.clone(),
