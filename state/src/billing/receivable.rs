@@ -6,6 +6,7 @@
 use tandem_encoding::Record;
 
 use crate::apply::ApplyStep;
+use crate::billing::currency::minor_unit;
 use crate::billing::money::Money;
 use crate::billing::{BOOKS_SINCE, Billing, InvoiceFiles};
 use crate::bounds::DAY_MS;
@@ -53,7 +54,7 @@ impl State {
         if self.apply_version < REFUNDS_USED_SINCE {
             return;
         }
-        let covered = self.billing.covered(&self.common, tenant);
+        let covered = self.billing.covered_after_refund(&self.common, tenant);
         let Some(account) = self.billing.accounts.get_mut(&tenant) else { return };
         account.settled_early = account.settled_early.plus(covered);
         self.use_credit(step, tenant, "", covered);
@@ -137,6 +138,19 @@ impl Billing {
     fn covered_without_refunds(&self, common: &Common, tenant: TenantId) -> Money {
         let refunds = self.accounts.get(&tenant).map_or(Money(0), |account| account.unbilled().credits);
         self.total_open(tenant).minus(self.debt_after(common, tenant, refunds)).max(Money(0))
+    }
+
+    /// Like [`Billing::covered`]. A debt that remains is rounded up, and that must not let a refund settle a fraction
+    /// of a cent more than its own amount.
+    fn covered_after_refund(&self, common: &Common, tenant: TenantId) -> Money {
+        let covered = self.covered(common, tenant);
+        let Some(account) = self.accounts.get(&tenant).filter(|_| self.knows_debt(tenant)) else {
+            return covered;
+        };
+        let unused = account.unbilled().credits.minus(account.settled_early).max(Money(0));
+        let funded = self.covered_without_refunds(common, tenant).plus(unused);
+        let is_rounding = covered.minus(funded) < minor_unit(self.account_currency(common, tenant));
+        if is_rounding && covered < self.total_open(tenant) { covered.min(funded) } else { covered }
     }
 
     /// The covered amount, for settling it. The part that refunds cover is noted, so that they do not count twice.
