@@ -65,10 +65,13 @@ pub(crate) struct ReconcileOptions {
     #[param(format = DateTime)]
     until: Option<String>,
     /// The seconds by which a call may differ. The default is 1.
+    #[param(example = 2)]
     tolerance_s: Option<u32>,
     /// The most differences to list, up to 100,000. The default is 1,000. The sums always cover all calls.
+    #[param(example = 5000)]
     max_differences: Option<usize>,
     /// The number of differences to leave out at the start of the list.
+    #[param(example = 1000)]
     skip: Option<usize>,
 }
 
