@@ -46,7 +46,12 @@ const taxes = ({ net, tax, tax_percent: rate, currency }: Invoice) =>
   tax && (
     <>
       {formatAmount(tax, currency)}
-      <Detail>{t("{rate}% of {amount}", { rate: rate ?? "", amount: formatAmount(net, currency) })}</Detail>
+      <Detail>
+        {/* Several taxes can have different bases. */}
+        {rate?.includes(",")
+          ? `${rate}%`
+          : t("{rate}% of {amount}", { rate: rate ?? "", amount: formatAmount(net, currency) })}
+      </Detail>
     </>
   );
 

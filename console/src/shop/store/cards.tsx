@@ -193,7 +193,7 @@ export function HandsetCard({ catalog, item, onChoose }: Props<Product>) {
         <StatusBadge tone={in_stock ? "good" : "neutral"}>{in_stock ? t("In stock") : t("Out of stock")}</StatusBadge>
       }
       price={formatAmount(item.setup, catalog.currency)}
-      unit="once"
+      unit={t("once")}
       points={[]}
       action={
         <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order || !in_stock}>
