@@ -216,8 +216,8 @@ impl Api {
         let download = |entry: &Value| {
             let id = text(entry, "id");
             let file = self.demo.dir.join(format!("{id}.wav"));
-            let sound = self.demo.download(1, &path_of(tenant, &format!("/recordings/{id}/sound")));
-            std::fs::write(&file, sound).expect("a file");
+            let audio = self.demo.download(1, &path_of(tenant, &format!("/recordings/{id}/sound")));
+            std::fs::write(&file, audio).expect("a file");
             let start: jiff::Timestamp = text(entry, "start").parse().expect("a time");
             let channels = tone::read_channels(&file).expect("a WAV file").map(|channel| channel.samples);
             Recording { tenant, wall_ms: start.as_millisecond(), channels }

@@ -72,7 +72,7 @@ pub(super) struct Account {
     pub(super) waived: i64,
     /// Debits that are on no invoice.
     pub(super) uninvoiced: i64,
-    /// What version 4 takes for prepaid: calls that end after their month, and refunds of a later month than it bills.
+    /// Version 4 counts these as prepaid: calls that end after their month, and refunds of a later month than it bills.
     pub(super) misjudged: i64,
     /// The tax that the ledger must have.
     pub(super) tax: i64,
