@@ -52,3 +52,14 @@ export async function choose(scope: Page | Locator, label: string | RegExp, opti
   if ((await input.getAttribute("aria-expanded")) !== "true") await input.click();
   await page.getByRole("option", { name: option }).first().click();
 }
+
+/** Opens a tenant's page by its entry in the sidebar, or else under "Settings". */
+export async function openPage(page: Page, name: string) {
+  const sidebar = page.getByRole("navigation", { name: "Main" });
+  const entry = sidebar.getByRole("link", { name, exact: true });
+  const settings = sidebar.getByRole("link", { name: "Settings", exact: true });
+  await expect(settings).toBeVisible();
+  if (await entry.isVisible()) return entry.click();
+  await settings.click();
+  await page.getByRole("main").getByRole("link", { name, exact: true }).click();
+}

@@ -21,14 +21,14 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/wallboard",
     needs: "GET /v1/tenants/{tenant}/agents",
     load: () => import("./wallboard/WallboardPage"),
-    nav: { group: "desk", label: t("Wallboard"), icon: Gauge, order: 20 },
+    nav: { group: "desk", label: t("Wallboard"), icon: Gauge, order: 20, feature: "queue" },
   },
   {
     path: "/t/:tenant/voicemail",
     needs: "GET /v1/tenants/{tenant}/messages",
     when: hasOrManagesExtension,
     load: () => import("./voicemail/VoicemailPage"),
-    nav: { group: "desk", label: t("Voicemail"), icon: Voicemail, order: 30, badge: UnreadBadge },
+    nav: { group: "desk", label: t("Voicemail"), icon: Voicemail, order: 30, feature: "voicemail", badge: UnreadBadge },
   },
   {
     path: "/t/:tenant/call-handling",

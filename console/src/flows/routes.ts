@@ -14,6 +14,6 @@ export const routes: PageRoute[] = [
     path: "/t/:tenant/stream-tokens",
     needs: "GET /v1/tenants/{tenant}/stream-tokens",
     load: () => import("./StreamTokens"),
-    nav: { group: "integrations", label: t("Stream tokens"), icon: KeyRound, order: 60 },
+    nav: { group: "integrations", label: t("Stream tokens"), icon: KeyRound, order: 60, feature: "stream" },
   },
 ];

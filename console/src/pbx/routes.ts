@@ -29,8 +29,8 @@ const page = (path: string, needs: Operation, load: Load): PageRoute => ({
 });
 
 /** A supervisor may follow a link to any of these pages, but by default only administrators have them in the menu. */
-const entry = (order: number, label: string, icon: LucideIcon, when = isAdministrator): Pick<PageRoute, "nav"> => ({
-  nav: { group: "pbx", order, label, icon, when },
+const entry = (order: number, label: string, icon: LucideIcon, when = isAdministrator, feature?: string) => ({
+  nav: { group: "pbx" as const, order, label, icon, when, feature },
 });
 
 /** The pages that create and show a named resource. */
@@ -52,22 +52,22 @@ export const routes: PageRoute[] = [
   page("numbers/:number", "GET /v1/tenants/{tenant}/numbers/{key}", () => import("./numbers/NumberPage")),
   {
     ...page("ring-groups", "GET /v1/tenants/{tenant}/flows", () => import("./ring-groups/RingGroupList")),
-    ...entry(20, t("Ring groups"), UsersRound),
+    ...entry(20, t("Ring groups"), UsersRound, isAdministrator, "dial"),
   },
   ...named("ring-groups", "flows", () => import("./ring-groups/RingGroupPage")),
   {
     ...page("queues", "GET /v1/tenants/{tenant}/queues", () => import("./queues/QueueList")),
-    ...entry(22, t("Queues"), Headset, isStaff),
+    ...entry(22, t("Queues"), Headset, isStaff, "queue"),
   },
   ...named("queues", "queues", () => import("./queues/QueuePage")),
   {
     ...page("conferences", "GET /v1/tenants/{tenant}/rooms", () => import("./conferences/ConferenceList")),
-    ...entry(23, t("Conferences"), Presentation, isStaff),
+    ...entry(23, t("Conferences"), Presentation, isStaff, "room"),
   },
   ...named("conferences", "rooms", () => import("./conferences/ConferencePage")),
   {
     ...page("hours", "GET /v1/tenants/{tenant}/flows", () => import("./hours/HoursList")),
-    ...entry(24, t("Business hours"), Clock),
+    ...entry(24, t("Business hours"), Clock, isAdministrator, "schedule"),
   },
   ...named("hours", "flows", () => import("./hours/HoursPage")),
   {

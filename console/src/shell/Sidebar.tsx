@@ -1,13 +1,14 @@
 import { UnstyledButton } from "@mantine/core";
 import { useLocalStorage } from "@mantine/hooks";
-import { ArrowLeft, ChevronDown } from "lucide-react";
+import { ArrowLeft, ChevronDown, Settings } from "lucide-react";
 import { Suspense } from "react";
 import { Link, useLocation } from "wouter";
 import { isProvider, useSession } from "../api";
 import { t } from "../i18n";
+import { settingsPath, useMenu } from "./menu";
 import { type NavEntry, activeEntry, navGroups } from "./registry";
 
-function NavLink({ entry, isActive }: { entry: NavEntry; isActive: boolean }) {
+export function NavLink({ entry, isActive }: { entry: NavEntry; isActive: boolean }) {
   const { href, label, icon: Icon, badge: Badge } = entry;
   return (
     <Link href={href} className="nav-link" aria-current={isActive ? "page" : undefined}>
@@ -23,11 +24,9 @@ export function Sidebar({ tenant }: { tenant?: string }) {
   const session = useSession();
   const [path] = useLocation();
   const [closed, setClosed] = useLocalStorage<string[]>({ key: "closed-nav-groups", defaultValue: [] });
-  const groups = navGroups(session, tenant);
-  const active = activeEntry(
-    groups.flatMap((group) => group.entries),
-    path,
-  );
+  const { daily, settings } = useMenu(tenant);
+  const groups = navGroups(session, tenant, daily);
+  const active = activeEntry([...daily, ...settings], path);
   const toggle = (label: string) =>
     setClosed(closed.includes(label) ? closed.filter((other) => other !== label) : [...closed, label]);
   return (
@@ -57,6 +56,15 @@ export function Sidebar({ tenant }: { tenant?: string }) {
             ))}
         </div>
       ))}
+      {tenant && settings.length > 0 && (
+        <div role="group" className="nav-settings">
+          <NavLink
+            entry={{ group: "system", href: settingsPath(tenant), label: t("Settings"), icon: Settings }}
+            isActive={path === settingsPath(tenant)}
+          />
+          {active && settings.includes(active) && <NavLink entry={active} isActive />}
+        </div>
+      )}
     </div>
   );
 }

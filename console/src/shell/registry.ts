@@ -5,7 +5,7 @@ import { type Session, isProvider } from "../api";
 import { t } from "../i18n";
 import type { NavGroup, PageRoute } from "./route";
 
-const areas = import.meta.glob<{ routes: PageRoute[] }>("../*/routes.ts", { eager: true });
+const areas = import.meta.glob<{ routes: PageRoute[] }>(["../*/routes.ts", "./routes.ts"], { eager: true });
 
 const parameterCount = ({ path }: PageRoute) => path.split(":").length;
 
@@ -38,7 +38,7 @@ const GROUP_LABELS: Record<NavGroup, string> = {
 
 export type NavEntry = NonNullable<PageRoute["nav"]> & { href: string };
 
-/** The sidebar's entries: those of `tenant`, or the provider's. */
+/** The menu's entries: those of `tenant`, or the provider's. */
 export function navEntries(session: Session, tenant?: string): NavEntry[] {
   const entries = PAGES.flatMap((page) => {
     const { nav, path } = page;
@@ -49,9 +49,8 @@ export function navEntries(session: Session, tenant?: string): NavEntry[] {
   return entries.sort((a, b) => (a.order ?? 50) - (b.order ?? 50));
 }
 
-export function navGroups(session: Session, tenant?: string) {
-  const entries = navEntries(session, tenant);
-  const labels = { ...GROUP_LABELS, ...(tenant && { system: t("Settings") }) };
+export function navGroups(session: Session, tenant?: string, entries = navEntries(session, tenant)) {
+  const labels = { ...GROUP_LABELS, ...(tenant && { system: t("Account") }) };
   // Users and supervisors spend their day in the workspace.
   const first = session.role === "user" || session.role === "supervisor" ? ["overview", "desk"] : [];
   const order = new Set([...first, ...Object.keys(labels)] as NavGroup[]);

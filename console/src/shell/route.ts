@@ -16,6 +16,7 @@ export interface PageRoute {
   needs?: Operation;
   /** A further condition for the page. `tenant` is the tenant in the URL. */
   when?: (session: Session, tenant?: string) => boolean;
+  /** A tenant's entry is under "Settings", unless `DAILY` in menu.ts puts it into the sidebar. */
   nav?: {
     group: NavGroup;
     label: string;
@@ -24,6 +25,8 @@ export interface PageRoute {
     order?: number;
     /** Hides the entry from some users who may still open the page. */
     when?: (session: Session, tenant?: string) => boolean;
+    /** Hides the entry if the tenant's plan lacks this paid feature, a kind of call-flow step. */
+    feature?: string;
     /** Renders a count beside the label. */
     badge?: ComponentType;
   };

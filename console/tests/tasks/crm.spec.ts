@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
-import { SIP_PASSWORD, TANDEM_URL, choose, expect, unique } from "../fixtures.ts";
+import { SIP_PASSWORD, TANDEM_URL, choose, expect, openPage, unique } from "../fixtures.ts";
 import { pageFaults } from "../support/inspect.ts";
 import { placeCall } from "../support/sipPeers.ts";
 import { test } from "../support/softphone.ts";
@@ -41,7 +41,7 @@ test("connects a CRM, tests it, and gets a screen pop", async ({ api, office, ma
   await button("Look up").click();
   await expect(page.getByText("Dana Reyes, Northwind")).toBeVisible();
 
-  await page.getByRole("link", { name: "Click to call" }).click();
+  await openPage(page, "Click to call");
   await page.getByRole("radio", { name: "When I answer" }).check();
   const node = new URL(TANDEM_URL).hostname;
   const status = placeCall({ node, domain: `${customer}.example.com`, number: "101", password: SIP_PASSWORD }, did);

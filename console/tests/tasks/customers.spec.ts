@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
-import { type Schemas, TANDEM_URL, choose, expect, test, unique } from "../fixtures";
+import { type Schemas, TANDEM_URL, choose, expect, openPage, test, unique } from "../fixtures";
 import { api } from "../support/cluster.ts";
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
@@ -194,7 +194,7 @@ test("an operator tops up, refunds, adjusts and limits an account", async ({ pag
   await expect(page.getByRole("row", { name: "Outage" })).toContainText("Refund");
   await expect(page.getByRole("row", { name: "Bank fee" })).toContainText("-£7.50");
 
-  await page.getByRole("link", { name: "Account settings" }).click();
+  await openPage(page, "Account settings");
   await field(page, "Per day").fill("50.00");
   await press(page, "Save");
   await expect(page.getByText("Settings saved")).toBeVisible();
@@ -205,7 +205,7 @@ test("an operator tops up, refunds, adjusts and limits an account", async ({ pag
 test("an administrator creates, uses and revokes an API token", async ({ page, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   await logIn("tenant_admin", { tenant });
-  await page.getByRole("link", { name: "API tokens" }).click();
+  await openPage(page, "API tokens");
   await press(page, "Add token");
   await field(page, "Name").fill("CRM sync");
   await press(page, "Create token");
@@ -233,7 +233,7 @@ test("an operator downloads an invoice", async ({ page, logIn }) => {
 test("a token needs the password of an administrator who has one", async ({ page, makeTenant, logIn }) => {
   const [tenant, password] = [await makeTenant(), "pl\u00fcm-kettle-4711"];
   await logIn("tenant_admin", { tenant, user: { password } });
-  await page.getByRole("link", { name: "API tokens" }).click();
+  await openPage(page, "API tokens");
   await press(page, "Add token");
   await page.getByRole("dialog").getByRole("textbox", { name: "Name" }).fill("crm");
   await press(page, "Create token");

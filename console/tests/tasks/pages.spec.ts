@@ -1,4 +1,4 @@
-// Opens every page in each role's sidebar, its tabs, and the first detail page of each list.
+// Opens every page in each role's menu, its tabs, and the first detail page of each list.
 // By default the roles alternate between the colour schemes. CONSOLE_FULL=1 walks each role in both.
 
 import type { Page } from "@playwright/test";
@@ -66,6 +66,13 @@ async function walk(page: Page): Promise<string[]> {
   await settled(page);
   const paths = new Set([...(await hrefs(page, "nav[aria-label=Main] [role=group] a")), "/account"]);
   expect(paths.size, "pages in the sidebar").toBeGreaterThan(3);
+  const settings = [...paths].find((path) => path.endsWith("/all-settings"));
+  if (settings) {
+    expect(paths.size, "a tenant's sidebar is short").toBeLessThanOrEqual(15);
+    await open(page, settings);
+    await expect(page.getByRole("heading", { name: "Settings", exact: true })).toBeVisible();
+    for (const path of await hrefs(page, "main a.nav-link")) paths.add(path);
+  }
   const lists = new Set(paths);
   const faults: string[] = [];
   for (const path of paths) {

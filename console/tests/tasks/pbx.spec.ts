@@ -1,7 +1,7 @@
 // A tenant administrator's daily work: extensions, routing and users.
 
 import type { Page } from "@playwright/test";
-import { type Schemas, choose, expect, test, unique } from "../fixtures";
+import { type Schemas, choose, expect, openPage, test, unique } from "../fixtures";
 
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
 const field = (page: Page, name: string) => page.getByRole("textbox", { name }).first();
@@ -215,7 +215,7 @@ test("invites a user, and schedules a wake-up call", async ({ page, api, makeTen
   expect(await api.get(`/v1/tenants/${tenant}/users/${email}`)).toMatchObject({ role: "supervisor", extension: "102" });
   await click(page, "Done");
 
-  await page.getByRole("link", { name: "Scheduled calls" }).click();
+  await openPage(page, "Scheduled calls");
   await click(page, "Schedule a call");
   await field(page, "Number to call").fill("102");
   await field(page, "Time").fill(`${new Date(Date.now() + 3 * 86_400_000).toISOString().slice(0, 10)}T07:30`);

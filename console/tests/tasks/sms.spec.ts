@@ -1,6 +1,6 @@
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
-import { expect, test, unique } from "../fixtures.ts";
+import { expect, openPage, test, unique } from "../fixtures.ts";
 
 test("an operator adds a gateway, sees its error, and prices SMS", async ({ page, api, logIn }) => {
   const name = unique("smsc");
@@ -42,7 +42,7 @@ test("an administrator turns SMS on for a DID, and sends one", async ({ page, ap
   await page.getByRole("button", { name: "Save" }).click();
   await expect(page.getByText("Number saved")).toBeVisible();
 
-  await page.getByRole("link", { name: "SMS", exact: true }).click();
+  await openPage(page, "SMS");
   await page.getByRole("button", { name: "Send SMS" }).click();
   await page.getByRole("textbox", { name: "To", exact: true }).fill(own);
   await page.getByRole("textbox", { name: "Message" }).fill("Your table is ready");

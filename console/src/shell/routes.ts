@@ -1,0 +1,3 @@
+import type { PageRoute } from "./route";
+
+export const routes: PageRoute[] = [{ path: "/t/:tenant/all-settings", load: () => import("./SettingsPage") }];
