@@ -1,104 +1,83 @@
-import { ActionIcon, Group, Paper, Stack, Text } from "@mantine/core";
-import { ArrowDown, ArrowUp } from "lucide-react";
+import { isNotFound, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DurationField, FieldRow, MultiPickerField, Section, SelectField, SwitchField } from "../../kit";
+import { DurationField, FieldRow, Loaded, Section, SelectField, SwitchField, TextField, toE164 } from "../../kit";
+import { CallLabelSection } from "../CallLabelSection";
 import { rangeError, toOptions } from "../fields";
-import { branchError } from "../routing/branch";
 import { BranchFields } from "../routing/BranchFields";
-import { FlowPage, type FlowProps } from "../routing/flowViews";
-import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
-import { useExtensionLabel } from "../useExtensionLabel";
-import { MEMBERS_MAX, RING_GROUP, STRATEGIES, readGroup, writeGroup } from "./ringGroup";
+import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
+import { FlowGroupPage } from "./FlowGroupPage";
+import { Members, externalError } from "./Members";
+import { MEMBERS_MAX, RING_GROUP, type RingGroup, STRATEGIES, membersFor, toBranch, toOverflow } from "./ringGroup";
 
-function Order({ members, onChange }: { members: string[]; onChange: (members: string[]) => void }) {
-  const labelOf = useExtensionLabel();
-  const mover = (index: number, to: number, Icon: typeof ArrowUp, label: string) => (
-    <ActionIcon
-      variant="default"
-      aria-label={label}
-      disabled={to < 0 || to >= members.length}
-      onClick={() => onChange(members.toSpliced(index, 1).toSpliced(to, 0, members[index] ?? ""))}
-    >
-      <Icon size={14} />
-    </ActionIcon>
-  );
+const BLANK: RingGroup = { strategy: "at_once", ring: "20s", members: [] };
+
+function membersError(count: number) {
+  if (count === 0) return t("Add at least one member.");
   return (
-    <Stack gap={6} role="list" aria-label={t("Ring order")}>
-      {members.map((member, index) => (
-        <Paper key={member} role="listitem" withBorder px="sm" py={6}>
-          <Group gap="xs" wrap="nowrap">
-            <Text size="sm" c="dimmed">
-              {index + 1}.
-            </Text>
-            <Text size="sm" flex={1}>
-              {labelOf(member)}
-            </Text>
-            {mover(index, index - 1, ArrowUp, t("Ring {member} earlier", { member: members[index] }))}
-            {mover(index, index + 1, ArrowDown, t("Ring {member} later", { member: members[index] }))}
-          </Group>
-        </Paper>
-      ))}
-    </Stack>
+    count > MEMBERS_MAX &&
+    t("A group has up to {membersMax} members. Use a queue for more.", { membersMax: MEMBERS_MAX })
   );
 }
 
-function RingGroupForm(saved: FlowProps) {
-  const initial = readGroup(saved);
+function RingGroupForm({ group }: { group: RingGroup }) {
+  const rules = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false }).data?.dial_rules;
+  const saved = toBranch(group.overflow);
   const form = useRoutedForm(RING_GROUP, {
-    initial,
-    validate: ({ members, ring, delay, strategy, unanswered }) => ({
-      members:
-        members.length > MEMBERS_MAX &&
-        t("A group has up to {membersMax} members. Use a queue for more.", { membersMax: MEMBERS_MAX }),
+    initial: { ...BLANK, ...group, overflow: saved },
+    validate: ({ members = [], ring, timeout, overflow }) => ({
+      members: membersError(members.length),
       ring: rangeError(ring, "1s", "10m"),
-      delay: strategy === "staggered" && rangeError(delay, "1s", "2m"),
-      "unanswered.target": branchError(unanswered, initial.unanswered),
+      timeout: rangeError(timeout, "1s", "1h"),
+      "overflow.target": overflow.action === "number" && externalError(toE164(overflow.target ?? "", rules)),
     }),
-    toBody: (group) => writeGroup(saved, group),
+    toBody: (values) => ({
+      ...values,
+      members: membersFor(values.strategy, values.members),
+      overflow: toOverflow(values.overflow, rules),
+    }),
   });
-  const { members, strategy } = form.values;
+  const isAtOnce = form.values.strategy === "at_once";
   return (
     <RoutedForm type={RING_GROUP} form={form}>
       <Section title={t("Ringing")}>
-        <MultiPickerField
-          name="members"
-          kind="extension"
-          label={t("Members")}
-          placeholder={t("Add an extension")}
-          required
-        />
+        {group.name && <TextField name="display_name" label={t("Name")} placeholder={group.name} />}
+        <Members isAtOnce={isAtOnce} rules={rules} />
         <FieldRow>
           <SelectField name="strategy" label={t("Strategy")} options={toOptions(STRATEGIES)} required />
-          <DurationField
-            name="ring"
-            label={strategy === "in_turn" ? t("Ring time for each member") : t("Ring time")}
-            required
-          />
-          {strategy === "staggered" && (
-            <DurationField name="delay" label={t("Delay before the next member joins")} required />
-          )}
+          <DurationField name="ring" label={isAtOnce ? t("Ring time") : t("Ring time for each member")} required />
+          <DurationField name="timeout" label={t("Stop ringing after")} placeholder={t("No limit")} />
         </FieldRow>
-        {strategy !== "together" && members.length > 1 && (
-          <Order members={members} onChange={(next) => form.set("members", next)} />
-        )}
         <SwitchField
-          name="ignoreForwarding"
+          name="ignore_forwarding"
           label={t("Ignore call forwarding")}
           description={t("The members' own phones always ring.")}
         />
       </Section>
       <Section title={t("Fallback")}>
-        <BranchFields
-          name="unanswered"
-          label={t("If nobody answers")}
-          saved={initial.unanswered}
-          flow={saved.flow.name}
-        />
+        <BranchFields name="overflow" label={t("If nobody answers")} saved={saved} isOverflow />
       </Section>
+      <CallLabelSection />
     </RoutedForm>
   );
 }
 
 export default function RingGroupPage() {
-  return <FlowPage type={RING_GROUP}>{(saved) => <RingGroupForm {...saved} />}</FlowPage>;
+  const [tenant, name] = [useTenant(), useSavedName()];
+  const query = useGet("/v1/tenants/{tenant}/ring-groups/{key}", {
+    path: { tenant, key: name ?? "" },
+    enabled: Boolean(name),
+  });
+  // A query without data forgets its error while it reloads.
+  if (!query.data && (isNotFound(query.error) || (query.isPending && query.errorUpdateCount > 0))) {
+    return <FlowGroupPage />;
+  }
+  return (
+    <RoutedPage type={RING_GROUP} title={query.data?.display_name}>
+      {name ? (
+        <Loaded query={query}>{(group) => <RingGroupForm group={group} />}</Loaded>
+      ) : (
+        <RingGroupForm group={BLANK} />
+      )}
+    </RoutedPage>
+  );
 }

@@ -1,65 +1,52 @@
-// A ring group is a call flow whose first step is `dial`.
+// Converts between a ring group and the values of its form.
 
+import type { Schemas } from "../../api";
 import { t } from "../../i18n";
-import { type Branch, isChanged, readBranch, withFirstStep, writeBranch } from "../routing/branch";
-import { type Flow, firstStep, isRingGroup } from "../routing/destination";
-import type { FlowProps, FlowType } from "../routing/flowViews";
+import { toE164 } from "../../kit";
+import type { Branch } from "../routing/branch";
+import type { Routed } from "../routing/RoutedPage";
+import { FLOW_GROUP } from "./flowGroup";
 
-export const RING_GROUP: FlowType = {
-  kind: "flow",
-  texts: {
-    add: t("Add ring group"),
-    saved: t("Ring group saved"),
-    deleted: t("Ring group deleted"),
-    confirmDelete: (name) => t("Delete ring group {name}?", { name }),
-    create: t("Create ring group"),
-    untitled: t("New ring group"),
-  },
-  title: t("Ring groups"),
-  page: "ring-groups",
-  matches: isRingGroup,
-  blank: { start: "ring", steps: { ring: { dial: { to: [], ring: "20s" } } } },
+export type RingGroup = Schemas["RingGroup"];
+export type Member = Schemas["RingGroupMember"];
+
+export const RING_GROUP: Routed = {
+  kind: "ring_group",
+  texts: FLOW_GROUP.texts,
+  title: FLOW_GROUP.title,
+  page: FLOW_GROUP.page,
+  hasDisplayName: true,
 };
 
-export const STRATEGIES = { together: t("All at once"), in_turn: t("One after another"), staggered: t("Staggered") };
-export const MEMBERS_MAX = 10;
+export const STRATEGIES: Record<Schemas["RingStrategy"], string> = {
+  at_once: t("All at once"),
+  in_turn: t("One after another"),
+  rotating: t("Rotating"),
+};
+export const MEMBERS_MAX = 100;
 
-export interface RingGroup {
-  members: string[];
-  strategy: keyof typeof STRATEGIES;
-  ring?: string;
-  delay?: string;
-  ignoreForwarding: boolean;
-  unanswered: Branch;
+export const isExternal = ({ to = "" }: Member) => to.startsWith("+");
+
+export function toBranch(overflow: RingGroup["overflow"]): Branch {
+  const [[kind, target] = []] = Object.entries<string>(overflow ?? {});
+  if (kind === undefined) return { action: "none" };
+  if (kind === "flow" || kind === "ring_group") return { action: "flow", target: `${kind}:${target}` };
+  return { action: kind === "mailbox" ? "voicemail" : (kind as Branch["action"]), target };
 }
 
-export function readGroup({ flow, numbers }: FlowProps): RingGroup {
-  const { to = [], ring, in_turn, delay, ignore_forwarding = false } = firstStep(flow)?.dial ?? {};
-  return {
-    members: to,
-    strategy: in_turn ? "in_turn" : delay ? "staggered" : "together",
-    ring: ring ?? "60s",
-    delay: delay ?? "5s",
-    ignoreForwarding: ignore_forwarding,
-    unanswered: readBranch(flow, "no_answer", numbers),
+export function toOverflow({ action, target = "" }: Branch, rules?: Schemas["DialRules"] | null) {
+  const [kind = "", name = ""] = target.split(":");
+  const all: Partial<Record<Branch["action"], Record<string, string>>> = {
+    extension: { extension: target },
+    flow: { [kind]: name },
+    queue: { queue: target },
+    room: { room: target },
+    voicemail: { mailbox: target },
+    number: { number: toE164(target, rules) },
   };
+  return all[action] as RingGroup["overflow"];
 }
 
-export function writeGroup(saved: FlowProps, group: RingGroup): Flow {
-  const before = readGroup(saved);
-  const { dial, then = {} } = firstStep(saved.flow) ?? {};
-  const flow = withFirstStep(saved.flow, {
-    dial: {
-      ...dial,
-      to: group.members,
-      ring: group.ring === before.ring ? dial?.ring : group.ring,
-      in_turn: group.strategy === "in_turn",
-      delay: group.strategy === "staggered" ? group.delay : undefined,
-      ignore_forwarding: group.ignoreForwarding,
-    },
-  });
-  if (!isChanged(group.unanswered, before.unanswered)) return flow;
-  // Outcomes that shared the next step of `no_answer` keep doing so.
-  const sharing = Object.keys(then).filter((outcome) => then[outcome] === then.no_answer);
-  return writeBranch(flow, ["no_answer", ...sharing], group.unanswered);
-}
+/** The members without the settings that this strategy does not have. */
+export const membersFor = (strategy: RingGroup["strategy"], members: Member[] = []): Member[] =>
+  members.map(({ delay, ring, ...member }) => (strategy === "at_once" ? { ...member, delay } : { ...member, ring }));

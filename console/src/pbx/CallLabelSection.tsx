@@ -1,0 +1,42 @@
+// How the calls of a number, ring group or queue appear on phones.
+
+import { Autocomplete } from "@mantine/core";
+import { t } from "../i18n";
+import { FieldRow, Section, TextField, useField } from "../kit";
+
+interface Labelled {
+  caller_name_prefix?: string | null;
+  alert_info?: string | null;
+}
+
+const TONES = ["Bellcore-dr2", "Bellcore-dr3", "Bellcore-dr4", "Bellcore-dr5", "alert-external", "alert-group"];
+
+/** The API keeps an omitted value, and removes an empty one. */
+export const labelBody = (values: Labelled, saved: Labelled): Labelled => ({
+  caller_name_prefix: values.caller_name_prefix ?? (saved.caller_name_prefix && ""),
+  alert_info: values.alert_info ?? (saved.alert_info && ""),
+});
+
+export function CallLabelSection() {
+  const label = t("Distinctive ring");
+  const { value, error, onChange } = useField<string>("alert_info", { label });
+  return (
+    <Section title={t("On the phones")} description={t("Colleagues see and hear what a call is about.")}>
+      <FieldRow>
+        <TextField
+          name="caller_name_prefix"
+          label={t("Caller name prefix")}
+          description={t("Shown before the caller's name. End it with a space.")}
+          maxLength={32}
+        />
+        <Autocomplete
+          {...{ label, error }}
+          description={t("The Alert-Info value by which your phones select a ring tone.")}
+          data={TONES}
+          value={value ?? ""}
+          onChange={(next) => onChange(next || undefined)}
+        />
+      </FieldRow>
+    </Section>
+  );
+}
