@@ -5,6 +5,7 @@ import { refreshed } from "../api/cache";
 import { t } from "../i18n";
 import { DurationField, FieldRow, Form, SecretField, SwitchField, TagsField, TextField } from "../kit";
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
+import { GroupLogins } from "../pbx/ring-groups/logins";
 import { ForwardField } from "./handling/ForwardField";
 import { CALL_HANDLING, type CallHandling, type ExtensionRef } from "./handling/save";
 import { changesOf, fromValues, saveChanges, toValues } from "./handling/save";
@@ -149,6 +150,7 @@ export function CallHandlingForm(path: ExtensionRef): ReactElement {
       {(saved) => (
         <>
           <DoNotDisturb {...path} saved={saved} />
+          <GroupLogins {...path} />
           <Settings key={path.extension} {...path} saved={saved} />
           <WakeUpCall {...path} />
         </>

@@ -1,7 +1,7 @@
 // How the calls of a number, ring group or queue appear on phones.
 
 import { Autocomplete } from "@mantine/core";
-import { t } from "../i18n";
+import { t, verbatim } from "../i18n";
 import { FieldRow, Section, TextField, useField } from "../kit";
 
 interface Labelled {
@@ -9,7 +9,7 @@ interface Labelled {
   alert_info?: string | null;
 }
 
-const TONES = ["Bellcore-dr2", "Bellcore-dr3", "Bellcore-dr4", "Bellcore-dr5", "alert-external", "alert-group"];
+const TONES = verbatim(["Bellcore-dr2", "Bellcore-dr3", "Bellcore-dr4", "alert-external", "alert-group"]);
 
 /** The API keeps an omitted value, and removes an empty one. */
 export const labelBody = (values: Labelled, saved: Labelled): Labelled => ({

@@ -20,6 +20,7 @@ const SHOWN_OPTIONS = 100;
 function useOptions(tenant: string) {
   const read = { path: { tenant }, live: false };
   const flows = useAll("/v1/tenants/{tenant}/flows", read).data ?? [];
+  const groups = useAll("/v1/tenants/{tenant}/ring-groups", read).data ?? [];
   const queues = useAll("/v1/tenants/{tenant}/queues", read).data ?? [];
   const rooms = useAll("/v1/tenants/{tenant}/rooms", read).data ?? [];
   const extensions = useAll("/v1/tenants/{tenant}/extensions", read).data ?? [];
@@ -29,6 +30,10 @@ function useOptions(tenant: string) {
   });
   const routes = [
     ...flows.map((flow) => named("flow", flow)),
+    ...groups.map(({ name, display_name }) => ({
+      value: `ring_group:${name}`,
+      label: `${t("Ring group")} ${display_name || name}`,
+    })),
     ...queues.map((queue) => named("queue", queue)),
     ...rooms.map((room) => named("room", room)),
   ];

@@ -9,6 +9,16 @@ export const NEW = "~new";
 
 export const toName = (typed = "") => typed.trim().replace(/\s+/g, "-");
 
+/** The key for a display name, such as `buro-sud` for "Büro Süd". */
+export const toKey = (typed = "") =>
+  typed
+    .toLowerCase()
+    .normalize("NFKD")
+    .replace(/\p{M}/gu, "")
+    .replace(/[^a-z0-9]+/gu, (run) => [...run.matchAll(/\p{L}/gu)].map(([one]) => one.codePointAt(0)).join("") || "-")
+    .slice(0, 63)
+    .replace(/^-|-$/g, "");
+
 export const nameError = (typed?: string) =>
   !/^(?!\.+$)[\w.-]{1,63}$/.test(toName(typed)) && t("Use up to 63 letters without accents, digits and hyphens.");
 

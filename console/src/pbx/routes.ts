@@ -34,7 +34,7 @@ const entry = (order: number, label: string, icon: LucideIcon, when = isAdminist
 });
 
 /** The pages that create and show a named resource. */
-const named = (path: string, resource: "flows" | "queues" | "rooms", load: Load) => [
+const named = (path: string, resource: "flows" | "queues" | "ring-groups" | "rooms", load: Load) => [
   page(`${path}/${NEW}`, `PUT /v1/tenants/{tenant}/${resource}/{key}`, load),
   page(`${path}/:name`, `GET /v1/tenants/{tenant}/${resource}/{key}`, load),
 ];
@@ -51,10 +51,10 @@ export const routes: PageRoute[] = [
   },
   page("numbers/:number", "GET /v1/tenants/{tenant}/numbers/{key}", () => import("./numbers/NumberPage")),
   {
-    ...page("ring-groups", "GET /v1/tenants/{tenant}/flows", () => import("./ring-groups/RingGroupList")),
+    ...page("ring-groups", "GET /v1/tenants/{tenant}/ring-groups", () => import("./ring-groups/RingGroupList")),
     ...entry(20, t("Ring groups"), UsersRound, isAdministrator, "dial"),
   },
-  ...named("ring-groups", "flows", () => import("./ring-groups/RingGroupPage")),
+  ...named("ring-groups", "ring-groups", () => import("./ring-groups/RingGroupPage")),
   {
     ...page("queues", "GET /v1/tenants/{tenant}/queues", () => import("./queues/QueueList")),
     ...entry(22, t("Queues"), Headset, isStaff, "queue"),

@@ -87,21 +87,31 @@ test("builds a ring group, routes a DID to it, and deletes it", async ({ page, a
   await pick(page, "Members", ["Ann", "Ben"]);
   await choose(page, "Strategy", "One after another");
   await click(page, "Ring 102 earlier");
+  await page.getByRole("textbox", { name: "External number" }).fill("+44 7700 900123");
+  await click(page, "Add external number");
+  await field(page, "Caller name prefix").fill("Sales: ");
   await choose(page, "If nobody answers", "Send to voicemail");
   await choose(page, "Mailbox", "Ann");
   await click(page, "Create ring group");
-  await expect(page.getByRole("heading", { name: "Sales-team" })).toBeVisible();
-  expect(await api.get(`${at}/numbers/600`)).toMatchObject({ to: { flow: "Sales-team" } });
-  expect((await api.get<Schemas["Callflow"]>(`${at}/flows/Sales-team`)).steps).toMatchObject({
-    ring: { dial: { to: ["102", "101"], in_turn: true }, then: { no_answer: "no-answer" } },
-    "no-answer": { voicemail: { of: "101" } },
+  await expect(page.getByRole("heading", { name: "Sales team" })).toBeVisible();
+  expect(await api.get(`${at}/numbers/600`)).toMatchObject({ to: { ring_group: "sales-team" } });
+  expect(await api.get(`${at}/ring-groups/sales-team`)).toMatchObject({
+    display_name: "Sales team",
+    strategy: "in_turn",
+    members: [{ to: "102" }, { to: "101" }, { to: "+447700900123", confirm: true }],
+    overflow: { mailbox: "101" },
+    caller_name_prefix: "Sales: ",
   });
+  await page.getByRole("switch", { name: "101 is logged in" }).click({ force: true });
+  await expect
+    .poll(() => api.get(`${at}/ring-group-members?filter=member:101`))
+    .toMatchObject({ items: [{ logged_in: false }] });
 
   await page.getByRole("link", { name: "Numbers", exact: true }).click();
   await page.getByRole("link", { name: did }).click();
-  await choose(page, "Destination", "Ring group Sales-team");
+  await choose(page, "Destination", "Ring group Sales team");
   await save(page, "Number saved");
-  await page.getByRole("link", { name: "Ring group Sales-team" }).click();
+  await page.getByRole("link", { name: /^Ring group sales.team$/i }).click();
   await click(page, "Delete");
   const confirm = page.getByRole("dialog").getByRole("button", { name: "Delete" });
   await confirm.click();
@@ -110,6 +120,17 @@ test("builds a ring group, routes a DID to it, and deletes it", async ({ page, a
   await confirm.click();
   await expect(page.getByText("No ring groups yet")).toBeVisible();
   expect(await api.get(`${at}/numbers`)).toMatchObject({ items: [] });
+});
+
+test("edits a ring group that is a call flow", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  const url = `/v1/tenants/${tenant}/flows/sales`;
+  await api.put(url, { start: "ring", steps: { ring: { dial: { to: ["101", "102"] } } } });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/ring-groups` });
+  await page.getByRole("link", { name: "sales" }).click();
+  await choose(page, "Strategy", "One after another");
+  await save(page, "Ring group saved");
+  expect(await api.get(url)).toMatchObject({ steps: { ring: { dial: { to: ["101", "102"], in_turn: true } } } });
 });
 
 test("sets up a queue with agents", async ({ page, api, makeTenant, logIn }) => {
@@ -174,7 +195,7 @@ test("sets business hours that ring a group by day", async ({ page, api, makeTen
       schedule: { open: ["Mon-Fri 09:00-17:30"], holidays: ["12-25"] },
       then: { open: "open", closed: "closed" },
     },
-    open: { transfer: { to: "600" } },
+    open: { transfer: { flow: "sales" } },
     closed: { voicemail: { of: "102" } },
   });
 });

@@ -8,6 +8,7 @@ import { normalizeNumber } from "../../phone/state";
 const KINDS = {
   extension: { label: t("Extension"), picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
   number: { label: t("Phone number"), picker: undefined, needs: "GET /v1/tenants/{tenant}/calls" },
+  ring_group: { label: t("Ring group"), picker: "ringGroup", needs: "GET /v1/tenants/{tenant}/ring-groups" },
   queue: { label: t("Queue"), picker: "queue", needs: "GET /v1/tenants/{tenant}/queues" },
   flow: { label: t("Call flow"), picker: "flow", needs: "GET /v1/tenants/{tenant}/flows" },
   room: { label: t("Conference room"), picker: "conference", needs: "GET /v1/tenants/{tenant}/rooms" },

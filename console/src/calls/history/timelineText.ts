@@ -17,6 +17,7 @@ const RULES: Record<string, string> = {
   redirect: t("redirected by the phone"),
   dnd: t("do not disturb"),
   blocked: t("caller blocked"),
+  logged_out: t("logged out"),
   loop: t("forwarding loop"),
 };
 
@@ -40,6 +41,11 @@ export function describe(entry: Entry, party: (number?: string | null) => string
     step: [t("Step {name}: {result}", { name, result: lower(result) })],
     forward: [t("{who} forwarded the call to {to}{rule}", { who, to, rule })],
     skipped: [t("{who} was not rung{rule}", { who, rule }), "warning"],
+    ring_group: [
+      result === "overflow"
+        ? t("Nobody answered in the ring group {name}", { name })
+        : t("Rang the group {name}", { name }),
+    ],
     queue: [t("Waited in the queue {name}", { name })],
     callback: [t("Asked the queue {name} for a callback", { name })],
     conference: [t("Joined the conference {name}", { name }), "good"],

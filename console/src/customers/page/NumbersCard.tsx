@@ -9,6 +9,7 @@ const TARGETS: Record<string, string> = {
   extension: t("Extension"),
   flow: t("Call flow"),
   queue: t("Queue"),
+  ring_group: t("Ring group"),
   room: t("Conference"),
 };
 

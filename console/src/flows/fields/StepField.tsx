@@ -34,6 +34,8 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
       return <GreetingField {...single} tenant={tenant} value={text(value ?? field.fallback)} />;
     case "extension":
     case "queue":
+    case "ringGroup":
+    case "flow":
     case "conference":
       return <Picker {...single} kind={field.type} placeholder={t("Choose…")} />;
     case "extensions":

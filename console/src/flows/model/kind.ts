@@ -14,6 +14,7 @@ export type Values = Record<string, Value>;
 export type Control =
   | { type: "greeting" | "extension" | "extensions" | "queue" | "conference" | "switch" | "time" }
   | { type: "hours" | "holidays" | "speech" | "sentence" | "variables" | "parameters" | "streamToken" }
+  | { type: "ringGroup" | "flow" }
   | { type: "text" | "tags"; pattern?: RegExp; hint?: string; placeholder?: string }
   | { type: "integer"; min: number; max: number }
   | { type: "duration"; min: string; max: string }

@@ -11,6 +11,7 @@ const RESOURCES: Record<string, { noun: string; types: Field["type"][] }> = {
   prompt: { noun: t("greeting"), types: ["greeting", "speech"] },
   extension: { noun: t("extension"), types: ["extension", "extensions"] },
   queue: { noun: t("queue"), types: ["queue"] },
+  "ring group": { noun: t("ring group"), types: ["ringGroup"] },
   room: { noun: t("conference"), types: ["conference"] },
 };
 
@@ -20,7 +21,7 @@ export function sentence(words: string): string {
 
 /** "no extension acme/101, which flow acme/desk names" */
 function missingResource(flow: Flow, detail: string): FlowProblem[] {
-  const [, kind = "", key = ""] = /^no (\w+) [^/\s]+\/(\S+), which/.exec(detail) ?? [];
+  const [, kind = "", key = ""] = /^no ([\w ]+) [^/\s]+\/(\S+), which/.exec(detail) ?? [];
   const resource = own(RESOURCES, kind);
   if (!resource) return [];
   const message = t("The {noun} “{key}” does not exist.", { noun: resource.noun, key });

@@ -14,6 +14,7 @@ const LISTS = {
   extension: "/v1/tenants/{tenant}/extensions",
   number: "/v1/tenants/{tenant}/numbers",
   queue: "/v1/tenants/{tenant}/queues",
+  ringGroup: "/v1/tenants/{tenant}/ring-groups",
   flow: "/v1/tenants/{tenant}/flows",
   conference: "/v1/tenants/{tenant}/rooms",
   location: "/v1/tenants/{tenant}/locations",

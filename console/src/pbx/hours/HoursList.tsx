@@ -19,8 +19,8 @@ export default function HoursList() {
         type={HOURS}
         columns={[
           { header: t("Opening hours"), cell: (row) => readHours(row).periods.join(", ").replaceAll("-", "–") },
-          { header: t("When open"), secondary: true, cell: (row) => branchLabel(readHours(row).open, row.numbers) },
-          { header: t("When closed"), secondary: true, cell: (row) => branchLabel(readHours(row).closed, row.numbers) },
+          { header: t("When open"), secondary: true, cell: (row) => branchLabel(readHours(row).open) },
+          { header: t("When closed"), secondary: true, cell: (row) => branchLabel(readHours(row).closed) },
         ]}
         empty={{
           icon: Clock,

@@ -6,6 +6,7 @@ import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectFiel
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
 import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { NumberSms } from "../../sms/NumberSms";
+import { CallLabelSection, labelBody } from "../CallLabelSection";
 import { DeleteButton } from "../DeleteButton";
 import { explainInUse } from "../refusal";
 import { isDid } from "../routing/destination";
@@ -56,6 +57,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
       // The API keeps an omitted address or product, and removes an empty one.
       const body = {
         ...rest,
+        ...labelBody(rest, saved),
         emergency_address: hasAddress ? emergency_address : saved.emergency_address && {},
         product: product ?? (saved.product && ""),
         sms: hasSms ? { extensions: sms?.extensions ?? [] } : saved.sms && { enabled: false },
@@ -72,6 +74,7 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
           {rich("Calls now go to {destinationlink}.", { destinationlink: <DestinationLink to={saved.to} /> })}
         </Text>
       </Section>
+      <CallLabelSection />
       {isDid(saved.number) && (
         <>
           <AddressSection saved={saved} />

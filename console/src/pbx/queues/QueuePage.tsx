@@ -4,6 +4,7 @@ import { Link } from "wouter";
 import { useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DurationField, FieldRow, Loaded, NumberField, Section, SelectField, SwitchField, tenantPath } from "../../kit";
+import { CallLabelSection, labelBody } from "../CallLabelSection";
 import { rangeError, toOptions } from "../fields";
 import { RecordSwitch } from "../RecordSwitch";
 import { BoundGreeting } from "../routing/BranchFields";
@@ -31,7 +32,12 @@ function QueueForm({ queue }: { queue: Queue }) {
       announce: rangeError(values.announce, "10s", "1h"),
       longest_wait: rangeError(values.longest_wait, "1s", "10h"),
     }),
-    toBody: (values) => ({ ...values, agents: values.agents.map(fromRow) }),
+    toBody: (values) => ({
+      ...values,
+      ...labelBody(values, queue),
+      priority: values.priority ?? 0,
+      agents: values.agents.map(fromRow),
+    }),
   });
   return (
     <RoutedForm type={QUEUE} form={form}>
@@ -52,6 +58,13 @@ function QueueForm({ queue }: { queue: Queue }) {
             description={t("The service level is the share of calls answered within this time.")}
             required
           />
+          <NumberField
+            name="priority"
+            label={t("Priority")}
+            description={t("From 0 to 9. An agent of several queues serves the highest first.")}
+            placeholder="0"
+            max={9}
+          />
         </FieldRow>
       </Section>
       <Section
@@ -70,6 +83,7 @@ function QueueForm({ queue }: { queue: Queue }) {
           description={t("A caller presses 1, hangs up and keeps the position.")}
         />
       </Section>
+      <CallLabelSection />
       <Section title={t("Supervision")}>
         <RecordSwitch label={t("Record calls")} />
         <SwitchField

@@ -5,7 +5,7 @@ import { useAll, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { FieldRow, PickerField, TextField, TextLink, tenantPath, useField } from "../../kit";
 import { GreetingField } from "../greetings/GreetingField";
-import { type Action, type Branch, VOICEMAIL_GREETING, flowNumbers } from "./branch";
+import { type Action, type Branch, VOICEMAIL_GREETING } from "./branch";
 
 const ACTIONS: { value: Action; label: string }[] = [
   { value: "extension", label: t("Ring an extension") },
@@ -27,16 +27,20 @@ export function BoundGreeting({ name, label }: { name: string; label: string }) 
 function FlowTarget({ name, except }: { name: string; except?: string }) {
   const label = t("Ring group or call flow");
   const { value, error, onChange } = useField<string>(name, { label, required: true });
-  const numbers = useAll("/v1/tenants/{tenant}/numbers", { path: { tenant: useTenant() } }).data ?? [];
-  const choices = [...flowNumbers(numbers)].filter(([number, flow]) => flow !== except || number === value);
+  const read = { path: { tenant: useTenant() }, live: false };
+  const groups = useAll("/v1/tenants/{tenant}/ring-groups", read).data ?? [];
+  const flows = useAll("/v1/tenants/{tenant}/flows", read).data ?? [];
+  const choices = [
+    ...groups.map((group) => ({ value: `ring_group:${group.name}`, label: group.display_name || `${group.name}` })),
+    ...flows.map((flow) => ({ value: `flow:${flow.name}`, label: `${flow.name}` })),
+  ];
   return (
     <Select
       {...{ label, error }}
       required
       searchable
-      placeholder={t("Those with an internal number")}
-      nothingFoundMessage={t("Give the ring group or call flow an internal number first")}
-      data={choices.map(([number, flow]) => ({ value: number, label: `${flow} (${number})` }))}
+      nothingFoundMessage={t("No matches")}
+      data={choices.filter((choice) => choice.value !== except || choice.value === value)}
       value={value ?? null}
       onChange={(next) => onChange(next ?? undefined)}
     />
@@ -56,7 +60,7 @@ function Target({ name, action, flow }: { name: string; action?: Action; flow?: 
     case "number":
       return <TextField name={name} type="tel" label={t("Phone number")} required />;
     case "flow":
-      return <FlowTarget name={name} except={flow} />;
+      return <FlowTarget name={name} except={flow && `flow:${flow}`} />;
     default:
       return null;
   }
@@ -70,16 +74,18 @@ interface Props {
   flow?: string;
   /** What an outcome without a next step does, if it does not end the call. */
   noneLabel?: string;
+  /** A ring group's overflow names only a destination, without a greeting. */
+  isOverflow?: boolean;
 }
 
-export function BranchFields({ name, label, saved, flow, noneLabel }: Props) {
+export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow }: Props) {
   const tenant = useTenant();
   const { value, onChange } = useField<Branch>(name, { label });
   const action = value?.action;
   const options = [
     ...(saved.action === "steps" ? [{ value: "steps", label: t("Continue in the call flow") }] : []),
     ...(noneLabel ? [{ value: "none", label: noneLabel }] : []),
-    ...ACTIONS,
+    ...ACTIONS.filter((one) => !isOverflow || one.value !== "play"),
     { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: t("Hang up") },
   ];
   const choose = (next: Action) =>
@@ -95,7 +101,9 @@ export function BranchFields({ name, label, saved, flow, noneLabel }: Props) {
           onChange={(next) => choose(next as Action)}
         />
         <Target key={action} name={`${name}.target`} action={action} flow={flow} />
-        {action && DEFAULT_GREETINGS[action] && <BoundGreeting name={`${name}.greeting`} label={t("Greeting")} />}
+        {action && DEFAULT_GREETINGS[action] && !isOverflow && (
+          <BoundGreeting name={`${name}.greeting`} label={t("Greeting")} />
+        )}
       </FieldRow>
       {saved.action === "steps" && (
         <Text size="sm" c="dimmed">

@@ -8,7 +8,7 @@ import { api, useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, FieldRow, Form, type FormErrors, type FormState, Page, Section, TextField } from "../../kit";
 import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
-import { NAME_HELP, NEW, toName } from "../names";
+import { NAME_HELP, NEW, toKey, toName } from "../names";
 import { join } from "./destination";
 import { createWithNumber, deleteWithNumbers, identityErrors } from "./numbers";
 import { NumbersSection } from "./NumbersSection";
@@ -16,6 +16,7 @@ import { NumbersSection } from "./NumbersSection";
 const PATHS = {
   flow: "/v1/tenants/{tenant}/flows/{key}",
   queue: "/v1/tenants/{tenant}/queues/{key}",
+  ring_group: "/v1/tenants/{tenant}/ring-groups/{key}",
   room: "/v1/tenants/{tenant}/rooms/{key}",
 } as const;
 
@@ -28,6 +29,8 @@ export interface Routed {
   title: string;
   /** The list's path below the tenant. */
   page: string;
+  /** The form's name is the resource's `display_name`, from which its key is derived. */
+  hasDisplayName?: boolean;
 }
 
 /** The name in the page's path, or undefined on the page that creates a resource. */
@@ -45,7 +48,15 @@ export function AddButton({ type }: { type: Routed }) {
   );
 }
 
-export function RoutedPage({ type, actions, children }: { type: Routed; actions?: ReactNode; children: ReactNode }) {
+interface PageProps {
+  type: Routed;
+  /** The saved resource's display name. */
+  title?: string;
+  actions?: ReactNode;
+  children: ReactNode;
+}
+
+export function RoutedPage({ type, title, actions, children }: PageProps) {
   const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
   const list = tenantPath(tenant, type.page);
   const remove = async (key: string) => {
@@ -56,7 +67,7 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
   };
   const deletion = useMay()(`DELETE ${PATHS[type.kind]}`) && name && (
     <ConfirmButton
-      title={type.texts.confirmDelete(name)}
+      title={type.texts.confirmDelete(title || name)}
       message={t("Its internal numbers are deleted too. You can restore both from the trash.")}
       success={type.texts.deleted}
       onConfirm={() => remove(name)}
@@ -67,7 +78,7 @@ export function RoutedPage({ type, actions, children }: { type: Routed; actions?
   return (
     <Page
       width="narrow"
-      title={name ?? type.texts.untitled}
+      title={title || name || type.texts.untitled}
       breadcrumbs={[{ label: type.title, href: list }]}
       actions={
         name && (
@@ -92,13 +103,18 @@ interface Options<Values> {
 
 export function useRoutedForm<Values extends object>(type: Routed, { initial, validate, toBody }: Options<Values>) {
   const [tenant, saved, navigate] = [useTenant(), useSavedName(), useNavigate()];
+  const keyOf = type.hasDisplayName ? toKey : toName;
   return useForm<Values & { name?: string; number?: string }, string>({
     initial,
     draft: `${type.page}/${tenant}/${saved ?? NEW}`,
-    validate: (values) => ({ ...(!saved && identityErrors(values)), ...validate?.(values) }),
+    validate: (values) => ({
+      ...(!saved && identityErrors({ name: keyOf(values.name), number: values.number })),
+      ...validate?.(values),
+    }),
     onSubmit: async ({ number, ...values }) => {
-      const key = saved ?? toName(values.name);
-      const request = { path: { tenant, key }, body: { ...toBody(values as Values), name: key } };
+      const key = saved ?? keyOf(values.name);
+      const shown = !saved && type.hasDisplayName && { display_name: values.name?.trim() };
+      const request = { path: { tenant, key }, body: { ...toBody(values as Values), ...shown, name: key } };
       const create = () => api.create(PATHS[type.kind], request);
       await (saved
         ? api.put(PATHS[type.kind], request)
@@ -128,7 +144,7 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
     <Form form={form} submitLabel={type.texts.create} onCancel={() => navigate(tenantPath(tenant, type.page))}>
       <Section>
         <FieldRow>
-          <TextField name="name" label={t("Name")} description={NAME_HELP} required />
+          <TextField name="name" label={t("Name")} description={!type.hasDisplayName && NAME_HELP} required />
           <TextField
             name="number"
             label={t("Internal number")}

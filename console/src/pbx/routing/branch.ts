@@ -13,24 +13,27 @@ export type Action =
 
 export interface Branch {
   action: Action;
-  /** The extension, queue, conference or number. A flow is reached by a transfer to its internal number. */
+  /** The extension, queue, conference or number. For the action `flow`, it is `flow:NAME` or `ring_group:NAME`. */
   target?: string;
   greeting?: string;
 }
 
 export const VOICEMAIL_GREETING = "leave-a-message";
 
-/** The internal numbers that route to a call flow, with the flow's name. */
-export function flowNumbers(numbers: Schemas["Number"][]): Map<string, string> {
-  const toFlows = numbers.filter(({ number, to }) => !isDid(number) && split(to)[0] === "flow");
-  return new Map(toFlows.map(({ number = "", to }) => [number, split(to)[1]]));
+/** A transfer to the internal number of a call flow or ring group counts as one to that flow or group. */
+function fromTransfer({ to, flow }: NonNullable<Step["transfer"]>, numbers: Schemas["Number"][]): Branch {
+  if (flow) return { action: "flow", target: `flow:${flow}` };
+  const [kind, name] = split(numbers.find(({ number }) => number === to && !isDid(number))?.to);
+  const isNamed = kind === "flow" || kind === "ring_group";
+  return isNamed ? { action: "flow", target: `${kind}:${name}` } : { action: "number", target: to };
 }
 
 function fromStep(step: Step, numbers: Schemas["Number"][]): Branch {
   const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
   if (Object.keys(then ?? {}).length > 0) return { action: "steps" };
   if (dial?.to?.length === 1) return { action: "extension", target: dial.to[0] };
-  if (transfer) return { action: flowNumbers(numbers).has(transfer.to ?? "") ? "flow" : "number", target: transfer.to };
+  if (dial?.ring_group) return { action: "flow", target: `ring_group:${dial.ring_group}` };
+  if (transfer) return fromTransfer(transfer, numbers);
   if (typeof queue === "string") return { action: "queue", target: queue };
   if (room) return { action: "room", target: room };
   if (voicemail) return { action: "voicemail", target: voicemail.of, greeting: voicemail.greeting };
@@ -45,10 +48,11 @@ export function readBranch(flow: Flow, outcome: string, numbers: Schemas["Number
 
 /** `before` supplies the settings that the form does not show, if the kind of step stays. */
 function toStep({ action, target = "", greeting }: Branch, before?: Step): Step | undefined {
+  const [kind, name] = target.split(":");
   const steps: Partial<Record<Action, Step>> = {
     hangup: { hangup: {} },
     extension: { dial: { ...(before?.dial?.to?.length === 1 && before.dial), to: [target] } },
-    flow: { transfer: { to: target } },
+    flow: kind === "ring_group" ? { dial: { ring_group: name } } : { transfer: { flow: name } },
     number: { transfer: { to: toNumber(target) } },
     queue: { queue: target },
     room: { room: target },
@@ -92,13 +96,13 @@ export const isChanged = (a: Branch, b: Branch) =>
 export const branchError = (branch: Branch, saved: Branch) =>
   branch.action === "number" && isChanged(branch, saved) && phoneNumberError(branch.target);
 
-export function branchLabel({ action, target }: Branch, numbers: Schemas["Number"][]): string {
+export function branchLabel({ action, target }: Branch): string {
   const labels: Record<Action, string> = {
     none: t("Hang up"),
     hangup: t("Hang up"),
     steps: t("Further call flow steps"),
     extension: t("Extension {target}", { target }),
-    flow: `${flowNumbers(numbers).get(target ?? "")} (${target})`,
+    flow: target?.split(":")[1] ?? "",
     queue: t("Queue {target}", { target }),
     room: t("Conference {target}", { target }),
     voicemail: t("Voicemail of {target}", { target }),

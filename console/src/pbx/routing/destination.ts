@@ -1,4 +1,4 @@
-// The destination of a number. Ring groups and business hours are call flows of a certain shape.
+// The destination of a number. Business hours, and some ring groups, are call flows of a certain shape.
 
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
@@ -6,11 +6,11 @@ import { tenantPath } from "../../kit";
 
 export type Flow = Schemas["Callflow"];
 export type Destination = Schemas["NumberTarget"];
-export type DestinationKind = "extension" | "flow" | "queue" | "room";
+export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "room";
 
 export const firstStep = (flow: Flow) => flow.steps?.[flow.start ?? ""];
-/** A ring group is a call flow that starts by ringing extensions. */
-export const isRingGroup = (flow: Flow) => Boolean(firstStep(flow)?.dial);
+/** A call flow that starts by ringing a list of extensions is shown as a ring group. */
+export const isRingGroup = (flow: Flow) => Boolean(firstStep(flow)?.dial?.to?.length);
 /** Business hours are a call flow that starts with a schedule. */
 export const isHours = (flow: Flow) => Boolean(firstStep(flow)?.schedule);
 
@@ -18,8 +18,8 @@ export const isHours = (flow: Flow) => Boolean(firstStep(flow)?.schedule);
 function isPlain({ start, steps = {} }: Flow): boolean {
   return Object.entries(steps).every(([name, step]) => {
     const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
-    const isOffered =
-      dial?.to?.length === 1 || typeof queue === "string" || transfer || room || voicemail || play || hangup;
+    const dials = dial?.to?.length === 1 || Boolean(dial?.ring_group);
+    const isOffered = dials || typeof queue === "string" || transfer || room || voicemail || play || hangup;
     return name === start || (isOffered && Object.keys(then ?? {}).length === 0);
   });
 }
@@ -39,7 +39,7 @@ const PAGES = {
   flow: { noun: t("Call flow"), page: "flows" },
   queue: { noun: t("Queue"), page: "queues" },
   room: { noun: t("Conference"), page: "conferences" },
-  group: { noun: t("Ring group"), page: "ring-groups" },
+  ring_group: { noun: t("Ring group"), page: "ring-groups" },
   hours: { noun: t("Business hours"), page: "hours" },
 };
 
@@ -47,6 +47,6 @@ const PAGES = {
 export function describe(tenant: string, destination: Destination | undefined, flows: Flow[] = []) {
   const [kind, key] = split(destination);
   const flow = kind === "flow" ? flows.find((one) => one.name === key && isPlain(one)) : undefined;
-  const { noun, page } = PAGES[flow && isRingGroup(flow) ? "group" : flow && isHours(flow) ? "hours" : kind];
+  const { noun, page } = PAGES[flow && isRingGroup(flow) ? "ring_group" : flow && isHours(flow) ? "hours" : kind];
   return { noun, key, href: tenantPath(tenant, page, key) };
 }

@@ -11,6 +11,7 @@ const TARGETS = {
   number: <TextField key="number" name="targets.number" type="tel" label={t("Number to connect")} required />,
   room: <PickerField key="room" name="targets.room" kind="conference" label={t("Conference")} required />,
   queue: <PickerField key="queue" name="targets.queue" kind="queue" label={t("Queue")} required />,
+  ring_group: <PickerField key="group" name="targets.ring_group" kind="ringGroup" label={t("Ring group")} required />,
   flow: <PickerField key="flow" name="targets.flow" kind="flow" label={t("Call flow")} required />,
   fax: (
     <PickerField

@@ -10,6 +10,7 @@ export const PURPOSES = {
   number: t("Connect to a number"),
   room: t("Join a conference"),
   queue: t("Join a queue"),
+  ring_group: t("Ring a ring group"),
   flow: t("Start a call flow"),
   fax: t("Send a fax"),
 };
@@ -38,6 +39,7 @@ export function purposeLabel(call: ScheduledCall): string {
     number: t("Connect to"),
     room: t("Conference"),
     queue: t("Queue"),
+    ring_group: t("Ring group"),
     flow: t("Call flow"),
     fax: t("Fax"),
   };

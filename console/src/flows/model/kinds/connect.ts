@@ -2,7 +2,7 @@
 
 import { Headset, PhoneCall, PhoneForwarded, Smartphone, Users } from "lucide-react";
 import { t } from "../../../i18n";
-import { type Field, type Kind, list, text } from "../kind";
+import { type Field, type Kind, type Values, list, text } from "../kind";
 
 const UNANSWERED = {
   outcomes: { no_answer: t("No answer"), busy: t("Busy"), declined: t("Declined"), unreachable: t("Unreachable") },
@@ -15,20 +15,31 @@ const DIALABLE = {
 };
 const RING: Field = { key: "ring", label: t("Ring time"), type: "duration", min: "1s", max: "10m", fallback: "60s" };
 
+const ringsList = ({ ring_group }: Values) => !ring_group;
+
 export const dial: Kind = {
   key: "dial",
   label: t("Ring group"),
   name: "ring-group",
-  help: t("Rings up to ten extensions. The first to answer gets the call."),
+  help: t("Rings one of your ring groups, or up to ten extensions. The first to answer gets the call."),
   icon: PhoneCall,
   initial: { dial: { ring: "20s" } },
   fields: [
-    { key: "to", label: t("Extensions"), type: "extensions", most: 10, required: t("Choose at least one extension.") },
+    { key: "ring_group", label: t("Ring group"), help: t("Or choose extensions below."), type: "ringGroup" },
+    {
+      key: "to",
+      label: t("Extensions"),
+      type: "extensions",
+      most: 10,
+      required: t("Choose at least one extension."),
+      when: ringsList,
+    },
     {
       key: "strategy",
       label: t("Ring strategy"),
       type: "choice",
       options: { together: t("All at once"), sequence: t("One after another"), staggered: t("Staggered") },
+      when: ringsList,
     },
     {
       key: "delay",
@@ -39,21 +50,23 @@ export const dial: Kind = {
       required: t("Enter a delay."),
       when: ({ strategy }) => strategy === "staggered",
     },
-    RING,
-    { key: "ignore_forwarding", label: t("Ignore call forwarding"), type: "switch" },
+    { ...RING, when: ringsList },
+    { key: "ignore_forwarding", label: t("Ignore call forwarding"), type: "switch", when: ringsList },
   ],
   ...UNANSWERED,
-  summary: ({ to }) => list(to).join(", "),
+  summary: ({ to, ring_group }) => text(ring_group) || list(to).join(", "),
   read: ({ dial }) => {
     const isStaggered = typeof dial?.delay === "string";
     return { ...dial, strategy: dial?.in_turn ? "sequence" : isStaggered ? "staggered" : "together" };
   },
   write: ({ strategy, delay, ...rest }) => ({
-    dial: {
-      ...rest,
-      in_turn: strategy === "sequence" || undefined,
-      delay: strategy === "staggered" ? text(delay ?? "5s") : undefined,
-    },
+    dial: rest.ring_group
+      ? { ring_group: text(rest.ring_group) }
+      : {
+          ...rest,
+          in_turn: strategy === "sequence" || undefined,
+          delay: strategy === "staggered" ? text(delay ?? "5s") : undefined,
+        },
   }),
 };
 
@@ -76,6 +89,15 @@ export const queue: Kind = {
       fallback: 0,
       when: ({ skill }) => Boolean(skill),
     },
+    {
+      key: "priority",
+      label: t("Priority"),
+      help: t("The caller goes ahead of callers with a lower priority."),
+      type: "integer",
+      min: 0,
+      max: 9,
+      fallback: 0,
+    },
   ],
   outcomes: { timeout: t("Timeout"), full: t("Full"), called_back: t("Callback") },
   custom: {
@@ -88,21 +110,34 @@ export const queue: Kind = {
   summary: ({ name, skill }) =>
     skill ? t("{name}, skill {skill}", { name: String(name), skill: String(skill) }) : text(name),
   read: ({ queue }) => (typeof queue === "string" ? { name: queue } : { ...queue }),
-  write: ({ name, skill, ...rest }) => ({
-    queue: skill ? { ...rest, name: text(name), skill: text(skill) } : text(name),
-  }),
+  write: ({ name, skill, priority, ...rest }) => {
+    const plain = { name: text(name), priority: Number(priority) || undefined };
+    if (skill) return { queue: { ...rest, ...plain, skill: text(skill) } };
+    return { queue: priority ? plain : text(name) };
+  },
 };
 
 export const transfer: Kind = {
   key: "transfer",
   label: t("Transfer"),
   name: "transfer",
-  help: t("Transfers the caller to an extension, the number of another call flow, or a PSTN number."),
+  help: t("Transfers the caller to an extension, a number or another call flow."),
   icon: PhoneForwarded,
   initial: { transfer: {} },
-  fields: [{ key: "to", label: t("Destination"), type: "text", ...DIALABLE, required: t("Enter a number.") }],
+  fields: [
+    {
+      key: "to",
+      label: t("Destination"),
+      type: "text",
+      ...DIALABLE,
+      required: t("Enter a number."),
+      when: ({ flow }) => !flow,
+    },
+    { key: "flow", label: t("Call flow"), help: t("In place of a number."), type: "flow" },
+  ],
   ...UNANSWERED,
-  summary: ({ to }) => (to ? t("To {to}", { to: String(to) }) : ""),
+  summary: ({ to, flow }) => (to || flow ? t("To {to}", { to: text(flow || to) }) : ""),
+  write: ({ flow, ...rest }) => ({ transfer: flow ? { flow: text(flow) } : rest }),
 };
 
 export const follow: Kind = {
