@@ -42,5 +42,6 @@ pub(super) fn carrier_cost(view: &State, cdr: &Cdr) -> Option<CarrierCost> {
         per_minute: Some(tariff.per_minute),
         charged_s: u32::try_from(tariff.increments.round_up(cdr.billed_s)).ok(),
         inbound_call_id: String::new(),
+        deck: deck.name.clone(),
     })
 }

@@ -4,8 +4,9 @@ use tandem_encoding::Record;
 
 use super::Charge;
 use super::money::Money;
-use crate::calls::{Attempt, Cdr};
-use crate::ids::ClusterTime;
+use crate::calls::{Attempt, CallDirection, Cdr};
+use crate::config::{Common, Trunk};
+use crate::ids::{ClusterTime, TenantId};
 
 /// A carrier's rate for a call, as its trunk's rate deck had it when the call was routed.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -36,6 +37,9 @@ pub struct CarrierCost {
     /// The SIP Call-ID of an inbound call. An outbound call has one in each carrier's response.
     #[n(88, since = 5)]
     pub inbound_call_id: String,
+    /// The rate deck that the trunk had when the call was routed.
+    #[n(89, since = 5)]
+    pub deck: String,
 }
 
 /// The state machine version from which a CDR says how its carrier cost came about.
@@ -52,6 +56,19 @@ impl CarrierCost {
 }
 
 impl Cdr {
+    /// The rate deck that prices the call at its carrier: the one that its trunk had then. If the CDR names none, as
+    /// when the call had no carrier cost, it is the trunk's present deck.
+    pub fn carrier_deck<'a>(&'a self, common: &'a Common) -> Option<&'a str> {
+        let stored = self.carrier_cost.as_ref().map(|cost| cost.deck.as_str());
+        stored.filter(|deck| !deck.is_empty()).or_else(|| {
+            let trunk = common.find::<Trunk>(TenantId::PROVIDER, &self.trunk)?;
+            match self.direction {
+                CallDirection::Inbound => trunk.inbound_rate_deck.as_deref(),
+                _ => Some(trunk.rate_deck.as_str()),
+            }
+        })
+    }
+
     /// The SIP Call-ID by which the carrier knows the call.
     pub fn carrier_call_id(&self) -> Option<&str> {
         let outbound = self.last_carrier().map(|carrier| carrier.sip_call_id.as_str());
@@ -70,6 +87,7 @@ impl CarrierRate {
             per_minute: Some(self.charge.tariff.per_minute),
             charged_s: u32::try_from(self.charge.tariff.increments.round_up(billed_s)).ok(),
             inbound_call_id: String::new(),
+            deck: self.charge.deck.clone(),
         })
     }
 }
@@ -96,6 +114,7 @@ mod tests {
         let (prefix, per_minute) = (charge.prefix.clone(), charge.tariff.per_minute);
         let cost = CarrierRate { currency: "USD".into(), charge }.cost(ClusterTime(0), 31).unwrap();
         assert_eq!((&cost.prefix, cost.per_minute, cost.charged_s), (&prefix, Some(per_minute), Some(36)));
+        assert_eq!(cost.deck, "retail");
         assert_eq!(cost.clone().in_version(5), cost);
         let plain = CarrierCost { amount: cost.amount, currency: "USD".into(), ..CarrierCost::default() };
         assert_eq!(cost.in_version(4), plain);

@@ -66,5 +66,6 @@ mod tests {
             cdrs.iter().map(|cdr| cdr.carrier_cost.as_ref().map(|cost| cost.amount)).collect();
         assert_eq!(costs, [None, Some(Money(100_000)), None]);
         assert_eq!(InboundUsage::of(&cdrs).unwrap().seconds, 2);
+        assert_eq!(cdrs[1].carrier_deck(&state.common), Some("retail"), "even without its trunk");
     }
 }
