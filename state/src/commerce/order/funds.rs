@@ -18,7 +18,7 @@ pub(super) struct Funds<'a> {
 }
 
 impl Funds<'_> {
-    /// Refuses an order unless each payer has credit for its set-up fees and a whole month, with tax. The tenant's
+    /// Refuses an order unless each payer has credit for its set-up fees and a whole month, with tax. The payer's
     /// other orders of this month count too: they are not debited yet, and the same credit must not cover them all.
     pub(super) fn check(&self, order: &Order) -> Result<(), Refusal> {
         let items: Vec<&OrderItem> = order.items.iter().filter(|item| self.adds_service(item)).collect();
@@ -29,10 +29,8 @@ impl Funds<'_> {
             };
             let setup: Money = items.iter().map(setup).sum();
             let monthly: Money = items.iter().map(|item| self.monthly(payer, item)).sum();
-            let earlier =
-                if monthly.is_zero() { Money(0) } else { self.earlier_monthly(payer, order, &items) };
-            let needed = setup.plus(monthly).plus(earlier);
-            if needed > Money(0) {
+            if setup.plus(monthly) > Money(0) {
+                let needed = setup.plus(monthly).plus(self.committed(payer, order, &items));
                 self.commerce.check_funds(self.common, self.billing, self.tenant, payer, needed)?;
             }
         }
@@ -49,11 +47,21 @@ impl Funds<'_> {
         self.plan(item).is_none_or(|plan| change(plan) == PlanChange::Immediate)
     }
 
+    /// What the payer will owe for this month's other orders: its own, and those of all its customers.
+    fn committed(&self, payer: TenantId, order: &Order, new: &[&OrderItem]) -> Money {
+        let reseller = self.common.tenant(payer).into_iter();
+        let customers = reseller.flat_map(|reseller| self.common.resold_by(&reseller.name)).map(|(id, _)| id);
+        let fees_of = |tenant: TenantId| {
+            let replaces_plan = tenant == self.tenant && new.iter().any(|item| item.kind == ItemKind::Plan);
+            Funds { tenant, ..*self }.earlier_monthly(payer, order, replaces_plan)
+        };
+        std::iter::once(payer).chain(customers).map(fees_of).sum()
+    }
+
     /// The monthly fees of what the tenant has ordered this month, and still has or waits for.
-    fn earlier_monthly(&self, payer: TenantId, order: &Order, new: &[&OrderItem]) -> Money {
+    fn earlier_monthly(&self, payer: TenantId, order: &Order, replaces_plan: bool) -> Money {
         let start =
             self.billing.accounts().get(&self.tenant).map(|account| account.month_start).unwrap_or_default();
-        let replaces_plan = new.iter().any(|item| item.kind == ItemKind::Plan);
         let mut seen = std::collections::BTreeSet::new();
         let mut sum = Money(0);
         for other in self.commerce.orders_of(self.tenant).filter(|other| other.id != order.id) {

@@ -139,6 +139,31 @@ fn the_same_credit_does_not_cover_two_monthly_fees() {
 }
 
 #[test]
+fn the_credit_for_a_monthly_fee_does_not_cover_a_set_up_fee() {
+    let mut shop = shop();
+    let install = json!({"name": "install", "kind": "addon", "currency": "GBP", "setup": "71"});
+    shop.apply(json!({"products": [install]})).unwrap();
+    shop.order(ACME, &[plan("big")]).unwrap();
+    assert!(is_short_of_credit(shop.order(ACME, &[product("install")])));
+    adjust(&mut shop, ACME, "1");
+    shop.order(ACME, &[product("install")]).unwrap();
+}
+
+#[test]
+fn a_resellers_credit_does_not_cover_both_its_own_and_its_customers_monthly_fees() {
+    for (first, second) in [(RESOLD, PARTNER), (PARTNER, RESOLD)] {
+        let mut shop = shop();
+        let addon =
+            json!({"name": "crm", "kind": "addon", "currency": "GBP", "monthly": "7", "reseller_monthly": "6"});
+        shop.apply(json!({"products": [addon]})).unwrap();
+        shop.order(first, &[product("crm")]).unwrap();
+        assert!(is_short_of_credit(shop.order(second, &[product("crm")])));
+        adjust(&mut shop, PARTNER, "3");
+        shop.order(second, &[product("crm")]).unwrap();
+    }
+}
+
+#[test]
 fn an_add_on_with_a_monthly_quota_is_billed_for_the_whole_month_in_which_it_ends() {
     let mut shop = shop();
     let addon = json!({"name": "rec", "kind": "addon", "currency": "GBP", "monthly": "8",
