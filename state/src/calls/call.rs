@@ -273,8 +273,8 @@ pub struct Call {
     /// See [`ScheduledCall::is_forwarded`].
     #[n(22, since = 2)]
     pub is_forwarded: bool,
-    /// When the previous owner was lost. This is the call's last sign of life until its phones respond to the new
-    /// owner.
+    /// The last evidence of the call at its lost previous owner. It is the call's last sign of life until its phones
+    /// respond to the new owner.
     #[n(23, since = 2)]
     pub owner_lost_at: Option<ClusterTime>,
     /// The endpoints that have left the call, for its CDR.

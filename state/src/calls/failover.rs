@@ -30,10 +30,13 @@ type Successors = BTreeMap<NodeId, usize>;
 /// not be billed.
 const TAKEOVER_WINDOW_MS: u64 = 60_000;
 
+/// The state machine version from which a lost node's call counts as up only until the last evidence of it.
+const EVIDENCE_SINCE: u16 = 5;
+
 impl State {
-    /// Moves the movable calls off a node that was lost at `at`, and ends the others as of that time. If the loss is
-    /// detected late, as after a long power cut, and the process is known to be dead, the calls past the takeover
-    /// window end too.
+    /// Moves the movable calls off a node that was lost at `at`, and ends the others as of their last evidence. If the
+    /// loss is detected late, as after a long power cut, and the process is known to be dead, the calls past the
+    /// takeover window end too.
     pub(crate) fn fail_over_calls(
         &mut self,
         step: &mut ApplyStep<'_>,
@@ -43,7 +46,9 @@ impl State {
     ) {
         let mut candidates = self.calls.failover_candidates(&self.nodes, node);
         let can_wait = candidates.is_empty();
+        let lease = self.nodes.leases().get(&node).copied().unwrap_or_default();
         for id in self.calls.calls_of(|owner| owner == node) {
+            let seen = last_evidence(self, id, &lease, at);
             let is_late = exit_confirmed && self.calls.is_takeover_too_late(id, at, step.now);
             let is_movable =
                 !is_late && self.calls.active.get(&id).is_some_and(|call| self.calls.is_movable(call));
@@ -54,11 +59,11 @@ impl State {
             match others.or_else(|| least_loaded(&self.nodes, &candidates, node)).filter(|_| is_movable) {
                 Some(to) => {
                     *candidates.entry(to).or_default() += 1;
-                    move_call(self, step, id, to, Some(at), exit_confirmed);
+                    move_call(self, step, id, to, Some(seen), exit_confirmed);
                 }
                 None if is_movable && can_wait => {}
                 None => {
-                    finish_call_at(self, step, id, Some(Cause::NodeLost), at);
+                    finish_call_at(self, step, id, Some(Cause::NodeLost), seen);
                 }
             }
         }
@@ -80,19 +85,22 @@ impl State {
             let lease = if owner == node.id { Some(former) } else { self.nodes.leases().get(&owner) };
             let lease = lease.copied().unwrap_or_default();
             let lost = lease.end().min(step.now);
+            let seen = last_evidence(self, id, &lease, lost);
             if self.calls.is_takeover_too_late(id, lost, step.now) {
-                finish_call_at(self, step, id, Some(Cause::NodeLost), lost);
+                finish_call_at(self, step, id, Some(Cause::NodeLost), seen);
             } else {
                 // A lease that was reset by a restart shows that the previous process is dead.
-                move_call(self, step, id, node.id, Some(lost), lease.last_renewal == 0);
+                move_call(self, step, id, node.id, Some(seen), lease.last_renewal == 0);
             }
         }
     }
 
     /// Ends the remaining calls of a node that is removed from the cluster.
     pub(crate) fn end_calls(&mut self, step: &mut ApplyStep<'_>, node: NodeId, at: ClusterTime) {
+        let lease = self.nodes.leases().get(&node).copied().unwrap_or_default();
         for id in self.calls.calls_of(|owner| owner == node) {
-            finish_call_at(self, step, id, Some(Cause::NodeLost), at);
+            let seen = last_evidence(self, id, &lease, at);
+            finish_call_at(self, step, id, Some(Cause::NodeLost), seen);
         }
     }
 
@@ -194,6 +202,16 @@ impl Calls {
         now.since_ms(lost) > TAKEOVER_WINDOW_MS
             && !self.active.get(&id).is_some_and(|call| call.attempts.values().any(is_paid))
     }
+}
+
+/// The last time at which a call is known to have been up: its owner's last lease renewal, or a later change to an
+/// attempt. A party may have hung up at any time from then until the owner counted as `lost`.
+fn last_evidence(state: &State, id: CallId, lease: &LeaseRecord, lost: ClusterTime) -> ClusterTime {
+    let call = state.calls.active.get(&id).filter(|_| state.apply_version >= EVIDENCE_SINCE);
+    let Some(call) = call else { return lost };
+    let times = |one: &Attempt| [Some(one.start), one.answer, one.end.as_ref().map(|end| end.at)];
+    let changes = call.attempts.values().flat_map(times).flatten();
+    changes.fold(lease.renewed.max(call.start), ClusterTime::max).min(lost)
 }
 
 fn least_loaded(nodes: &Nodes, successors: &Successors, lost: NodeId) -> Option<NodeId> {

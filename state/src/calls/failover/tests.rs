@@ -97,6 +97,19 @@ fn the_former_owner_is_fenced_and_the_successor_ends_the_call() {
 }
 
 #[test]
+fn a_lost_nodes_calls_count_until_its_last_renewal_from_version_5() {
+    for (version, expected) in [(4, 6_800), (5, 5_000)] {
+        let mut state = three_nodes().at_version(version);
+        connect_call(&mut state, 1);
+        run(&mut state, propose(1, 200, create_call(4)));
+        run_at(&mut state, 5_000, propose(1, 0, renew(1, 10)));
+        let applied = run_at(&mut state, 9_000, propose(3, 0, end_lease(1, 1, 1)));
+        assert_eq!(cdrs(&applied)[0].end, ClusterTime(expected));
+        assert_eq!(state.calls.active[&CallId(1)].owner_lost_at, Some(ClusterTime(expected)));
+    }
+}
+
+#[test]
 fn lease_expiry_does_not_confirm_process_exit() {
     let mut state = three_nodes();
     connect_call(&mut state, 1);
