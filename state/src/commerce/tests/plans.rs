@@ -153,8 +153,7 @@ fn the_credit_for_a_monthly_fee_does_not_cover_a_set_up_fee() {
 fn a_resellers_credit_does_not_cover_both_its_own_and_its_customers_monthly_fees() {
     for (first, second) in [(RESOLD, PARTNER), (PARTNER, RESOLD)] {
         let mut shop = shop();
-        let addon =
-            json!({"name": "crm", "kind": "addon", "currency": "GBP", "monthly": "7", "reseller_monthly": "6"});
+        let addon = json!({"name": "crm", "kind": "addon", "currency": "GBP", "monthly": "7", "reseller_monthly": "6"});
         shop.apply(json!({"products": [addon]})).unwrap();
         shop.order(first, &[product("crm")]).unwrap();
         assert!(is_short_of_credit(shop.order(second, &[product("crm")])));
