@@ -4,7 +4,7 @@ pub(crate) mod account;
 pub(crate) mod address;
 mod audit;
 pub(crate) mod backfill;
-mod bill;
+pub(crate) mod bill;
 mod calendar;
 pub(crate) mod carrier_cost;
 pub(crate) mod cdr_feed;

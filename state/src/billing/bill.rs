@@ -69,73 +69,71 @@ pub struct InvoiceFiles {
     pub buyer: Option<InvoiceBuyer>,
 }
 
-impl State {
-    /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
-    pub(crate) fn bill_month(&mut self, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
-        let (tenant, month) = (bill.tenant, self.billing.take_billed_month(&self.common, bill)?);
-        self.billing.book_closing_entries(&self.common, step, bill, &month)?;
-        let issued = bill.files.as_ref().zip(bill.total);
-        if let Some((files, total)) = issued {
-            let invoice = Invoice { tenant, total, due: Some(files.due), ..invoice_of(month) };
-            store_invoice(self, step, files, invoice)?;
-            let carried = self.billing.open_receivable(&self.common, tenant, files, total);
-            let stored = self.find::<Invoice>(TenantId::PROVIDER, &files.number);
-            if let Some(invoice) = stored.filter(|_| carried > Money(0)).cloned() {
-                self.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
-            }
+/// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
+pub(crate) fn bill_month(state: &mut State, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
+    let (tenant, month) = (bill.tenant, state.billing.take_billed_month(&state.common, bill)?);
+    state.billing.book_closing_entries(&state.common, step, bill, &month)?;
+    let issued = bill.files.as_ref().zip(bill.total);
+    if let Some((files, total)) = issued {
+        let invoice = Invoice { tenant, total, due: Some(files.due), ..invoice_of(month) };
+        store_invoice(state, step, files, invoice)?;
+        let carried = state.billing.open_receivable(&state.common, tenant, files, total);
+        let stored = state.find::<Invoice>(TenantId::PROVIDER, &files.number);
+        if let Some(invoice) = stored.filter(|_| carried > Money(0)).cloned() {
+            state.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
         }
-        let covered = self.billing.take_covered(&self.common, tenant);
-        if issued.is_some() || (self.apply_version >= BOOKS_SINCE && covered > Money(0)) {
-            let State { common, outbox, commerce, billing, .. } = self;
-            billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
-        }
-        self.billing.end_early_settlements(&self.common, tenant);
-        Ok(())
     }
+    let covered = state.billing.take_covered(&state.common, tenant);
+    if issued.is_some() || (state.apply_version >= BOOKS_SINCE && covered > Money(0)) {
+        let State { common, outbox, commerce, billing, .. } = state;
+        billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
+    }
+    state.billing.end_early_settlements(&state.common, tenant);
+    Ok(())
+}
 
-    /// Issues a credit note for a part or all of an invoice, and credits the amount.
-    pub(crate) fn issue_credit_note(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        invoice: &str,
-        (amount, reason): (Money, &str),
-        files: &InvoiceFiles,
-    ) -> Result<(), Refusal> {
-        check_non_blank_len("reason", reason, ACTION_MAX)?;
-        let known = self.find::<Invoice>(TenantId::PROVIDER, invoice);
-        let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
-        self.billing.account_of(&self.common, known.tenant)?;
-        let left = self.billing.creditable(&self.common, &known);
-        if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
-            let why = reason!(
-                OutOfRange,
-                "must be a payable amount above zero, and at most {left} {}",
-                known.currency
-            );
-            return Err(invalid("amount", why));
-        }
-        let Invoice { tenant, from, until, issuer, .. } = known;
-        let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
-        let facts = Facts { invoice: files.number.clone(), treatment, ..Facts::default() };
-        let (total, corrects) = (amount.negated(), invoice.to_owned());
-        let coverage = (self.apply_version >= BOOKS_SINCE).then(Coverage::default);
-        let note = Invoice { tenant, from, until, total, corrects, issuer, coverage, ..Invoice::default() };
-        store_invoice(self, step, files, note)?;
-        let name = format!("credit note {}", files.number);
-        let entry = NewEntry::of(EntryKind::CreditNote, amount, format!("{name}: {reason}"));
-        self.billing.post(&self.common, step, tenant, entry, facts.clone());
-        for TaxSum { name: tax, tax: amount, .. } in &files.taxes {
-            self.billing.book_included_tax(
-                &self.common,
-                step,
-                tenant,
-                (*amount, format!("{name}: {tax}")),
-                &facts,
-            );
-        }
-        self.use_credit(step, tenant, invoice, amount);
-        Ok(())
+/// Issues a credit note for a part or all of an invoice, and credits the amount.
+pub(crate) fn issue_credit_note(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    invoice: &str,
+    (amount, reason): (Money, &str),
+    files: &InvoiceFiles,
+) -> Result<(), Refusal> {
+    check_non_blank_len("reason", reason, ACTION_MAX)?;
+    let known = state.find::<Invoice>(TenantId::PROVIDER, invoice);
+    let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
+    state.billing.account_of(&state.common, known.tenant)?;
+    let left = state.billing.creditable(&state.common, &known);
+    if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
+        let why = reason!(
+            OutOfRange,
+            "must be a payable amount above zero, and at most {left} {}",
+            known.currency
+        );
+        return Err(invalid("amount", why));
     }
+    let Invoice { tenant, from, until, issuer, .. } = known;
+    let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
+    let facts = Facts { invoice: files.number.clone(), treatment, ..Facts::default() };
+    let (total, corrects) = (amount.negated(), invoice.to_owned());
+    let coverage = (state.apply_version >= BOOKS_SINCE).then(Coverage::default);
+    let note = Invoice { tenant, from, until, total, corrects, issuer, coverage, ..Invoice::default() };
+    store_invoice(state, step, files, note)?;
+    let name = format!("credit note {}", files.number);
+    let entry = NewEntry::of(EntryKind::CreditNote, amount, format!("{name}: {reason}"));
+    state.billing.post(&state.common, step, tenant, entry, facts.clone());
+    for TaxSum { name: tax, tax: amount, .. } in &files.taxes {
+        state.billing.book_included_tax(
+            &state.common,
+            step,
+            tenant,
+            (*amount, format!("{name}: {tax}")),
+            &facts,
+        );
+    }
+    state.use_credit(step, tenant, invoice, amount);
+    Ok(())
 }
 
 fn invoice_of(month: ClosedMonth) -> Invoice {

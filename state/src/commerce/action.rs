@@ -8,6 +8,7 @@ use super::signup::sign_up;
 use super::*;
 use crate::apply::Publication;
 use crate::billing::backfill::{acknowledge_fault, complete_invoices};
+use crate::billing::bill::{bill_month, issue_credit_note};
 use crate::billing::{InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
 use crate::bounds::CHANGES_MAX;
 use crate::commerce::order::fulfil::{cancel_order, report_delivery};
@@ -246,7 +247,7 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         Action::Bank(owner, action) => action.apply(state, step, *owner)?,
         Action::BackfillInvoices(all) => complete_invoices(state, all)?,
         Action::AcknowledgeInvoiceFault(number) => acknowledge_fault(state, step, number)?,
-        Action::BillMonths(bills) => bills.iter().try_for_each(|bill| state.bill_month(step, bill))?,
+        Action::BillMonths(bills) => bills.iter().try_for_each(|bill| bill_month(state, step, bill))?,
         Action::Review(tenants) => {
             tenants.iter().take(CHANGES_MAX).for_each(|tenant| state.review(step, *tenant))
         }
@@ -334,7 +335,7 @@ fn act_for(
             state.commerce.update_dunning(&state.common, &mut state.outbox, &state.billing, step, tenant);
         }
         TenantAction::IssueCreditNote { invoice, amount, reason, files } => {
-            state.issue_credit_note(step, invoice, (*amount, reason), files)?;
+            issue_credit_note(state, step, invoice, (*amount, reason), files)?;
             return Ok(NumberSeries::nth_of(&files.number));
         }
     }
