@@ -248,8 +248,9 @@ impl Billing {
         unpaid.sort_by_cached_key(|(number, _)| (number != first, issued(number)));
         // An unpaid amount is rounded up, so a payment of the exact debt is a little less.
         let covered = self.knows_debt(tenant).then(|| self.covered_without_refunds(common, tenant));
-        let (mut left, mut goodwill) =
-            (amount.max(covered.unwrap_or(amount)), self.take_used_goodwill(tenant));
+        let mut left = amount.max(covered.unwrap_or(amount));
+        left = left.plus(self.take_rest_of_refunds(common, tenant, left));
+        let mut goodwill = self.take_used_goodwill(tenant);
         for (number, one) in unpaid {
             let paid = one.open.min(left.max(Money(0)));
             let unfunded = paid.min(goodwill);
@@ -266,6 +267,19 @@ impl Billing {
         }
         self.place_goodwill(common, tenant, goodwill);
         commerce.update_dunning(common, outbox, self, step, tenant);
+    }
+
+    /// Once nothing is owed, refunds settle what `paid` leaves unpaid: the fraction of a cent that they had kept.
+    fn take_rest_of_refunds(&mut self, common: &Common, tenant: TenantId, paid: Money) -> Money {
+        let rest = self.total_open(tenant).minus(paid);
+        if rest <= Money(0) || !self.knows_debt(tenant) || self.debt(common, tenant) > Money(0) {
+            return Money(0);
+        }
+        let payable = rest.rounded_up(self.account_currency(common, tenant));
+        if let Some(account) = self.accounts.get_mut(&tenant) {
+            account.settled_early = account.settled_early.plus(payable);
+        }
+        rest
     }
 
     /// Reopens the latest invoices after a payment was reversed, unless the balance still covers them.
@@ -286,7 +300,8 @@ impl Billing {
         let kept = reversed.minus(self.total_open(tenant).minus(before));
         let currency = common.tenant(tenant).map_or("", |config| &config.currency);
         if let Some(account) = self.accounts.get_mut(&tenant).filter(|account| account.has_books()) {
-            let refunds = account.unbilled().credits.rounded_up(currency);
+            let has_legacy = account.legacies().next().is_some();
+            let refunds = if has_legacy { kept } else { account.unbilled().credits.rounded_up(currency) };
             account.settled_early = account.settled_early.plus(kept.min(refunds));
         }
     }
@@ -304,6 +319,16 @@ impl Billing {
         let replaced = used.min(account.settled_early);
         account.settled_early = account.settled_early.minus(replaced);
         self.write_off_latest(common, tenant, replaced);
+        self.add_goodwill(tenant, used.minus(replaced).min(self.rounded_away(common, tenant)));
+    }
+
+    /// The fraction of a cent by which the unpaid invoices are rounded up. Credit of that amount is not used yet.
+    fn rounded_away(&self, common: &Common, tenant: TenantId) -> Money {
+        let open = self.total_open(tenant);
+        let Some(account) = self.accounts.get(&tenant).filter(|_| open > Money(0)) else { return Money(0) };
+        let credit = account.balance.plus(account.unbilled().cost()).plus(account.settled_early);
+        let excess = open.plus(credit).max(Money(0));
+        if excess < minor_unit(self.account_currency(common, tenant)) { excess } else { Money(0) }
     }
 
     /// After a bill, only the refunds that still await their invoice can count twice.

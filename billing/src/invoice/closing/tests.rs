@@ -546,3 +546,13 @@ fn the_audit_finds_each_kind_of_difference() {
     provider.state.billing.edit().receivables.insert((ACME, "00000001".into()), unpaid);
     assert_eq!(provider.differences(), ["its invoices have 1.00 more unpaid than it owes"]);
 }
+
+#[test]
+fn a_payment_of_the_exact_balance_leaves_nothing_unpaid_beside_a_refund() {
+    let mut provider = Provider::open(5, invoiced());
+    provider.call("10.00");
+    provider.bill_at("02-01T00");
+    provider.rerate("0.081");
+    provider.post(EntryKind::TopUp, "9.919");
+    assert_eq!(provider.status(0), PaymentStatus::Paid);
+}

@@ -95,6 +95,8 @@ impl Account {
         let text =
             |owed: i64| format!("{} has {} unpaid, and owes {}", self.name, decimal(open), decimal(owed));
         ensure(open <= debt || !self.follows_ledger(), "unpaid", || text(debt))?;
+        let is_settled = self.invoiced_debt() <= self.pending_credits();
+        ensure(open == 0 || !is_settled || !self.follows_ledger(), "unpaid", || text(0))?;
         let demanded = self.demanded.unwrap_or(0);
         ensure(open >= demanded, "unpaid", || text(demanded))?;
         self.demanded = None;
