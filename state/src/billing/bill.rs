@@ -171,6 +171,9 @@ impl Billing {
                 account.settled_early = account.settled_early.min(refunds.rounded_up(currency));
             }
         }
+        if period.until < month.until {
+            account.calendar.note_billed_part(month.from, period.until);
+        }
         let books = &mut account.books;
         (books.bills, books.billed_legacy) = (bill.nth, books.billed_legacy.plus(legacy));
         books.added_tax = books.added_tax.minus(period.unbilled.added_tax);

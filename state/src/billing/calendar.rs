@@ -5,7 +5,7 @@ use tandem_encoding::Record;
 
 use super::account::{Account, PeriodBounds};
 use crate::bounds::DAY_MS;
-use crate::ids::ClusterTime;
+use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
 /// The state machine version from which an account keeps its calendar.
@@ -22,6 +22,9 @@ pub struct BillingCalendar {
     /// In order of time, and the last has no end. If this is empty, they are all months after the running one.
     #[n(1)]
     unopened: Vec<Months>,
+    /// The first parts of months that were billed early, when the issuer changed.
+    #[n(2)]
+    billed_parts: Vec<Months>,
 }
 
 /// One month, or several in a row.
@@ -42,6 +45,17 @@ impl BillingCalendar {
         let rest = self.unopened.iter().flat_map(around);
         self.unopened = rest.filter(|one| one.until.since_ms(one.from) > ZONE_SLACK_MS).collect();
         keep_latest(&mut self.unopened);
+    }
+
+    pub(super) fn note_billed_part(&mut self, from: ClusterTime, until: ClusterTime) {
+        self.billed_parts.push(Months { from, until });
+        keep_latest(&mut self.billed_parts);
+    }
+
+    /// The time up to which the fees of a month are billed already.
+    fn billed_until(&self, month: Months) -> Option<ClusterTime> {
+        let ends = self.billed_parts.iter().map(|part| part.until);
+        ends.filter(|until| month.from < *until && *until < month.until).max()
     }
 
     fn leave(&mut self, month: Months) {
@@ -84,10 +98,21 @@ pub(super) fn note_opened(state: &mut State, bounds: &PeriodBounds, ended: Clust
         account.calendar.unopened.push(Months { from: ended, until: NEVER });
     }
     account.calendar.open(bounds);
+    skip_billed_part(state, bounds.tenant);
 }
 
-/// Makes an earlier month the running one. The months after it have charged no fee yet, and are opened again when they
-/// come. Fees start again from now.
+/// A month that is opened again has fees only for the part that is not billed yet.
+fn skip_billed_part(state: &mut State, tenant: TenantId) {
+    let Some(account) = state.billing.accounts.get_mut(&tenant) else { return };
+    let month = Months { from: account.month_start, until: account.month.ends };
+    let Some(at) = account.calendar.billed_until(month) else { return };
+    account.books.since = account.books.since.max(at);
+    account.split_subscriptions(at);
+    state.billing.split_meters(tenant, at);
+}
+
+/// Makes an earlier month the running one. The months after it are opened again when they come.
+/// Fees start again from now.
 pub(super) fn move_back(state: &mut State, bounds: &PeriodBounds) {
     let now = state.time;
     let Some(account) = state.billing.accounts.get_mut(&bounds.tenant) else { return };
@@ -104,4 +129,5 @@ pub(super) fn move_back(state: &mut State, bounds: &PeriodBounds) {
     account.subscriptions.retain(|one| one.until.is_none());
     account.subscriptions.iter_mut().for_each(|one| one.since = now);
     state.billing.close_meters(&state.common, bounds.tenant, now);
+    skip_billed_part(state, bounds.tenant);
 }

@@ -88,7 +88,9 @@ impl Billing {
         for (plan, monthly) in wanted {
             let has = |had: &PlanSubscription| had.plan == plan && had.until.is_none();
             if !account.subscriptions.iter().any(has) {
-                account.subscriptions.push(PlanSubscription { plan, monthly, since: step.now, until: None });
+                // After time was set back, the fees up to the last period's end are billed already.
+                let since = step.now.max(account.books.since);
+                account.subscriptions.push(PlanSubscription { plan, monthly, since, until: None });
             }
         }
     }

@@ -273,7 +273,7 @@ impl Account {
     }
 
     /// Returns the subscriptions up to `at`, and lets those that continue begin then.
-    fn split_subscriptions(&mut self, at: ClusterTime) -> Vec<PlanSubscription> {
+    pub(super) fn split_subscriptions(&mut self, at: ClusterTime) -> Vec<PlanSubscription> {
         let mut ended = self.subscriptions.clone();
         ended.iter_mut().for_each(|one| one.until = Some(one.until.unwrap_or(at).min(at)));
         self.subscriptions.retain(|one| one.until.is_none_or(|until| until > at));

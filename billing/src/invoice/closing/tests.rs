@@ -556,3 +556,19 @@ fn a_payment_of_the_exact_balance_leaves_nothing_unpaid_beside_a_refund() {
     provider.post(EntryKind::TopUp, "9.919");
     assert_eq!(provider.status(0), PaymentStatus::Paid);
 }
+
+#[test]
+fn a_change_of_issuer_under_a_clock_that_is_set_back_repeats_no_fee() {
+    let by = |issuer: &str| json!({"plans": ["basic"], "invoices": {"issuer": issuer}});
+    let mut provider = Provider::open(5, by("us"));
+    provider.put_issuer(json!({"name": "them"}));
+    provider.bill_at("05-02T00");
+    provider.travel(hour("05-11T00"));
+    provider.put("acme", by("them"), json!({}));
+    provider.bill();
+    provider.run(Command::Time(TimeStep::Set(hour("01-10T00"))));
+    for time in ["01-10T00", "02-01T00", "03-01T00", "04-01T00", "05-01T00", "06-01T00"] {
+        provider.bill_at(time);
+    }
+    assert_eq!(provider.totals(), ["31.00", "10.00", "31.00", "31.00", "31.00", "21.00"]);
+}
