@@ -176,6 +176,9 @@ impl Billing {
         }
         let books = &mut account.books;
         (books.bills, books.billed_legacy) = (bill.nth, books.billed_legacy.plus(legacy));
+        if let Some(files) = bill.files.as_ref().filter(|_| period.refunded > Money(0)) {
+            books.refunded.insert(files.number.clone(), period.refunded);
+        }
         books.added_tax = books.added_tax.minus(period.unbilled.added_tax);
         Ok(month)
     }

@@ -133,11 +133,7 @@ impl Invoice {
     fn has(&self, charge: &Corrected) -> bool {
         match &self.coverage {
             _ if !self.corrects.is_empty() => false,
-            Some(coverage) if charge.entry >= coverage.first => {
-                charge.entry <= coverage.last
-                    && charge.treatment.as_ref().is_none_or(|treatment| treatment.issuer == self.issuer)
-            }
-            Some(coverage) => coverage.legacy.as_ref().is_some_and(|legacy| legacy.contains(charge.at)),
+            Some(coverage) => coverage.has(&self.issuer, charge),
             None => (self.from..self.until).contains(&charge.at),
         }
     }

@@ -265,6 +265,11 @@ impl Billing {
         self.start_books(common, tenant);
         let account = self.accounts.entry(tenant).or_default();
         let booking = account.books.book(common, tenant, &entry, facts);
+        if let Some(Booking { treatment, product: Some(kind), corrects: Some(charge), .. }) = booking.as_deref()
+            && entry.amount > Money(0)
+        {
+            account.note_refund(common, tenant, charge, entry.amount.plus(treatment.added_tax(*kind, entry.amount)));
+        }
         account.balance = account.balance.plus(entry.amount);
         account.entries = account.entries.saturating_add(1);
         let (number, balance) = (account.entries, account.balance);

@@ -7,7 +7,7 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{Account, Billing, ChargeKind, ClosedMonth, PlanSubscription, Treatment};
+use super::{Account, Billing, ChargeKind, ClosedMonth, Corrected, PlanSubscription, Treatment};
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -49,6 +49,9 @@ pub struct Books {
     /// The part of the account's credit that adjustments have given, and no payment.
     #[n(11)]
     pub(super) goodwill: Money,
+    /// What refunds of its charges have returned of each invoice, with tax.
+    #[n(12)]
+    pub(super) refunded: OrdMap<String, Money>,
 }
 
 /// The sums of charges that await their invoice.
@@ -77,6 +80,9 @@ pub struct BillingPeriod {
     pub coverage: Coverage,
     #[n(5)]
     pub(super) unbilled: Unbilled,
+    /// What refunds in later periods have returned of its charges, with tax.
+    #[n(6)]
+    pub(super) refunded: Money,
 }
 
 /// The ledger entries from which an invoice takes the charges of its issuer.
@@ -112,6 +118,16 @@ pub struct Legacy {
 impl Legacy {
     pub fn contains(&self, at: ClusterTime) -> bool {
         (self.since..self.until).contains(&at)
+    }
+}
+
+impl Coverage {
+    /// Whether the invoice of `issuer` for these entries has a charge.
+    pub(super) fn has(&self, issuer: &str, charge: &Corrected) -> bool {
+        if charge.entry < self.first {
+            return self.legacy.as_ref().is_some_and(|legacy| legacy.contains(charge.at));
+        }
+        charge.entry <= self.last && charge.treatment.as_ref().is_none_or(|treatment| treatment.issuer == issuer)
     }
 }
 
@@ -194,6 +210,20 @@ impl Account {
         }
     }
 
+    /// Counts a refund against the invoice of its charge, unless both will be on the same invoice.
+    pub(super) fn note_refund(&mut self, common: &Common, tenant: TenantId, charge: &Corrected, amount: Money) {
+        let sum = match common.invoice_with(tenant, charge) {
+            Some(invoice) => Some(self.books.refunded.entry(invoice.number.clone()).or_default()),
+            None => {
+                let mut periods = self.closed_months.iter_mut().filter_map(|month| month.period.as_mut());
+                periods.find(|one| one.coverage.has(&one.treatment.issuer, charge)).map(|one| &mut one.refunded)
+            }
+        };
+        if let Some(sum) = sum {
+            *sum = sum.plus(amount);
+        }
+    }
+
     /// Whether the issuer has a closed period or a charge to invoice.
     pub(super) fn awaits_invoice_of(&self, is_issuer: impl Fn(&str) -> bool) -> bool {
         let running = self.books.unbilled.iter().filter(|(_, sums)| **sums != Unbilled::default());
@@ -219,6 +249,7 @@ impl Account {
                 treatment: Arc::clone(&treatment),
                 coverage: Coverage { first, last, legacy: legacy(since, month.until, Money(0)) },
                 unbilled: Unbilled::default(),
+                refunded: Money(0),
             });
         }
         if self.entries > 0 {
@@ -245,6 +276,7 @@ impl Account {
             coverage: Coverage { first: books.closed_entries.saturating_add(1), last: self.entries, legacy },
             unbilled: books.unbilled.get(&treatment.issuer).copied().unwrap_or_default(),
             treatment,
+            refunded: Money(0),
         }
     }
 

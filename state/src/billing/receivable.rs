@@ -82,9 +82,27 @@ impl Billing {
         }
     }
 
-    /// The part of an invoice that neither credit notes nor write-offs have cancelled.
+    /// The part of an invoice that credit notes, write-offs and refunds of its charges have not cancelled.
     pub fn creditable(&self, common: &Common, invoice: &Invoice) -> Money {
-        invoice.total.rounded(&invoice.currency).minus(self.cancelled(common, invoice)).max(Money(0))
+        let refunded = self.accounts.get(&invoice.tenant).and_then(|one| one.books.refunded.get(&invoice.number));
+        let refunded = refunded.copied().unwrap_or_default().rounded(&invoice.currency);
+        invoice.total.rounded(&invoice.currency).minus(self.cancelled(common, invoice)).minus(refunded).max(Money(0))
+    }
+
+    /// The part of a fee on this invoice that is not returned yet. A credit note or write-off names no line, so it has
+    /// returned the same share of each. After other refunds, no more than the rest of the invoice is left.
+    pub(crate) fn refundable(&self, common: &Common, invoice: &Invoice, fee: Money) -> Money {
+        let (total, cancelled) = (invoice.total.rounded(&invoice.currency), self.cancelled(common, invoice));
+        if total <= Money(0) || cancelled <= Money(0) {
+            return fee;
+        }
+        let (left, creditable) = (total.minus(cancelled).max(Money(0)), self.creditable(common, invoice));
+        let mut share = fee.share(left, total);
+        if creditable < left {
+            let added_tax: Money = invoice.taxes.iter().map(|one| one.tax.minus(one.included)).sum();
+            share = share.min(creditable.share(total.minus(added_tax), total));
+        }
+        share.rounded(&invoice.currency).min(fee)
     }
 
     fn cancelled(&self, common: &Common, invoice: &Invoice) -> Money {

@@ -572,3 +572,18 @@ fn a_change_of_issuer_under_a_clock_that_is_set_back_repeats_no_fee() {
     }
     assert_eq!(provider.totals(), ["31.00", "10.00", "31.00", "31.00", "31.00", "21.00"]);
 }
+
+#[test]
+fn a_refund_leaves_less_for_credit_notes_also_before_its_charge_is_invoiced() {
+    for is_billed in [true, false] {
+        let mut provider = Provider::open(5, taxed("20", "net"));
+        provider.call("10.00");
+        provider.travel(hour("02-01T00"));
+        if is_billed {
+            provider.bill();
+        }
+        provider.rerate("4.00");
+        provider.bill();
+        assert_eq!(provider.state.billing.creditable(&provider.state, provider.invoice(0)), money("7.20"));
+    }
+}

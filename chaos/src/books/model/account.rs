@@ -33,6 +33,8 @@ pub(super) struct Charge {
 pub(super) struct Booked {
     pub(super) invoicing: Invoicing,
     pub(super) documents: Vec<String>,
+    /// The refunds in later periods, with tax.
+    pub(super) refunded: i64,
 }
 
 /// A closed period of one issuer.
@@ -151,15 +153,24 @@ impl Account {
             self.misjudged += if charge.began < self.meters.month.start { charge.amount } else { 0 };
             self.running.push(charge);
         } else {
+            self.note_refund(&charge);
             let kept = self.fix_taxes(charge);
             self.running.extend(kept);
+        }
+    }
+
+    fn note_refund(&mut self, charge: &Charge) {
+        let is_running = self.running.iter().any(|one| one.sale == charge.sale && !one.is_correction);
+        let is_later_refund = charge.is_correction && charge.amount < 0 && !is_running;
+        if let Some(booked) = self.booked.get_mut(&charge.sale).filter(|_| is_later_refund) {
+            booked.refunded -= charge.amount + charge.added_tax();
         }
     }
 
     /// Records a charge's taxes for its corrections. Returns the charge if it waits for an invoice.
     fn fix_taxes(&mut self, charge: Charge) -> Option<Charge> {
         if !charge.is_correction {
-            let booked = Booked { invoicing: charge.invoicing.clone(), documents: Vec::new() };
+            let booked = Booked { invoicing: charge.invoicing.clone(), ..Booked::default() };
             self.booked.insert(charge.sale.clone(), booked);
         }
         if !charge.invoicing.issuer.is_empty() {

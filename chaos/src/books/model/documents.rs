@@ -106,6 +106,7 @@ impl Account {
     /// A credit note returns the same share of each tax. Together, the notes return no more than the invoice.
     pub(super) fn credit(&mut self, note: Document, invoice: &str, amount: i64) -> Checked {
         let ((left, total), number) = (self.left_of(invoice), &note.number);
+        let left = (left - self.refunded_of(invoice)).max(0);
         ensure(amount <= left, "credit-note", || format!("{number} credits more than is left of {invoice}"))?;
         compare("credit-note", || format!("the total of {number}"), note.total, -amount, 0)?;
         if let Some(original) = self.documents.get(invoice) {
@@ -117,6 +118,21 @@ impl Account {
         }
         *self.credited.entry(invoice.to_owned()).or_default() += amount;
         self.keep(note)
+    }
+
+    /// What refunds of an invoice's charges have returned, in cents.
+    pub(super) fn refunded_of(&self, number: &str) -> i64 {
+        let own = self.booked.values().filter(|one| one.documents == [number]);
+        (own.map(|one| one.refunded).sum::<i64>() + CENT / 2) / CENT * CENT
+    }
+
+    /// The most that an undo can return of an invoice that has both a refund and a credit note or write-off.
+    pub(super) fn refundable_of(&self, number: &str) -> i64 {
+        let ((left, total), refunded) = (self.left_of(number), self.refunded_of(number));
+        match self.documents.get(number).filter(|_| left < total && refunded > 0) {
+            Some(one) => share((left - refunded).max(0), total - one.tax() + one.included, total),
+            None => i64::MAX,
+        }
     }
 
     /// The part of an invoice that credit notes and write-offs have not cancelled, and its total.

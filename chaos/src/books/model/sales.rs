@@ -182,7 +182,9 @@ impl Model {
             let documents = account.booked.get(sale).map(|one| one.documents.as_slice()).unwrap_or_default();
             let left = |number: &String| match account.left_of(number) {
                 (0, total) if total > 0 => 0,
-                (left, total) if total > 0 && !account.is_version_4 => share(fee.amount, left, total),
+                (left, total) if total > 0 && !account.is_version_4 => {
+ share(fee.amount, left, total).min(account.refundable_of(number))
+}
                 _ => fee.amount,
             };
             let expected =

@@ -87,7 +87,8 @@ pub(super) fn refund(
         let booked = order.booked.iter().find(|one| (one.payer, one.item) == (fee.payer, fee.index));
         let unknown = || Corrected { entry: 0, at: order.finished.unwrap_or(order.created), treatment: None };
         let charge = booked.map_or_else(unknown, |one| one.entry.clone());
-        let amount = not_credited(common, billing, &fee, &charge);
+        let invoice = common.invoice_with(fee.payer, &charge);
+        let amount = invoice.map_or(fee.amount, |invoice| billing.refundable(common, invoice, fee.amount));
         if amount > Money(0) {
             billing.book_charge(
                 common,
@@ -99,15 +100,4 @@ pub(super) fn refund(
             );
         }
     }
-}
-
-/// A credit note or write-off names no line, so it has returned the same share of each line of its invoice.
-fn not_credited(common: &Common, billing: &Billing, fee: &SetupFee<'_>, charge: &Corrected) -> Money {
-    let Some(invoice) = common.invoice_with(fee.payer, charge) else { return fee.amount };
-    let (total, left) = (invoice.total.rounded(&invoice.currency), billing.creditable(common, invoice));
-    if total <= Money(0) || left >= total {
-        return fee.amount;
-    }
-    let share = i128::from(fee.amount.0) * i128::from(left.0) / i128::from(total.0);
-    Money(i64::try_from(share).unwrap_or(0)).rounded(&invoice.currency).min(fee.amount)
 }
