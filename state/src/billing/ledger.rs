@@ -309,8 +309,11 @@ impl Books {
         corrected: &Corrected,
         current: &Treatment,
     ) -> Option<Arc<Treatment>> {
-        let invoiced =
-            || common.invoice_with(tenant, corrected)?.former_treatment(&current.issuer).map(Arc::new);
+        let invoiced = || match common.invoice_with(tenant, corrected) {
+            Some(invoice) => invoice.former_treatment(&current.issuer).map(Arc::new),
+            // A month that was billed without an invoice had no issuer and no tax.
+            None => (corrected.at < self.billed_before).then(Arc::default),
+        };
         let original =
             corrected.treatment.clone().or_else(invoiced).or_else(|| self.first_treatment.clone())?;
         if !original.is_invoiced() || common.find::<Issuer>(TenantId::PROVIDER, &original.issuer).is_some() {

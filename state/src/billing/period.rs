@@ -52,6 +52,9 @@ pub struct Books {
     /// What refunds of its charges have returned of each invoice, with tax.
     #[n(12)]
     pub(super) refunded: OrdMap<String, Money>,
+    /// The months before this time were billed when the books were started.
+    #[n(13)]
+    pub(super) billed_before: ClusterTime,
 }
 
 /// The sums of charges that await their invoice.
@@ -257,6 +260,7 @@ impl Account {
             self.books.legacy = legacy(previous.unwrap_or(self.month_start), ClusterTime(u64::MAX), spent);
             self.books.unbilled.insert(treatment.issuer.clone(), Unbilled::default());
         }
+        self.books.billed_before = self.closed_months.first().map_or(self.month_start, |month| month.from);
         self.books.since = previous.unwrap_or_default().max(invoiced);
         (self.books.closed_entries, self.books.first_treatment) = (last, Some(treatment));
     }

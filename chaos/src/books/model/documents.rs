@@ -6,6 +6,7 @@ use super::account::{Account, Charge, Period, WHOLE};
 use super::{Checked, Model, compare, ensure, share};
 use crate::books::facts::{AccountView, Document, Line};
 use crate::books::scenario::{CENT, decimal, timestamp};
+use crate::books::settings::Invoicing;
 
 /// Each fee and each share of a tax is rounded to a millionth.
 const DUST: i64 = 100;
@@ -83,7 +84,12 @@ impl Account {
         let numbers: Vec<String> = batch.documents.iter().map(|one| one.number.clone()).collect();
         for charge in batch.periods.iter().flat_map(|period| &period.charges).filter(|one| !one.is_correction)
         {
-            self.booked.entry(charge.sale.clone()).or_default().documents.clone_from(&numbers);
+            let booked = self.booked.entry(charge.sale.clone()).or_default();
+            booked.documents.clone_from(&numbers);
+            // Version 4 keeps a charge's issuer and taxes only on its invoice.
+            if self.is_version_4 && numbers.is_empty() {
+                booked.invoicing = Invoicing::default();
+            }
         }
         batch.documents.into_iter().try_for_each(|document| self.keep(document))
     }
