@@ -186,7 +186,7 @@ pub fn currency_of(state: &State, tenant: TenantId) -> &str {
 /// The contra account of a kind of entry, below the top-level account from which hledger infers its type.
 pub fn contra_account(kind: EntryKind) -> String {
     let class = match kind {
-        EntryKind::TopUp | EntryKind::PaymentReversal => "assets",
+        EntryKind::TopUp | EntryKind::PaymentReversal | EntryKind::IssuerTransfer => "assets",
         EntryKind::Tax | EntryKind::Surcharge => "liabilities",
         EntryKind::Opening => "equity",
         EntryKind::WriteOff | EntryKind::Adjustment => "expenses",

@@ -123,6 +123,7 @@ impl Closing {
             due,
             ubl,
             taxes: statement.tax_sums(),
+            issuer_tax: statement.issuer_tax(),
             buyer: Some(statement.buyer.summary()),
         };
         MonthBill { files: self.invoice.map(files), ..self.bill }

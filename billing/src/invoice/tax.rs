@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{GENERAL_TAX, TaxCategory, TaxSum, Treatment};
+use tandem_state::billing::{IssuerTax, GENERAL_TAX, TaxCategory, TaxSum, Treatment};
 use tandem_state::config::Pricing;
 use utoipa::ToSchema;
 
@@ -220,6 +220,12 @@ impl Statement {
             tax: self.tax,
             included: if is_included { self.tax } else { self.tax.minus(self.tax) },
         }]
+    }
+
+    /// The tax in the issuer's currency, as the state keeps it.
+    pub fn issuer_tax(&self) -> Option<IssuerTax> {
+        let ConvertedTax { currency, tax, rate } = self.converted_tax.clone()?;
+        Some(IssuerTax { currency, tax: tax.value(), rate })
     }
 
     /// The taxes as the state keeps them.

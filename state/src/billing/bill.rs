@@ -64,9 +64,23 @@ pub struct InvoiceFiles {
     pub ubl: Option<FileHash>,
     #[n(6, since = 5)]
     pub taxes: Vec<TaxSum>,
+    #[n(7, since = 5)]
+    pub issuer_tax: Option<IssuerTax>,
     /// `None` before version 5.
     #[n(20, since = 5)]
     pub buyer: Option<InvoiceBuyer>,
+}
+
+/// A document's tax in the currency of its issuer, if that is another.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct IssuerTax {
+    #[n(1)]
+    pub currency: String,
+    #[n(2)]
+    pub tax: Money,
+    /// The price of one unit of the document's currency.
+    #[n(3)]
+    pub rate: Money,
 }
 
 /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
@@ -89,6 +103,7 @@ pub(crate) fn bill_month(state: &mut State, step: &mut ApplyStep<'_>, bill: &Mon
         billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
     }
     state.billing.end_early_settlements(&state.common, tenant);
+    state.billing.follow_receivables(&state.common, step, tenant);
     Ok(())
 }
 
@@ -104,6 +119,7 @@ pub(crate) fn issue_credit_note(
     let known = state.find::<Invoice>(TenantId::PROVIDER, invoice);
     let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
     state.billing.account_of(&state.common, known.tenant)?;
+    state.billing.start_books(&state.common, known.tenant);
     let left = state.billing.creditable(&state.common, &known);
     if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
         let why = reason!(
@@ -266,7 +282,9 @@ fn store_invoice(
     let (document, pdf, ubl, taxes) = (files.document, Some(files.pdf), files.ubl, files.taxes.clone());
     let invoice =
         Invoice { number: number.clone(), currency, document, pdf, ubl, taxes, made: step.now, ..invoice };
-    state.put_resource(TenantId::PROVIDER, Invoice { buyer: files.buyer.clone(), ..invoice });
+    let reseller = state.billing.claims_on(tenant).and_then(|claims| claims.creditor_of(&invoice.issuer).reseller);
+    let (buyer, issuer_tax) = (files.buyer.clone(), files.issuer_tax.clone());
+    state.put_resource(TenantId::PROVIDER, Invoice { buyer, reseller, issuer_tax, ..invoice });
     mail_invoice(state, tenant, &number);
     step.effects.push(Publication::Audit(format!("write invoice {number}")));
     step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{ChargeKind, Treatment};
+use super::{ChargeKind, CreditorBalance, Treatment};
 use crate::command::Principal;
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
@@ -78,6 +78,9 @@ pub enum EntryKind {
     /// A month's surcharge. The reason is its name.
     #[n(16, since = 5)]
     Surcharge,
+    /// One of a pair of entries that move a part of the balance between the books of two issuers or resellers.
+    #[n(17, since = 5)]
+    IssuerTransfer,
 }
 
 impl EntryKind {
@@ -101,6 +104,7 @@ impl EntryKind {
             EntryKind::WriteOff => "bad_debts",
             EntryKind::IncludedTax => "included_tax",
             EntryKind::Surcharge => "surcharges",
+            EntryKind::IssuerTransfer => "issuer_transfers",
         }
     }
 }
@@ -146,6 +150,15 @@ pub struct Booking {
     /// The document with which the entry was booked, or the invoice that it writes off.
     #[n(6)]
     pub invoice: String,
+    /// The reseller in whose books the entry is; `None` for the provider.
+    #[n(7)]
+    pub reseller: Option<TenantId>,
+    /// The shares of the balance that other issuers and resellers have after this entry.
+    #[n(8)]
+    pub other_balances: Vec<CreditorBalance>,
+    /// The debits that await an invoice after this entry.
+    #[n(9)]
+    pub undue: Money,
     /// The day on which a bank transfer arrived, such as `2026-01-15`. Empty if it is unknown.
     #[n(40)]
     pub value_date: String,
@@ -215,6 +228,7 @@ impl NewEntry {
             | EntryKind::PaymentReversal
             | EntryKind::WriteOff
             | EntryKind::IncludedTax
+            | EntryKind::IssuerTransfer
             | EntryKind::Surcharge => None,
         }
     }

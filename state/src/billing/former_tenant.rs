@@ -2,7 +2,7 @@
 
 use tandem_encoding::Record;
 
-use super::{BOOKS_SINCE, Billing};
+use super::{BOOKS_SINCE, Billing, Claims};
 use crate::config::Common;
 use crate::ids::TenantId;
 
@@ -15,6 +15,8 @@ pub struct FormerTenant {
     pub currency: String,
     #[n(3)]
     pub reseller: Option<TenantId>,
+    #[n(4)]
+    pub(super) claims: Claims,
 }
 
 impl Billing {
@@ -23,8 +25,8 @@ impl Billing {
         let is_kept = common.apply_version >= BOOKS_SINCE && self.accounts.contains_key(&tenant);
         let Some(config) = common.tenant(tenant).filter(|_| is_kept) else { return };
         let (name, currency) = (config.name.clone(), config.currency.clone());
-        self.former_tenants
-            .insert(tenant, FormerTenant { name, currency, reseller: common.reseller(tenant) });
+        let (reseller, claims) = (common.reseller(tenant), self.claims_on(tenant).cloned().unwrap_or_default());
+        self.former_tenants.insert(tenant, FormerTenant { name, currency, reseller, claims });
     }
 
     /// A tenant's name. That of a deleted one ends with its ID, as in `acme#2`, because another can take the name.

@@ -6,7 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
-use crate::billing::{Corrected, Coverage, InvoiceBuyer, Tax, TaxSum, Treatment};
+use crate::billing::{Corrected, Coverage, InvoiceBuyer, IssuerTax, Tax, TaxSum, Treatment};
 use crate::bounds::INVOICES_MAX;
 use crate::config::{Common, Kind, Pricing, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -78,6 +78,13 @@ pub struct Invoice {
     #[n(16, since = 5)]
     #[serde(skip)]
     pub carried: Money,
+    /// The reseller in whose books it is. It is known only if there is a `coverage`.
+    #[n(17, since = 5)]
+    #[serde(skip)]
+    pub reseller: Option<TenantId>,
+    #[n(18, since = 5)]
+    #[serde(skip)]
+    pub issuer_tax: Option<IssuerTax>,
     /// `None` until an invoice from before version 5 is backfilled.
     #[n(20, since = 5)]
     #[serde(skip)]

@@ -7,7 +7,7 @@ use tandem_callflow::reason;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{
-    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, EntryKind, LedgerEntry,
+    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, EntryKind, LedgerEntry,
     NewEntry, Treatment,
 };
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
@@ -21,6 +21,7 @@ use crate::tables::State;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Facts {
     pub(super) treatment: Option<Arc<Treatment>>,
+    pub(super) creditor: Option<Creditor>,
     pub(super) product: Option<ChargeKind>,
     pub(super) call: Option<CallUsage>,
     pub(super) customer: String,
@@ -77,7 +78,10 @@ impl State {
         {
             return Err(Refusal::NoCredit);
         }
-        let facts = Facts { corrects, ..Facts::default() };
+        self.billing.start_books(&self.common, tenant);
+        let settles = requested.kind != EntryKind::Refund && requested.amount > Money(0);
+        let treatment = self.billing.treatment_of_credit(&self.common, tenant, "").filter(|_| settles);
+        let facts = Facts { treatment, corrects, ..Facts::default() };
         let (number, balance) = self.billing.post(&self.common, step, tenant, requested.clone(), facts);
         step.effects.push(Publication::Audit(format!("enter {} into account {name}", requested.amount)));
         if requested.kind == EntryKind::Refund {
@@ -184,22 +188,18 @@ impl Billing {
         }
     }
 
-    /// Posts the entry of a payment. The value date may be empty.
+    /// Posts the entry of a payment. The invoice and the value date may be empty.
     pub(crate) fn book_payment(
         &mut self,
         common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         entry: NewEntry,
-        value_date: &str,
+        (invoice, value_date): (&str, &str),
     ) {
-        self.post(
-            common,
-            step,
-            tenant,
-            entry,
-            Facts { value_date: value_date.to_owned(), ..Facts::default() },
-        );
+        let treatment = self.treatment_of_credit(common, tenant, invoice);
+        let facts = Facts { treatment, value_date: value_date.to_owned(), ..Facts::default() };
+        self.post(common, step, tenant, entry, facts);
     }
 
     /// Posts an entry. Returns its number and the new balance.
@@ -264,7 +264,10 @@ impl Billing {
     ) -> (u64, Money) {
         self.start_books(common, tenant);
         let account = self.accounts.entry(tenant).or_default();
-        let booking = account.books.book(common, tenant, &entry, facts);
+        let mut booking = account.books.book(common, tenant, &entry, facts);
+        if let Some(booking) = &mut booking {
+            booking.undue = account.undue_debits();
+        }
         if let Some(Booking { treatment, product: Some(kind), corrects: Some(charge), .. }) = booking.as_deref()
             && entry.amount > Money(0)
         {
@@ -290,7 +293,7 @@ impl Books {
         facts: Facts,
     ) -> Option<Box<Booking>> {
         let current = self.treatment.clone()?;
-        let Facts { treatment, product, call, customer, corrects, invoice, value_date } = facts;
+        let Facts { treatment, creditor, product, call, customer, corrects, invoice, value_date } = facts;
         let original =
             corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, tenant, one, &current));
         let treatment = treatment.or(original).unwrap_or(current);
@@ -298,7 +301,9 @@ impl Books {
         if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
             self.add_charge(&treatment, kind, entry.amount.negated());
         }
-        Some(Box::new(Booking { treatment, product, call, customer, corrects, invoice, value_date }))
+        let creditor = creditor.unwrap_or_else(|| self.claims.creditor_of(&treatment.issuer));
+        let (reseller, other_balances) = (creditor.reseller, self.claims.add(&creditor, entry.amount));
+        Some(Box::new(Booking { treatment, product, call, customer, corrects, invoice, reseller, other_balances, undue: Money(0), value_date }))
     }
 
     /// A correction has the taxes of its charge. If that charge's issuer is deleted, the current one takes its place.

@@ -7,7 +7,7 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{Account, Billing, ChargeKind, ClosedMonth, Corrected, PlanSubscription, Treatment};
+use super::{Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription, Treatment};
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -55,6 +55,8 @@ pub struct Books {
     /// The months before this time were billed when the books were started.
     #[n(13)]
     pub(super) billed_before: ClusterTime,
+    #[n(14)]
+    pub(super) claims: Claims,
 }
 
 /// The sums of charges that await their invoice.
@@ -162,7 +164,15 @@ impl Books {
         *sums = sums.plus(charge);
     }
 
-    fn follow(&mut self, settings: Option<&InvoiceSettings>) {
+    /// An issuer's debits in the running period.
+    pub(super) fn debits_of(&self, issuer: &str) -> Money {
+        self.unbilled.get(issuer).map_or(Money(0), |sums| sums.debits)
+    }
+
+    fn follow(&mut self, common: &Common, tenant: TenantId) {
+        let settings = common.invoice_settings(tenant);
+        let issuer = settings.map(|settings| settings.issuer.clone()).unwrap_or_default();
+        self.claims.follow(common.time, Creditor { issuer, reseller: common.reseller(tenant) });
         self.treatment = Some(Arc::new(Treatment::of(settings)));
         self.recipient = settings.cloned().map(Arc::new).or(self.recipient.take());
     }
@@ -189,7 +199,7 @@ impl Account {
         self.books.treatment.is_some()
     }
 
-    fn closed_periods(&self) -> impl Iterator<Item = &BillingPeriod> {
+    pub(super) fn closed_periods(&self) -> impl Iterator<Item = &BillingPeriod> {
         self.closed_months.iter().filter_map(|month| month.period.as_ref())
     }
 
@@ -236,8 +246,10 @@ impl Account {
 
     /// Gives the uninvoiced months the current treatment, and windows of time that do not overlap.
     fn start_books(&mut self, common: &Common, tenant: TenantId) {
-        self.books.follow(common.invoice_settings(tenant));
+        self.books.follow(common, tenant);
         let treatment = self.books.treatment.clone().unwrap_or_default();
+        let creditor = self.books.claims.creditor_of(&treatment.issuer);
+        self.books.claims.add(&creditor, self.balance);
         let invoiced = common.invoices_of(tenant).map(|invoice| invoice.until).max().unwrap_or_default();
         let legacy = |since: ClusterTime, until: ClusterTime, spent: Money| {
             let (since, treatment) = (since.max(invoiced), Arc::clone(&treatment));
@@ -333,6 +345,7 @@ impl Billing {
             && common.tenant(tenant).is_some();
         if is_due && let Some(account) = self.accounts.get_mut(&tenant) {
             account.start_books(common, tenant);
+            self.start_unpaid_history(common, tenant);
         }
     }
 
@@ -357,7 +370,7 @@ impl Billing {
             self.end_period_early(common, tenant);
         }
         if let Some(account) = self.accounts.get_mut(&tenant) {
-            account.books.follow(settings);
+            account.books.follow(common, tenant);
         }
     }
 

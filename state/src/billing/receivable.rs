@@ -284,6 +284,7 @@ impl Billing {
             }
         }
         self.place_goodwill(common, tenant, goodwill);
+        self.follow_receivables(common, step, tenant);
         commerce.update_dunning(common, outbox, self, step, tenant);
     }
 

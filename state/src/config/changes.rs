@@ -251,6 +251,7 @@ fn put_one<T: ResourceTable>(
     if T::IS_TENANT {
         state.billing.open_account(&state.common, step, id);
         state.billing.follow_invoice_settings(&state.common, id);
+        state.billing.follow_receivables(&state.common, step, id);
         state.billing.sync_plan_subscriptions(&state.common, step, id);
     }
     let effect = if former.is_some() { Effect::Changed } else { Effect::Created };

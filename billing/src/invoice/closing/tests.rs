@@ -587,3 +587,25 @@ fn a_refund_leaves_less_for_credit_notes_also_before_its_charge_is_invoiced() {
         assert_eq!(provider.state.billing.creditable(&provider.state, provider.invoice(0)), money("7.20"));
     }
 }
+
+#[test]
+fn each_issuers_share_of_the_balance_is_its_unpaid_invoices() {
+    let by = |issuer: &str| json!({"plans": ["basic"], "invoices": {"issuer": issuer}});
+    let shares = |provider: &Provider| {
+        ["us", "them"].map(|issuer| {
+            let own = provider.ledger.entries(ACME).iter().filter(|one| one.issuer() == issuer);
+            own.map(|one| one.entry.amount).sum::<Money>().to_string()
+        })
+    };
+    let mut provider = Provider::open(5, by("us"));
+    provider.put_issuer(json!({"name": "them"}));
+    provider.travel(hour("01-11T00"));
+    provider.put("acme", by("them"), json!({}));
+    provider.bill_at("02-01T00");
+    let (invoice, reason) = ("00000001".to_owned(), "goodwill".to_owned());
+    provider.run(Action::Ledger(ACME, LedgerAction::WriteOff { invoice, amount: Some(money("4")), reason }));
+    assert_eq!(provider.ledger.entries(ACME).last().unwrap().issuer(), "us");
+    assert_eq!(shares(&provider), ["-6.00", "-21.00"]);
+    provider.post(EntryKind::TopUp, "7");
+    assert_eq!(shares(&provider), ["0.00", "-20.00"]);
+}

@@ -237,7 +237,8 @@ pub(super) fn store_payment(
             _ => format!("card payment {id}"),
         };
         let entry = NewEntry::of(EntryKind::TopUp, amount, reason.trim_end().to_owned());
-        state.billing.book_payment(&state.common, step, tenant, entry, &payment.request.value_date);
+        let facts = (payment.request.invoice.as_str(), payment.request.value_date.as_str());
+        state.billing.book_payment(&state.common, step, tenant, entry, facts);
         state.commerce.queue_mail(&state.common, &mut state.outbox, step, tenant, Topic::PaymentReceived(id));
         state.use_credit(step, tenant, &payment.request.invoice, amount);
         credited = amount;
@@ -265,5 +266,6 @@ fn book_reversal(
         state.use_credit(step, tenant, &payment.request.invoice, change);
     } else {
         state.billing.reopen_invoices(&state.common, tenant, change.negated());
+        state.billing.follow_receivables(&state.common, step, tenant);
     }
 }

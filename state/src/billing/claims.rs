@@ -1,0 +1,237 @@
+//! Records to whom a tenant owes its balance, and what was unpaid when.
+//!
+//! An account has one balance, but each issuer and each reseller keeps books of its own. A former creditor's share is
+//! its unpaid invoices and its charges that await one. Transfers move the rest to the present creditor.
+
+use std::sync::Arc;
+
+use imbl::OrdMap;
+use tandem_encoding::Record;
+
+use super::ledger::Facts;
+use super::money::Money;
+use super::{Billing, EntryKind, NewEntry, Receivable, Treatment};
+use crate::apply::ApplyStep;
+use crate::config::{Common, Invoice};
+use crate::ids::{ClusterTime, TenantId};
+
+const TRANSFER_REASON: &str = "moved between issuers or resellers";
+
+/// The books that have a ledger entry.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Creditor {
+    /// Empty for a tenant without invoices.
+    #[n(1)]
+    pub issuer: String,
+    /// `None` for the provider.
+    #[n(2)]
+    pub reseller: Option<TenantId>,
+}
+
+/// A creditor's share of an account's balance.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct CreditorBalance {
+    #[n(1)]
+    pub creditor: Creditor,
+    #[n(2)]
+    pub balance: Money,
+}
+
+/// The start of the time in which a creditor gets an account's new charges.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+struct Tenure {
+    #[n(1)]
+    since: ClusterTime,
+    #[n(2)]
+    creditor: Creditor,
+}
+
+/// The unpaid part of an invoice from a time on.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct UnpaidSince {
+    #[n(1)]
+    since: ClusterTime,
+    #[n(2)]
+    pub open: Money,
+    #[n(3)]
+    pub due: ClusterTime,
+}
+
+/// The history of an account's creditors and unpaid invoices, since its books were started.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
+pub struct Claims {
+    /// Oldest first.
+    #[n(1)]
+    tenures: Vec<Tenure>,
+    /// They add up to the account's balance, and none is zero.
+    #[n(2)]
+    balances: Vec<CreditorBalance>,
+    /// By invoice number, oldest first.
+    #[n(3)]
+    unpaid: OrdMap<String, Vec<UnpaidSince>>,
+}
+
+impl Claims {
+    /// The creditor of the entries and invoices from before the books were started.
+    pub fn first_creditor(&self) -> Option<&Creditor> {
+        self.tenures.first().map(|one| &one.creditor)
+    }
+
+    /// The creditor just before a time.
+    pub fn creditor_before(&self, time: ClusterTime) -> Option<&Creditor> {
+        let latest = self.tenures.iter().rfind(|one| one.since < time);
+        latest.map(|one| &one.creditor).or_else(|| self.first_creditor())
+    }
+
+    /// Whether the tenant was ever a customer of this reseller, or with `None` of the provider.
+    pub fn has_seller(&self, seller: Option<TenantId>) -> bool {
+        self.tenures.iter().any(|one| one.creditor.reseller == seller)
+    }
+
+    /// Each invoice that was ever unpaid, as it was just before a time.
+    pub fn unpaid_before(&self, time: ClusterTime) -> impl Iterator<Item = &UnpaidSince> {
+        self.unpaid.values().filter_map(move |changes| changes.iter().rfind(|one| one.since < time))
+    }
+
+    fn present_creditor(&self) -> Option<&Creditor> {
+        self.tenures.last().map(|one| &one.creditor)
+    }
+
+    /// An issuer, with the reseller that the tenant had when it last had that issuer.
+    pub(super) fn creditor_of(&self, issuer: &str) -> Creditor {
+        let latest = self.tenures.iter().map(|one| &one.creditor).rfind(|one| one.issuer == issuer);
+        let reseller = latest.or_else(|| self.first_creditor()).and_then(|one| one.reseller);
+        Creditor { issuer: issuer.to_owned(), reseller }
+    }
+
+    /// The issuer in whose books an invoice is.
+    fn issuer_of<'a>(&'a self, invoice: &'a Invoice) -> &'a str {
+        let first = self.first_creditor().filter(|_| invoice.coverage.is_none());
+        first.map_or(invoice.issuer.as_str(), |first| first.issuer.as_str())
+    }
+
+    pub(super) fn follow(&mut self, since: ClusterTime, creditor: Creditor) {
+        if self.present_creditor() != Some(&creditor) {
+            self.tenures.push(Tenure { since, creditor });
+        }
+    }
+
+    /// Adds to a creditor's share, and returns the shares of the others.
+    pub(super) fn add(&mut self, creditor: &Creditor, amount: Money) -> Vec<CreditorBalance> {
+        match self.balances.iter_mut().find(|one| one.creditor == *creditor) {
+            Some(own) => own.balance = own.balance.plus(amount),
+            None => self.balances.push(CreditorBalance { creditor: creditor.clone(), balance: amount }),
+        }
+        self.balances.retain(|one| !one.balance.is_zero());
+        self.balances.iter().filter(|one| one.creditor != *creditor).cloned().collect()
+    }
+
+    fn balance_of(&self, creditor: &Creditor) -> Money {
+        self.balances.iter().filter(|one| one.creditor == *creditor).map(|one| one.balance).sum()
+    }
+
+    /// Notes what has changed since the last call. `open` has all unpaid invoices.
+    fn note_unpaid(&mut self, common: &Common, open: &[(String, Receivable)]) {
+        let mut changed = Vec::new();
+        for (number, changes) in &self.unpaid {
+            let was_open = changes.last().filter(|last| !last.open.is_zero());
+            if let Some(last) = was_open.filter(|_| open.iter().all(|(other, _)| other != number)) {
+                changed.push((number.clone(), UnpaidSince { since: common.time, open: Money(0), ..*last }));
+            }
+        }
+        for (number, Receivable { open, due, .. }) in open {
+            let last = self.unpaid.get(number).and_then(|changes| changes.last());
+            if last.is_none_or(|last| (last.open, last.due) != (*open, *due)) {
+                changed.push((number.clone(), UnpaidSince { since: common.time, open: *open, due: *due }));
+            }
+        }
+        for (number, change) in changed {
+            self.unpaid.entry(number).or_default().push(change);
+        }
+    }
+}
+
+impl Billing {
+    /// The claims on a tenant, also on a deleted one. `None` until its books are started.
+    pub fn claims_on(&self, tenant: TenantId) -> Option<&Claims> {
+        let own = self.accounts.get(&tenant).map(|account| &account.books.claims);
+        let claims = own.or_else(|| self.former_tenants.get(&tenant).map(|former| &former.claims));
+        claims.filter(|claims| !claims.tenures.is_empty())
+    }
+
+    fn unpaid_invoices<'a>(&self, common: &'a Common, tenant: TenantId) -> Vec<(&'a Invoice, Receivable)> {
+        let with_invoice = |(number, one): (&str, &Receivable)| {
+            Some((common.find::<Invoice>(TenantId::PROVIDER, number)?, *one))
+        };
+        self.receivables_of(tenant).filter_map(with_invoice).collect()
+    }
+
+    /// Takes the invoices that are unpaid when the books are started as unpaid since their issue.
+    pub(super) fn start_unpaid_history(&mut self, common: &Common, tenant: TenantId) {
+        for (invoice, Receivable { open, due, .. }) in self.unpaid_invoices(common, tenant) {
+            let Some(account) = self.accounts.get_mut(&tenant) else { return };
+            let first = UnpaidSince { since: invoice.made, open, due };
+            account.books.claims.unpaid.insert(invoice.number.clone(), vec![first]);
+        }
+    }
+
+    /// The treatment of a credit that settles the invoice `first`, or else the oldest, if a former issuer has that.
+    pub(super) fn treatment_of_credit(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        first: &str,
+    ) -> Option<Arc<Treatment>> {
+        let claims = self.claims_on(tenant)?;
+        let unpaid = self.unpaid_invoices(common, tenant).into_iter().map(|(invoice, _)| invoice);
+        let issuer = claims.issuer_of(unpaid.min_by_key(|invoice| (invoice.number != first, invoice.made))?);
+        (issuer != claims.present_creditor()?.issuer).then(|| treatment_by(issuer))
+    }
+
+    /// Brings the claims up to date. This must follow each change of the unpaid invoices or of the creditor.
+    pub(crate) fn follow_receivables(&mut self, common: &Common, step: &mut ApplyStep<'_>, tenant: TenantId) {
+        if self.claims_on(tenant).is_none() {
+            return;
+        }
+        let open: Vec<_> = self.receivables_of(tenant).map(|(number, one)| (number.to_owned(), *one)).collect();
+        let Some(account) = self.accounts.get_mut(&tenant) else { return };
+        account.books.claims.note_unpaid(common, &open);
+        let Some(present) = account.books.claims.present_creditor().cloned() else { return };
+        for (former, amount) in self.due_transfers(common, tenant, &present) {
+            for (creditor, amount) in [(former, amount), (present.clone(), amount.negated())] {
+                let entry = NewEntry::of(EntryKind::IssuerTransfer, amount, TRANSFER_REASON.to_owned());
+                let treatment = Some(treatment_by(&creditor.issuer));
+                let facts = Facts { treatment, creditor: Some(creditor), ..Facts::default() };
+                self.append(common, step, tenant, entry, facts);
+            }
+        }
+    }
+
+    /// The amount that each former creditor's share lacks. One with a closed period waits for that period's invoice.
+    fn due_transfers(&self, common: &Common, tenant: TenantId, present: &Creditor) -> Vec<(Creditor, Money)> {
+        let Some(account) = self.accounts.get(&tenant).filter(|_| self.knows_debt(tenant)) else {
+            return Vec::new();
+        };
+        let (claims, unpaid) = (&account.books.claims, self.unpaid_invoices(common, tenant));
+        let all = claims.tenures.iter().map(|one| &one.creditor);
+        let mut transfers: Vec<(Creditor, Money)> = Vec::new();
+        for former in all.chain(claims.balances.iter().map(|one| &one.creditor)) {
+            let waits = account.closed_periods().any(|period| period.treatment.issuer == former.issuer);
+            if former == present || waits || transfers.iter().any(|(known, _)| known == former) {
+                continue;
+            }
+            let mut owed = Money(0);
+            if claims.creditor_of(&former.issuer) == *former {
+                let own = unpaid.iter().filter(|(invoice, _)| claims.issuer_of(invoice) == former.issuer);
+                owed = own.map(|(_, one)| one.open).sum::<Money>().plus(account.books.debits_of(&former.issuer));
+            }
+            transfers.push((former.clone(), owed.plus(claims.balance_of(former)).negated()));
+        }
+        transfers.retain(|(_, amount)| !amount.is_zero());
+        transfers
+    }
+}
+
+fn treatment_by(issuer: &str) -> Arc<Treatment> {
+    Arc::new(Treatment { issuer: issuer.to_owned(), ..Treatment::default() })
+}
