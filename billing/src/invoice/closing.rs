@@ -14,7 +14,8 @@ const DAY_MS: u64 = 86_400_000;
 /// The oldest closed month of each account, if it is due. Before version 5 a call belongs to the month in which it
 /// starts, so the month waits for it.
 pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)> {
-    let accounts = view.billing.accounts().iter();
+    // Version 4 has kept the accounts of deleted tenants.
+    let accounts = view.billing.accounts().iter().filter(|(tenant, _)| view.tenant(**tenant).is_some());
     let closed = accounts.filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
     let mut oldest_calls = (view.apply_version >= BOOKS_SINCE).then(BTreeMap::new);
     closed.filter(move |(tenant, month)| {

@@ -76,10 +76,15 @@ impl CoveredEntries {
 
     /// Before version 5, a call that cost nothing got no entry.
     fn free_legacy_calls(&mut self, source: &dyn LedgerSource) -> Result<Option<Vec<LedgerEntry>>, String> {
-        let Some((booked, legacy)) = self.free_calls.take().zip(self.coverage.legacy.as_deref()) else {
+        let Some((mut booked, legacy)) = self.free_calls.take().zip(self.coverage.legacy.as_deref()) else {
             return Ok(None);
         };
         let (payer, mut calls) = (self.payer, Vec::new());
+        // The call that has started the books ends together with the legacy, but a later period has its entry.
+        let count = usize::try_from(PAGE).unwrap_or(1);
+        let first_entries = source.entries_before(payer, self.coverage.first.saturating_add(PAGE), count)?;
+        let first_calls = first_entries.into_iter().filter(|one| one.is_charge() && one.entry.is_cost_of_call());
+        booked.extend(first_calls.map(|one| one.entry.cdr));
         let until = legacy.until.min(legacy.ended.plus_ms(1)).max(legacy.since);
         source.visit_cdrs(payer, legacy.since..until, &mut |cdr: Cdr| {
             if cdr.cost == Some(Money(0)) && cdr.end <= legacy.ended && !booked.contains(&cdr.id) {

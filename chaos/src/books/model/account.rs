@@ -25,6 +25,8 @@ pub(super) struct Charge {
     pub(super) sale: String,
     pub(super) is_correction: bool,
     pub(super) began: u64,
+    /// Version 4 counts a charge between a month's end and its closing as that month's spend.
+    pub(super) is_spend_of_last_month: bool,
     pub(super) invoicing: Invoicing,
 }
 
@@ -74,8 +76,11 @@ pub(super) struct Account {
     pub(super) waived: i64,
     /// Debits that are on no invoice.
     pub(super) uninvoiced: i64,
-    /// Version 4 counts these as prepaid: calls that end after their month, and refunds of a later month than it bills.
+    /// Version 4 counts these as prepaid: calls that end after their month, refunds of a later month than it bills, and
+    /// refunds that take the place of a reversed payment.
     pub(super) misjudged: i64,
+    /// The fraction of a cent that an invoice has demanded beyond the debt that it carries.
+    pub(super) carried_rounding: i64,
     /// The tax that the ledger must have.
     pub(super) tax: i64,
     /// The debt that the unpaid invoices must add up to, just after an invoice.
@@ -137,6 +142,9 @@ impl Account {
 
     pub(super) fn pay(&mut self, amount: i64) {
         self.money += amount;
+        if self.is_version_4 && amount < 0 {
+            self.misjudged += self.pending_credits().min(-amount);
+        }
     }
 
     /// Version 4 takes any credit for money.
@@ -151,7 +159,8 @@ impl Account {
     pub(super) fn book(&mut self, charge: Charge) {
         if self.is_version_4 {
             self.misjudged += if charge.began < self.meters.month.start { charge.amount } else { 0 };
-            self.running.push(charge);
+            let is_spend_of_last_month = charge.began >= self.meters.month.end;
+            self.running.push(Charge { is_spend_of_last_month, ..charge });
         } else {
             self.note_refund(&charge);
             let kept = self.fix_taxes(charge);
@@ -244,14 +253,15 @@ impl Account {
         (self.is_version_4, self.allowance.is_set_by_staff) = (false, true);
     }
 
-    /// Whether an invoice with a line of at least a cent is still to come. Version 4 waits only for a debit.
+    /// Whether an invoice with a line of at least a cent is still to come. Version 4 waits only for the month's spend.
     pub(super) fn awaits_invoice(&mut self, now: u64) -> bool {
         let running = self.meters.take_fees(now, &self.invoicing);
         let fees = self.closed.iter().flat_map(|period| &period.fees).chain(&running);
         let has_issuer = |one: &&Charge| {
             !(if self.is_version_4 { &self.invoicing } else { &one.invoicing }).issuer.is_empty()
         };
-        let mut amounts = self.pending().chain(fees).filter(has_issuer).map(|one| one.amount);
+        let is_known = |one: &&Charge| !(self.is_version_4 && one.is_spend_of_last_month && one.amount > 0);
+        let mut amounts = self.pending().filter(is_known).chain(fees).filter(has_issuer).map(|one| one.amount);
         if self.is_version_4 {
             amounts.sum::<i64>() >= CENT
         } else {

@@ -55,6 +55,10 @@ impl Account {
             batches.entry((document.until, document.issuer.clone())).or_default().documents.push(document);
         }
         let (mut fees, mut periods, mut is_estimate) = (0, 0, false);
+        if self.is_version_4 {
+            let later = batches.values().skip_while(|batch| batch.documents.is_empty()).skip(1);
+            self.misjudged += later.flat_map(Batch::charges).map(|one| (-one.amount).max(0)).sum::<i64>();
+        }
         for ((until, issuer), mut batch) in batches {
             // An invoice does not know the debt while a later period has entries of version 4.
             let is_older = batch.periods.iter().any(|period| period.began_at_version_4);

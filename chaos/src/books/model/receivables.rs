@@ -16,6 +16,7 @@ impl Model {
         }
         let Some(account) = self.accounts.get_mut(tenant) else { return Ok(()) };
         account.check_documents(listed)?;
+        account.note_carried_rounding();
         account.check_paid()?;
         account.check_unpaid()
     }
@@ -59,6 +60,13 @@ impl Account {
         -self.balance() - self.pending().map(|charge| charge.amount).sum::<i64>()
     }
 
+    /// Carried debt is rounded up, and the oldest invoice gets the difference back with the next credit.
+    fn note_carried_rounding(&mut self) {
+        let carried: i64 = self.listed.iter().map(|one| (one.open - one.total.max(0)).max(0)).sum();
+        let rounding = carried.min(payable(self.uninvoiced)) - self.uninvoiced;
+        self.carried_rounding = self.carried_rounding.max(rounding);
+    }
+
     /// Money must cover all that is neither unpaid nor written off. Version 4 only estimates the debt.
     fn check_paid(&self) -> Checked {
         for one in self.listed.iter().filter(|one| one.is_paid) {
@@ -83,7 +91,7 @@ impl Account {
         };
         let covered: i64 = self.listed.iter().map(covered).sum();
         let credits: i64 = self.listed.iter().map(|one| (-one.total).max(0)).sum();
-        let money = (self.money + credits + self.pending_credits()).max(0);
+        let money = (self.money + credits + self.pending_credits()).max(0) + self.carried_rounding;
         let text =
             || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
         ensure(covered <= money + payable(self.misjudged) || !self.follows_ledger(), "paid", text)
