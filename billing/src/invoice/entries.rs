@@ -83,7 +83,8 @@ impl CoveredEntries {
         // The call that has started the books ends together with the legacy, but a later period has its entry.
         let count = usize::try_from(PAGE).unwrap_or(1);
         let first_entries = source.entries_before(payer, self.coverage.first.saturating_add(PAGE), count)?;
-        let first_calls = first_entries.into_iter().filter(|one| one.is_charge() && one.entry.is_cost_of_call());
+        let first_calls =
+            first_entries.into_iter().filter(|one| one.is_charge() && one.entry.is_cost_of_call());
         booked.extend(first_calls.map(|one| one.entry.cdr));
         let until = legacy.until.min(legacy.ended.plus_ms(1)).max(legacy.since);
         source.visit_cdrs(payer, legacy.since..until, &mut |cdr: Cdr| {

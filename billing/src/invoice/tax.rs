@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{IssuerTax, GENERAL_TAX, TaxCategory, TaxSum, Treatment};
+use tandem_state::billing::{GENERAL_TAX, IssuerTax, TaxCategory, TaxSum, Treatment};
 use tandem_state::config::Pricing;
 use utoipa::ToSchema;
 

@@ -84,7 +84,11 @@ pub struct IssuerTax {
 }
 
 /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
-pub(crate) fn bill_month(state: &mut State, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
+pub(crate) fn bill_month(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    bill: &MonthBill,
+) -> Result<(), Refusal> {
     let (tenant, month) = (bill.tenant, state.billing.take_billed_month(&state.common, bill)?);
     state.billing.book_closing_entries(&state.common, step, bill, &month)?;
     let issued = bill.files.as_ref().zip(bill.total);
@@ -122,11 +126,8 @@ pub(crate) fn issue_credit_note(
     state.billing.start_books(&state.common, known.tenant);
     let left = state.billing.creditable(&state.common, &known);
     if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
-        let why = reason!(
-            OutOfRange,
-            "must be a payable amount above zero, and at most {left} {}",
-            known.currency
-        );
+        let why =
+            reason!(OutOfRange, "must be a payable amount above zero, and at most {left} {}", known.currency);
         return Err(invalid("amount", why));
     }
     let Invoice { tenant, from, until, issuer, .. } = known;
@@ -282,7 +283,8 @@ fn store_invoice(
     let (document, pdf, ubl, taxes) = (files.document, Some(files.pdf), files.ubl, files.taxes.clone());
     let invoice =
         Invoice { number: number.clone(), currency, document, pdf, ubl, taxes, made: step.now, ..invoice };
-    let reseller = state.billing.claims_on(tenant).and_then(|claims| claims.creditor_of(&invoice.issuer).reseller);
+    let reseller =
+        state.billing.claims_on(tenant).and_then(|claims| claims.creditor_of(&invoice.issuer).reseller);
     let (buyer, issuer_tax) = (files.buyer.clone(), files.issuer_tax.clone());
     state.put_resource(TenantId::PROVIDER, Invoice { buyer, reseller, issuer_tax, ..invoice });
     mail_invoice(state, tenant, &number);

@@ -193,7 +193,8 @@ impl Billing {
         if self.claims_on(tenant).is_none() {
             return;
         }
-        let open: Vec<_> = self.receivables_of(tenant).map(|(number, one)| (number.to_owned(), *one)).collect();
+        let open: Vec<_> =
+            self.receivables_of(tenant).map(|(number, one)| (number.to_owned(), *one)).collect();
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         account.books.claims.note_unpaid(common, &open);
         let Some(present) = account.books.claims.present_creditor().cloned() else { return };
@@ -223,7 +224,8 @@ impl Billing {
             let mut owed = Money(0);
             if claims.creditor_of(&former.issuer) == *former {
                 let own = unpaid.iter().filter(|(invoice, _)| claims.issuer_of(invoice) == former.issuer);
-                owed = own.map(|(_, one)| one.open).sum::<Money>().plus(account.books.debits_of(&former.issuer));
+                owed =
+                    own.map(|(_, one)| one.open).sum::<Money>().plus(account.books.debits_of(&former.issuer));
             }
             transfers.push((former.clone(), owed.plus(claims.balance_of(former)).negated()));
         }

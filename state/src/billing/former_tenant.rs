@@ -25,7 +25,8 @@ impl Billing {
         let is_kept = common.apply_version >= BOOKS_SINCE && self.accounts.contains_key(&tenant);
         let Some(config) = common.tenant(tenant).filter(|_| is_kept) else { return };
         let (name, currency) = (config.name.clone(), config.currency.clone());
-        let (reseller, claims) = (common.reseller(tenant), self.claims_on(tenant).cloned().unwrap_or_default());
+        let (reseller, claims) =
+            (common.reseller(tenant), self.claims_on(tenant).cloned().unwrap_or_default());
         self.former_tenants.insert(tenant, FormerTenant { name, currency, reseller, claims });
     }
 

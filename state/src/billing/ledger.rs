@@ -7,8 +7,8 @@ use tandem_callflow::reason;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{
-    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, EntryKind, LedgerEntry,
-    NewEntry, Treatment,
+    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, EntryKind,
+    LedgerEntry, NewEntry, Treatment,
 };
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
 use crate::config::{Common, Issuer};
@@ -268,10 +268,16 @@ impl Billing {
         if let Some(booking) = &mut booking {
             booking.undue = account.undue_debits();
         }
-        if let Some(Booking { treatment, product: Some(kind), corrects: Some(charge), .. }) = booking.as_deref()
+        if let Some(Booking { treatment, product: Some(kind), corrects: Some(charge), .. }) =
+            booking.as_deref()
             && entry.amount > Money(0)
         {
-            account.note_refund(common, tenant, charge, entry.amount.plus(treatment.added_tax(*kind, entry.amount)));
+            account.note_refund(
+                common,
+                tenant,
+                charge,
+                entry.amount.plus(treatment.added_tax(*kind, entry.amount)),
+            );
         }
         account.balance = account.balance.plus(entry.amount);
         account.entries = account.entries.saturating_add(1);
@@ -303,7 +309,18 @@ impl Books {
         }
         let creditor = creditor.unwrap_or_else(|| self.claims.creditor_of(&treatment.issuer));
         let (reseller, other_balances) = (creditor.reseller, self.claims.add(&creditor, entry.amount));
-        Some(Box::new(Booking { treatment, product, call, customer, corrects, invoice, reseller, other_balances, undue: Money(0), value_date }))
+        Some(Box::new(Booking {
+            treatment,
+            product,
+            call,
+            customer,
+            corrects,
+            invoice,
+            reseller,
+            other_balances,
+            undue: Money(0),
+            value_date,
+        }))
     }
 
     /// A correction has the taxes of its charge. If that charge's issuer is deleted, the current one takes its place.

@@ -7,7 +7,9 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription, Treatment};
+use super::{
+    Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription, Treatment,
+};
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -132,7 +134,8 @@ impl Coverage {
         if charge.entry < self.first {
             return self.legacy.as_ref().is_some_and(|legacy| legacy.contains(charge.at));
         }
-        charge.entry <= self.last && charge.treatment.as_ref().is_none_or(|treatment| treatment.issuer == issuer)
+        charge.entry <= self.last
+            && charge.treatment.as_ref().is_none_or(|treatment| treatment.issuer == issuer)
     }
 }
 
@@ -224,12 +227,20 @@ impl Account {
     }
 
     /// Counts a refund against the invoice of its charge, unless both will be on the same invoice.
-    pub(super) fn note_refund(&mut self, common: &Common, tenant: TenantId, charge: &Corrected, amount: Money) {
+    pub(super) fn note_refund(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        charge: &Corrected,
+        amount: Money,
+    ) {
         let sum = match common.invoice_with(tenant, charge) {
             Some(invoice) => Some(self.books.refunded.entry(invoice.number.clone()).or_default()),
             None => {
                 let mut periods = self.closed_months.iter_mut().filter_map(|month| month.period.as_mut());
-                periods.find(|one| one.coverage.has(&one.treatment.issuer, charge)).map(|one| &mut one.refunded)
+                periods
+                    .find(|one| one.coverage.has(&one.treatment.issuer, charge))
+                    .map(|one| &mut one.refunded)
             }
         };
         if let Some(sum) = sum {

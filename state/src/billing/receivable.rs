@@ -84,9 +84,15 @@ impl Billing {
 
     /// The part of an invoice that credit notes, write-offs and refunds of its charges have not cancelled.
     pub fn creditable(&self, common: &Common, invoice: &Invoice) -> Money {
-        let refunded = self.accounts.get(&invoice.tenant).and_then(|one| one.books.refunded.get(&invoice.number));
+        let refunded =
+            self.accounts.get(&invoice.tenant).and_then(|one| one.books.refunded.get(&invoice.number));
         let refunded = refunded.copied().unwrap_or_default().rounded(&invoice.currency);
-        invoice.total.rounded(&invoice.currency).minus(self.cancelled(common, invoice)).minus(refunded).max(Money(0))
+        invoice
+            .total
+            .rounded(&invoice.currency)
+            .minus(self.cancelled(common, invoice))
+            .minus(refunded)
+            .max(Money(0))
     }
 
     /// The part of a fee on this invoice that is not returned yet. A credit note or write-off names no line, so it has

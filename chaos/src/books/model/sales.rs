@@ -183,8 +183,8 @@ impl Model {
             let left = |number: &String| match account.left_of(number) {
                 (0, total) if total > 0 => 0,
                 (left, total) if total > 0 && !account.is_version_4 => {
- share(fee.amount, left, total).min(account.refundable_of(number))
-}
+                    share(fee.amount, left, total).min(account.refundable_of(number))
+                }
                 _ => fee.amount,
             };
             let expected =

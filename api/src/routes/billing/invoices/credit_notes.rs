@@ -111,8 +111,10 @@ async fn prepare(
     let issuer_tax = note.issuer_tax().filter(|_| view.apply_version >= BOOKS_SINCE);
     let pdf = print(Arc::clone(view), invoice.tenant, note, Some(number.clone())).await?;
     let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
-    let (files, reason) =
-        (InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes, issuer_tax, buyer }, body.reason.clone());
+    let (files, reason) = (
+        InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes, issuer_tax, buyer },
+        body.reason.clone(),
+    );
     let action = TenantAction::IssueCreditNote { invoice: invoice.number.clone(), amount, reason, files };
     Ok(Command::from(Action::Tenant(invoice.tenant, action)))
 }
