@@ -127,7 +127,8 @@ impl Call {
     }
 
     /// Ends the call, backdated by `ago_ms` so that this time is not billed. `ago_ms` is ignored if an attempt is
-    /// charged, because the carrier bills for the time that its leg was up.
+    /// charged, because the carrier bills for the time that its leg was up. It does count after a takeover that the
+    /// phones have not confirmed: the last evidence of that call is from before the outage.
     pub(super) fn finish_as_of(&mut self, now: Now, ago_ms: u64, cause: Cause) {
         if matches!(self.legs.phase, Phase::Ending { .. } | Phase::Over) {
             return;
@@ -142,8 +143,9 @@ impl Call {
         }
         let answered = self.attempts.current.answer.unwrap_or(self.attempts.current.start);
         let is_paid = self.attempts.all().any(|attempt| attempt.end.is_none() && attempt.charge.is_some());
+        let silent_ms = if is_paid && self.attempts.outage_ms == 0 { 0 } else { ago_ms };
         // If the node has just resumed from a stall, the call was last known to be up before the stall.
-        let ago_ms = self.attempts.outage_ms.max(now.stalled_ms).max(if is_paid { 0 } else { ago_ms });
+        let ago_ms = self.attempts.outage_ms.saturating_add(silent_ms).max(now.stalled_ms);
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
         self.attempts.report_emergency_failure(&mut self.legs, now, cause);
         self.attempts.end_current(ended, cause);

@@ -14,3 +14,4 @@ mod replica;
 mod show;
 mod transcripts;
 mod trunks;
+mod unbilled;

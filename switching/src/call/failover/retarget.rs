@@ -186,7 +186,9 @@ impl OfferAnswer {
         }
         let mut all = std::iter::once(&legs.caller).chain(&legs.callees);
         if all.all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
-            return legs.request_end(Cause::Unreachable);
+            let since_ms = legs.legs_awaiting_refresh().filter_map(|leg| leg.unanswered.since_ms).min();
+            let ago_ms = since_ms.map_or(0, |since_ms| now.steady_ms.saturating_sub(since_ms));
+            return legs.request(Due::End { cause: Cause::Unreachable, ago_ms });
         }
         self.schedule_waiting_refreshes(legs, now);
     }

@@ -1,0 +1,22 @@
+//! Tests of the time that is not billed, because the parties could not talk.
+
+use super::harness::Harness;
+use crate::call::Input;
+
+/// Plays transcript events, and returns all outputs.
+fn play(harness: &mut Harness, events: &str) -> String {
+    events.lines().flat_map(|line| harness.line(line)).collect::<Vec<_>>().join("\n")
+}
+
+#[test]
+fn a_paid_call_that_is_silent_after_its_takeover_ends_at_its_last_evidence() {
+    let mut harness = Harness::new();
+    play(&mut harness, "0 start sdp carrier paid\n5 log create ok\n200 102a > 200 sdp\n210 log answer ok");
+    play(&mut harness, "220 101 > ACK\n10000 wait");
+    let lost = harness.now().cluster;
+    harness.record.as_mut().unwrap().call.owner_lost_at = Some(lost);
+    play(&mut harness, "12000 moved proven\n42000 wait");
+    harness.input(Input::MediaTimeout { since_ms: 30_000 });
+    let end = play(&mut harness, "42100 media figures");
+    assert!(end.contains("answered 200 ended 10000 NoMedia"), "{end}");
+}
