@@ -273,9 +273,11 @@ impl Leg {
     /// Whether a carrier answered with none of the offered audio codecs, or rejected all streams (RFC 3264 section 6).
     /// Such a call would be billed but have no audio.
     pub(super) fn is_answered_without_offered_codec(&self) -> bool {
-        if self.trunk_line.is_none() {
-            return false;
-        }
+        self.trunk_line.is_some() && self.accepts_no_offered_codec()
+    }
+
+    /// Whether the party's SDP answer has none of the audio codecs of Tandem's offer.
+    pub(super) fn accepts_no_offered_codec(&self) -> bool {
         let Some((offer, answer)) = self.media.local_sdp().zip(self.media.remote_sdp()) else { return false };
         let Some(offered) = offer.audio_agreed_with(Some(answer)) else { return false };
         let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };

@@ -103,6 +103,16 @@ impl Legs {
         self.request(Due::Checkpoint(note));
     }
 
+    /// Stores the SDP answer of `id` to a late offer. Returns whether it is missing or has no offered codec, and one of
+    /// the two legs is on a trunk. Such a call would be billed but have no audio.
+    fn leaves_trunk_without_audio(&mut self, id: LegId, peer: LegId, answer: Option<&SdpText>) -> bool {
+        let has_trunk = [id, peer].iter().filter_map(|id| self.find_leg(*id)).any(|leg| leg.trunk_line.is_some());
+        let Some(leg) = self.leg_mut(id).filter(|_| has_trunk) else { return false };
+        let Some(answer) = answer else { return true };
+        leg.media.remote = Some(answer.clone());
+        leg.accepts_no_offered_codec()
+    }
+
     /// Takes the SDP answer in an ACK, if the 2xx had Tandem's own offer and no other leg waits for that answer.
     fn take_answer_to_own_offer(&mut self, id: LegId, ack: &Message) {
         let Some(leg) = self.leg_mut(id).filter(|leg| leg.media.remote.is_none()) else { return };
@@ -334,7 +344,7 @@ impl Call {
     pub(in crate::call) fn on_ack(&mut self, now: Now, id: LegId, message: &Message) {
         let peer = self.legs.peer_of(id);
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.matches_dialog(message)) else { return };
-        let cseq = message.cseq().number;
+        let (cseq, is_first) = (message.cseq().number, leg.awaits_ack());
         match &leg.unacknowledged {
             Some(wait) if wait.cseq == cseq => leg.unacknowledged = None,
             Some(_) | None => return,
@@ -356,6 +366,11 @@ impl Call {
         if self.legs.leg_mut(peer).is_none_or(|leg| leg.ack_due.is_none()) {
             return self.legs.take_answer_to_own_offer(id, message);
         }
-        self.legs.relay_answer_in_ack(id, peer, super::messages::sdp_body(message));
+        let answer = super::messages::sdp_body(message);
+        if is_first && self.legs.leaves_trunk_without_audio(id, peer, answer.as_ref()) {
+            self.attempts.undo_answer();
+            return self.legs.request_end(Cause::MediaNotAcceptable);
+        }
+        self.legs.relay_answer_in_ack(id, peer, answer);
     }
 }

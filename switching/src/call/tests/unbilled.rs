@@ -20,3 +20,21 @@ fn a_paid_call_that_is_silent_after_its_takeover_ends_at_its_last_evidence() {
     let end = play(&mut harness, "42100 media figures");
     assert!(end.contains("answered 200 ended 10000 NoMedia"), "{end}");
 }
+
+/// The outputs of a paid call in which the carrier makes the offer, and the caller sends this ACK.
+fn late_offer(offer: &str, ack: &str) -> String {
+    let start = format!("0 start carrier paid\n5 log create ok\n200 102a > 200 {offer}\n210 log answer ok");
+    let mut harness = Harness::new();
+    play(&mut harness, &start);
+    play(&mut harness, &format!("220 101 > {ack}\n300 media figures"))
+}
+
+#[test]
+fn a_late_offer_call_without_a_common_codec_is_free() {
+    for (offer, ack) in [("sdp", "ACK sdp=g729"), ("sdp=g729", "ACK sdp=pcmu"), ("sdp", "ACK")] {
+        let end = late_offer(offer, ack);
+        assert!(end.contains("102a < BYE") && end.contains("from 0 ended 220 MediaNotAcceptable"), "{end}");
+    }
+    let transcoded = late_offer("sdp", "ACK sdp=g722");
+    assert!(transcoded.contains("102a < ACK") && !transcoded.contains("BYE"), "{transcoded}");
+}
