@@ -3,18 +3,14 @@
 
 use std::ops::Range;
 
-use tandem_state::config::{RateDeck, Trunk};
-use tandem_state::{CallDirection, Cdr, ClusterTime, State, TenantId};
+use tandem_state::config::{RateDeck, RateTable};
+use tandem_state::{Cdr, ClusterTime, State, TenantId};
 
 use crate::api::Api;
 
 /// Gives a CDR the carrier cost of the backdated version that covers it, if there is one.
 pub(crate) fn correct(api: &Api, view: &State, cdr: &mut Cdr) {
-    let trunk = view.find::<Trunk>(TenantId::PROVIDER, &cdr.trunk).filter(|_| cdr.answer.is_some());
-    let deck = trunk.and_then(|trunk| match cdr.direction {
-        CallDirection::Inbound => trunk.inbound_rate_deck.as_deref(),
-        _ => Some(trunk.rate_deck.as_str()),
-    });
+    let deck = cdr.carrier_deck(&view.common).filter(|_| cdr.answer.is_some());
     if deck.is_some_and(|deck| periods_of(view, deck).any(|period| period.contains(&cdr.start))) {
         let call = cdr.call;
         api.switch
@@ -24,9 +20,8 @@ pub(crate) fn correct(api: &Api, view: &State, cdr: &mut Cdr) {
 
 /// The periods in which the stored cost of a call may be wrong, by their start. They can overlap.
 pub(crate) fn backdated_periods(view: &State) -> Vec<Range<ClusterTime>> {
-    let trunks = view.all_of::<Trunk>(TenantId::PROVIDER);
-    let decks = trunks.flat_map(|trunk| trunk.inbound_rate_deck.iter().chain([&trunk.rate_deck]));
-    let mut periods: Vec<Range<ClusterTime>> = decks.flat_map(|deck| periods_of(view, deck)).collect();
+    // A trunk may have had any deck.
+    let mut periods: Vec<_> = view.config().rate_tables.values().filter_map(period_of).collect();
     periods.sort_by_key(|period| period.start);
     periods
 }
@@ -36,6 +31,9 @@ fn periods_of<'a>(view: &'a State, deck: &str) -> impl Iterator<Item = Range<Clu
     let deck = view.find::<RateDeck>(TenantId::PROVIDER, deck);
     let names =
         deck.into_iter().flat_map(|deck| deck.markup.iter().map(|markup| &markup.on).chain([&deck.name]));
-    let tables = names.flat_map(move |name| view.rate_tables(name));
-    tables.filter_map(|table| Some(table.since..table.backdated_until?))
+    names.flat_map(move |name| view.rate_tables(name)).filter_map(period_of)
+}
+
+fn period_of(table: &RateTable) -> Option<Range<ClusterTime>> {
+    Some(table.since..table.backdated_until?)
 }

@@ -73,7 +73,11 @@ fn a_backdated_sheet_corrects_the_costs_of_past_calls_until_it_is_withdrawn() {
     assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "out"]).0, 0);
     await_costs(&demo, ["0.10", "0.05", "0.15"]);
 
-    backdate(&demo, "empty", "code,rate\n49,0.05\n");
+    // The calls keep the decks that their trunk had.
+    demo.apply(&json!({"trunks": [{"name": "carrier", "rate_deck": "empty", "inbound_rate_deck": "empty"}]}));
+    backdate(&demo, "empty", "code,rate,pulse\n49,0.70,60\n44800,0.70,60\n");
+    demo.await_applied();
+    await_costs(&demo, ["0.10", "0.05", "0.15"]);
     let (code, _, errors) = demo.cli(1, &["rates", "rollback", "--deck", "empty"]);
     assert!(code == 1 && errors.contains("--force"), "{errors}");
     assert_eq!(demo.cli(1, &["rates", "rollback", "--deck", "empty", "--force"]).0, 0);

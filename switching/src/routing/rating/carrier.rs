@@ -47,16 +47,15 @@ fn rate_at(
 /// Gives a CDR the carrier cost of the rates that were in effect at its start. It keeps its cost if these have no price
 /// for it. `call` reads all CDRs of its call.
 pub fn correct_carrier_cost(ctx: &NodeContext<'_>, cdr: &mut Cdr, call: &dyn Fn() -> Vec<Cdr>) {
-    let trunk = ctx.view.find::<Trunk>(TenantId::PROVIDER, &cdr.trunk);
-    let Some((trunk, answer)) = trunk.zip(cdr.answer) else { return };
+    let Some((deck, answer)) = cdr.carrier_deck(&ctx.view.common).zip(cdr.answer) else { return };
     let cost = match cdr.direction {
-        CallDirection::Inbound => inbound_cost(ctx, trunk, cdr, &call()),
+        CallDirection::Inbound => inbound_cost(ctx, deck, cdr, &call()),
         CallDirection::Outbound if !cdr.lacks_destination() => {
             let own = rated_call(ctx, cdr);
             let forwarded = cdr.last_carrier().map(|carrier| carrier.forwarded_origin.as_str());
             let from = forwarded.filter(|origin| !origin.is_empty()).unwrap_or(own.from);
             let (presented, class) = (RatedCall { from, ..own }, NumberClass::International);
-            let rate = rate_at(ctx, cdr.tenant, &trunk.rate_deck, presented, class, cdr.start);
+            let rate = rate_at(ctx, cdr.tenant, deck, presented, class, cdr.start);
             rate.and_then(|rate| rate.cost(answer, cdr.billed_s))
         }
         _ => None,
@@ -69,7 +68,7 @@ pub fn correct_carrier_cost(ctx: &NodeContext<'_>, cdr: &mut Cdr, call: &dyn Fn(
 
 fn inbound_cost(
     ctx: &NodeContext<'_>,
-    trunk: &Trunk,
+    deck: &str,
     cdr: &Cdr,
     all: &[Cdr],
 ) -> Option<tandem_state::CarrierCost> {
@@ -77,6 +76,6 @@ fn inbound_cost(
     let first = all.first()?;
     let dialled = first.summary.as_ref().map(|summary| summary.timeline.dialled());
     let to = dialled.filter(|did| !did.is_empty()).unwrap_or(&first.to.number);
-    let (deck, call) = (trunk.inbound_rate_deck.as_deref()?, RatedCall { from: &cdr.from.number, to });
+    let call = RatedCall { from: &cdr.from.number, to };
     usage.cost(&rate_at(ctx, cdr.tenant, deck, call, NumberClass::Inbound, cdr.start)?)
 }
