@@ -76,6 +76,20 @@ async fn an_exported_deck_imports_again_without_a_change() {
 }
 
 #[tokio::test]
+async fn the_only_rates_of_a_deck_in_use_are_withdrawn_only_by_force() {
+    let node = Node::start().await;
+    node.add_carriers().await;
+    let versions = "/v1/rate-decks/north/versions";
+    assert_eq!(post(&node, versions, "prefix,per_minute\n4420,0.012\n").await.status, 200);
+    let listed = node.get(versions).await;
+    for (query, status) in [("", 409), ("?force=true", 204)] {
+        let path = format!("{versions}/{}{query}", listed.column("id")[0]);
+        let reply = node.request("DELETE", &path, &node.operator, None, &[]).await;
+        assert_eq!(reply.status, status, "{}", reply.text);
+    }
+}
+
+#[tokio::test]
 async fn a_list_of_phones_is_previewed_mapped_and_checked() {
     let node = Node::with_tenants().await;
     let list = "MAC,Manufacturer,Desk\n0015.65aa.bbcc,Yealink Network Technology,101\n001565aabbcd,Nobody,\n";

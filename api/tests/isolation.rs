@@ -50,6 +50,7 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/rate-decks/{key}",
     "/v1/rate-decks/{key}/rates",
     "/v1/rate-decks/{key}/versions",
+    "/v1/rate-decks/{key}/versions/{version}",
     "/v1/offers",
     "/v1/orders",
     "/v1/payments",

@@ -53,7 +53,17 @@ pub struct RateSheet {
 
 /// Reads a rate sheet. One invalid row rejects it.
 pub fn read(bytes: &[u8], mapping: &Mapping, target: Target<'_>) -> Result<RateSheet, ImportError> {
-    let table = columns::SCHEMA.read(bytes, mapping, crate::Limits::OPERATOR)?;
+    read_within(bytes, mapping, target, crate::Limits::OPERATOR)
+}
+
+/// Like [`read`], with other limits than an operator's.
+pub fn read_within(
+    bytes: &[u8],
+    mapping: &Mapping,
+    target: Target<'_>,
+    limits: crate::Limits,
+) -> Result<RateSheet, ImportError> {
+    let table = columns::SCHEMA.read(bytes, mapping, limits)?;
     let mut layout = Layout::as_mapped(&table, &columns::SCHEMA, mapping)?;
     prices::assign(&mut layout);
     layout.recognize_headers()?;

@@ -106,7 +106,8 @@ pub(super) async fn rollback(
             format!("version {version} has the only rates of {deck}: without it, no call has a price there");
         return Err(refused(message, "import the right rates, or withdraw the version with --force"));
     }
-    client.delete(&format!("{}/{version}", path(&deck))).await?;
+    let query = if force { "?force=true" } else { "" };
+    client.delete(&format!("{}/{version}{query}", path(&deck))).await?;
     print(&format!("version {version} of {deck} is withdrawn\n"))
 }
 

@@ -135,6 +135,30 @@ async fn a_reseller_neither_sees_nor_uses_what_another_owns() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_reseller_imports_a_few_future_rate_sheets_into_its_own_deck_only() {
+    let (shop, rival) = with_two_resellers().await;
+    let import = async |token: &str, deck: &str, year: u32| {
+        let file = "prefix,per_minute\n4420,0.012\n";
+        let request = format!(
+            "POST /v1/rate-decks/{deck}/versions?since={year}-01-01T00:00:00Z HTTP/1.1\r\nhost: x\r\n\
+             connection: close\r\nauthorization: Bearer {token}\r\ncontent-length: {}\r\n\r\n{file}",
+            file.len()
+        );
+        shop.node.raw(request.as_bytes()).await.status
+    };
+    assert_eq!([import(&rival, "globex.own", 2060).await, import(&shop.rita, "retail", 2060).await], [404; 2]);
+    for (year, status) in [(2020, 400), (2060, 200), (2061, 200), (2062, 200), (2063, 409)] {
+        assert_eq!(import(&shop.rita, "globex.own", year).await, status, "{year}");
+    }
+    let versions = "/v1/rate-decks/globex.own/versions";
+    let path = format!("{versions}/{}", get(&shop, &shop.rita, versions).await.column("id")[0]);
+    for (token, status) in [(&rival, 404), (&shop.rita, 204)] {
+        assert_eq!(shop.node.request("DELETE", &path, token, None, &[]).await.status, status);
+    }
+    shop.node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_reseller_cannot_lower_what_it_owes_the_provider() {
     let (shop, _) = with_two_resellers().await;
     shop.node.apply(json!({"plans": [{"name": "globex.own", "reseller_monthly": "2.00"}]})).await;

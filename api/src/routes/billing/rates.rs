@@ -1,13 +1,14 @@
 //! Rate deck versions: import, listing and rollback.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_encoding::encode;
 use tandem_import::rates::{RateSheet, Target, Version};
-use tandem_import::{ImportError, Mapping};
+use tandem_import::{ImportError, Limits, Mapping};
 use tandem_state::billing::rates::{PriceChange, Rates};
-use tandem_state::config::{ConfigChange, RateDeck, RateTable, Resource};
+use tandem_state::config::{ConfigChange, Kind, RateDeck, RateTable, Reference, Resource};
 use tandem_state::{ClusterTime, Command, FileHash, Refusal, State, TenantId};
 use utoipa::IntoParams;
 
@@ -27,9 +28,9 @@ use crate::time::{parse_rfc3339, rfc3339};
 use crate::views::{ImportColumnView, LaterVersionView, PriceChangeView, RateImportView, RateVersionView};
 
 pub(super) fn add_to(table: &mut RouteTable) {
-    table.route(handler!(import), Access::OPERATOR, BodyLimit::Table, ListKind::No);
+    table.route(handler!(import), Access::RESELLER, BodyLimit::Table, ListKind::No);
     table.route(handler!(versions), Access::RESELLER, BodyLimit::None, ListKind::Whole);
-    table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::RESELLER, BodyLimit::None, ListKind::No);
 }
 
 /// Options for a rate deck import.
@@ -52,8 +53,21 @@ pub(crate) struct ImportOptions {
     save_map: bool,
 }
 
+/// Options for the withdrawal of a version.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct WithdrawOptions {
+    /// Withdraw the version even if that leaves a deck that is in use without rates.
+    #[serde(default)]
+    force: bool,
+}
+
 /// Current and past versions that an import keeps. It deletes the older ones, unless they are backdated.
 const VERSIONS_KEPT: usize = 12;
+/// The same for a reseller's import. Every node holds every version in memory.
+const RESELLER_VERSIONS_KEPT: usize = 1;
+/// The most future versions that a reseller's import may leave in a deck.
+const RESELLER_SCHEDULED_MAX: usize = 3;
 /// Delay before an immediate import takes effect, so that all nodes have loaded it.
 const LOAD_DELAY_MS: u64 = 1_500;
 /// How far another node's cluster time may lag.
@@ -74,7 +88,8 @@ const BACKDATED: &str = "the rates are backdated: past calls get their carrier c
 ///
 /// Creates a new version of the rate deck from a CSV, XLSX or ZIP file, and a further version for each later date in
 /// its rows. Returns how the file was understood, and how its prices differ from those that it replaces. One invalid
-/// row rejects the whole file, and so does an unread column that could change a price.
+/// row rejects the whole file, and so does an unread column that could change a price. A reseller imports only
+/// into its own decks, and cannot backdate.
 #[utoipa::path(post, path = "/v1/rate-decks/{key}/versions", tag = "rate_decks",
     params(("key" = String, Path), ImportOptions), request_body(content = String, content_type = "text/csv"),
     responses((status = 200, body = RateImportView)))]
@@ -84,12 +99,16 @@ pub(crate) async fn import(
     Query(options): Query<ImportOptions>,
     Upload { session, key, bytes }: Upload,
 ) -> Result<JsonResponse<RateImportView>, Problem> {
+    check_managed(&session, &deck)?;
     let config = find_deck(&session.view, &deck)?;
     let since = effective_time(options.since.as_deref(), api.cluster.now())?;
     let mapping = Mapping::parse(&options.map).map_err(ImportError::from)?;
     let saved = options.save_map.then(|| save_mapping(&session.view, config, &mapping)).transpose()?;
-    let mut sheet =
-        read_sheet(&api, &session.view, config, (bytes, mapping, options.save_map), since).await?;
+    let mut sheet = read_sheet(&api, &session, config, (bytes, mapping, options.save_map), since).await?;
+    if !session.is_operator() {
+        let asked = options.since.is_some().then_some(since);
+        check_resellers_dates(&session.view, &deck, &sheet, asked, api.cluster.now())?;
+    }
     fit_to_cluster(&session.view, &mut sheet)?;
     if sheet.first.since < api.cluster.now() && options.since.is_some() {
         sheet.report.notes.push(BACKDATED.to_owned());
@@ -107,7 +126,9 @@ pub(crate) async fn import(
     let is_replaced = |old: &RateTable| tables.iter().any(|table| table.id == old.id);
     let in_force = session.view.rate_tables(&deck).filter(|table| table.since <= api.cluster.now());
     // The costs of past calls are computed from a backdated version for as long as it exists.
-    let old = in_force.skip(VERSIONS_KEPT).filter(|old| old.backdated_until.is_none() && !is_replaced(old));
+    let is_needed = |old: &RateTable| old.backdated_until.is_some() && session.is_operator();
+    let kept = if session.is_operator() { VERSIONS_KEPT } else { RESELLER_VERSIONS_KEPT };
+    let old = in_force.skip(kept).filter(|old| !is_needed(old) && !is_replaced(old));
     let mut changes: Vec<ConfigChange> =
         tables.iter().map(|table| ConfigChange::put("", table.clone())).collect();
     changes.extend(old.map(|old| ConfigChange::remove::<RateTable>("", &old.id)));
@@ -123,6 +144,28 @@ pub(crate) async fn import(
 fn effective_time(since: Option<&str>, now: ClusterTime) -> Result<ClusterTime, Problem> {
     let bad = || Problem::bad_parameter("since", "expected an RFC 3339 time such as 2027-01-01T00:00:00Z");
     since.map_or(Ok(now.plus_ms(LOAD_DELAY_MS)), |since| parse_rfc3339(since).ok_or_else(bad))
+}
+
+/// Refuses a reseller's sheet that is backdated, or schedules too many versions. `asked` is the request's `since`.
+fn check_resellers_dates(
+    view: &State,
+    deck: &str,
+    sheet: &RateSheet,
+    asked: Option<ClusterTime>,
+    now: ClusterTime,
+) -> Result<(), Problem> {
+    if asked.is_some_and(|since| since < now) {
+        return Err(Problem::bad_parameter("since", "since must be in the future; leave it out to start at once"));
+    }
+    let new = std::iter::once(&sheet.first).chain(&sheet.later).map(|version| version.since);
+    let times = new.chain(view.rate_tables(deck).map(|table| table.since));
+    let scheduled: BTreeSet<ClusterTime> = times.filter(|since| *since > now.plus_ms(LOAD_DELAY_MS)).collect();
+    if scheduled.len() > RESELLER_SCHEDULED_MAX {
+        return Err(Problem::conflict(format!(
+            "the deck can have at most {RESELLER_SCHEDULED_MAX} future versions; withdraw one, or use fewer dates"
+        )));
+    }
+    Ok(())
 }
 
 /// During an upgrade, a node of the earlier release must be able to load the files, and price calls as the sheet does.
@@ -155,7 +198,7 @@ fn save_mapping(view: &State, deck: &RateDeck, mapping: &Mapping) -> Result<Conf
 /// Reads a file with the request's mapping. If that is empty and is not being saved, the deck's mapping applies.
 async fn read_sheet(
     api: &Api,
-    view: &State,
+    session: &Session,
     deck: &RateDeck,
     (bytes, mapping, is_saved): (Vec<u8>, Mapping, bool),
     since: ClusterTime,
@@ -163,13 +206,12 @@ async fn read_sheet(
     let saved = deck.import_map.as_ref().filter(|_| mapping.is_empty() && !is_saved);
     let mapping = saved.map_or(Ok(mapping), |pairs| Mapping::from_pairs(pairs)).map_err(ImportError::from)?;
     let note = saved.map(|pairs| format!("the deck's saved mapping applies: {}", pairs.join(", ")));
-    let (previous, currency) = (rates_before(api, view, &deck.name, since).await?, deck.currency.clone());
+    let previous = rates_before(api, &session.view, &deck.name, since).await?;
+    let limits = if session.is_operator() { Limits::OPERATOR } else { Limits::of_tenant(bytes.len()) };
+    let currency = deck.currency.clone();
     let read = move || {
-        tandem_import::rates::read(
-            &bytes,
-            &mapping,
-            Target { currency: &currency, since, previous: &previous },
-        )
+        let target = Target { currency: &currency, since, previous: &previous };
+        tandem_import::rates::read_within(&bytes, &mapping, target, limits)
     };
     let mut sheet = match blocking(read).await? {
         Ok(sheet) => sheet,
@@ -324,18 +366,35 @@ pub(crate) async fn versions(api: Shared, list: Listing, Path(deck): Path<String
 
 /// Withdraw a rate deck version
 ///
-/// Rolls back an import. If the version is in effect, the previous one applies again to new calls.
+/// Rolls back an import. If the version is in effect, the previous one applies again to new calls. The only rates
+/// of a deck that is in use are withdrawn only with `force`.
 #[utoipa::path(delete, path = "/v1/rate-decks/{key}/versions/{version}", tag = "rate_decks",
-    params(("key" = String, Path), ("version" = String, Path)),
+    params(("key" = String, Path), ("version" = String, Path), WithdrawOptions),
     responses((status = 204, description = "The version is withdrawn")))]
 pub(crate) async fn remove(
     api: Shared,
     Path((deck, version)): Path<(String, String)>,
+    Query(options): Query<WithdrawOptions>,
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
+    check_managed(&session, &deck)?;
     let since =
         version.parse().map(ClusterTime).map_err(|_| Problem::not_found(format!("no version {version}")))?;
+    if !options.force && leaves_calls_unpriced(&session.view, &deck, since, api.cluster.now()) {
+        return Err(Problem::conflict(format!(
+            "version {version} has the only rates of {deck}, which is in use; import the right rates, or set force=true"
+        )));
+    }
     let changes = vec![ConfigChange::remove::<RateTable>("", RateTable::id_of(&deck, since))];
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     Ok(NoContent { position: done.position })
+}
+
+/// Whether the version has the only rates of a deck that is in use.
+fn leaves_calls_unpriced(view: &State, deck: &str, version: ClusterTime, now: ClusterTime) -> bool {
+    let begun = view.rate_tables(deck).map(|table| table.since).filter(|since| *since <= now);
+    let own = Reference { kind: Kind::RateDeck, key: deck.to_owned() };
+    let is_used = view.referring_to(TenantId::PROVIDER, &own).any(|by| by.kind != Kind::RateTable);
+    let has_no_rates = |deck: &RateDeck| deck.rates.is_empty() && deck.markup.is_none();
+    is_used && begun.eq([version]) && find_deck(view, deck).is_ok_and(has_no_rates)
 }

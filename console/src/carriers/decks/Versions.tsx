@@ -31,7 +31,12 @@ export function Versions({ name, deck }: { name: string; deck: Deck }) {
         title={`Withdraw the version of ${formatDateTime(since)}?`}
         message={consequence(version, hasOtherRates)}
         success="Version withdrawn"
-        onConfirm={() => api.delete("/v1/rate-decks/{key}/versions/{version}", { path: { key: name, version: id } })}
+        onConfirm={() =>
+          api.delete("/v1/rate-decks/{key}/versions/{version}", {
+            path: { key: name, version: id },
+            query: { force: !hasOtherRates },
+          })
+        }
       >
         Withdraw
       </ConfirmButton>
