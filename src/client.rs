@@ -47,6 +47,19 @@ pub(crate) struct Client {
     key_suffix: String,
 }
 
+fn http_client(bases: &[String], timeout: Duration) -> reqwest::Result<reqwest::Client> {
+    let http = reqwest::Client::builder()
+        .timeout(timeout)
+        .read_timeout(timeout)
+        .connect_timeout(CONNECT_TIMEOUT)
+        .pool_idle_timeout(IDLE_TIMEOUT);
+    let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
+    // Plain HTTP must work on a machine that has no CA certificates.
+    let is_secure = bases.iter().any(|url| url.starts_with("https://"));
+    let http = if is_secure { http } else { http.tls_certs_only([]) };
+    http.no_proxy().build()
+}
+
 impl Client {
     /// A client of the nodes at `api` (URLs separated by commas), with the user's token.
     pub(crate) fn from_environment(api: &str) -> anyhow::Result<Client> {
@@ -64,15 +77,7 @@ impl Client {
             let hint = "give --api as http://HOST:PORT or https://HOST:PORT";
             return Err(usage(format!("invalid API address: {invalid:?}"), hint));
         }
-        let http = reqwest::Client::builder()
-            .timeout(TIMEOUT)
-            .read_timeout(TIMEOUT)
-            .connect_timeout(CONNECT_TIMEOUT)
-            .pool_idle_timeout(IDLE_TIMEOUT);
-        let http = http.redirect(redirect::policy(Follow::SameRequest, |_| true));
-        // Plain HTTP must work on a machine that has no CA certificates.
-        let http = if bases.iter().any(is_secure) { http } else { http.tls_certs_only([]) };
-        let http = http.no_proxy().build()?;
+        let http = http_client(&bases, TIMEOUT)?;
         Ok(Client {
             http,
             bases,
@@ -81,6 +86,11 @@ impl Client {
             key: None,
             key_suffix: String::new(),
         })
+    }
+
+    /// A client that waits this long for a response.
+    pub(crate) fn with_timeout(&self, timeout: Duration) -> anyhow::Result<Client> {
+        Ok(Client { http: http_client(&self.bases, timeout)?, ..self.clone() })
     }
 
     /// A client for one write that must not happen twice. If the outcome is unknown, the error shows its key.

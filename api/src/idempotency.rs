@@ -181,11 +181,12 @@ pub(crate) async fn middleware(
     let row = row_of(&api, &parts).await;
     let request = Request::from_parts(parts, body);
     let Some((row, cipher)) = row else { return next.run(request).await };
+    let allowed = crate::router::time_allowed(&api.limits, &request);
     let turn = running.turn(row).await;
     // A client repeats a request when it has given up on it, so the response must be stored after a disconnect too.
     let task = tokio::spawn(async move {
         let response =
-            timeout(api.limits.request_timeout, handle(&api, turn.1.clone(), cipher, request, next)).await;
+            timeout(allowed, handle(&api, turn.1.clone(), cipher, request, next)).await;
         drop(turn);
         response
     });

@@ -3,28 +3,33 @@
 use std::time::Duration;
 
 use axum::Router;
-use axum::error_handling::HandleErrorLayer;
+use axum::extract::{MatchedPath, Request, State};
 use axum::http::request::Parts;
 use axum::http::{HeaderName, HeaderValue, Method, header};
-use axum::response::IntoResponse;
+use axum::middleware::Next;
+use axum::response::{IntoResponse, Response};
 use tower::ServiceBuilder;
 use tower_http::catch_panic::CatchPanicLayer;
 use tower_http::cors::{AllowOrigin, CorsLayer};
 
-use crate::api::Api;
+use crate::api::{Api, Limits};
 use crate::console;
 use crate::guards::reauthentication::PASSWORD;
 use crate::idempotency::{self, Running};
 use crate::problem::Problem;
 use crate::route_table::RouteTable;
 
+/// A reconciliation uploads a month of a carrier's CDRs, and reads all of Tandem's.
+const SLOW_ROUTE: &str = "/v1/trunks/{key}/reconciliation";
+/// How many times the usual timeout it gets.
+const SLOW_FACTOR: u32 = 10;
+
 /// Builds the router with its middleware.
 pub(crate) fn router(api: Api) -> Router {
     let common = ServiceBuilder::new()
         .layer(axum::middleware::from_fn(crate::metrics::measure))
         .layer(CatchPanicLayer::custom(on_panic))
-        .layer(HandleErrorLayer::new(on_timeout))
-        .timeout(api.limits.request_timeout)
+        .layer(axum::middleware::from_fn_with_state(api.limits, limit_time))
         .layer(cors_layer(&api));
     RouteTable::get()
         .router(&api)
@@ -68,11 +73,19 @@ fn cors_layer(api: &Api) -> CorsLayer {
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
 const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
-async fn on_timeout(_: tower::BoxError) -> Problem {
-    Problem::timeout("the request timed out; a change may still be applied")
+/// The time for receiving and handling a request.
+pub(crate) fn time_allowed(limits: &Limits, request: &Request) -> Duration {
+    let is_slow = request.extensions().get::<MatchedPath>().is_some_and(|path| path.as_str() == SLOW_ROUTE);
+    limits.request_timeout.saturating_mul(if is_slow { SLOW_FACTOR } else { 1 })
 }
 
-fn on_panic(_: Box<dyn std::any::Any + Send>) -> axum::response::Response {
+async fn limit_time(State(limits): State<Limits>, request: Request, next: Next) -> Result<Response, Problem> {
+    let allowed = time_allowed(&limits, &request);
+    let response = tokio::time::timeout(allowed, next.run(request)).await;
+    response.map_err(|_| Problem::timeout("the request timed out; a change may still be applied"))
+}
+
+fn on_panic(_: Box<dyn std::any::Any + Send>) -> Response {
     metrics::counter!("tandem_api_panics_total").increment(1);
     tracing::error!("an API handler panicked");
     Problem::internal().into_response()

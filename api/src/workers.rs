@@ -84,6 +84,18 @@ pub(crate) async fn blocking<T: Send + 'static>(
     spawn(permit, Priority::Normal, release, work).await
 }
 
+/// Like [`blocking`], for long work that changes nothing. Its argument tells whether the request has ended, by a
+/// timeout or a disconnect.
+pub(crate) async fn abandonable<T: Send + 'static>(
+    work: impl FnOnce(&dyn Fn() -> bool) -> T + Send + 'static,
+) -> Result<T, Problem> {
+    let request = Arc::new(());
+    let watcher = Arc::downgrade(&request);
+    let result = blocking(move || work(&|| watcher.strong_count() == 0)).await;
+    drop(request);
+    result
+}
+
 /// How work competes for the CPU.
 #[derive(Debug, Clone, Copy)]
 pub(crate) enum Priority {
@@ -184,6 +196,22 @@ mod tests {
         let ended = first.await.unwrap();
         assert!(pool.try_take(Client::Tenant(TenantId(1))).is_some(), "the pause delays no other client");
         assert!(second.await.unwrap() >= ended + WORK * PAUSE_FACTOR);
+    }
+
+    #[tokio::test]
+    async fn work_learns_that_its_request_has_ended() {
+        let ((report, mut reports), (open, gate)) =
+            (tokio::sync::mpsc::unbounded_channel(), std::sync::mpsc::channel::<()>());
+        let request = tokio::spawn(abandonable(move |is_abandoned| {
+            report.send(is_abandoned()).unwrap();
+            gate.recv().unwrap();
+            report.send(is_abandoned()).unwrap();
+        }));
+        assert_eq!(reports.recv().await, Some(false));
+        request.abort();
+        assert!(request.await.is_err());
+        open.send(()).unwrap();
+        assert_eq!(reports.recv().await, Some(true));
     }
 
     #[tokio::test]

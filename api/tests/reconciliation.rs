@@ -92,3 +92,28 @@ async fn an_inbound_call_counts_once_and_only_in_its_direction() {
     assert_eq!(json!([attempts("inbound").await, attempts("outbound").await]), json!([2, cdrs.len()]));
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_reconciliation_may_take_longer_than_other_requests() {
+    use std::time::Duration;
+
+    use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+
+    let request_timeout = Duration::from_secs(2);
+    let node = Node::start_with(tandem_api::Limits { request_timeout, ..Default::default() }).await;
+    node.add_carriers().await;
+    let file = "to,start,seconds\n+442079460000,2026-11-22T13:00:00Z,65\n";
+    let head = format!(
+        "POST /v1/trunks/north/reconciliation HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\
+         authorization: Bearer {}\r\ncontent-length: {}\r\n\r\n",
+        node.operator,
+        file.len()
+    );
+    let mut stream = tokio::net::TcpStream::connect(node.address).await.unwrap();
+    stream.write_all(head.as_bytes()).await.unwrap();
+    tokio::time::sleep(request_timeout + Duration::from_millis(500)).await;
+    stream.write_all(file.as_bytes()).await.unwrap();
+    let mut response = String::new();
+    stream.read_to_string(&mut response).await.unwrap();
+    assert!(response.starts_with("HTTP/1.1 200"), "{response}");
+}

@@ -101,8 +101,8 @@ pub struct Bill {
 }
 
 /// Reads a carrier's CDRs. `currency` is that of the trunk's rate deck, or empty. `zone` applies to times that have no
-/// offset. The file is freed as soon as its cells are read.
-pub fn read(bytes: Vec<u8>, mapping: &Mapping, currency: &str, zone: &TimeZone) -> Result<Bill, ImportError> {
+/// offset. The file is freed as soon as its cells are read. Reading fails once `is_abandoned` returns true.
+pub fn read(bytes: Vec<u8>, mapping: &Mapping, currency: &str, zone: &TimeZone, is_abandoned: &dyn Fn() -> bool) -> Result<Bill, ImportError> {
     let table = SCHEMA.read(&bytes, mapping, Limits::OPERATOR)?;
     drop(bytes);
     let sheet = Layout::of(&table, &SCHEMA, mapping)?;
@@ -111,6 +111,9 @@ pub fn read(bytes: Vec<u8>, mapping: &Mapping, currency: &str, zone: &TimeZone) 
     let (mut errors, mut notes) = (RowErrors::default(), RowNotes::default());
     let mut calls = Vec::with_capacity(sheet.rows.len());
     for row in sheet.rows.iter().copied() {
+        if is_abandoned() {
+            return Err(ImportError::from("the file was not read to its end".to_owned()));
+        }
         let line = || row.line().to_string();
         if is_total(&sheet, row) {
             notes.add("lines without a number and a time are left out", line);

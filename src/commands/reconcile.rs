@@ -9,6 +9,9 @@ use crate::cli::trunks::ReconcileArgs;
 use crate::client::{Client, segment};
 use crate::output::{print, progress, show, table};
 
+/// A little longer than a node allows for a reconciliation.
+const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(310);
+
 const CSV_HEADER: &str = "kind,time,to,line,cdr,carrier_s,tandem_s,carrier_price,tandem_cost,difference\r\n";
 
 pub(super) async fn run(client: Client, args: &ReconcileArgs) -> anyhow::Result<()> {
@@ -28,7 +31,7 @@ pub(super) async fn run(client: Client, args: &ReconcileArgs) -> anyhow::Result<
     query.extend(since.as_deref().map(|since| ("since", since)));
     query.extend(until.as_deref().map(|until| ("until", until)));
     let path = format!("/v1/trunks/{}/reconciliation", segment(&args.trunk));
-    let view: ReconciliationView = upload(&client, &path, &query, &args.file).await?;
+    let view: ReconciliationView = upload(&client.with_timeout(TIMEOUT)?, &path, &query, &args.file).await?;
     let remarks = format_rest(&view, args.skip) + &format_notes(&view.notes);
     if args.csv {
         remarks.lines().for_each(progress);

@@ -9,7 +9,16 @@ const LONDON: &str = "+442079460000";
 
 fn bill(file: &str, map: &str) -> Result<Bill, ImportError> {
     let zone = TimeZone::fixed(Offset::constant(1));
-    read(file.as_bytes().to_vec(), &Mapping::parse(map).unwrap(), "GBP", &zone)
+    read(file.as_bytes().to_vec(), &Mapping::parse(map).unwrap(), "GBP", &zone, &|| false)
+}
+
+#[test]
+fn an_abandoned_file_is_not_read_to_its_end() {
+    let file = b"to,start,seconds\n+442079460000,2026-11-22T13:00:00Z,65\n";
+    for is_abandoned in [false, true] {
+        let bill = read(file.to_vec(), &Mapping::default(), "GBP", &TimeZone::UTC, &|| is_abandoned);
+        assert_eq!(bill.is_err(), is_abandoned);
+    }
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::ops::Range;
 
 use jiff::tz::TimeZone;
 use serde::Deserialize;
+use tandem_cluster::archive::ArchiveError;
 use tandem_import::carrier_cdrs::{self, Basis, Bill, CallKey, MARGIN_MS, Number, OwnCall, Rules, Sums};
 use tandem_import::{ImportError, Mapping};
 use tandem_state::billing::InboundUsage;
@@ -22,15 +23,17 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::{Shared, blocking};
+use crate::routes::Shared;
 use crate::time::rfc3339;
 use crate::views::{CallDifferenceView, ImportColumnView, ReconciledSumsView, ReconciliationView};
+use crate::workers::abandonable;
 
 const DIFFERENCES_DEFAULT: usize = 1_000;
 const DIFFERENCES_MAX: usize = 100_000;
 
 const NOTHING_MATCHES: &str = "no call of the file matches a CDR; check the trunk, the direction, the time zone, \
     and the format of the numbers (--map country=44 or --map strip=PREFIX)";
+const ABANDONED: &str = "the request has ended";
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(reconcile), Access::OPERATOR, BodyLimit::Table, ListKind::No);
@@ -91,7 +94,7 @@ pub(crate) async fn reconcile(
 ) -> Result<JsonResponse<ReconciliationView>, Problem> {
     let job = Job::of(&session.view, trunk, &options)?;
     let (api, view) = (Api::clone(&api), session.view.clone());
-    Ok(session.respond(blocking(move || job.run(&api, &view, bytes)).await??))
+    Ok(session.respond(abandonable(move |is_abandoned| job.run(&api, &view, bytes, is_abandoned)).await??))
 }
 
 /// A request whose options are valid.
@@ -140,16 +143,16 @@ impl Job {
         })
     }
 
-    fn run(&self, api: &Api, view: &State, file: Vec<u8>) -> Result<ReconciliationView, Problem> {
+    fn run(&self, api: &Api, view: &State, file: Vec<u8>, is_abandoned: &dyn Fn() -> bool) -> Result<ReconciliationView, Problem> {
         let Bill { mut calls, has_prices, mut report } =
-            carrier_cdrs::read(file, &self.mapping, &self.currency, &self.zone)?;
+            carrier_cdrs::read(file, &self.mapping, &self.currency, &self.zone, is_abandoned)?;
         let times = || calls.iter().map(|call| call.time);
         let (first, end) =
             (times().min().unwrap_or_default(), times().max().unwrap_or_default().plus_ms(1_000));
         let period = self.since.unwrap_or(first)..self.until.unwrap_or(end);
         let outside = times().filter(|time| !period.contains(time)).count();
         let earliest = ClusterTime(first.0.saturating_sub(MARGIN_MS)).min(period.start);
-        let mut own = self.own_calls(api, view, earliest..end.plus_ms(MARGIN_MS).max(period.end))?;
+        let mut own = self.own_calls(api, view, earliest..end.plus_ms(MARGIN_MS).max(period.end), is_abandoned)?;
         let rules = Rules { period, tolerance_s: self.tolerance_s, has_prices };
         let result = carrier_cdrs::compare(&mut calls, &mut own, &rules);
         if outside > 0 {
@@ -182,10 +185,14 @@ impl Job {
         api: &Api,
         view: &State,
         period: Range<ClusterTime>,
+        is_abandoned: &dyn Fn() -> bool,
     ) -> Result<Vec<OwnCall>, Problem> {
         let (archive, mut calls) = (api.cluster.archive(), Vec::new());
         let is_backdated = !carrier_costs::backdated_periods(view).is_empty();
-        archive.scan_cdrs(TenantId::PROVIDER, period, &mut |mut cdr: Cdr| {
+        let scanned = archive.scan_cdrs(TenantId::PROVIDER, period, &mut |mut cdr: Cdr| {
+            if is_abandoned() {
+                return Err(ArchiveError::Storage(ABANDONED.to_owned()));
+            }
             let is_inbound = cdr.direction == CallDirection::Inbound;
             let left_out = if is_inbound { Covered::Outbound } else { Covered::Inbound };
             if cdr.trunk != self.trunk || cdr.answer.is_none() || cdr.is_stream() || self.covered == left_out
@@ -200,7 +207,12 @@ impl Job {
                 false => self.own_call(&cdr, cdr.billed_s),
             });
             Ok(())
-        })?;
+        });
+        // The error that has stopped the scan must not be logged as a fault of the storage.
+        if is_abandoned() {
+            return Err(Problem::timeout(ABANDONED));
+        }
+        scanned?;
         Ok(calls)
     }
 
