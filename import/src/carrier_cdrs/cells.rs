@@ -1,5 +1,6 @@
 //! Numbers, times, durations and prices as carriers write them in CDRs.
 
+use std::borrow::Cow;
 use std::fmt;
 use std::num::NonZeroU64;
 
@@ -32,9 +33,13 @@ impl Number {
 
 impl fmt::Display for Number {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let text = self.0.to_string();
-        let digits = text.get(1..).unwrap_or_default();
-        write!(out, "{}{digits}", if digits.len() > SHORT_CODE_MAX { "+" } else { "" })
+        let places = self.0.ilog10();
+        let digits = self.0 % 10_u64.pow(places);
+        match usize::try_from(places).map_err(|_| fmt::Error)? {
+            0 => Ok(()),
+            width @ ..=SHORT_CODE_MAX => write!(out, "{digits:0width$}"),
+            width => write!(out, "+{digits:0width$}"),
+        }
     }
 }
 
@@ -53,10 +58,13 @@ impl CallKey {
 /// How one file writes its values.
 pub(super) struct Formats<'a> {
     zone: &'a TimeZone,
+    /// Saves the conversion of each row's time.
+    is_utc: bool,
     order: Order,
     amounts: amount::Format<'a>,
     /// Every price is written as a debit, with a minus sign.
     is_negated: bool,
+    in_minutes: bool,
     /// The calling code of national numbers.
     country: &'a str,
     /// The tech prefix in front of each number.
@@ -87,10 +95,13 @@ impl<'a> Formats<'a> {
         let has_decimal_comma = prices().any(amount::shows_decimal_comma);
         Ok(Formats {
             zone,
+            is_utc: *zone == TimeZone::UTC,
             order: date_order(sheet)?,
             amounts: amount::Format { currency, has_decimal_comma, in_cents, has_marked_cents: false },
             is_negated: prices()
                 .all(|cell| cell.starts_with('-') || !cell.contains(|c| matches!(c, '1'..='9'))),
+            // A file that has both columns is read by the finer one, unless the mapping names the other.
+            in_minutes: !sheet.has(Field::Seconds) || mapping.get("minutes").is_some(),
             country,
             strip: mapping.get("strip").unwrap_or_default(),
         })
@@ -104,9 +115,7 @@ impl<'a> Formats<'a> {
     ) -> Result<Option<BilledCall>, (Field, String)> {
         let cell = |field: Field| sheet.cell(row, field);
         let fault = |field: Field, cause: &str| (field, cause.to_owned());
-        // A file that has both columns is read by the finer one, unless the mapping names the other.
-        let in_minutes = !sheet.has(Field::Seconds) || sheet.mapping.get("minutes").is_some();
-        let (length, unit_s) = if in_minutes { (Field::Minutes, 60) } else { (Field::Seconds, 1) };
+        let (length, unit_s) = if self.in_minutes { (Field::Minutes, 60) } else { (Field::Seconds, 1) };
         let seconds = duration(cell(length), unit_s)
             .ok_or_else(|| fault(length, "is not a duration such as 65 or 0:01:05"))?;
         let price = self.price(cell(Field::Price)).map_err(|cause| (Field::Price, cause))?;
@@ -138,7 +147,10 @@ impl<'a> Formats<'a> {
         let user = cell.split_once(':').map_or(cell, |(_, rest)| rest);
         let user = user.split(['@', ';']).next().unwrap_or(user);
         let user = user.strip_prefix(self.strip).unwrap_or(user);
-        let digits: String = user.chars().filter(char::is_ascii_digit).collect();
+        let digits: Cow<'_, str> = match user.trim_start_matches('+') {
+            plain if plain.bytes().all(|byte| byte.is_ascii_digit()) => Cow::Borrowed(plain),
+            other => Cow::Owned(other.chars().filter(char::is_ascii_digit).collect()),
+        };
         if digits.is_empty() || !user.chars().all(|c| c.is_ascii_digit() || "+-()./' ".contains(c)) {
             return Err("is not a phone number; a spreadsheet must keep numbers as text");
         }
@@ -170,7 +182,7 @@ impl<'a> Formats<'a> {
         let Some((_, after_hour)) = text.split_once(':') else { return unix_time(text) };
         let time = date::parse(text, self.order, Bound::Start)?;
         // Only UTC and GMT have a T.
-        if after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
+        if self.is_utc || after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
             return Some(time);
         }
         let clock = TimeZone::UTC.to_datetime(Timestamp::from_millisecond(i64::try_from(time.0).ok()?).ok()?);

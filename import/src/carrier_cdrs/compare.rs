@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::fmt::Write as _;
 use std::ops::Range;
 
 use tandem_state::billing::money::Money;
@@ -145,10 +146,15 @@ pub fn compare<'a>(billed: &'a mut [BilledCall], own: &'a mut [OwnCall], rules: 
     let judge = Judge { rules, basis: basis_of(of_carrier()), price_unit: price_unit(billed) };
     let (basis, total) = (judge.basis, Sums::default());
     let mut result = Comparison { basis, total, destinations: BTreeMap::new(), differences: Vec::new() };
+    let mut number = String::new();
     for sides in of_carrier().chain(missing.map(|(call, _)| (None, Some(call)))) {
         let (kind, excess) = (judge.kind(sides), judge.excess(sides));
         result.total.add(kind, sides, excess, basis);
-        result.destinations.entry(destination(sides)).or_default().add(kind, sides, excess, basis);
+        let name = destination(sides, &mut number);
+        match result.destinations.get_mut(name) {
+            Some(sums) => sums.add(kind, sides, excess, basis),
+            None => result.destinations.entry(name.to_owned()).or_default().add(kind, sides, excess, basis),
+        }
         result.differences.extend(kind.map(|kind| Difference {
             kind,
             billed: sides.0,
@@ -167,10 +173,12 @@ pub fn compare<'a>(billed: &'a mut [BilledCall], own: &'a mut [OwnCall], rules: 
     result
 }
 
-fn destination((billed, own): Sides<'_>) -> String {
+/// The country prefix of a call's number, which is written into `buffer`.
+fn destination<'a>((billed, own): Sides<'_>, buffer: &'a mut String) -> &'a str {
+    buffer.clear();
     let number = own.map(|call| call.to).or(billed.map(|call| call.to));
-    let number = number.map(|number| number.to_string()).filter(|number| number.starts_with('+'));
-    number.map(|number| country(&number).to_owned()).unwrap_or_default()
+    let is_written = number.is_some_and(|number| write!(buffer, "{number}").is_ok());
+    if is_written && buffer.starts_with('+') { country(buffer) } else { "" }
 }
 
 /// The basis with which more of the file's seconds agree.

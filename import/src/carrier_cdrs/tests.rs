@@ -147,3 +147,10 @@ fn one_extra_call_among_thousands_to_the_same_number_is_the_only_difference() {
     theirs.push(billed(2, &own(0, LONDON, 500, 900)));
     assert_eq!(listed(&compare(&mut theirs, &mut ours, &rules())), [(Kind::OnlyCarrier, Some(2), 180_000)]);
 }
+
+#[test]
+fn a_number_is_shown_with_its_leading_zeros() {
+    for text in ["", "0", "000", "112", "118118", "+0012345", LONDON, "+999999999999999999"] {
+        assert_eq!(Number::of(text).to_string(), text);
+    }
+}

@@ -53,14 +53,17 @@ pub(crate) fn parse(cell: &str, order: Order, bound: Bound) -> Option<ClusterTim
 }
 
 pub(crate) fn day(text: &str, order: Order) -> Option<Date> {
-    let parts: Vec<&str> = text.split(['-', '/', '.', ',', ' ']).filter(|part| !part.is_empty()).collect();
-    let (year, month, day) = match *parts.as_slice() {
-        [all] if all.len() == 8 => (all.get(..4)?, all.get(4..6)?, all.get(6..)?),
+    let mut split = text.split(['-', '/', '.', ',', ' ']).filter(|part| !part.is_empty());
+    let parts = match [split.next(), split.next(), split.next(), split.next()] {
+        [Some(all), None, ..] if all.len() == 8 => [all.get(..4)?, all.get(4..6)?, all.get(6..)?],
+        [Some(first), Some(second), Some(third), None] => [first, second, third],
+        _ => return None,
+    };
+    let (year, month, day) = match parts {
         [year, month, day] if year.len() == 4 && month_name(year).is_none() => (year, month, day),
         [day, month, year] if month_name(month).is_some() => (year, month, day),
         [month, day, year] if month_name(month).is_some() || order == Order::MonthFirst => (year, month, day),
         [day, month, year] => (year, month, day),
-        _ => return None,
     };
     let century = [(2, 2000), (4, 0)].into_iter().find(|(digits, _)| *digits == year.len())?.1;
     Date::new(
