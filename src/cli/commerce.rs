@@ -132,7 +132,8 @@ pub(crate) enum OrdersCommand {
     Show(OneRecord),
     /// Order numbers, add-ons, handsets or a plan for a tenant
     #[command(
-        after_help = "Example:\n  tandem orders place acme --number +442079460100 --product t54w --extension 101"
+        after_help = "Example:\n  tandem orders place acme --number +442079460100 --product t54w --extension 101\n  \
+            tandem orders place acme --product t54w --deliver-to address.yaml"
     )]
     Place(NewOrder),
     /// Cancel a pending order, or take back a completed one and refund its set-up fees
@@ -188,7 +189,9 @@ pub(crate) struct NewOrder {
     /// The extension that gets the numbers' calls and the handsets
     #[arg(long, value_name = "NUMBER")]
     pub(crate) extension: Option<String>,
-    /// A YAML or JSON file with the handsets' delivery address. Default: the postal address of the invoices
+    /// A YAML or JSON file with the handsets' delivery address, such as `{name: Acme Ltd, street: 2 Main Street,
+    /// postcode: EC1A 1BB, city: London, country: GB}`. `street_2`, `region` and `postcode` are optional, and `country`
+    /// is an ISO 3166 code. Default: the postal address of the invoices
     #[arg(long, value_name = "FILE")]
     pub(crate) deliver_to: Option<PathBuf>,
     /// A YAML or JSON file with the body of the API request, for other destinations and for regulatory requirements

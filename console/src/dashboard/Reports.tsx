@@ -49,7 +49,13 @@ export default function Reports() {
           />
         )}
         {seesTrunks && (
-          <Picker kind="trunk" label={t("Trunk")} value={trunk} onChange={(next) => setTrunk(next ?? null)} />
+          <Picker
+            kind="trunk"
+            label={t("Trunk")}
+            placeholder={t("All trunks")}
+            value={trunk}
+            onChange={(next) => setTrunk(next ?? null)}
+          />
         )}
         {!isUsage && (
           <Select
