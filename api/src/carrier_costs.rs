@@ -21,7 +21,7 @@ pub(crate) fn correct(api: &Api, view: &State, cdr: &mut Cdr) {
 /// The periods in which the stored cost of a call may be wrong, by their start. They can overlap.
 pub(crate) fn backdated_periods(view: &State) -> Vec<Range<ClusterTime>> {
     // A trunk may have had any deck.
-    let mut periods: Vec<_> = view.config().rate_tables.values().filter_map(period_of).collect();
+    let mut periods: Vec<_> = view.all_of::<RateTable>(TenantId::PROVIDER).filter_map(period_of).collect();
     periods.sort_by_key(|period| period.start);
     periods
 }

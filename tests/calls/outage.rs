@@ -91,7 +91,7 @@ fn assert_billed_until_outage(demo: &Demo, nodes: &[u8], kill: impl FnOnce(), ou
     let talked_s = began.elapsed().as_secs();
     sleep(Duration::from_secs(outage_s));
     let (billed_s, cause) = ends_after_restart(demo, nodes, &mut talk);
-    assert!(billed_s <= talked_s + 4 && cause == "node_lost", "{billed_s} s of {talked_s}, {cause}");
+    assert!(billed_s <= talked_s + 2 && cause == "node_lost", "{billed_s} s of {talked_s}, {cause}");
 }
 
 #[test]

@@ -37,7 +37,7 @@ impl fmt::Display for Number {
         let digits = self.0 % 10_u64.pow(places);
         match usize::try_from(places).map_err(|_| fmt::Error)? {
             0 => Ok(()),
-            width @ ..=SHORT_CODE_MAX => write!(out, "{digits:0width$}"),
+            width @ 1..=SHORT_CODE_MAX => write!(out, "{digits:0width$}"),
             width => write!(out, "+{digits:0width$}"),
         }
     }
