@@ -185,8 +185,7 @@ pub(crate) async fn middleware(
     let turn = running.turn(row).await;
     // A client repeats a request when it has given up on it, so the response must be stored after a disconnect too.
     let task = tokio::spawn(async move {
-        let response =
-            timeout(allowed, handle(&api, turn.1.clone(), cipher, request, next)).await;
+        let response = timeout(allowed, handle(&api, turn.1.clone(), cipher, request, next)).await;
         drop(turn);
         response
     });

@@ -102,7 +102,13 @@ pub struct Bill {
 
 /// Reads a carrier's CDRs. `currency` is that of the trunk's rate deck, or empty. `zone` applies to times that have no
 /// offset. The file is freed as soon as its cells are read. Reading fails once `is_abandoned` returns true.
-pub fn read(bytes: Vec<u8>, mapping: &Mapping, currency: &str, zone: &TimeZone, is_abandoned: &dyn Fn() -> bool) -> Result<Bill, ImportError> {
+pub fn read(
+    bytes: Vec<u8>,
+    mapping: &Mapping,
+    currency: &str,
+    zone: &TimeZone,
+    is_abandoned: &dyn Fn() -> bool,
+) -> Result<Bill, ImportError> {
     let table = SCHEMA.read(&bytes, mapping, Limits::OPERATOR)?;
     drop(bytes);
     let sheet = Layout::of(&table, &SCHEMA, mapping)?;

@@ -146,7 +146,10 @@ async fn a_reseller_imports_a_few_future_rate_sheets_into_its_own_deck_only() {
         );
         shop.node.raw(request.as_bytes()).await.status
     };
-    assert_eq!([import(&rival, "globex.own", 2060).await, import(&shop.rita, "retail", 2060).await], [404; 2]);
+    assert_eq!(
+        [import(&rival, "globex.own", 2060).await, import(&shop.rita, "retail", 2060).await],
+        [404; 2]
+    );
     for (year, status) in [(2020, 400), (2060, 200), (2061, 200), (2062, 200), (2063, 409)] {
         assert_eq!(import(&shop.rita, "globex.own", year).await, status, "{year}");
     }

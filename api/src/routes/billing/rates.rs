@@ -155,11 +155,15 @@ fn check_resellers_dates(
     now: ClusterTime,
 ) -> Result<(), Problem> {
     if asked.is_some_and(|since| since < now) {
-        return Err(Problem::bad_parameter("since", "since must be in the future; leave it out to start at once"));
+        return Err(Problem::bad_parameter(
+            "since",
+            "since must be in the future; leave it out to start at once",
+        ));
     }
     let new = std::iter::once(&sheet.first).chain(&sheet.later).map(|version| version.since);
     let times = new.chain(view.rate_tables(deck).map(|table| table.since));
-    let scheduled: BTreeSet<ClusterTime> = times.filter(|since| *since > now.plus_ms(LOAD_DELAY_MS)).collect();
+    let scheduled: BTreeSet<ClusterTime> =
+        times.filter(|since| *since > now.plus_ms(LOAD_DELAY_MS)).collect();
     if scheduled.len() > RESELLER_SCHEDULED_MAX {
         return Err(Problem::conflict(format!(
             "the deck can have at most {RESELLER_SCHEDULED_MAX} future versions; withdraw one, or use fewer dates"

@@ -143,7 +143,13 @@ impl Job {
         })
     }
 
-    fn run(&self, api: &Api, view: &State, file: Vec<u8>, is_abandoned: &dyn Fn() -> bool) -> Result<ReconciliationView, Problem> {
+    fn run(
+        &self,
+        api: &Api,
+        view: &State,
+        file: Vec<u8>,
+        is_abandoned: &dyn Fn() -> bool,
+    ) -> Result<ReconciliationView, Problem> {
         let Bill { mut calls, has_prices, mut report } =
             carrier_cdrs::read(file, &self.mapping, &self.currency, &self.zone, is_abandoned)?;
         let times = || calls.iter().map(|call| call.time);
@@ -152,7 +158,8 @@ impl Job {
         let period = self.since.unwrap_or(first)..self.until.unwrap_or(end);
         let outside = times().filter(|time| !period.contains(time)).count();
         let earliest = ClusterTime(first.0.saturating_sub(MARGIN_MS)).min(period.start);
-        let mut own = self.own_calls(api, view, earliest..end.plus_ms(MARGIN_MS).max(period.end), is_abandoned)?;
+        let mut own =
+            self.own_calls(api, view, earliest..end.plus_ms(MARGIN_MS).max(period.end), is_abandoned)?;
         let rules = Rules { period, tolerance_s: self.tolerance_s, has_prices };
         let result = carrier_cdrs::compare(&mut calls, &mut own, &rules);
         if outside > 0 {

@@ -106,7 +106,8 @@ impl Legs {
     /// Stores the SDP answer of `id` to a late offer. Returns whether it is missing or has no offered codec, and one of
     /// the two legs is on a trunk. Such a call would be billed but have no audio.
     fn leaves_trunk_without_audio(&mut self, id: LegId, peer: LegId, answer: Option<&SdpText>) -> bool {
-        let has_trunk = [id, peer].iter().filter_map(|id| self.find_leg(*id)).any(|leg| leg.trunk_line.is_some());
+        let has_trunk =
+            [id, peer].iter().filter_map(|id| self.find_leg(*id)).any(|leg| leg.trunk_line.is_some());
         let Some(leg) = self.leg_mut(id).filter(|_| has_trunk) else { return false };
         let Some(answer) = answer else { return true };
         leg.media.remote = Some(answer.clone());
