@@ -47,7 +47,7 @@ impl Funds<'_> {
         self.plan(item).is_none_or(|plan| change(plan) == PlanChange::Immediate)
     }
 
-    /// What the payer will owe for this month's other orders: its own, and those of all its customers.
+    /// The payer's monthly fees for this month's other orders: its own, and those of all its customers.
     fn committed(&self, payer: TenantId, order: &Order, new: &[&OrderItem]) -> Money {
         let reseller = self.common.tenant(payer).into_iter();
         let customers = reseller.flat_map(|reseller| self.common.resold_by(&reseller.name)).map(|(id, _)| id);
