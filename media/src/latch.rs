@@ -12,6 +12,8 @@
 //!    whose packets pass SRTP authentication, or have the SSRC that a known host's RTCP names as its own. Once such
 //!    RTCP has arrived, an unknown host with another SSRC is refused, and loses its latch. There is no probation while
 //!    the party may not send. A host in the /24 of a NAT's public address has the probation without the wait.
+//!    The SSRC in the party's SDP (RFC 5576) identifies a host too, and replaces an unknown host with another SSRC. It
+//!    excludes none, because an SBC may pass the attribute on and send with its own SSRC.
 //! 4. After latching, packets from other addresses are strays, with three exceptions. The exact SDP address always
 //!    wins. A packet that continues the stream (same SSRC, next sequence number) is accepted after a short silence,
 //!    because the NAT may have changed the port. Any other valid packet from a known host is accepted after a long
@@ -83,6 +85,8 @@ pub struct SignalledPeer {
     pub uses_srtp: bool,
     /// The party's direction is `recvonly` or `inactive`.
     pub is_silent: bool,
+    /// The SSRC in its SDP.
+    pub ssrc: Option<u32>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -222,9 +226,14 @@ impl Latch {
         match self.reported_ssrc {
             _ if self.signalled.uses_srtp => true,
             Some(ssrc) => ssrc == header.ssrc,
-            None if self.former_host == Some(from.ip()) => true,
+            None if self.former_host == Some(from.ip()) || self.is_signalled(header.ssrc) => true,
             None => !self.signalled.is_silent && self.passes_probation(now_us, from, header),
         }
+    }
+
+    /// Whether the SDP names this SSRC, and no RTCP contradicts it.
+    fn is_signalled(&self, ssrc: u32) -> bool {
+        self.signalled.ssrc == Some(ssrc) && self.reported_ssrc.is_none_or(|reported| reported == ssrc)
     }
 
     fn is_acceptable(
@@ -245,7 +254,9 @@ impl Latch {
             return is_known || self.admits_unknown_host(now_us, from, header);
         };
         let quiet_us = now_us.saturating_sub(learned.last_us);
+        let is_unidentified = || learned.ssrc != Some(header.ssrc) && !self.is_known(learned.address.ip());
         learned.address == from
+            || (self.is_signalled(header.ssrc) && is_unidentified())
             || self.signalled.sdp_address == Some(from)
             || (is_known && (quiet_us >= RELEARN_US || !self.is_known(learned.address.ip())))
             || (quiet_us >= REBIND_US && continues())
@@ -437,6 +448,23 @@ mod tests {
         assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(0));
         latch.note_reporter(1);
         assert_eq!(latch.target(), Some(address("203.0.113.66:5")));
+    }
+
+    #[test]
+    fn the_ssrc_in_the_sdp_admits_an_unknown_host_at_once_and_displaces_only_a_third_party() {
+        let (party, sequences) = (address("198.51.100.8:5"), (0..200).collect::<Vec<u16>>());
+        let mut fresh = Latch::default();
+        fresh.set_signalled(0, SignalledPeer { ssrc: Some(2), ..signalled("10.0.0.1:4000", true) });
+        assert!(fresh.clone().accept(0, party, packet(2, 1), || false));
+
+        let mut latch = fresh.clone();
+        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(161), "an SBC may use another SSRC");
+        assert!(latch.accept(3_300_000, party, packet(2, 1), || false));
+        assert!(!latch.accept(3_300_001, address("198.51.100.9:5"), packet(2, 2), || true));
+        assert_eq!(latch.target(), Some(party));
+
+        assert!(fresh.accept(0, address("192.0.2.7:9"), packet(3, 1), || false));
+        assert!(!fresh.accept(20_000, party, packet(2, 1), || false), "a known host stays");
     }
 
     #[test]

@@ -92,6 +92,8 @@ pub struct EndPlan {
     pub trusted_networks: Vec<HostRange>,
     /// A host other than those from which the party's RTP has come, so that a new owner accepts it at once.
     pub former_host: Option<IpAddr>,
+    /// The SSRC in the party's SDP (RFC 5576), which identifies its packets from any host.
+    pub signalled_ssrc: Option<u32>,
     /// The packet time that the party asked for. It applies to audio that the session generates.
     pub ptime_ms: Option<u16>,
     /// DTMF digits to generate for the party.
@@ -343,6 +345,7 @@ impl EndPlan {
             keepalive: None,
             trusted_networks: Vec::new(),
             former_host: None,
+            signalled_ssrc: None,
             ptime_ms: None,
             outgoing_dtmf: None,
             expected: crate::relay::Expected::default(),

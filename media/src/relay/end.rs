@@ -127,7 +127,8 @@ impl End {
         let EndPlan { carries, remote: sdp_address, sip_source, symmetric, .. } = *plan;
         self.carries = carries;
         let (uses_ice, uses_srtp, is_silent) = (plan.ice.is_some(), plan.srtp.is_some(), !may_send);
-        let peer = SignalledPeer { sdp_address, sip_source, symmetric, uses_ice, uses_srtp, is_silent };
+        let ssrc = plan.signalled_ssrc;
+        let peer = SignalledPeer { sdp_address, sip_source, symmetric, uses_ice, uses_srtp, is_silent, ssrc };
         self.latch.set_signalled(now_us, peer);
         self.latch.trust(&plan.trusted_networks);
         self.latch.expect_host(plan.former_host);

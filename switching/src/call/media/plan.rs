@@ -54,6 +54,9 @@ impl Leg {
             sdp.destination(line).and_then(|(host, port)| Some(SocketAddr::new(host.parse().ok()?, port)));
         plan.remote = destination.filter(|remote| !is_null_address(remote.ip()));
         plan.remote_rtcp = plan.remote.and_then(|rtp| Some(SocketAddr::new(rtp.ip(), line.rtcp_port()?)));
+        // Some devices write a constant, such as 1, which anybody could send.
+        let ssrc = line.attribute("ssrc").and_then(|value| value.split(' ').next()?.parse::<u32>().ok());
+        plan.signalled_ssrc = ssrc.filter(|ssrc| *ssrc > u32::from(u16::MAX));
         (plan.may_send, plan.may_receive) = match sdp.direction(line) {
             Direction::SendRecv => (true, true),
             Direction::SendOnly => (true, false),
