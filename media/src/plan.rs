@@ -77,6 +77,9 @@ pub struct EndPlan {
     pub payloads: Vec<PayloadType>,
     /// DTMF events (RFC 4733) with this payload type are reported as well as relayed. This needs no processor.
     pub dtmf_payload_type: Option<u8>,
+    /// Of those events, a `*` and the digits after it are [withheld](crate::processor::Event::WithheldDigit), because
+    /// they may be an in-call code.
+    pub withholds_codes: bool,
     /// In-band DTMF is reported, and its tones are not passed on. This needs `payloads`, but no processor.
     pub extracts_tones: bool,
     /// SRTP keys, if the media is encrypted.
@@ -338,6 +341,7 @@ impl EndPlan {
             may_receive: true,
             payloads: Vec::new(),
             dtmf_payload_type: None,
+            withholds_codes: false,
             extracts_tones: false,
             srtp: None,
             ice: None,

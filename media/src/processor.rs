@@ -33,6 +33,8 @@ pub const FRAME_US: u64 = 20_000;
 pub enum Event {
     /// The remote party sent a DTMF digit: 0 to 9, `*`, `#` or A to D.
     Digit(EndId, char),
+    /// Like `Digit`, but the relay has not passed it on. The call does, unless it is part of an in-call code.
+    WithheldDigit(EndId, char),
     /// The clip with this ID has finished playing.
     Played(u32),
     /// After a takeover, the party at this end sends no RTP in spite of the keep-alives.

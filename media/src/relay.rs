@@ -8,6 +8,7 @@
 //!
 //! SRTP packets are [decrypted](Relay::unprotect) before these steps and [encrypted](Relay::protect) after them.
 
+mod code_filter;
 mod dtmf;
 mod end;
 mod evidence;
@@ -204,17 +205,36 @@ impl Relay {
         end_state.watch.note_packet(now_us, header, clock_rate, packet);
         (end_state.last_received_us, end_state.last_rtp_us) = (Some(now_us), Some(now_us));
         let tones = end_state.filter_tones(header, packet);
-        let digit = end_state.new_dtmf_digit(header, packet).or(tones.digit);
+        let digit = end_state.new_dtmf_digit(header, packet);
+        let (is_withheld, follows_withheld) = self.filter_codes(now_us, end, header, digit)?;
         self.last_received_us = Some(now_us);
-        self.events.extend(digit.map(|key| processor::Event::Digit(end, key)));
+        let event = if is_withheld { processor::Event::WithheldDigit } else { processor::Event::Digit };
+        self.events.extend(digit.or(tones.digit).map(|key| event(end, key)));
         if !self.processors.is_empty() && !tones.is_tone {
             self.feed_processors(end, header, packet);
         }
         let source = Source { end, ssrc: header.ssrc };
-        // A tone goes to no sink, and leaves no gap in their sequence numbers.
-        let (next_sink, restarted) =
-            (if tones.is_tone { ENDS_MAX } else { 0 }, restarted || tones.follows_tone);
+        // A tone or a withheld event goes to no sink, and leaves no gap in their sequence numbers.
+        let next_sink = if tones.is_tone || is_withheld { ENDS_MAX } else { 0 };
+        let restarted = restarted || tones.follows_tone || follows_withheld;
         Some(FanOut { header, source, now_us, clock_rate, restarted, next_sink })
+    }
+
+    /// Returns whether a packet is withheld, and whether the one before it was. `digit` is that of a new DTMF event.
+    fn filter_codes(
+        &mut self,
+        now_us: u64,
+        end: EndId,
+        header: Header,
+        digit: Option<char>,
+    ) -> Option<(bool, bool)> {
+        let is_queued = digit.is_some()
+            && self.ends.iter().any(|end| end.dtmf.as_ref().is_some_and(|sender| sender.is_pending()));
+        let end = self.end_mut(end)?;
+        if let Some(digit) = digit.filter(|_| end.filters_codes()) {
+            end.codes.begin_event(now_us, header, digit, is_queued);
+        }
+        Some(end.codes.push(header))
     }
 
     /// Rewrites the packet in place for its next sink. Send it, then call again with the same buffer.

@@ -47,6 +47,9 @@ impl Actor for MediaControl {
             Event::Processor { session, event: processor::Event::Digit(end, digit) } => {
                 (session, call::Input::Dtmf { end, digit }, false)
             }
+            Event::Processor { session, event: processor::Event::WithheldDigit(end, digit) } => {
+                (session, call::Input::WithheldDtmf { end, digit }, false)
+            }
             Event::Processor { session, event: processor::Event::Unheard(end) } => {
                 metrics::counter!("tandem_takeover_reoffers_total").increment(1);
                 (session, call::Input::NoRtpAfterTakeover(end), false)

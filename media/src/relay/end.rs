@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use super::code_filter::CodeFilter;
 use super::dtmf::DtmfSender;
 use super::keepalive::Keepalive;
 use super::packetizer::Packetizer;
@@ -52,6 +53,8 @@ pub(super) struct End {
     /// The payload type of DTMF events to report, and the timestamp of the last event.
     dtmf_payload_type: Option<u8>,
     last_dtmf_timestamp: Option<u32>,
+    withholds_codes: bool,
+    pub(super) codes: CodeFilter,
     /// Set if the party's in-band DTMF is converted.
     tones: Option<Box<ToneFilter>>,
     /// Set if this end uses SRTP.
@@ -100,6 +103,8 @@ impl End {
             packetizer: None,
             dtmf_payload_type: None,
             last_dtmf_timestamp: None,
+            withholds_codes: false,
+            codes: CodeFilter::default(),
             tones: None,
             srtp: None,
             ice: None,
@@ -134,6 +139,7 @@ impl End {
         self.latch.expect_host(plan.former_host);
         self.dtmf = DtmfSender::planned(self.dtmf.take(), plan.outgoing_dtmf.as_ref());
         self.tones = plan.extracts_tones.then(|| self.tones.take().unwrap_or_default());
+        self.withholds_codes = plan.withholds_codes;
         self.set_ptime(plan.ptime_ms);
         if self.latch.latched().is_none() {
             self.incoming.redirect();
@@ -243,6 +249,11 @@ impl End {
         let key = if is_new { processor::event_digit(packet::payload(packet)) } else { None };
         self.last_dtmf_timestamp = key.map_or(self.last_dtmf_timestamp, |_| Some(header.timestamp));
         key
+    }
+
+    /// Whether the party's DTMF events pass the [`CodeFilter`]. Those of a party that nobody hears go nowhere anyway.
+    pub(super) fn filters_codes(&self) -> bool {
+        self.withholds_codes && !self.sinks.is_empty()
     }
 
     /// Looks for in-band DTMF in a packet, if the plan asks for that.

@@ -516,7 +516,7 @@ impl Call {
     }
 
     /// Routes a DTMF digit to answer confirmation, the call flow or the in-call feature codes.
-    pub(super) fn on_dtmf(&mut self, now: Now, end: EndId, digit: char) {
+    pub(super) fn on_dtmf(&mut self, now: Now, end: EndId, digit: char, is_withheld: bool) {
         if let Some(confirming) = self.legs.confirming_leg_at(end) {
             return self.on_confirmation_dtmf(now, confirming, digit);
         }
@@ -530,9 +530,8 @@ impl Call {
         let mut legs = self.legs.confirmed_legs();
         if let Some(id) = legs.find(|leg| leg.media.end == end).map(|leg| leg.id) {
             drop(legs);
-            self.legs.convert_dtmf_event(id, digit, self.monitoring.as_ref());
-            self.follow_up(now);
-            self.on_in_call_dtmf(now, id, digit);
+            let is_converted = self.legs.converts_dtmf_of(id, self.monitoring.as_ref());
+            self.on_in_call_dtmf(now, id, digit, !is_converted && !is_withheld);
         }
     }
 

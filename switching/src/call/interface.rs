@@ -70,6 +70,12 @@ pub enum Input {
         end: EndId,
         digit: char,
     },
+    /// A DTMF digit that the relay has kept from the other party, because it may be part of an in-call code.
+    WithheldDtmf {
+        /// The sender's media end.
+        end: EndId,
+        digit: char,
+    },
     /// The clip with this ID has played to its end.
     Played(u32),
     /// The fax machines have agreed on a modem over audio (DCS in ITU-T T.30).

@@ -162,6 +162,27 @@ fn an_inband_digit_is_reported_once_and_too_little_of_its_tone_is_relayed_to_be_
 }
 
 #[test]
+fn a_star_and_the_digits_after_it_are_withheld_without_a_gap_in_the_stream() {
+    let (mut relay, mut plan) = (session(2), plan());
+    (plan.ends[0].dtmf_payload_type, plan.ends[0].withholds_codes) = (Some(101), true);
+    relay.apply(0, &plan);
+    let mut passed = Vec::new();
+    let events = [(0, 5), (300, 10), (300, 10), (600, 4), (7_000, 6)];
+    for (sequence, (ms, code)) in (1_u16..).zip(events) {
+        let event = Header { payload_type: 101, timestamp: ms * 8, ..header(sequence) };
+        let mut packet = bytes(event, &[code, 10, 0, 160]);
+        let mut fan_out = relay.handle_rtp(u64::from(ms) * 1_000, A, alice(), &packet).expect("it is accepted");
+        if relay.forward(&mut fan_out, &mut packet).is_some() {
+            passed.push((packet::read(&packet).expect("a packet").sequence, code));
+        }
+    }
+    assert_eq!(passed, [(1000, 5), (1001, 6)]);
+    let expected =
+        [Event::Digit(A, '5'), Event::WithheldDigit(A, '*'), Event::WithheldDigit(A, '4'), Event::Digit(A, '6')];
+    assert_eq!(std::iter::from_fn(|| relay.poll_event()).collect::<Vec<_>>(), expected);
+}
+
+#[test]
 fn a_receive_only_payload_type_is_accepted_but_never_sent() {
     let (mut relay, mut plan) = (session(2), plan());
     let renumbered =

@@ -1,5 +1,7 @@
-//! Recognises the in-call DTMF codes `*1`, `*2` and `*40`. The digits also reach the other party, which may be an IVR,
-//! so a code counts only as a whole sequence: it follows a pause, and towards an outside party a pause follows it.
+//! Recognises the in-call DTMF codes `*1`, `*2` and `*40`. The other party may be an IVR, so a code counts only as a
+//! whole sequence: it follows a pause, and towards an outside party a pause follows it.
+//!
+//! Digits are withheld from the other party while they may become a code. Once they cannot, it gets them in order.
 
 /// The code that transfers the call. The number and `#` follow it.
 const TRANSFER_CODE: &str = "*2";
@@ -13,6 +15,10 @@ const PAUSE_BEFORE_MS: u64 = 2_000;
 const PAUSE_AFTER_MS: u64 = 1_000;
 /// The inter-digit timeout of a sequence.
 const INTER_DIGIT_TIMEOUT_MS: u64 = 5_000;
+/// How long the beginning of a code is withheld. An IVR may be waiting for a single `*`.
+const WITHHOLD_MS: u64 = 1_500;
+/// The most digits that are withheld. They must fit into the relay's queue.
+const WITHHELD_MAX: usize = 24;
 /// The most digits that are kept. A longer sequence is no code.
 const SEQUENCE_MAX: usize = 36;
 
@@ -31,19 +37,55 @@ pub(in crate::call) struct DtmfCollector {
     last_ms: u64,
     /// When the sequence counts as a code.
     due_ms: Option<u64>,
+    /// The whole sequence while the other party has none of it, and otherwise empty.
+    withheld: String,
 }
 
 impl DtmfCollector {
-    pub(super) fn push_digit(&mut self, now_ms: u64, key: char, is_peer_outside: bool) {
+    /// Returns the digits to send to the other party. It has `key` already if that `is_relayed`.
+    pub(super) fn push_digit(&mut self, now_ms: u64, key: char, is_peer_outside: bool, is_relayed: bool) -> String {
+        let mut released = String::new();
         let pause_ms = now_ms.saturating_sub(std::mem::replace(&mut self.last_ms, now_ms));
         if pause_ms > INTER_DIGIT_TIMEOUT_MS || (key == '*' && pause_ms > PAUSE_BEFORE_MS) {
             self.sequence.clear();
+            released = std::mem::take(&mut self.withheld);
         }
         if self.sequence.len() < SEQUENCE_MAX {
             self.sequence.push(key);
         }
         let wait_ms = if is_peer_outside { PAUSE_AFTER_MS } else { 0 };
         self.due_ms = self.code().map(|_| now_ms.saturating_add(wait_ms));
+        self.withheld.extend((!is_relayed).then_some(key));
+        if self.withheld != self.sequence || self.withheld.len() > WITHHELD_MAX || !self.may_become_code() {
+            released.push_str(&std::mem::take(&mut self.withheld));
+        }
+        released
+    }
+
+    /// Whether this digit must not be relayed before [`Self::push_digit`] has seen it.
+    pub(in crate::call) fn may_withhold(&self, key: char) -> bool {
+        key == '*' || !self.withheld.is_empty()
+    }
+
+    /// Takes the withheld digits once the rest of their code is overdue.
+    pub(super) fn take_expired(&mut self, now_ms: u64) -> Option<String> {
+        self.release_ms().filter(|at_ms| *at_ms <= now_ms).map(|_| std::mem::take(&mut self.withheld))
+    }
+
+    fn release_ms(&self) -> Option<u64> {
+        if self.withheld.is_empty() || self.due_ms.is_some() {
+            return None;
+        }
+        // A user may have to look up the number for a transfer.
+        let wait_ms = if self.withheld.starts_with(TRANSFER_CODE) { INTER_DIGIT_TIMEOUT_MS } else { WITHHOLD_MS };
+        Some(self.last_ms.saturating_add(wait_ms))
+    }
+
+    fn may_become_code(&self) -> bool {
+        let number = self.sequence.strip_prefix(TRANSFER_CODE);
+        self.due_ms.is_some()
+            || HANDOVER_CODE.starts_with(self.sequence.as_str())
+            || number.is_some_and(|number| number.bytes().all(|b| b.is_ascii_digit()))
     }
 
     /// Takes the code once it is due.
@@ -51,11 +93,12 @@ impl DtmfCollector {
         self.due_ms.take_if(|due_ms| *due_ms <= now_ms)?;
         let code = self.code();
         self.sequence.clear();
+        self.withheld.clear();
         code
     }
 
     pub(in crate::call) fn poll_timeout(&self) -> Option<u64> {
-        self.due_ms
+        self.due_ms.or_else(|| self.release_ms())
     }
 
     fn code(&self) -> Option<InCallCode> {
@@ -76,32 +119,42 @@ impl DtmfCollector {
 mod tests {
     use super::*;
 
-    /// The codes in keys that are pressed 300 ms apart. A space is a pause of 3 s.
-    fn codes(keys: &str, is_peer_outside: bool) -> Vec<InCallCode> {
-        let (mut collector, mut now_ms, mut codes) = (DtmfCollector::default(), 0, Vec::new());
-        for key in keys.chars().chain([' ']) {
+    /// The codes in keys that are pressed 300 ms apart, and the digits that the other party gets. A space is a pause of
+    /// 3 s.
+    fn press(keys: &str, is_peer_outside: bool) -> (Vec<InCallCode>, String) {
+        let (mut collector, mut now_ms) = (DtmfCollector::default(), 0);
+        let (mut codes, mut passed) = (Vec::new(), String::new());
+        for key in keys.chars().chain([' ', ' ']) {
             now_ms += if key == ' ' { 3_000 } else { 300 };
+            passed.extend(collector.take_expired(now_ms));
             codes.extend(collector.take_code(now_ms));
             if key != ' ' {
-                collector.push_digit(now_ms, key, is_peer_outside);
+                passed.push_str(&collector.push_digit(now_ms, key, is_peer_outside, false));
             }
         }
-        codes
+        assert_eq!(collector.poll_timeout(), None);
+        (codes, passed)
     }
 
     #[test]
-    fn a_code_on_its_own_counts_with_any_peer() {
+    fn a_code_on_its_own_counts_with_any_peer_and_does_not_reach_it() {
         for is_peer_outside in [false, true] {
-            let expected =
-                [InCallCode::ToggleRecording, InCallCode::Transfer("103".into()), InCallCode::Handover];
-            assert_eq!(codes("4711# *1 *2 103# *40", is_peer_outside), expected);
+            let codes = vec![InCallCode::ToggleRecording, InCallCode::Transfer("103".into()), InCallCode::Handover];
+            assert_eq!(press("4711# *1 *2 103# *40", is_peer_outside), (codes, "4711#".to_owned()));
         }
     }
 
     #[test]
-    fn a_code_within_a_longer_sequence_is_left_to_the_outside_ivr() {
-        for keys in ["1234*1", "12*2103#", "12#*1", "*123#", "*21*0123#", "*2103#45", "**1", "25*40#"] {
-            assert!(codes(keys, true).is_empty(), "{keys}");
+    fn any_other_sequence_reaches_the_outside_ivr_whole_and_in_order() {
+        let with_code = ["1234*1", "12*2103#", "12#*1", "*123#", "*21*0123#", "*2103#45", "**1", "25*40#"];
+        let unfinished = ["*", "*4", "*2", "*21 *4 5", "*2#", "*2123456789012345678901234567890"];
+        for keys in with_code.into_iter().chain(unfinished) {
+            assert_eq!(press(keys, true), (Vec::new(), keys.replace(' ', "")), "{keys}");
         }
+    }
+
+    #[test]
+    fn a_code_with_a_pause_after_its_star_counts_and_reaches_the_peer_whole() {
+        assert_eq!(press("* 1", true), (vec![InCallCode::ToggleRecording], "*1".to_owned()));
     }
 }

@@ -373,18 +373,27 @@ impl Call {
             || self.legs.creation != Creation::Created
     }
 
-    /// Handles DTMF from a connected party.
-    pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char) {
+    /// Handles DTMF from a connected party. Unless it `is_relayed`, the other party has yet to get it.
+    pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char, is_relayed: bool) {
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
         let is_peer_outside = peer.is_some_and(|peer| peer.trunk_line.is_some() || peer.is_link());
-        if let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) {
-            leg.dtmf.push_digit(now.steady_ms, digit, is_peer_outside);
-            self.run_in_call_codes(now);
-        }
+        let digits = match self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) {
+            Some(leg) => leg.dtmf.push_digit(now.steady_ms, digit, is_peer_outside, is_relayed),
+            None if is_relayed => return,
+            None => digit.to_string(),
+        };
+        self.legs.send_dtmf_to_peer(id, &digits);
+        self.follow_up(now);
+        self.run_in_call_codes(now);
     }
 
-    /// Carries out the in-call codes that are due.
+    /// Carries out the in-call codes that are due, and passes on the digits that have not become one.
     pub(in crate::call) fn run_in_call_codes(&mut self, now: Now) {
+        let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
+        let expired = legs.filter_map(|leg| Some((leg.dtmf.take_expired(now.steady_ms)?, leg.id)));
+        for (digits, id) in expired.collect::<Vec<_>>() {
+            self.legs.send_dtmf_to_peer(id, &digits);
+        }
         let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
         let due =
             legs.filter_map(|leg| Some((leg.dtmf.take_code(now.steady_ms)?, leg.id, leg.party.clone())));

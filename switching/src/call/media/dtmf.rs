@@ -1,6 +1,6 @@
 //! DTMF between two bridged legs. Each leg gets a digit by the method that it supports: RFC 4733 events if it
 //! negotiated them, else SIP INFO, else in-band tones. Events that both legs negotiated alike are relayed as RTP and do
-//! not come here. Neither do in-band tones, unless only the other leg has events.
+//! not come here, unless they follow a `*`. Neither do in-band tones, unless only the other leg has events.
 
 use tandem_media::plan::{OutgoingDtmf, PayloadType};
 use tandem_sip::method::Method;
@@ -11,7 +11,7 @@ use crate::call::legs::{Due, Legs};
 use crate::call::{Monitoring, Phase};
 
 /// The digits that a plan repeats, in case that the relay has not seen the plans before it.
-const LATEST_MAX: usize = tandem_state::calls::DTMF_DIGITS_MAX;
+const LATEST_MAX: usize = 32;
 
 /// The digits that Tandem has generated for a leg.
 #[derive(Debug, Clone, Default)]
@@ -79,27 +79,23 @@ impl Leg {
 }
 
 impl Legs {
-    /// Passes a digit that leg `id` sent as an RTP event or as tones to its peer, unless the relay has done so.
-    pub(in crate::call) fn convert_dtmf_event(
-        &mut self,
-        id: LegId,
-        digit: char,
-        monitoring: Option<&Monitoring>,
-    ) {
+    /// Whether the relay cannot pass on a digit that leg `id` has just sent as an RTP event or as tones.
+    pub(in crate::call) fn converts_dtmf_of(&mut self, id: LegId, monitoring: Option<&Monitoring>) -> bool {
         let peer = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. }));
         let Some((leg, peer)) = self.find_leg(id).zip(peer.and_then(|peer| self.find_leg(peer))) else {
-            return;
+            return false;
         };
         if leg.has_only_tones_for(peer) {
-            let to = peer.id;
             self.leg_mut(id).into_iter().for_each(|leg| leg.generated_dtmf.takes_tones = true);
-            return self.send_dtmf_in_media(to, digit);
+            return true;
         }
-        let is_mixed = monitoring.is_some_and(|monitoring| monitoring.mixes_for(peer));
-        match (is_mixed || leg.has_events_unknown_to(peer), peer.id) {
-            (false, _) => {}
-            (true, to) if peer.takes_dtmf_in_media() => self.send_dtmf_in_media(to, digit),
-            (true, to) => self.send_dtmf_by_info(to, digit),
+        monitoring.is_some_and(|monitoring| monitoring.mixes_for(peer)) || leg.has_events_unknown_to(peer)
+    }
+
+    /// Sends the digits of leg `id` to the party that it is bridged with, if any.
+    pub(in crate::call) fn send_dtmf_to_peer(&mut self, id: LegId, digits: &str) {
+        if let Some(peer) = self.peer_of(id).filter(|_| matches!(self.phase, Phase::Bridged { .. })) {
+            self.send_dtmf(peer, digits);
         }
     }
 

@@ -122,6 +122,7 @@ impl MediaPlanner<'_> {
         for end in plan.ends.iter_mut().filter(|_| is_bridged) {
             let leg = if end.end == callee.media.end { callee } else { &self.legs.caller };
             end.dtmf_payload_type = leg.may_use_feature_codes().then(|| leg.dtmf_payload_type()).flatten();
+            end.withholds_codes = leg.may_use_feature_codes();
             end.keepalive = leg.keepalive().filter(|_| end.may_receive);
         }
         plan.detect_media_timeout = is_bridged && !held;

@@ -86,7 +86,7 @@ impl Call {
             return end
                 .zip(digit(&message))
                 .into_iter()
-                .for_each(|(end, digit)| self.on_dtmf(now, end, digit));
+                .for_each(|(end, digit)| self.on_dtmf(now, end, digit, false));
         }
         if let Some((callee, digit)) = self.dialling.early_dtmf_target(&self.legs, id).zip(digit(&message)) {
             self.legs.respond_without_body(id, key, &message, 200, None);
@@ -96,14 +96,13 @@ impl Call {
         let (Some(peer), true) = (peer, self.info_relay.pending.len() < INFOS_MAX) else {
             return self.legs.respond_without_body(id, key, &message, 500, Some(1));
         };
-        if let Some(digit) =
-            digit(&message).filter(|_| self.legs.find_leg(peer).is_some_and(Leg::takes_dtmf_in_media))
-        {
+        let is_in_media = self.legs.find_leg(peer).is_some_and(Leg::takes_dtmf_in_media);
+        let sender = self.legs.find_leg(id).filter(|leg| leg.may_use_feature_codes());
+        let may_be_code = |digit: char| sender.is_some_and(|leg| leg.dtmf.may_withhold(digit));
+        if let Some(digit) = digit(&message).filter(|digit| is_in_media || may_be_code(*digit)) {
             self.legs.respond_without_body(id, key, &message, 200, None);
             self.legs.leg_mut(id).into_iter().for_each(Leg::note_dtmf_by_info);
-            self.legs.send_dtmf_in_media(peer, digit);
-            self.follow_up(now);
-            return self.on_in_call_dtmf(now, id, digit);
+            return self.on_in_call_dtmf(now, id, digit, false);
         }
         let body = std::str::from_utf8(message.body()).ok().filter(|body| !body.is_empty());
         let kind = message.header(Header::ContentType).unwrap_or("application/dtmf-relay").to_owned();
@@ -113,7 +112,7 @@ impl Call {
         };
         let dtmf = digit(&message);
         self.info_relay.pending.push(RelayedInfo { from: id, to: peer, key, request: message, cseq });
-        dtmf.into_iter().for_each(|digit| self.on_in_call_dtmf(now, id, digit));
+        dtmf.into_iter().for_each(|digit| self.on_in_call_dtmf(now, id, digit, true));
     }
 }
 

@@ -78,6 +78,21 @@ fn tones_are_converted_only_for_a_party_without_another_dtmf_method() {
     }
 }
 
+#[test]
+fn the_other_party_gets_withheld_digits_only_if_they_are_no_code() {
+    for (keys, expected) in [("*1", None), ("*45", Some("*45")), ("*", Some("*"))] {
+        let mut harness = Harness::new();
+        play(&mut harness, "0 start sdp=events\n5 log create ok\n100 102a > 200 sdp=events");
+        let caller = plan_after(&mut harness, "log answer ok").ends.remove(0);
+        assert!(caller.withholds_codes);
+        play(&mut harness, "120 101 > ACK");
+        keys.chars().for_each(|digit| harness.input(Input::WithheldDtmf { end: caller.end, digit }));
+        play(&mut harness, "2000 wait");
+        let sent = harness.call.as_ref().unwrap().legs.callees[0].outgoing_dtmf();
+        assert_eq!(sent.map(|dtmf| dtmf.latest).as_deref(), expected, "{keys}");
+    }
+}
+
 const REFER: &str = "1000 102a > REFER Refer-To:<sip:103@acme.example>\n1010 102a > 200 of=NOTIFY\n\
                      1020 found 103=103a\n1025 log shape ok";
 
