@@ -350,6 +350,10 @@ impl Machine for Call {
         self.flow.follow_hold(&self.legs, now);
         self.update_handover(now);
         self.update_connected_lines(now);
+        let is_changing = self.node_handover.is_frozen() || self.mobility.is_active();
+        if !is_changing && self.offers.is_idle() && self.deferred_input.is_none() {
+            self.offers.stream_renewal.advance(&mut self.legs, now);
+        }
         self.move_to_conference_node(now);
         self.recorder.update(&mut self.legs, &self.flow, now);
         self.follow_up(now);

@@ -7,6 +7,7 @@ pub(super) mod extra_streams;
 pub(super) mod plan;
 mod relayed_codecs;
 mod sdp_text;
+pub(super) mod stream_renewal;
 pub(super) mod timeout;
 pub(super) mod webrtc;
 

@@ -15,3 +15,4 @@ mod show;
 mod transcripts;
 mod trunks;
 mod unbilled;
+mod video;

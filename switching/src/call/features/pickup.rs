@@ -186,6 +186,7 @@ impl Call {
     }
 
     fn complete_pickup(&mut self) {
+        self.offers.note_joined();
         self.legs.update_hold();
         self.set_media();
         if self.checkpoint_state == crate::call::CheckpointState::Idle {

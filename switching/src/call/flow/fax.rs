@@ -7,6 +7,7 @@
 use tandem_callflow::Fax;
 use tandem_media::external::T38;
 use tandem_sip::sdp::own::Preference;
+use tandem_sip::sdp::relay::StreamId;
 use tandem_sip::sdp::t38::T38Params;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 
@@ -27,11 +28,14 @@ pub(super) enum T38Policy {
     Offers,
 }
 
-/// A pending change of a leg's main `m=` line. The negotiated session stays in effect until the peer accepts the change
+/// A pending change of a leg's `m=` lines. The negotiated session stays in effect until the peer accepts the change
 /// (RFC 3261 section 14.1).
 #[derive(Debug, Clone)]
 pub(in crate::call) struct Switchover {
+    /// The main line.
     line: Media,
+    /// The extra streams to add or to replace.
+    extra_lines: Vec<(StreamId, Media)>,
     /// The local offer, once it is sent.
     offer: Option<SdpText>,
 }
@@ -61,7 +65,7 @@ impl FlowRunner {
             None if is_t38 => (own::line(port), 0),
             Some(_) | None => return,
         };
-        leg.switchover = Some(Box::new(Switchover { line, offer: None }));
+        leg.switchover = Some(Box::new(Switchover { line, extra_lines: Vec::new(), offer: None }));
         leg.reinvite_is_optional = true;
         leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 };
     }
@@ -129,11 +133,17 @@ impl Leg {
 
     /// The SDP offer for a pending switchover: the new `m=` line replaces the old one (RFC 3264 section 8.3.3).
     pub(in crate::call) fn switchover_offer(&mut self) -> Option<SdpText> {
-        let line = self.switchover.as_ref()?.line.clone();
+        let Switchover { line, extra_lines, .. } = self.switchover.as_deref()?.clone();
         let agreed = self.media.local.clone()?;
         let mut sdp = Sdp::parse(&agreed).ok()?;
         let at = relay::main_line(&sdp)?;
         *sdp.media.get_mut(at)? = line;
+        for ((kind, nth), line) in extra_lines {
+            match sdp.media.iter_mut().filter(|former| former.kind == kind).nth(nth) {
+                Some(former) => *former = line,
+                None => sdp.media.push(line),
+            }
+        }
         let offer = self.set_local_sdp(sdp);
         self.media.local = Some(agreed);
         self.switchover.as_mut()?.offer = Some(offer.clone());
@@ -142,9 +152,21 @@ impl Leg {
 
     /// Schedules a re-INVITE with this main line, which the peer may reject.
     pub(in crate::call) fn offer_main_line(&mut self, now: Now, line: Media) {
-        self.switchover = Some(Box::new(Switchover { line, offer: None }));
+        self.switchover = Some(Box::new(Switchover { line, extra_lines: Vec::new(), offer: None }));
         self.reinvite_is_optional = true;
         self.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+    }
+
+    /// Schedules a re-INVITE with the negotiated audio and these streams, which the peer may reject.
+    pub(in crate::call) fn offer_extra_lines(&mut self, now: Now, lines: Vec<(StreamId, Media)>) {
+        let Some(mut audio) = self.media.local_sdp().and_then(Sdp::audio).cloned() else { return };
+        if let Some(theirs) = self.media.remote_sdp().and_then(Sdp::audio) {
+            audio.retain_shared_with(theirs);
+        }
+        self.offer_main_line(now, audio);
+        if let Some(switchover) = &mut self.switchover {
+            switchover.extra_lines = lines;
+        }
     }
 
     /// Completes a switchover with the SDP of its 2xx, if any. Returns false if one was offered and not accepted.

@@ -111,25 +111,25 @@ impl Call {
     /// Resumes the deferred input. Streams that still have no media end are declined.
     pub(in crate::call) fn on_ends_opened(&mut self, now: Now, ends: SpareEnds) {
         self.legs.spare_ends.extend(ends);
+        self.offers.stream_renewal.on_ends_opened();
         if let Some(input) = self.deferred_input.take() {
             self.dispatch(now, *input);
         }
     }
 }
 
-impl ExtraStream {
-    fn find_in<'a>(&self, sdp: &'a Sdp) -> Option<&'a Media> {
-        relay::other_lines(sdp).into_iter().find(|(which, _)| *which == self.which).map(|(_, line)| line)
-    }
+/// The `m=` line of an extra stream.
+pub(super) fn find_line<'a>(sdp: &'a Sdp, which: &StreamId) -> Option<&'a Media> {
+    relay::other_lines(sdp).into_iter().find(|(stream, _)| stream == which).map(|(_, line)| line)
 }
 
 impl Leg {
     /// Returns `None` if the peer has declined the stream.
     fn extra_stream_plan(&self, line: &ExtraStream) -> Option<EndPlan> {
         let their_sdp = self.media.remote_sdp()?;
-        let remote = line.find_in(their_sdp).filter(|remote| remote.port != 0)?;
+        let remote = find_line(their_sdp, &line.which).filter(|remote| remote.port != 0)?;
         let ours = self.media.local_sdp()?;
-        let codecs = line.find_in(ours)?.codecs().into_iter();
+        let codecs = find_line(ours, &line.which).filter(|ours| ours.port != 0)?.codecs().into_iter();
         let carries = if remote.is_fax() { MediaKind::Datagrams } else { MediaKind::VideoOrText };
         let plan = EndPlan {
             carries,

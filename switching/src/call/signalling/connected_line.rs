@@ -109,7 +109,7 @@ impl Leg {
     }
 
     /// Whether a request on this leg would cross no pending INVITE transaction.
-    fn is_idle(&self) -> bool {
+    pub(in crate::call) fn is_idle(&self) -> bool {
         let is_acknowledged = self.unacknowledged.is_none() && self.ack_due.is_none();
         self.stage == Stage::Confirmed && is_acknowledged && self.refresh == TargetRefresh::Done
     }

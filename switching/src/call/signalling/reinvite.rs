@@ -11,6 +11,7 @@ use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Stage;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
+use crate::call::media::stream_renewal::StreamRenewal;
 use crate::call::setup::CSEQ_BLOCK;
 use crate::machine::Now;
 use crate::refusal;
@@ -21,6 +22,7 @@ pub(in crate::call) struct OfferAnswer {
     exchange: Option<Exchange>,
     /// A re-INVITE or UPDATE that waits for an ACK before it is relayed.
     deferred: Option<(LegId, ServerKey, Message)>,
+    pub(in crate::call) stream_renewal: StreamRenewal,
 }
 
 impl OfferAnswer {
@@ -31,6 +33,11 @@ impl OfferAnswer {
     /// Whether no offer is being relayed or waits for that.
     pub(in crate::call) fn is_idle(&self) -> bool {
         self.exchange.is_none() && self.deferred.is_none()
+    }
+
+    /// Notes that a party has joined with audio alone.
+    pub(in crate::call) fn note_joined(&mut self) {
+        self.stream_renewal = StreamRenewal::Due;
     }
 
     pub(in crate::call) fn take_deferred(&mut self) -> Option<(LegId, ServerKey, Message)> {

@@ -140,6 +140,7 @@ impl Call {
             _ => self.legs.swap_with_caller(id),
         }
         self.recorder.replace_peer(former, id);
+        self.offers.note_joined();
         self.legs.release_handover_targets(&mut self.attempts, now, Cause::AnsweredElsewhere);
         self.legs.update_hold();
         // The former phone may have put the other party on hold.

@@ -1,0 +1,57 @@
+//! Tests that video follows a call to the phone that takes it.
+
+use super::harness::Harness;
+
+const RINGING: &str = "0 start targets=102a beside=103a,102b sdp=video\n5 log create ok";
+const TALKING: &str = "100 102a > 200 sdp=video\n110 log answer ok\n120 101 > ACK";
+
+/// Plays transcript events, and returns all their outputs.
+fn play(harness: &mut Harness, events: &str) -> String {
+    events.lines().flat_map(|line| harness.line(line)).collect::<Vec<_>>().join("\n")
+}
+
+fn relays_video(outputs: &str) -> bool {
+    outputs.lines().any(|line| line.starts_with("media ") && line.matches(":4002").count() == 2)
+}
+
+#[test]
+fn both_parties_of_a_picked_up_call_are_offered_video_if_both_have_offered_it() {
+    for (kind, has_video) in [("video", true), ("sendrecv", false)] {
+        let mut harness = Harness::new();
+        play(&mut harness, &format!("{RINGING}\n1000 103a takes the call sdp={kind}\n1010 log answer ok"));
+        let offers = play(&mut harness, "1020 101 > ACK\n1030 103a > ACK\n1040 wait");
+        assert_eq!([offers.contains("101 < INVITE"), offers.contains("103a < INVITE")], [has_video; 2], "{offers}");
+        if has_video {
+            let outputs = play(&mut harness, "1050 101 > 200 sdp=video\n1060 103a > 200 sdp=video");
+            assert!(relays_video(&outputs), "{outputs}");
+        }
+    }
+}
+
+#[test]
+fn only_the_new_phone_of_a_video_call_is_offered_video_and_it_may_refuse() {
+    for (response, has_video) in [("200 sdp=video", true), ("488", false)] {
+        let mut harness = Harness::new();
+        let pull = "1000 102b takes the call sdp=video of=102a\n1010 log answer ok";
+        play(&mut harness, &format!("{RINGING}\n{TALKING}\n{pull}"));
+        let offers = play(&mut harness, "1020 102b > ACK\n1030 wait");
+        assert!(offers.contains("102b < INVITE") && !offers.contains("101 < INVITE"), "{offers}");
+        let outputs = play(&mut harness, &format!("1040 102b > {response}"));
+        assert_eq!((relays_video(&outputs), outputs.contains("BYE")), (has_video, false), "{outputs}");
+    }
+}
+
+#[test]
+fn video_returns_when_a_call_is_handed_back_from_the_mobile() {
+    let mut harness = Harness::new();
+    let start = "0 start targets=102a beside=102b,103a,102m sdp=video moves\n5 log create ok";
+    let to_mobile = "1000 api 102a mobile +447700900102\n1005 found +447700900102=102m paid\n1010 log pay ok\n\
+                     1015 log shape ok\n5000 102m > 200 sdp\n5010 log shape ok\n7000 pressed 1 by 102m\n\
+                     7310 log shape ok\n7320 log shape ok";
+    let outputs = play(&mut harness, &format!("{start}\n{TALKING}\n{to_mobile}"));
+    assert_eq!(outputs.matches("102m < INVITE").count(), 1, "{outputs}");
+    let back = "20000 api 102m phones\n20210 found 102=102b\n20220 log shape ok\n22000 102b > 200 sdp\n\
+                22010 log shape ok\n22020 wait\n22030 102b > 200 sdp=video";
+    let outputs = play(&mut harness, back);
+    assert!(relays_video(&outputs) && !outputs.contains("101 < INVITE"), "{outputs}");
+}
