@@ -171,14 +171,19 @@ fn a_star_and_the_digits_after_it_are_withheld_without_a_gap_in_the_stream() {
     for (sequence, (ms, code)) in (1_u16..).zip(events) {
         let event = Header { payload_type: 101, timestamp: ms * 8, ..header(sequence) };
         let mut packet = bytes(event, &[code, 10, 0, 160]);
-        let mut fan_out = relay.handle_rtp(u64::from(ms) * 1_000, A, alice(), &packet).expect("it is accepted");
+        let mut fan_out =
+            relay.handle_rtp(u64::from(ms) * 1_000, A, alice(), &packet).expect("it is accepted");
         if relay.forward(&mut fan_out, &mut packet).is_some() {
             passed.push((packet::read(&packet).expect("a packet").sequence, code));
         }
     }
     assert_eq!(passed, [(1000, 5), (1001, 6)]);
-    let expected =
-        [Event::Digit(A, '5'), Event::WithheldDigit(A, '*'), Event::WithheldDigit(A, '4'), Event::Digit(A, '6')];
+    let expected = [
+        Event::Digit(A, '5'),
+        Event::WithheldDigit(A, '*'),
+        Event::WithheldDigit(A, '4'),
+        Event::Digit(A, '6'),
+    ];
     assert_eq!(std::iter::from_fn(|| relay.poll_event()).collect::<Vec<_>>(), expected);
 }
 

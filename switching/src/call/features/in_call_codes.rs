@@ -43,7 +43,13 @@ pub(in crate::call) struct DtmfCollector {
 
 impl DtmfCollector {
     /// Returns the digits to send to the other party. It has `key` already if that `is_relayed`.
-    pub(super) fn push_digit(&mut self, now_ms: u64, key: char, is_peer_outside: bool, is_relayed: bool) -> String {
+    pub(super) fn push_digit(
+        &mut self,
+        now_ms: u64,
+        key: char,
+        is_peer_outside: bool,
+        is_relayed: bool,
+    ) -> String {
         let mut released = String::new();
         let pause_ms = now_ms.saturating_sub(std::mem::replace(&mut self.last_ms, now_ms));
         if pause_ms > INTER_DIGIT_TIMEOUT_MS || (key == '*' && pause_ms > PAUSE_BEFORE_MS) {
@@ -77,7 +83,8 @@ impl DtmfCollector {
             return None;
         }
         // A user may have to look up the number for a transfer.
-        let wait_ms = if self.withheld.starts_with(TRANSFER_CODE) { INTER_DIGIT_TIMEOUT_MS } else { WITHHOLD_MS };
+        let wait_ms =
+            if self.withheld.starts_with(TRANSFER_CODE) { INTER_DIGIT_TIMEOUT_MS } else { WITHHOLD_MS };
         Some(self.last_ms.saturating_add(wait_ms))
     }
 
@@ -139,7 +146,8 @@ mod tests {
     #[test]
     fn a_code_on_its_own_counts_with_any_peer_and_does_not_reach_it() {
         for is_peer_outside in [false, true] {
-            let codes = vec![InCallCode::ToggleRecording, InCallCode::Transfer("103".into()), InCallCode::Handover];
+            let codes =
+                vec![InCallCode::ToggleRecording, InCallCode::Transfer("103".into()), InCallCode::Handover];
             assert_eq!(press("4711# *1 *2 103# *40", is_peer_outside), (codes, "4711#".to_owned()));
         }
     }

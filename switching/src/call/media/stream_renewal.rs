@@ -49,7 +49,8 @@ impl StreamRenewal {
             return;
         }
         let missing = legs.winner().map(|winner| missing_streams(&legs.caller, winner)).unwrap_or_default();
-        let lacks_end = |one: &&Missing| legs.find_leg(one.leg).and_then(|leg| leg.port_of(&one.which)).is_none();
+        let lacks_end =
+            |one: &&Missing| legs.find_leg(one.leg).and_then(|leg| leg.port_of(&one.which)).is_none();
         let short = missing.iter().filter(lacks_end).count().saturating_sub(legs.spare_ends.len());
         if short > 0 && *self == StreamRenewal::Due {
             *self = StreamRenewal::Opening;
@@ -73,7 +74,11 @@ impl StreamRenewal {
 fn with_port(legs: &mut Legs, Missing { leg, which, line }: &Missing) -> Option<(StreamId, Media)> {
     if legs.find_leg(*leg)?.port_of(which).is_none() {
         let (end, local_address) = legs.spare_ends.pop()?;
-        legs.leg_mut(*leg)?.media.extra_streams.push(ExtraStream { which: which.clone(), end, local_address });
+        legs.leg_mut(*leg)?.media.extra_streams.push(ExtraStream {
+            which: which.clone(),
+            end,
+            local_address,
+        });
     }
     let port = legs.find_leg(*leg)?.port_of(which)?;
     Some((which.clone(), Media { port, ..line.clone() }))
@@ -90,7 +95,8 @@ fn missing_streams(one: &Leg, other: &Leg) -> Vec<Missing> {
 /// The offers that one stream needs. `None` if a party does not want it, or if they have no codec in common.
 fn missing_lines([one, other]: [&Leg; 2], which: &StreamId) -> Option<Vec<Missing>> {
     let (ours, theirs) = (one.wanted_line(other, which)?, other.wanted_line(one, which)?);
-    let is_shared = |codec: &Codec| [&ours, &theirs].iter().all(|line| line.payload_type_for(codec).is_some());
+    let is_shared =
+        |codec: &Codec| [&ours, &theirs].iter().all(|line| line.payload_type_for(codec).is_some());
     let mut in_use = [one, other].into_iter().filter_map(|leg| leg.codec_in_use(which));
     let codec = in_use.find(is_shared).or_else(|| ours.first_codec_shared_with(&theirs))?;
     let mut missing = Vec::new();

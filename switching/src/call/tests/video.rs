@@ -20,7 +20,11 @@ fn both_parties_of_a_picked_up_call_are_offered_video_if_both_have_offered_it() 
         let mut harness = Harness::new();
         play(&mut harness, &format!("{RINGING}\n1000 103a takes the call sdp={kind}\n1010 log answer ok"));
         let offers = play(&mut harness, "1020 101 > ACK\n1030 103a > ACK\n1040 wait");
-        assert_eq!([offers.contains("101 < INVITE"), offers.contains("103a < INVITE")], [has_video; 2], "{offers}");
+        assert_eq!(
+            [offers.contains("101 < INVITE"), offers.contains("103a < INVITE")],
+            [has_video; 2],
+            "{offers}"
+        );
         if has_video {
             let outputs = play(&mut harness, "1050 101 > 200 sdp=video\n1060 103a > 200 sdp=video");
             assert!(relays_video(&outputs), "{outputs}");
