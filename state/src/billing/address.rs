@@ -60,8 +60,14 @@ impl PostalAddress {
 
     /// The address as lines for a letter.
     pub fn lines(&self) -> Vec<String> {
-        let town = format!("{} {}", self.postcode, self.city);
-        let lines = [&self.name, &self.street, &self.street_2, &town, &self.region, &self.country];
+        let PostalAddress { name, street, street_2, postcode, city, region, country } = self;
+        let (town, next) = match country.as_str() {
+            "US" | "PR" | "CA" | "AU" if region.is_empty() => (format!("{city} {postcode}"), ""),
+            "US" | "PR" => (format!("{city}, {region} {postcode}"), ""),
+            "CA" | "AU" => (format!("{city} {region} {postcode}"), ""),
+            _ => (format!("{postcode} {city}"), region.as_str()),
+        };
+        let lines: [&str; 6] = [name, street, street_2, &town, next, country];
         lines.into_iter().map(|line| line.trim().to_owned()).filter(|line| !line.is_empty()).collect()
     }
 }
@@ -87,4 +93,22 @@ pub fn check_vat_id(field: &'static str, id: &str) -> Result<(), ValidationError
         field,
         reason!(BadFormat, "must start with its country code, such as GB123456789"),
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_postcode_is_where_its_country_puts_it() {
+        for ([postcode, city, region, country], expected) in [
+            (["78701", "Austin", "TX", "US"], "Austin, TX 78701/US"),
+            (["K1A 0B1", "Ottawa", "ON", "CA"], "Ottawa ON K1A 0B1/CA"),
+            (["10115", "Berlin", "", "DE"], "10115 Berlin/DE"),
+        ] {
+            let [postcode, city, region, country] = [postcode, city, region, country].map(str::to_owned);
+            let address = PostalAddress { postcode, city, region, country, ..PostalAddress::default() };
+            assert_eq!(address.lines().join("/"), expected);
+        }
+    }
 }
