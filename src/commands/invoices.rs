@@ -8,6 +8,7 @@ use tandem_api::views::{
     CreditNoteBody, InvoiceDocumentView, InvoiceKind, InvoicePreviewView, InvoiceStatus, InvoiceView,
 };
 use tandem_billing::invoice::{Document, Line, Statement, StoredDocument};
+use tandem_state::billing::NumberSeries;
 
 use crate::cli::{Format, InvoiceFilter};
 use crate::client::{Client, segment};
@@ -134,7 +135,7 @@ pub(super) async fn preview(
 
 /// The padded number of an invoice, and its API path.
 async fn find(client: &Client, number: &str) -> anyhow::Result<(String, String)> {
-    let number = format!("{number:0>8}");
+    let number = NumberSeries::padded(number);
     let all: List<InvoiceView> = client.list("/v1/invoices", &[], usize::MAX).await?;
     let found = all.items.into_iter().find(|one| one.number == number);
     let found = found.ok_or_else(|| refused(format!("no invoice {number}"), "see `tandem invoices`"))?;

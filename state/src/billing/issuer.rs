@@ -113,6 +113,15 @@ impl NumberSeries {
         format!("{}{nth:08}", self.prefix)
     }
 
+    /// The whole number for one that is typed without its leading zeros, such as `17` or `INV-1001`.
+    pub fn padded(typed: &str) -> String {
+        let prefix = typed.trim_end_matches(|c: char| c.is_ascii_digit());
+        match typed.strip_prefix(prefix).unwrap_or_default() {
+            "" => typed.to_owned(),
+            digits => format!("{prefix}{digits:0>8}"),
+        }
+    }
+
     /// The digits at the end of a number.
     pub(crate) fn nth_of(number: &str) -> Option<u64> {
         number.rsplit(|c: char| !c.is_ascii_digit()).next()?.parse().ok()
@@ -267,5 +276,17 @@ impl Resource for Issuer {
             ));
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_typed_number_needs_no_leading_zeros() {
+        let typed = ["17", "INV-1001", "INV-2028-7", "INV-00001001", ""];
+        let expected = ["00000017", "INV-00001001", "INV-2028-00000007", "INV-00001001", ""];
+        assert_eq!(typed.map(NumberSeries::padded), expected);
     }
 }

@@ -4,7 +4,7 @@ use serde::Deserialize;
 use tandem_billing::invoice::check_printable;
 use tandem_state::Command;
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{ChargeKind, LedgerAction};
+use tandem_state::billing::{ChargeKind, LedgerAction, NumberSeries};
 use tandem_state::commerce::Action;
 use utoipa::ToSchema;
 
@@ -87,7 +87,7 @@ pub(crate) async fn write_off(
     let (id, _) = session.tenant(&tenant)?;
     session.require_reseller(id)?;
     let WriteOffBody { reason, invoice, amount } = body;
-    let invoice = invoice.map(|number| format!("{number:0>8}")).unwrap_or_default();
+    let invoice = invoice.as_deref().map(NumberSeries::padded).unwrap_or_default();
     let action = LedgerAction::WriteOff { invoice, amount, reason };
     post_entry(&api, &session, key, (id, Command::from(Action::Ledger(id, action)))).await
 }

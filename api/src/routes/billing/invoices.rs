@@ -13,6 +13,7 @@ use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_billing::invoice::{Printer, Statement, StoredDocument};
+use tandem_state::billing::NumberSeries;
 use tandem_state::commerce::Action;
 use tandem_state::config::Invoice;
 use tandem_state::{Command, FileHash, State, TenantId};
@@ -91,7 +92,7 @@ pub(crate) async fn acknowledge_fault(
     Path(number): Path<String>,
     WriteRequest { session, key }: WriteRequest,
 ) -> Result<NoContent, Problem> {
-    let command = Command::from(Action::AcknowledgeInvoiceFault(number));
+    let command = Command::from(Action::AcknowledgeInvoiceFault(NumberSeries::padded(&number)));
     Ok(NoContent { position: execute(&api, &session, key, command).await?.position })
 }
 
@@ -154,7 +155,7 @@ pub(crate) async fn ubl(
     };
     let xml = match invoice.ubl {
         Some(file) => read_file(&api, file).await?,
-        None => statement.ubl(&number).map_err(lacks)?.into_bytes(),
+        None => statement.ubl(&invoice.number).map_err(lacks)?.into_bytes(),
     };
     let name = statement.title().to_lowercase().replace(' ', "-");
     Ok(download(&format!("{name}-{number}.xml"), "application/xml", xml.into()))
@@ -162,7 +163,10 @@ pub(crate) async fn ubl(
 
 fn find_summary<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Invoice, Problem> {
     let id = session.account(tenant)?;
-    let found = session.view.find::<Invoice>(TenantId::PROVIDER, number).filter(|one| one.tenant == id);
+    let found = session
+        .view
+        .find::<Invoice>(TenantId::PROVIDER, &NumberSeries::padded(number))
+        .filter(|one| one.tenant == id);
     found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))
 }
 

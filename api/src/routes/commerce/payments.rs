@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::http::Uri;
+use tandem_state::billing::NumberSeries;
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, NewPayment, Payment, PaymentMethod, PaymentState, TenantAction};
@@ -133,7 +134,7 @@ pub(crate) async fn create(
 
 /// The stored form of an invoice number, which a request may give without its leading zeros.
 fn invoice_number(given: Option<String>) -> String {
-    given.filter(|number| !number.is_empty()).map(|number| format!("{number:0>8}")).unwrap_or_default()
+    given.map(|number| NumberSeries::padded(&number)).unwrap_or_default()
 }
 
 /// The amount of a request that names none.
