@@ -94,6 +94,36 @@ async fn a_reseller_and_the_provider_each_get_their_own_sales_and_receivables() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_reseller_gets_the_entries_of_its_own_time_and_no_others() {
+    let (node, token) = start().await;
+    for (reseller, amount) in [("partner", "7"), ("", "11")] {
+        node.apply(json!({"tenants": [{"name": "shop", "reseller": reseller}]})).await;
+        post(&node, "/v1/tenants/shop/charges", json!({"amount": amount, "text": "Visit"})).await;
+    }
+    let journal = node.request("GET", "/v1/journal", &token, None, &[]).await;
+    let rows = journal.body["items"].as_array().unwrap().iter().filter(|row| row["tenant"] == "shop");
+    let balances: Vec<&str> = rows.map(|row| row["balance"].as_str().unwrap()).collect();
+    assert_eq!(balances, ["-30.00", "-37.00", "0.00"]);
+    let own = node.get("/v1/journal?own=true&tenant=shop").await;
+    assert_eq!(own.column("kind"), ["opening", "issuer_transfer", "issuer_transfer", "charge"]);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_change_of_issuer_warns_of_its_invoice() {
+    let (node, _) = start().await;
+    let by = |issuer: &str| {
+        json!({"issuers": [{"name": issuer, "address": ["Provider Ltd"]}],
+            "tenants": [{"name": "shop", "account": {"rate_deck": "retail", "invoices": {"issuer": issuer}}}]})
+    };
+    for (issuer, is_warned) in [("us", false), ("them", true)] {
+        let applied = post(&node, "/v1/apply", by(issuer)).await;
+        assert_eq!(applied.text.contains("so far at once"), is_warned, "{}", applied.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn overlapping_statements_keep_each_transfer_once_and_staff_book_it_once() {
     let (node, token) = start().await;
     let counts = |result: &Value| [result["unassigned"].clone(), result["known"].clone()];

@@ -2,6 +2,7 @@
 //! matching of [`bank`] transfers.
 
 pub mod bank;
+pub mod creditors;
 mod invoice_numbers;
 pub mod journal;
 pub mod reports;

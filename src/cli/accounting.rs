@@ -30,8 +30,13 @@ pub(crate) enum AccountingCommand {
         books: BooksArgs,
     },
     /// List what each tenant owes, by the time since it was due
-    #[command(after_help = "Example:\n  tandem accounting receivables")]
-    Receivables(BooksArgs),
+    #[command(after_help = "Example:\n  tandem accounting receivables --until 2027-02-01")]
+    Receivables {
+        #[command(flatten)]
+        end: EndArgs,
+        #[command(flatten)]
+        books: BooksArgs,
+    },
     /// Sum the net amounts and taxes of the invoices that were issued in a period
     #[command(after_help = "Example:\n  tandem accounting tax --since 2027-01-01 --until 2027-04-01")]
     Tax {

@@ -27,7 +27,7 @@ const RECEIVABLE: Fields = &[
     "total",
     "currency",
 ];
-const TAX: Fields = &["issuer", "name", "percent", "category", "documents", "net", "tax", "currency"];
+const TAX: Fields = &["issuer", "name", "percent", "category", "documents", "net", "tax", "currency", "issuer_net", "issuer_tax", "issuer_currency"];
 const UNASSIGNED: Fields =
     &["id", "amount", "currency", "payer", "text", "reason", "suggested_tenant", "similar_to"];
 const TRANSFER: Fields = &["id", "state", "amount", "currency", "payer", "text"];
@@ -47,8 +47,8 @@ pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
         AccountingCommand::Balances { end, books } => {
             books.list("/v1/reports/balances", end.query(), BALANCE)
         }
-        AccountingCommand::Receivables(books) => {
-            books.list("/v1/reports/receivables", Vec::new(), RECEIVABLE)
+        AccountingCommand::Receivables { end, books } => {
+            books.list("/v1/reports/receivables", end.query(), RECEIVABLE)
         }
         AccountingCommand::Tax { period, books } => books.list("/v1/reports/tax", period.query(), TAX),
     }

@@ -143,7 +143,8 @@ impl<'a, T: Iterator<Item = TenantId>> Journal<'a, T> {
         let done = if tenant == self.after.0 { self.after.1 } else { 0 };
         let first = before.as_ref().map_or(0, |entry| entry.number).max(done).saturating_add(1);
         self.unread = (tenant, first..end);
-        let before = before.filter(|entry| entry.number > done && !entry.balance.is_zero());
+        let is_shared = |entry: &LedgerEntry| entry.booking.as_ref().is_some_and(|one| !one.other_balances.is_empty());
+        let before = before.filter(|entry| entry.number > done && (!entry.balance.is_zero() || is_shared(entry)));
         Ok(before
             .map(|entry| Item::BroughtForward(LedgerEntry { at: self.period.start, ..entry }))
             .into_iter()
@@ -165,11 +166,6 @@ impl<T: Iterator<Item = TenantId>> Iterator for Journal<'_, T> {
             }
         }
     }
-}
-
-/// The reseller in whose books a tenant is, also after the tenant's deletion.
-pub fn seller_of(state: &State, tenant: TenantId) -> Option<TenantId> {
-    state.reseller(tenant).or_else(|| state.billing.former_tenants().get(&tenant)?.reseller)
 }
 
 /// The currency of a ledger. That of a tenant which was deleted before version 5 is known only from its invoices.

@@ -6,7 +6,9 @@ use tandem_state::billing::TaxCategory;
 use tandem_state::billing::money::Money;
 use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Invoice;
-use tandem_state::{State, TenantId};
+use tandem_state::{ClusterTime, LedgerEntry, State, TenantId};
+
+use super::journal::currency_of;
 
 /// The key of a row of the tax report.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -15,6 +17,8 @@ pub struct TaxKey<'a> {
     pub currency: &'a str,
     /// The tax's name, percentage and category. `None` for older documents whose taxes are not known yet.
     pub tax: Option<(&'a str, Money, TaxCategory)>,
+    /// Set for the documents that also state their tax in the issuer's currency.
+    pub issuer_currency: Option<&'a str>,
 }
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -22,6 +26,16 @@ pub struct TaxTotals {
     pub documents: u64,
     pub net: Money,
     pub tax: Money,
+    pub issuer_net: Money,
+    pub issuer_tax: Money,
+}
+
+/// Converts one row of a document's taxes. The rows add up to the stated tax if `earlier` is the sum of those before.
+fn in_issuer_currency(invoice: &Invoice, net: Money, (earlier, tax): (Money, Money)) -> (Money, Money) {
+    let Some(stated) = &invoice.issuer_tax else { return (Money(0), Money(0)) };
+    let signed = |amount: Money| if invoice.tax() < Money(0) { amount.negated() } else { amount };
+    let up_to = |part: Money| stated.tax.share(signed(part), signed(invoice.tax())).rounded(&stated.currency);
+    (net.share(stated.rate, Money(1_000_000)).rounded(&stated.currency), up_to(earlier.plus(tax)).minus(up_to(earlier)))
 }
 
 /// Sums the taxes as the invoices and credit notes state them.
@@ -34,11 +48,20 @@ pub fn taxes<'a>(documents: impl Iterator<Item = &'a Invoice>) -> BTreeMap<TaxKe
             .map(|one| (Some((one.name.as_str(), one.percent, one.category)), one.net, one.tax));
         let unknown =
             (invoice.taxes.is_empty() && !invoice.total.is_zero()).then_some((None, invoice.total, Money(0)));
+        let issuer_currency = invoice.issuer_tax.as_ref().map(|stated| stated.currency.as_str());
+        let mut earlier = Money(0);
         for (tax, net, amount) in known.chain(unknown) {
-            let row =
-                rows.entry(TaxKey { issuer: &invoice.issuer, currency: &invoice.currency, tax }).or_default();
-            *row =
-                TaxTotals { documents: row.documents + 1, net: row.net.plus(net), tax: row.tax.plus(amount) };
+            let (issuer_net, issuer_tax) = in_issuer_currency(invoice, net, (earlier, amount));
+            earlier = earlier.plus(amount);
+            let key = TaxKey { issuer: &invoice.issuer, currency: &invoice.currency, tax, issuer_currency };
+            let row = rows.entry(key).or_default();
+            *row = TaxTotals {
+                documents: row.documents + 1,
+                net: row.net.plus(net),
+                tax: row.tax.plus(amount),
+                issuer_net: row.issuer_net.plus(issuer_net),
+                issuer_tax: row.issuer_tax.plus(issuer_tax),
+            };
         }
     }
     rows
@@ -56,21 +79,39 @@ pub struct Aged {
 
 impl Aged {
     pub fn of(state: &State, tenant: TenantId) -> Aged {
-        let debt = state.billing.debt(&state.common, tenant);
-        let mut aged = Aged {
-            uninvoiced: debt.minus(state.billing.total_open(tenant)).max(Money(0)),
-            ..Aged::default()
+        let unpaid = state.billing.receivables_of(tenant).map(|(_, one)| (one.open, one.due));
+        Aged::sum(state.billing.debt(&state.common, tenant), unpaid.collect(), state.time)
+    }
+
+    /// The debt just before a past time. `last` is the tenant's last entry before it.
+    pub fn before(state: &State, time: ClusterTime, last: &LedgerEntry) -> Aged {
+        let was_issued =
+            |number: &str| state.find::<Invoice>(TenantId::PROVIDER, number).is_some_and(|one| one.made < time);
+        let unpaid: Vec<_> = match state.billing.claims_on(last.tenant) {
+            Some(claims) => claims.unpaid_before(time).map(|one| (one.open, one.due)).collect(),
+            None => {
+                let issued = state.billing.receivables_of(last.tenant).filter(|(number, _)| was_issued(number));
+                issued.map(|(_, one)| (one.open, one.due)).collect()
+            }
         };
-        for (_, unpaid) in state.billing.receivables_of(tenant) {
+        let undue = last.booking.as_ref().map_or(Money(0), |booking| booking.undue);
+        Aged::sum(last.balance.plus(undue).negated().rounded_up(currency_of(state, last.tenant)), unpaid, time)
+    }
+
+    /// `unpaid` has the open amount and the due time of each invoice.
+    fn sum(debt: Money, unpaid: Vec<(Money, ClusterTime)>, time: ClusterTime) -> Aged {
+        let invoiced: Money = unpaid.iter().map(|(open, _)| *open).sum();
+        let mut aged = Aged { uninvoiced: debt.minus(invoiced).max(Money(0)), ..Aged::default() };
+        for (open, due) in unpaid {
             let Aged { not_due, overdue: [first, second, third, rest], .. } = &mut aged;
-            let sum = match state.time.since_ms(unpaid.due).div_ceil(DAY_MS) {
+            let sum = match time.since_ms(due).div_ceil(DAY_MS) {
                 0 => not_due,
                 1..=30 => first,
                 31..=60 => second,
                 61..=90 => third,
                 _ => rest,
             };
-            *sum = sum.plus(unpaid.open);
+            *sum = sum.plus(open);
         }
         aged
     }

@@ -72,6 +72,7 @@ impl Run {
         let end = self.model.month_ends().max().unwrap_or(0);
         self.step(&Step::at(end + CLOSING_LAG_MS))?;
         self.step(&Step::new(Verb::Bill, "", "", 0))?;
+        none("issuers", self.shell.unbalanced_issuer())?;
         none("invariants", self.shell.broken_invariant())
     }
 

@@ -6,10 +6,12 @@ pub(super) mod scope;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tandem_billing::accounting::journal::{Ledger, currency_of, seller_of};
+use tandem_billing::accounting::creditors::{seller_before, seller_of_invoice, shares_after};
+use tandem_billing::accounting::journal::{Ledger, currency_of};
 use tandem_billing::accounting::reports::{Aged, taxes};
+use tandem_state::billing::money::Money;
 use tandem_state::config::Invoice;
-use tandem_state::{EntryKind, TenantId};
+use tandem_state::{EntryKind, LedgerEntry, TenantId};
 use utoipa::IntoParams;
 
 use self::scope::{BooksQuery, PeriodQuery, ZoneQuery, time_of};
@@ -63,8 +65,15 @@ pub(crate) async fn balances(
         let last_of = |tenant| Ledger { source: &archive, tenant, now }.last_before(until);
         let lasts = scope.tenants(session).filter(|tenant| *tenant > after).map(last_of);
         let lasts = lasts.map_while(|last| last.map_err(|error| failure = Some(error)).ok()).flatten();
-        let (found, next_cursor) = page.paginate(lasts, |last| last.tenant)?;
-        let items = found.iter().map(|last| ClosingBalanceView::of(&session.view, last.tenant, last.balance));
+        let row = |last: LedgerEntry| {
+            let mut shares = shares_after(&session.view, &last);
+            shares.retain(|share| scope.has(session, last.tenant, share.creditor.reseller));
+            let balance: Money = shares.iter().map(|share| share.balance).sum();
+            let seller = shares.first()?.creditor.reseller;
+            Some((last.tenant, ClosingBalanceView::of(&session.view, last.tenant, seller, balance)))
+        };
+        let (found, next_cursor) = page.paginate(lasts.filter_map(row), |(tenant, _)| *tenant)?;
+        let items = found.into_iter().map(|(_, row)| row);
         failure.map_or(Ok(List { items: items.collect(), next_cursor }), |error| {
             Err(Problem::unavailable(error))
         })
@@ -74,19 +83,40 @@ pub(crate) async fn balances(
 
 /// Get the aged receivables
 ///
-/// Returns what each tenant owes now, by the time since it was due. Charges that await an invoice do not count. A
-/// reseller gets its customers.
-#[utoipa::path(get, path = "/v1/reports/receivables", tag = "money", params(BooksQuery, PageQuery, ReadConsistency),
+/// Returns what each tenant owes now, or owed just before `until`, by the time since it was due. Charges that await an
+/// invoice do not count. A reseller gets its customers of that time.
+#[utoipa::path(get, path = "/v1/reports/receivables", tag = "money",
+    params(ClosingQuery, ZoneQuery, BooksQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<AgedReceivableView>)))]
-pub(crate) async fn receivables(list: Listing, Query(books): Query<BooksQuery>) -> Listed {
+pub(crate) async fn receivables(
+    api: Shared,
+    list: Listing,
+    Query(closing): Query<ClosingQuery>,
+    Query(zone): Query<ZoneQuery>,
+    Query(books): Query<BooksQuery>,
+) -> Listed {
+    let until = time_of("until", closing.until.as_deref(), &zone.zone()?)?.unwrap_or(scope::END);
     list.read(move |session, page| {
-        let (scope, after) = (books.scope(session)?, page.after::<TenantId>()?.unwrap_or_default());
+        let (archive, scope, now) = (api.cluster.archive(), books.scope(session)?, api.cluster.now());
+        let (view, after) = (&session.view, page.after::<TenantId>()?.unwrap_or_default());
+        let aged_of = |tenant| -> Result<Aged, String> {
+            if until > now {
+                return Ok(Aged::of(view, tenant));
+            }
+            let last = Ledger { source: &archive, tenant, now }.last_before(until)?;
+            Ok(last.map(|last| Aged::before(view, until, &last)).unwrap_or_default())
+        };
+        let mut failure = None;
         let tenants = scope.tenants(session).filter(|tenant| *tenant > after);
-        let aged = tenants.map(|tenant| (tenant, Aged::of(&session.view, tenant)));
-        let (found, next_cursor) =
-            page.paginate(aged.filter(|(_, aged)| !aged.total().is_zero()), |(id, _)| *id)?;
-        let items = found.iter().map(|(tenant, aged)| AgedReceivableView::of(&session.view, *tenant, aged));
-        Ok(List { items: items.collect(), next_cursor })
+        let rows = tenants
+            .map(|tenant| (tenant, seller_before(view, tenant, until)))
+            .filter(|(tenant, seller)| scope.has(session, *tenant, *seller))
+            .map_while(|(tenant, seller)| {
+                Some((tenant, seller, aged_of(tenant).map_err(|error| failure = Some(error)).ok()?))
+            });
+        let (found, next_cursor) = page.paginate(rows.filter(|(.., aged)| !aged.total().is_zero()), |(id, ..)| *id)?;
+        let items = found.iter().map(|(tenant, seller, aged)| AgedReceivableView::of(view, *tenant, *seller, aged));
+        failure.map_or(Ok(List { items: items.collect(), next_cursor }), |error| Err(Problem::unavailable(error)))
     })
     .await
 }
@@ -108,7 +138,7 @@ pub(crate) async fn tax(
     let (period, scope) = (period.range(&zone.zone()?)?, books.scope(&session)?);
     let sum = move || {
         let all = session.view.all_of::<Invoice>(TenantId::PROVIDER);
-        let issued = all.filter(|one| period.contains(&one.made) && scope.has(&session, one.tenant));
+        let issued = all.filter(|one| period.contains(&one.made) && scope.has(&session, one.tenant, seller_of_invoice(&session.view, one)));
         taxes(issued).into_iter().map(TaxReportView::of).collect::<Vec<_>>()
     };
     list.whole(blocking(sum).await?).await
@@ -142,7 +172,7 @@ pub(crate) async fn sales(
     let sum = move || {
         let mut days = BTreeMap::<(String, String), SalesView>::new();
         archive.visit_sales(period, &mut |sale| {
-            if seller_of(&session.view, sale.tenant) != seller {
+            if seller_before(&session.view, sale.tenant, sale.at.plus_ms(1)) != seller {
                 return;
             }
             let start = if step.hourly { local_hour(sale.at, &zone) } else { local_date(sale.at, &zone) };

@@ -82,13 +82,15 @@ pub struct LedgerEntryView {
     #[schema(format = DateTime)]
     pub time: String,
     /// Kind. `opening`, `call`, `top_up`, `refund`, `adjustment`, `invoice`, `order`, `tax`, `rounding`, `credit_note`,
-    /// `payment_reversal`, `sms`, `charge`, `write_off`, `included_tax` or `surcharge`. Example: `"top_up"`.
+    /// `payment_reversal`, `sms`, `charge`, `write_off`, `included_tax`, `surcharge` or `issuer_transfer`.
+    /// Example: `"top_up"`.
     pub kind: String,
     /// Amount. Positive for a credit, and negative for a charge. Example: `"25.00"`.
     pub amount: String,
     /// Contra account. The provider's account for the other side of the entry: `opening_balances`, `call_revenue`,
     /// `payments`, `refunds`, `adjustments`, `plan_revenue`, `order_revenue`, `tax`, `rounding`, `credit_notes`,
-    /// `sms_revenue`, `other_revenue`, `bad_debts`, `included_tax` or `surcharges`. Example: `"payments"`.
+    /// `sms_revenue`, `other_revenue`, `bad_debts`, `included_tax`, `surcharges` or `issuer_transfers`.
+    /// Example: `"payments"`.
     #[serde(default)]
     pub contra_account: String,
     /// Balance. The balance after this entry. Example: `"31.55"`.

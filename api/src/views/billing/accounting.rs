@@ -3,12 +3,11 @@
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
-use tandem_billing::accounting::journal::{
-    BROUGHT_FORWARD, Item, PlainText, contra_account, currency_of, seller_of,
-};
+use tandem_billing::accounting::creditors::first_creditor;
+use tandem_billing::accounting::journal::{BROUGHT_FORWARD, Item, PlainText, contra_account, currency_of};
 use tandem_billing::accounting::reports::{Aged, TaxKey, TaxTotals};
-use tandem_state::billing::TaxCategory;
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{CreditorBalance, TaxCategory};
 use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
@@ -16,6 +15,8 @@ use crate::time::rfc3339;
 use crate::views::{non_empty, variant_name};
 
 const KIND_BROUGHT_FORWARD: &str = "brought_forward";
+/// The subaccount for a time without invoices. No issuer can have this name.
+const NO_ISSUER: &str = "no issuer";
 
 /// A transaction of the journal. It debits one account and credits another with the same amount.
 #[derive(Debug, Clone, Serialize, ToSchema)]
@@ -32,9 +33,9 @@ pub(crate) struct JournalEntryView {
     value_date: Option<String>,
     /// Tenant. A deleted tenant's name ends with `#` and its ID. Example: `"acme"`.
     tenant: String,
-    /// Reseller. The reseller in whose books the tenant is. Example: `"partner"`.
+    /// Reseller. The reseller in whose books the entry is. Example: `"partner"`.
     reseller: Option<String>,
-    /// Issuer. The issuer of the entry's invoice. Example: `"tandem-ltd"`.
+    /// Issuer. The issuer in whose books the entry is. Example: `"tandem-ltd"`.
     issuer: Option<String>,
     /// Kind. The kind of the ledger entry, or `brought_forward`. Example: `"top_up"`.
     kind: String,
@@ -47,7 +48,8 @@ pub(crate) struct JournalEntryView {
     amount: Money,
     /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
     currency: String,
-    /// Balance. The tenant's balance after this entry, which is negative for a debt. Example: `"31.55"`.
+    /// Balance. The tenant's balance with this issuer and reseller after the entry. It is negative for a debt.
+    /// Example: `"31.55"`.
     #[schema(value_type = String)]
     balance: Money,
     /// Invoice. The document with which the entry was booked. Example: `"00000017"`.
@@ -80,8 +82,8 @@ pub(crate) fn local_hour(time: ClusterTime, zone: &TimeZone) -> String {
     timestamp(time).to_zoned(zone.clone()).strftime("%Y-%m-%dT%H:00:00%:z").to_string()
 }
 
-fn reseller_name(state: &State, tenant: TenantId) -> Option<String> {
-    seller_of(state, tenant).map(|reseller| state.billing.account_name(&state.common, reseller))
+fn reseller_name(state: &State, seller: Option<TenantId>) -> Option<String> {
+    seller.map(|reseller| state.billing.account_name(&state.common, reseller))
 }
 
 impl JournalEntryView {
@@ -104,32 +106,48 @@ impl JournalEntryView {
         "reason",
     ];
 
-    pub(crate) fn of(state: &State, style: &JournalStyle, item: &Item) -> JournalEntryView {
+    /// `nth` numbers the creditors' shares of a balance brought forward, from 1.
+    pub(crate) fn of(
+        state: &State,
+        style: &JournalStyle,
+        item: &Item,
+        (CreditorBalance { creditor, balance }, nth): (&CreditorBalance, u32),
+    ) -> JournalEntryView {
         let (Item::BroughtForward(last) | Item::Entry(last)) = item;
         let own = matches!(item, Item::Entry(_)).then_some(last);
         let (tenant, reseller) =
-            (state.billing.account_name(&state.common, last.tenant), reseller_name(state, last.tenant));
-        let foreign = reseller.as_ref().filter(|_| seller_of(state, last.tenant) != style.seller);
+            (state.billing.account_name(&state.common, last.tenant), reseller_name(state, creditor.reseller));
+        let foreign = reseller.as_ref().filter(|_| creditor.reseller != style.seller);
         let books = foreign.map(|name| format!("resellers:{name}:")).unwrap_or_default();
         let contra = own.map_or_else(|| BROUGHT_FORWARD.to_owned(), |one| contra_account(one.entry.kind));
-        let (customer, contra) = (format!("{books}assets:receivable:{tenant}"), format!("{books}{contra}"));
-        let amount = own.map_or(last.balance, |one| one.entry.amount);
+        let issuer = match creditor.issuer.as_str() {
+            issuer if issuer == first_creditor(state, last.tenant).issuer => String::new(),
+            "" => format!(":{NO_ISSUER}"),
+            issuer => format!(":{issuer}"),
+        };
+        let (customer, contra) = (format!("{books}assets:receivable:{tenant}{issuer}"), format!("{books}{contra}"));
+        let suffix = match (own, nth) {
+            (Some(_), _) => String::new(),
+            (None, 1) => "-b".to_owned(),
+            (None, _) => format!("-b{nth}"),
+        };
+        let amount = own.map_or(*balance, |one| one.entry.amount);
         let (debit, credit) = if amount > Money(0) { (contra, customer) } else { (customer, contra) };
         let booking = own.and_then(|one| one.booking.as_deref());
         JournalEntryView {
-            id: format!("{}-{}{}", last.tenant, last.number, if own.is_some() { "" } else { "-b" }),
+            id: format!("{}-{}{suffix}", last.tenant, last.number),
             date: local_date(last.at, &style.zone),
             time: rfc3339(last.at),
             value_date: booking.and_then(|one| non_empty(&one.value_date)),
             tenant,
             reseller,
-            issuer: own.and_then(|one| non_empty(one.issuer())),
+            issuer: non_empty(&creditor.issuer),
             kind: own.map_or_else(|| KIND_BROUGHT_FORWARD.to_owned(), |one| variant_name(one.entry.kind)),
             debit,
             credit,
             amount: amount.max(amount.negated()),
             currency: currency_of(state, last.tenant).to_owned(),
-            balance: last.balance,
+            balance: *balance,
             invoice: booking.and_then(|one| non_empty(&one.invoice)),
             cdr: own.and_then(|one| non_empty(&one.entry.cdr)),
             reason: own.map(|one| one.entry.reason.clone()).unwrap_or_default(),
@@ -175,10 +193,10 @@ pub(crate) struct ClosingBalanceView {
 }
 
 impl ClosingBalanceView {
-    pub(crate) fn of(state: &State, tenant: TenantId, balance: Money) -> ClosingBalanceView {
+    pub(crate) fn of(state: &State, tenant: TenantId, seller: Option<TenantId>, balance: Money) -> ClosingBalanceView {
         ClosingBalanceView {
             tenant: state.billing.account_name(&state.common, tenant),
-            reseller: reseller_name(state, tenant),
+            reseller: reseller_name(state, seller),
             balance: balance.to_string(),
             currency: currency_of(state, tenant).to_owned(),
         }
@@ -211,13 +229,13 @@ pub(crate) struct AgedReceivableView {
 }
 
 impl AgedReceivableView {
-    pub(crate) fn of(state: &State, tenant: TenantId, aged: &Aged) -> AgedReceivableView {
+    pub(crate) fn of(state: &State, tenant: TenantId, seller: Option<TenantId>, aged: &Aged) -> AgedReceivableView {
         let currency = currency_of(state, tenant);
         let [overdue_1_30, overdue_31_60, overdue_61_90, overdue_over_90] =
             aged.overdue.map(|sum| sum.in_currency(currency));
         AgedReceivableView {
             tenant: state.billing.account_name(&state.common, tenant),
-            reseller: reseller_name(state, tenant),
+            reseller: reseller_name(state, seller),
             not_due: aged.not_due.in_currency(currency),
             overdue_1_30,
             overdue_31_60,
@@ -251,6 +269,12 @@ pub(crate) struct TaxReportView {
     tax: String,
     /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
     currency: String,
+    /// Issuer's currency. Set if the documents also state their tax in it. Example: `"EUR"`.
+    issuer_currency: Option<String>,
+    /// Net in the issuer's currency. It is converted at each document's exchange rate. Example: `"1150.00"`.
+    issuer_net: Option<String>,
+    /// Tax in the issuer's currency. The converted tax as the documents state it. Example: `"230.00"`.
+    issuer_tax: Option<String>,
 }
 
 impl TaxReportView {
@@ -264,6 +288,9 @@ impl TaxReportView {
             net: totals.net.in_currency(key.currency),
             tax: totals.tax.in_currency(key.currency),
             currency: key.currency.to_owned(),
+            issuer_currency: key.issuer_currency.map(str::to_owned),
+            issuer_net: key.issuer_currency.map(|currency| totals.issuer_net.in_currency(currency)),
+            issuer_tax: key.issuer_currency.map(|currency| totals.issuer_tax.in_currency(currency)),
         }
     }
 }

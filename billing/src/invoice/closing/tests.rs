@@ -15,6 +15,8 @@ use tandem_state::nodes::clock::TimeStep;
 use tandem_state::*;
 
 use super::*;
+use crate::accounting::journal::Ledger;
+use crate::accounting::reports::{Aged, taxes};
 use crate::invoice::{CoveredEntries, MemoryLedger, StoredDocument, itemised};
 
 const ACME: TenantId = TenantId(1);
@@ -522,6 +524,8 @@ fn an_invoice_in_a_foreign_currency_waits_for_the_rate_of_its_tax() {
     provider.bill();
     let converted = json!(provider.issued[0].statement.converted_tax);
     assert_eq!(converted, json!({"currency": "EUR", "tax": "1.80", "rate": "0.90"}));
+    let row = taxes([provider.invoice(0)].into_iter()).into_values().next().unwrap();
+    assert_eq!([row.issuer_net, row.issuer_tax], ["9", "1.80"].map(money));
 }
 
 #[test]
@@ -608,4 +612,22 @@ fn each_issuers_share_of_the_balance_is_its_unpaid_invoices() {
     assert_eq!(shares(&provider), ["-6.00", "-21.00"]);
     provider.post(EntryKind::TopUp, "7");
     assert_eq!(shares(&provider), ["0.00", "-20.00"]);
+}
+
+#[test]
+fn receivables_are_aged_as_they_were_at_a_closing_date() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    provider.bill_at("02-01T00");
+    provider.bill_at("03-01T00");
+    provider.call("5.00");
+    provider.travel(hour("03-10T00"));
+    provider.post(EntryKind::TopUp, "40");
+    let aged = |time: &str| {
+        let ledger = Ledger { source: &provider.ledger, tenant: ACME, now: provider.state.time };
+        let aged = Aged::before(&provider.state, hour(time), &ledger.last_before(hour(time)).unwrap().unwrap());
+        [aged.not_due, aged.overdue[0], aged.total()].map(|sum| sum.to_string())
+    };
+    assert_eq!(aged("03-01T00"), ["0.00", "31.00", "31.00"]);
+    assert_eq!(aged("03-05T00"), ["31.00", "31.00", "62.00"]);
+    assert_eq!(aged("03-11T00"), ["22.00", "0.00", "22.00"]);
 }

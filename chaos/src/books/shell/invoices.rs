@@ -161,6 +161,25 @@ impl Shell {
         Some(format!("{}: {text}", self.name_of(tenant)))
     }
 
+    /// A former issuer whose entries do not add up to its unpaid invoices. All periods must be billed.
+    pub(in crate::books) fn unbalanced_issuer(&self) -> Option<String> {
+        self.state.billing.accounts().keys().find_map(|tenant| {
+            let entries = self.archive.ledger.entries(*tenant);
+            let claims = self.state.billing.claims_on(*tenant)?;
+            let present = claims.creditor_before(ClusterTime(u64::MAX))?;
+            let mut rests = BTreeMap::<&str, i64>::new();
+            for entry in entries {
+                *rests.entry(entry.booking.as_ref()?.treatment.issuer.as_str()).or_default() += entry.entry.amount.0;
+            }
+            for (number, unpaid) in self.state.billing.receivables_of(*tenant) {
+                let invoice = self.state.find::<Invoice>(TenantId::PROVIDER, number)?;
+                *rests.entry(invoice.issuer.as_str()).or_default() += unpaid.open.0;
+            }
+            let (issuer, rest) = rests.into_iter().find(|(issuer, rest)| *issuer != present.issuer && *rest != 0)?;
+            Some(format!("{} has {} with {issuer} beside its unpaid invoices", self.name_of(*tenant), Money(rest)))
+        })
+    }
+
     pub(super) fn backfill(&mut self) {
         let complete = |number: &String| {
             let statement = self.statement(number).ok()?;

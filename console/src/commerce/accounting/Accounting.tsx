@@ -102,7 +102,7 @@ function Receivables({ query }: { query: Query }) {
   return (
     <>
       <Text size="sm" c="dimmed">
-        What customers owe today, by the days since it was due. The period does not apply.
+        What customers owe at the end of the period, by the days since it was due.
       </Text>
       <DataTable
         id="receivables"
@@ -127,7 +127,7 @@ function Tax({ query }: { query: Query }) {
       query={query}
       search={false}
       live={false}
-      rowKey={(row) => [row.issuer, row.currency, row.name, row.percent, row.category].join("/")}
+      rowKey={(row) => [row.issuer, row.currency, row.name, row.percent, row.category, row.issuer_currency].join("/")}
       columns={[
         { header: "Issuer", cell: (row) => row.issuer },
         { header: "Name", secondary: true, cell: (row) => row.name },
@@ -136,6 +136,12 @@ function Tax({ query }: { query: Query }) {
         { header: "Documents", secondary: true, align: "right", cell: (row) => row.documents },
         { header: "Net", align: "right", cell: (row) => formatAmount(row.net, row.currency) },
         { header: "Tax", align: "right", cell: (row) => formatAmount(row.tax, row.currency) },
+        {
+          header: "Tax in the issuer's currency",
+          secondary: true,
+          align: "right",
+          cell: (row) => row.issuer_tax && row.issuer_currency && formatAmount(row.issuer_tax, row.issuer_currency),
+        },
       ]}
       empty={{
         icon: Percent,
@@ -171,7 +177,7 @@ export default function Accounting() {
         tabs={[
           { value: "journal", label: "Journal", content: <Journal query={query} /> },
           { value: "balances", label: "Balances", content: <Balances query={closing} /> },
-          { value: "receivables", label: "Receivables", content: <Receivables query={{ own }} /> },
+          { value: "receivables", label: "Receivables", content: <Receivables query={closing} /> },
           { value: "tax", label: "Tax", content: <Tax query={query} /> },
         ]}
       />

@@ -26,6 +26,7 @@ const KINDS = [
   { value: "rounding", label: t("Rounding") },
   { value: "credit_note", label: t("Credit note") },
   { value: "payment_reversal", label: t("Payment reversal") },
+  { value: "issuer_transfer", label: t("Transfer between issuers") },
   { value: "opening", label: t("Opening credit") },
 ];
 

@@ -9,6 +9,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
+use tandem_billing::accounting::creditors::shares_after;
 use tandem_billing::accounting::journal::{Item, Journal};
 use tandem_billing::csv;
 use tandem_state::billing::LedgerSource;
@@ -56,7 +57,7 @@ pub(crate) struct FormatQuery {
 ///
 /// Returns the ledger entries of all tenants in a period as double-entry transactions, tenant by tenant and oldest
 /// first. Each tenant begins with its balance brought forward. Deleted tenants are included, and amounts of zero are
-/// omitted. A reseller gets the journal of its customers.
+/// omitted. A reseller gets the entries of the time in which a tenant was its customer.
 #[utoipa::path(get, path = "/v1/journal", tag = "money",
     params(PeriodQuery, ZoneQuery, BooksQuery, FormatQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<JournalEntryView>)))]
@@ -114,10 +115,22 @@ impl Request {
         );
         let mut failure = None;
         let items = items.map_while(|item| item.map_err(|error| failure = Some(error)).ok());
-        let (found, next_cursor) = page.paginate(items, Item::key)?;
-        let items =
-            found.iter().map(|item| JournalEntryView::of(&self.session.view, &self.style, item)).collect();
+        let shown = items.map(|item| (item.key(), self.views_of(&item))).filter(|(_, views)| !views.is_empty());
+        let (found, next_cursor) = page.paginate(shown, |(key, _)| *key)?;
+        let items = found.into_iter().flat_map(|(_, views)| views).collect();
         failure.map_or(Ok(List { items, next_cursor }), |error| Err(Problem::unavailable(error)))
+    }
+
+    /// An entry, or each creditor's balance brought forward, as far as it is in the requested books.
+    fn views_of(&self, item: &Item) -> Vec<JournalEntryView> {
+        let (Item::BroughtForward(entry) | Item::Entry(entry)) = item;
+        let (state, mut shares) = (&self.session.view, shares_after(&self.session.view, entry));
+        match item {
+            Item::BroughtForward(_) => shares.retain(|share| !share.balance.is_zero()),
+            Item::Entry(_) => shares.truncate(1),
+        }
+        shares.retain(|share| self.scope.has(&self.session, entry.tenant, share.creditor.reseller));
+        shares.iter().zip(1..).map(|share| JournalEntryView::of(state, &self.style, item, share)).collect()
     }
 
     fn part(&self, cursor: Option<String>) -> Result<Part, Problem> {

@@ -5,7 +5,7 @@ use std::ops::Range;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
-use tandem_billing::accounting::journal::seller_of;
+use tandem_billing::accounting::creditors::was_customer;
 use tandem_state::{ClusterTime, TenantId};
 use utoipa::IntoParams;
 
@@ -112,14 +112,20 @@ impl BooksQuery {
 }
 
 impl Scope {
-    pub(super) fn has(self, session: &Session, tenant: TenantId) -> bool {
-        self.tenant.is_none_or(|only| only == tenant)
-            && session.sees_account(tenant)
-            && (self.has_resold || seller_of(&session.view, tenant) == self.seller)
+    /// Whether the report has what `seller` has booked for a tenant.
+    pub(super) fn has(self, session: &Session, tenant: TenantId, seller: Option<TenantId>) -> bool {
+        let is_shown = match own_books(session) {
+            None => self.has_resold || seller == self.seller,
+            own => seller == own && self.seller == own,
+        };
+        is_shown && self.tenant.is_none_or(|only| only == tenant)
     }
 
-    /// The IDs in ascending order, also those of deleted tenants.
+    /// The IDs in ascending order, also those of deleted tenants and former customers.
     pub(super) fn tenants(self, session: &Session) -> impl Iterator<Item = TenantId> {
-        (1..=session.view.last_tenant.0).map(TenantId).filter(move |tenant| self.has(session, *tenant))
+        let has_all = self.has_resold && session.is_operator();
+        (1..=session.view.last_tenant.0).map(TenantId).filter(move |tenant| {
+            self.has(session, *tenant, self.seller) && (has_all || was_customer(&session.view, *tenant, self.seller))
+        })
     }
 }
