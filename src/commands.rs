@@ -234,14 +234,17 @@ fn run_account(command: AccountCommand) -> anyhow::Result<()> {
         AccountCommand::Adjust(args) => ("adjustment", args),
         AccountCommand::Charge { tenant, amount, text, product, remote } => {
             let body = serde_json::json!({"amount": amount, "text": text, "product": product});
+            let done = format!(
+                "booked a charge of {amount} for the next invoice, which adds tax if the tenant's prices are net"
+            );
             return with_client(&remote, |client| {
-                account::post(client, &tenant, "charges", &body, remote.format())
+                account::post(client, &tenant, ("charges", done.as_str()), &body, remote.format())
             });
         }
         AccountCommand::WriteOff { tenant, invoice, amount, reason, remote } => {
             let body = serde_json::json!({"invoice": invoice, "amount": amount, "reason": reason});
             return with_client(&remote, |client| {
-                account::post(client, &tenant, "write-offs", &body, remote.format())
+                account::post(client, &tenant, ("write-offs", "booked the write-off"), &body, remote.format())
             });
         }
         AccountCommand::Rerate { tenant, since, until, reason, dry_run, remote } => {

@@ -9,8 +9,9 @@ pub(crate) mod reauthentication;
 pub(crate) mod users;
 
 use tandem_state::TenantId;
+use tandem_state::billing::BOOKS_SINCE;
 use tandem_state::commerce::{NumberState, recipients};
-use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind};
+use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind, Tenant};
 use tandem_state::shares::SHARES_SINCE;
 
 use crate::api::Api;
@@ -98,9 +99,20 @@ fn ageing_warning(session: &Session, change: &ConfigChange, number: &str) -> Opt
     })
 }
 
+/// A change of issuer ends the billing period, and its invoice cannot be taken back.
+fn issuer_warning(session: &Session, wanted: &Tenant) -> Option<String> {
+    let issuer = |one: &Tenant| Some(one.account.as_ref()?.invoices.as_ref()?.issuer.clone());
+    let former = issuer(session.view.tenant_by_name(&wanted.name)?.1)?;
+    (session.view.apply_version >= BOOKS_SINCE && issuer(wanted).as_ref() != Some(&former))
+        .then(|| format!("issuer {former} invoices tenant {} for the month so far at once", wanted.name))
+}
+
 fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
     if let ConfigChange::Put { resource: AnyResource::Number(one), .. } = change {
         return ageing_warning(session, change, &one.number);
+    }
+    if let ConfigChange::Put { resource: AnyResource::Tenant(one), .. } = change {
+        return issuer_warning(session, one);
     }
     let owner = owner_of(session, change)?;
     let is_withheld = |to: &&String| !to.is_empty() && !recipients::is_allowed(&session.view, owner, to);

@@ -117,7 +117,7 @@ async fn a_change_of_issuer_warns_of_its_invoice() {
             "tenants": [{"name": "shop", "account": {"rate_deck": "retail", "invoices": {"issuer": issuer}}}]})
     };
     for (issuer, is_warned) in [("us", false), ("them", true)] {
-        let applied = post(&node, "/v1/apply", by(issuer)).await;
+        let applied = post(&node, "/v1/config", by(issuer)).await;
         assert_eq!(applied.text.contains("so far at once"), is_warned, "{}", applied.text);
     }
     node.stop().await;

@@ -1,5 +1,5 @@
-//! The exports for closing a month: the [`journal`], the [`reports`] on tax and unpaid invoices, and the
-//! matching of [`bank`] transfers.
+//! The exports for closing a month: the [`journal`], the [`reports`] on tax and unpaid invoices, their
+//! [`creditors`], and the matching of [`bank`] transfers.
 
 pub mod bank;
 pub mod creditors;

@@ -76,20 +76,22 @@ fn format_rerated(account: &RerateAccountView) -> String {
 /// Adds an entry of this kind to a tenant's ledger.
 pub(super) async fn add_entry(client: Client, kind: &str, args: &EntryArgs) -> anyhow::Result<()> {
     let body = json!({"kind": kind, "amount": args.amount, "reason": args.reason, "cdr": args.cdr});
-    post(client, &args.tenant, "ledger", &body, args.remote.format()).await
+    post(client, &args.tenant, ("ledger", "booked the entry"), &body, args.remote.format()).await
 }
 
-/// Sends a request that adds one ledger entry to a `list` of the tenant.
+/// Sends a request that adds one ledger entry to a `list` of the tenant. `done` says what that has done.
 pub(super) async fn post(
     client: Client,
     tenant: &str,
-    list: &str,
+    (list, done): (&str, &str),
     body: &Value,
     format: Format,
 ) -> anyhow::Result<()> {
     let path = format!("/v1/tenants/{}/{list}", segment(tenant));
     let entered: NewLedgerEntryView = client.once()?.post(&path, &[], body).await?;
-    show(format, &entered, |entered| format!("{tenant} has {} now (entry {})\n", entered.balance, entered.id))
+    show(format, &entered, |entered| {
+        format!("{done}\nthe balance of {tenant} is {} (ledger entry {})\n", entered.balance, entered.id)
+    })
 }
 
 pub(super) async fn ledger(

@@ -7,7 +7,7 @@ use tandem_api::List;
 use tandem_api::views::{
     CreditNoteBody, InvoiceDocumentView, InvoiceKind, InvoicePreviewView, InvoiceStatus, InvoiceView,
 };
-use tandem_billing::invoice::{Document, Line, Statement, StoredDocument};
+use tandem_billing::invoice::{Document, Line, Statement, StoredDocument, TaxLine};
 use tandem_state::billing::NumberSeries;
 
 use crate::cli::{Format, InvoiceFilter};
@@ -120,14 +120,15 @@ pub(super) async fn preview(
     show(
         format,
         &preview,
-        |InvoicePreviewView { lines, currency, total, tax, net, missing_for_peppol, .. }| {
+        |InvoicePreviewView { lines, currency, total, tax, taxes, net, missing_for_peppol, .. }| {
             let lacks = match missing_for_peppol.is_empty() {
                 true => String::new(),
                 false => format!("for Peppol, the e-invoice lacks {}\n", missing_for_peppol.join(", ")),
             };
             format!(
-                "{}total {currency} {total}, of which {tax} are tax\nnet {net}\n{lacks}",
-                line_table(lines)
+                "{}total {currency} {total}, of which {tax} are tax\nnet {net}\n{}{lacks}",
+                line_table(lines),
+                tax_notes(taxes)
             )
         },
     )
@@ -156,18 +157,23 @@ fn line_table(lines: &[Line]) -> String {
     table(["DESCRIPTION", "DETAIL", "QUANTITY", "AMOUNT"], lines.iter().cloned().map(row))
 }
 
+/// A line for each tax and each exemption.
+fn tax_notes(taxes: &[TaxLine]) -> String {
+    let taxed = taxes.iter().filter(|one| !one.percent.is_zero());
+    let taxed = taxed.map(|one| format!("{} of {}: {}", one.label(), one.net, one.tax));
+    taxed.chain(taxes.iter().filter_map(|one| one.exemption())).map(|text| text + "\n").collect()
+}
+
 fn rounded(statement: &Statement, invoice: &InvoiceView) -> String {
     let Statement { lines, currency, total, tax, net, issued, due, .. } = statement;
     let (rows, due) = (line_table(lines), due.as_ref().map(|day| format!(", due {day}")).unwrap_or_default());
     let status = status(invoice);
-    let taxed = statement.taxes.iter().filter(|one| !one.percent.is_zero());
-    let taxes = taxed.map(|one| format!("{} of {}: {}", one.label(), one.net, one.tax));
-    let exemptions = statement.taxes.iter().filter_map(|one| one.exemption());
+    let taxes = tax_notes(&statement.taxes);
     let earlier = statement.brought_forward.map(|amount| format!("balance brought forward {amount}"));
     let fault = invoice.fault.as_ref().map(|fault| format!("this invoice is wrong: {fault}"));
-    let notes: String = taxes.chain(exemptions).chain(earlier).chain(fault).map(|text| text + "\n").collect();
+    let notes: String = earlier.into_iter().chain(fault).map(|text| text + "\n").collect();
     format!(
-        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n{notes}"
+        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n{taxes}{notes}"
     )
 }
 

@@ -30,6 +30,7 @@ interface Props {
 /** The totals of a report. With `isUsage`, the amounts are what a tenant was charged. */
 export function TrafficStats({ rows, sales, isUsage }: Props) {
   const total = sum(rows);
+  const revenueLabel = sales ? t("Revenue") : t("Call revenue");
   return (
     <StatGrid>
       <Stat
@@ -40,7 +41,7 @@ export function TrafficStats({ rows, sales, isUsage }: Props) {
       <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />
       <Stat label={t("Minutes")} value={formatNumber(total.minutes, 0)} hint={`ACD ${formatDuration(total.acd)}`} />
       <Stat
-        label={isUsage ? t("Charges") : t("Revenue")}
+        label={isUsage ? t("Charges") : revenueLabel}
         value={<Amounts amounts={withSales(total.revenue, sales)} />}
         hint={sales ? t("For calls, fees and sales") : t("For calls")}
       />

@@ -54,7 +54,8 @@ export function CallsChart(props: Props) {
 }
 
 /** Shows one currency at a time, at first that with the most minutes. */
-export function MoneyChart({ isUsage, sales = [], ...props }: Props & { isUsage?: boolean; sales?: SalesRow[] }) {
+export function MoneyChart({ isUsage, sales, ...props }: Props & { isUsage?: boolean; sales?: SalesRow[] }) {
+  const revenueLabel = sales ? t("Revenue") : t("Call revenue");
   const [chosen, choose] = useState("");
   const minutes = (currency: string) => sum(props.rows.filter((row) => row.currency === currency)).minutes;
   const currencies = Object.keys(withSales(sum(props.rows).revenue, sales)).sort((a, b) => minutes(b) - minutes(a));
@@ -74,11 +75,11 @@ export function MoneyChart({ isUsage, sales = [], ...props }: Props & { isUsage?
   const { times, values } = timeline(props);
   const margins = values(({ revenue, margin }) => (currency in revenue ? (margin[currency] ?? null) : 0));
   const revenues = values(({ revenue }) => revenue[currency] ?? 0).map((calls, step) => {
-    const sold = sales.filter(({ key }) => startOf(key).getTime() === times[step]);
+    const sold = sales?.filter(({ key }) => startOf(key).getTime() === times[step]);
     return calls === null ? null : calls + (withSales({}, sold)[currency] ?? 0);
   });
   const series: ChartSeries[] = [
-    { label: isUsage ? t("Charges") : t("Revenue"), values: revenues },
+    { label: isUsage ? t("Charges") : revenueLabel, values: revenues },
     ...(isUsage ? [] : [{ label: t("Margin"), color: "teal", values: margins }]),
   ];
   const picker = currencies.length > 1 && (

@@ -67,7 +67,7 @@ export function TopCustomers({ period }: { period: Period }) {
             columns={[
               { header: "Customer", cell: ({ key }) => key },
               { header: "Minutes", align: "right", cell: ({ minutes }) => formatNumber(minutes, 0) },
-              { header: "Revenue", align: "right", cell: ({ revenue }) => <Amounts amounts={revenue} /> },
+              { header: "Call revenue", align: "right", cell: ({ revenue }) => <Amounts amounts={revenue} /> },
               { header: "Margin", align: "right", cell: ({ margin }) => <Amounts amounts={margin} /> },
             ]}
             empty={{ icon: Users, title: "No customer had calls in this period" }}

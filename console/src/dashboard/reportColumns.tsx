@@ -26,7 +26,7 @@ export const reportColumns = (by: Dimension, isUsage: boolean): (Column<TrafficR
   !isUsage && figure("PDD", "pdd_ms", (row) => formatPdd(row.pdd_ms), true),
   figure(t("Minutes"), "minutes", (row) => formatNumber(row.minutes, 0)),
   !isUsage && figure(t("Media"), "media_bytes", (row) => formatBytes(row.media_bytes), true),
-  figure(isUsage ? t("Charges") : t("Revenue"), "revenue", (row) => formatAmount(row.revenue, row.currency)),
+  figure(isUsage ? t("Charges") : t("Call revenue"), "revenue", (row) => formatAmount(row.revenue, row.currency)),
   !isUsage && figure(t("Cost"), "carrier_cost", (row) => <Amounts amounts={sum([row]).cost} />, true),
   !isUsage && figure(t("Margin"), "margin", (row) => formatAmount(row.margin, row.currency)),
 ];

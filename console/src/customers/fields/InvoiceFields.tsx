@@ -1,6 +1,6 @@
 // The `account.invoices` of the surrounding form.
 
-import { Divider, Select, Textarea } from "@mantine/core";
+import { Alert, Divider, Select, Textarea } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, useAll, useMay } from "../../api";
 import { t } from "../../i18n";
@@ -108,7 +108,7 @@ function Recipient({ settings }: { settings: Schemas["Billing"] }) {
 }
 
 /** A template is for customers that do not exist yet, so it has no recipient. */
-export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
+export function InvoiceFields({ isTemplate, savedIssuer }: { isTemplate?: boolean; savedIssuer?: string }) {
   const { value, error, onChange } = useField<Schemas["Billing"]>("account.invoices", { label: t("Invoice issuer") });
   const options = withAssigned([], [...new Set([...useIssuers(), value?.issuer])]);
   const missing = useMay()("GET /v1/issuers")
@@ -130,6 +130,11 @@ export function InvoiceFields({ isTemplate }: { isTemplate?: boolean }) {
         value={value?.issuer ?? null}
         onChange={(issuer) => onChange(issuer ? { ...value, issuer } : undefined)}
       />
+      {savedIssuer && savedIssuer !== value?.issuer && (
+        <Alert color="yellow">
+          {t("When you save, {issuer} invoices the month so far at once.", { issuer: savedIssuer })}
+        </Alert>
+      )}
       {value && <Terms settings={value} />}
       {value && <TaxFields settings={value} />}
       {value && !isTemplate && <Recipient settings={value} />}

@@ -1,7 +1,7 @@
 // The dialogs for one-off charges and write-offs.
 
 import { Text } from "@mantine/core";
-import { type Schemas, api } from "../../api";
+import { type Schemas, api, useGet } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, MoneyField, SelectField, TextField, useForm } from "../../kit";
 import { amountError } from "../account";
@@ -14,6 +14,11 @@ interface Props {
 }
 
 export function ChargeDialog({ tenant, currency, onClose }: Props) {
+  const customer = useGet("/v1/tenants/{tenant}", { path: { tenant }, live: false }).data;
+  const basis =
+    customer?.account?.invoices?.pricing === "net"
+      ? t("Net: the invoice adds tax to this amount.")
+      : t("Gross: this amount includes any tax.");
   const form = useForm<Schemas["ChargeBody"]>({
     initial: { amount: "", text: "", product: "one_time" },
     validate: ({ amount }) => ({ amount: amountError(amount, { signed: true }) }),
@@ -29,7 +34,7 @@ export function ChargeDialog({ tenant, currency, onClose }: Props) {
       <MoneyField
         name="amount"
         label={t("Amount")}
-        description={t("With tax if the customer's prices include it.")}
+        description={customer && basis}
         currency={currency}
         required
         data-autofocus

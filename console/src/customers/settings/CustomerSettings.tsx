@@ -66,7 +66,7 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
       </Section>
       <DialRulesSection {...{ form, saved, readOnly }} />
       <AccountSection {...{ form, saved }} />
-      {account && <InvoicesSection />}
+      {account && <InvoicesSection savedIssuer={saved.account?.invoices?.issuer} />}
       {account && <FraudSection currency={currency} />}
       <LimitsSection />
       <RecordingSection {...{ form, saved }} />

@@ -107,9 +107,9 @@ export function AccountSection(props: SectionProps) {
   );
 }
 
-export const InvoicesSection = () => (
+export const InvoicesSection = ({ savedIssuer }: { savedIssuer?: string }) => (
   <Section title={t("Invoices")}>
-    <InvoiceFields />
+    <InvoiceFields savedIssuer={savedIssuer} />
   </Section>
 );
 
