@@ -27,7 +27,19 @@ const RECEIVABLE: Fields = &[
     "total",
     "currency",
 ];
-const TAX: Fields = &["issuer", "name", "percent", "category", "documents", "net", "tax", "currency", "issuer_net", "issuer_tax", "issuer_currency"];
+const TAX: Fields = &[
+    "issuer",
+    "name",
+    "percent",
+    "category",
+    "documents",
+    "net",
+    "tax",
+    "currency",
+    "issuer_net",
+    "issuer_tax",
+    "issuer_currency",
+];
 const UNASSIGNED: Fields =
     &["id", "amount", "currency", "payer", "text", "reason", "suggested_tenant", "similar_to"];
 const TRANSFER: Fields = &["id", "state", "amount", "currency", "payer", "text"];

@@ -39,7 +39,10 @@ pub fn seller_of_invoice(state: &State, invoice: &Invoice) -> Option<TenantId> {
 /// Each creditor's share of the balance after an entry. The first is that of the entry's own creditor.
 pub fn shares_after(state: &State, entry: &LedgerEntry) -> Vec<CreditorBalance> {
     let Some(booking) = entry.booking.as_deref() else {
-        return vec![CreditorBalance { creditor: first_creditor(state, entry.tenant), balance: entry.balance }];
+        return vec![CreditorBalance {
+            creditor: first_creditor(state, entry.tenant),
+            balance: entry.balance,
+        }];
     };
     let creditor = Creditor { issuer: entry.issuer().to_owned(), reseller: booking.reseller };
     let others: Money = booking.other_balances.iter().map(|one| one.balance).sum();

@@ -143,8 +143,10 @@ impl<'a, T: Iterator<Item = TenantId>> Journal<'a, T> {
         let done = if tenant == self.after.0 { self.after.1 } else { 0 };
         let first = before.as_ref().map_or(0, |entry| entry.number).max(done).saturating_add(1);
         self.unread = (tenant, first..end);
-        let is_shared = |entry: &LedgerEntry| entry.booking.as_ref().is_some_and(|one| !one.other_balances.is_empty());
-        let before = before.filter(|entry| entry.number > done && (!entry.balance.is_zero() || is_shared(entry)));
+        let is_shared =
+            |entry: &LedgerEntry| entry.booking.as_ref().is_some_and(|one| !one.other_balances.is_empty());
+        let before =
+            before.filter(|entry| entry.number > done && (!entry.balance.is_zero() || is_shared(entry)));
         Ok(before
             .map(|entry| Item::BroughtForward(LedgerEntry { at: self.period.start, ..entry }))
             .into_iter()

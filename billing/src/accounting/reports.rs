@@ -35,7 +35,10 @@ fn in_issuer_currency(invoice: &Invoice, net: Money, (earlier, tax): (Money, Mon
     let Some(stated) = &invoice.issuer_tax else { return (Money(0), Money(0)) };
     let signed = |amount: Money| if invoice.tax() < Money(0) { amount.negated() } else { amount };
     let up_to = |part: Money| stated.tax.share(signed(part), signed(invoice.tax())).rounded(&stated.currency);
-    (net.share(stated.rate, Money(1_000_000)).rounded(&stated.currency), up_to(earlier.plus(tax)).minus(up_to(earlier)))
+    (
+        net.share(stated.rate, Money(1_000_000)).rounded(&stated.currency),
+        up_to(earlier.plus(tax)).minus(up_to(earlier)),
+    )
 }
 
 /// Sums the taxes as the invoices and credit notes state them.
@@ -85,17 +88,23 @@ impl Aged {
 
     /// The debt just before a past time. `last` is the tenant's last entry before it.
     pub fn before(state: &State, time: ClusterTime, last: &LedgerEntry) -> Aged {
-        let was_issued =
-            |number: &str| state.find::<Invoice>(TenantId::PROVIDER, number).is_some_and(|one| one.made < time);
+        let was_issued = |number: &str| {
+            state.find::<Invoice>(TenantId::PROVIDER, number).is_some_and(|one| one.made < time)
+        };
         let unpaid: Vec<_> = match state.billing.claims_on(last.tenant) {
             Some(claims) => claims.unpaid_before(time).map(|one| (one.open, one.due)).collect(),
             None => {
-                let issued = state.billing.receivables_of(last.tenant).filter(|(number, _)| was_issued(number));
+                let issued =
+                    state.billing.receivables_of(last.tenant).filter(|(number, _)| was_issued(number));
                 issued.map(|(_, one)| (one.open, one.due)).collect()
             }
         };
         let undue = last.booking.as_ref().map_or(Money(0), |booking| booking.undue);
-        Aged::sum(last.balance.plus(undue).negated().rounded_up(currency_of(state, last.tenant)), unpaid, time)
+        Aged::sum(
+            last.balance.plus(undue).negated().rounded_up(currency_of(state, last.tenant)),
+            unpaid,
+            time,
+        )
     }
 
     /// `unpaid` has the open amount and the due time of each invoice.

@@ -114,9 +114,13 @@ pub(crate) async fn receivables(
             .map_while(|(tenant, seller)| {
                 Some((tenant, seller, aged_of(tenant).map_err(|error| failure = Some(error)).ok()?))
             });
-        let (found, next_cursor) = page.paginate(rows.filter(|(.., aged)| !aged.total().is_zero()), |(id, ..)| *id)?;
-        let items = found.iter().map(|(tenant, seller, aged)| AgedReceivableView::of(view, *tenant, *seller, aged));
-        failure.map_or(Ok(List { items: items.collect(), next_cursor }), |error| Err(Problem::unavailable(error)))
+        let (found, next_cursor) =
+            page.paginate(rows.filter(|(.., aged)| !aged.total().is_zero()), |(id, ..)| *id)?;
+        let items =
+            found.iter().map(|(tenant, seller, aged)| AgedReceivableView::of(view, *tenant, *seller, aged));
+        failure.map_or(Ok(List { items: items.collect(), next_cursor }), |error| {
+            Err(Problem::unavailable(error))
+        })
     })
     .await
 }
@@ -138,7 +142,10 @@ pub(crate) async fn tax(
     let (period, scope) = (period.range(&zone.zone()?)?, books.scope(&session)?);
     let sum = move || {
         let all = session.view.all_of::<Invoice>(TenantId::PROVIDER);
-        let issued = all.filter(|one| period.contains(&one.made) && scope.has(&session, one.tenant, seller_of_invoice(&session.view, one)));
+        let issued = all.filter(|one| {
+            period.contains(&one.made)
+                && scope.has(&session, one.tenant, seller_of_invoice(&session.view, one))
+        });
         taxes(issued).into_iter().map(TaxReportView::of).collect::<Vec<_>>()
     };
     list.whole(blocking(sum).await?).await

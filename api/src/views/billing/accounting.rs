@@ -125,7 +125,8 @@ impl JournalEntryView {
             "" => format!(":{NO_ISSUER}"),
             issuer => format!(":{issuer}"),
         };
-        let (customer, contra) = (format!("{books}assets:receivable:{tenant}{issuer}"), format!("{books}{contra}"));
+        let (customer, contra) =
+            (format!("{books}assets:receivable:{tenant}{issuer}"), format!("{books}{contra}"));
         let suffix = match (own, nth) {
             (Some(_), _) => String::new(),
             (None, 1) => "-b".to_owned(),
@@ -193,7 +194,12 @@ pub(crate) struct ClosingBalanceView {
 }
 
 impl ClosingBalanceView {
-    pub(crate) fn of(state: &State, tenant: TenantId, seller: Option<TenantId>, balance: Money) -> ClosingBalanceView {
+    pub(crate) fn of(
+        state: &State,
+        tenant: TenantId,
+        seller: Option<TenantId>,
+        balance: Money,
+    ) -> ClosingBalanceView {
         ClosingBalanceView {
             tenant: state.billing.account_name(&state.common, tenant),
             reseller: reseller_name(state, seller),
@@ -229,7 +235,12 @@ pub(crate) struct AgedReceivableView {
 }
 
 impl AgedReceivableView {
-    pub(crate) fn of(state: &State, tenant: TenantId, seller: Option<TenantId>, aged: &Aged) -> AgedReceivableView {
+    pub(crate) fn of(
+        state: &State,
+        tenant: TenantId,
+        seller: Option<TenantId>,
+        aged: &Aged,
+    ) -> AgedReceivableView {
         let currency = currency_of(state, tenant);
         let [overdue_1_30, overdue_31_60, overdue_61_90, overdue_over_90] =
             aged.overdue.map(|sum| sum.in_currency(currency));

@@ -624,7 +624,8 @@ fn receivables_are_aged_as_they_were_at_a_closing_date() {
     provider.post(EntryKind::TopUp, "40");
     let aged = |time: &str| {
         let ledger = Ledger { source: &provider.ledger, tenant: ACME, now: provider.state.time };
-        let aged = Aged::before(&provider.state, hour(time), &ledger.last_before(hour(time)).unwrap().unwrap());
+        let aged =
+            Aged::before(&provider.state, hour(time), &ledger.last_before(hour(time)).unwrap().unwrap());
         [aged.not_due, aged.overdue[0], aged.total()].map(|sum| sum.to_string())
     };
     assert_eq!(aged("03-01T00"), ["0.00", "31.00", "31.00"]);

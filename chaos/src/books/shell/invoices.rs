@@ -169,14 +169,20 @@ impl Shell {
             let present = claims.creditor_before(ClusterTime(u64::MAX))?;
             let mut rests = BTreeMap::<&str, i64>::new();
             for entry in entries {
-                *rests.entry(entry.booking.as_ref()?.treatment.issuer.as_str()).or_default() += entry.entry.amount.0;
+                *rests.entry(entry.booking.as_ref()?.treatment.issuer.as_str()).or_default() +=
+                    entry.entry.amount.0;
             }
             for (number, unpaid) in self.state.billing.receivables_of(*tenant) {
                 let invoice = self.state.find::<Invoice>(TenantId::PROVIDER, number)?;
                 *rests.entry(invoice.issuer.as_str()).or_default() += unpaid.open.0;
             }
-            let (issuer, rest) = rests.into_iter().find(|(issuer, rest)| *issuer != present.issuer && *rest != 0)?;
-            Some(format!("{} has {} with {issuer} beside its unpaid invoices", self.name_of(*tenant), Money(rest)))
+            let (issuer, rest) =
+                rests.into_iter().find(|(issuer, rest)| *issuer != present.issuer && *rest != 0)?;
+            Some(format!(
+                "{} has {} with {issuer} beside its unpaid invoices",
+                self.name_of(*tenant),
+                Money(rest)
+            ))
         })
     }
 

@@ -115,7 +115,8 @@ impl Request {
         );
         let mut failure = None;
         let items = items.map_while(|item| item.map_err(|error| failure = Some(error)).ok());
-        let shown = items.map(|item| (item.key(), self.views_of(&item))).filter(|(_, views)| !views.is_empty());
+        let shown =
+            items.map(|item| (item.key(), self.views_of(&item))).filter(|(_, views)| !views.is_empty());
         let (found, next_cursor) = page.paginate(shown, |(key, _)| *key)?;
         let items = found.into_iter().flat_map(|(_, views)| views).collect();
         failure.map_or(Ok(List { items, next_cursor }), |error| Err(Problem::unavailable(error)))

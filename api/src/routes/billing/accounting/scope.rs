@@ -125,7 +125,8 @@ impl Scope {
     pub(super) fn tenants(self, session: &Session) -> impl Iterator<Item = TenantId> {
         let has_all = self.has_resold && session.is_operator();
         (1..=session.view.last_tenant.0).map(TenantId).filter(move |tenant| {
-            self.has(session, *tenant, self.seller) && (has_all || was_customer(&session.view, *tenant, self.seller))
+            self.has(session, *tenant, self.seller)
+                && (has_all || was_customer(&session.view, *tenant, self.seller))
         })
     }
 }
