@@ -15,6 +15,7 @@ mod selection;
 mod text;
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 use axum::extract::FromRequestParts;
@@ -69,6 +70,36 @@ pub(crate) struct Listing {
     uri: Uri,
     /// `None` if the caller wants a page as the route gives it.
     searched: Option<&'static ListRoute>,
+    completeness: Completeness,
+}
+
+/// Whether a list lacks items that its node has yet to index. A page says so, and a CSV file is refused.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Completeness {
+    is_incomplete: Arc<AtomicBool>,
+}
+
+impl Completeness {
+    pub(crate) fn mark_incomplete(&self) {
+        self.is_incomplete.store(true, Ordering::Relaxed);
+    }
+
+    fn is_incomplete(&self) -> bool {
+        self.is_incomplete.load(Ordering::Relaxed)
+    }
+
+    /// Makes `read` fail once the list is incomplete.
+    fn require(self, read: Box<Pager>) -> Box<Pager> {
+        Box::new(move |session, page| {
+            let page = read(session, page)?;
+            if self.is_incomplete() { Err(not_indexed()) } else { Ok(page) }
+        })
+    }
+}
+
+/// The response to a request that a part of the records cannot answer.
+pub(crate) fn not_indexed() -> Problem {
+    Problem::unavailable("this node is still indexing older calls; ask for a later period, or try again later")
 }
 
 impl FromRequestParts<Api> for Listing {
@@ -78,7 +109,8 @@ impl FromRequestParts<Api> for Listing {
         let session = Session::from_request_parts(parts, api).await?;
         let route = parts.extensions.get::<&'static Route>().copied().ok_or_else(Problem::internal)?;
         let searched = routes::searched(route, parts.uri.query().unwrap_or_default()).await;
-        Ok(Listing { api: api.clone(), session, uri: parts.uri.clone(), searched })
+        let completeness = Completeness::default();
+        Ok(Listing { api: api.clone(), session, uri: parts.uri.clone(), searched, completeness })
     }
 }
 
@@ -108,6 +140,10 @@ impl Listing {
         self.respond(Box::new(read)).await
     }
 
+    pub(crate) fn completeness(&self) -> Completeness {
+        self.completeness.clone()
+    }
+
     /// The part of the list that the request needs, for a handler that must complete its rows asynchronously.
     pub(crate) fn extent(&self) -> Result<PageQuery, Problem> {
         if self.searched.is_some() { Ok(PageQuery::all(None)) } else { parse_uri(&self.uri) }
@@ -123,10 +159,10 @@ impl Listing {
     }
 
     async fn respond(self, read: Box<Pager>) -> Listed {
-        let Listing { api, session, uri, searched } = self;
+        let Listing { api, session, uri, searched, completeness } = self;
         let (page, position) = (parse_uri::<PageQuery>(&uri)?, session.view.position);
         let Some(route) = searched else {
-            let work = move || Ok::<_, Problem>(Rendered::of(read(&session, &page)?).into_json(position));
+            let work = move || Ok::<_, Problem>(Rendered::of(read(&session, &page)?).into_json(position, &completeness));
             return workers::run(&api.pools.list_pages, Priority::Normal, work).await?;
         };
         let selection = match Selection::of(route, &uri) {
@@ -138,13 +174,14 @@ impl Listing {
             }
         };
         let deadline = Instant::now() + api.limits.request_timeout;
+        let read = if selection.columns.is_some() { completeness.clone().require(read) } else { read };
         let search = Search { route, session, read, selection, deadline };
         if search.selection.columns.is_some() {
             return export::csv(api, search).await;
         }
         let priority = search.priority();
         workers::run_paced(&api.pools.list_searches, priority, move || {
-            Ok(search.page(&page)?.into_json(position))
+            Ok(search.page(&page)?.into_json(position, &completeness))
         })
         .await?
     }
@@ -165,9 +202,10 @@ impl Rendered {
         Rendered { items, next_cursor: page.next_cursor, total: None }
     }
 
-    fn into_json(self, position: u64) -> Response {
+    fn into_json(self, position: u64, completeness: &Completeness) -> Response {
         let total = self.total.map(|total| format!(",\"total\":{total}")).unwrap_or_default();
-        let end = format!("],\"next_cursor\":{}{total}}}", Value::from(self.next_cursor));
+        let incomplete = if completeness.is_incomplete() { ",\"incomplete\":true" } else { "" };
+        let end = format!("],\"next_cursor\":{}{total}{incomplete}}}", Value::from(self.next_cursor));
         let body = [b"{\"items\":[".as_slice(), self.items.join(&b',').as_slice(), end.as_bytes()].concat();
         let headers =
             [(header::CONTENT_TYPE, "application/json".to_owned()), (APPLIED, position.to_string())];

@@ -29,6 +29,10 @@ pub(super) async fn run(client: Client, args: &HistoryArgs) -> anyhow::Result<()
     ];
     let query: Vec<(&str, &str)> =
         given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
+    let first: serde_json::Value = client.get(&path, &[query.as_slice(), &[("limit", "1")]].concat()).await?;
+    if first.get("incomplete").is_some() {
+        eprintln!("warning: the node is still indexing older calls, so the list lacks them");
+    }
     let calls: List<InteractionView> = client.list(&path, &query, args.limit.unwrap_or(usize::MAX)).await?;
     show(args.remote.format(), &calls, |calls| overview(&calls.items))
 }

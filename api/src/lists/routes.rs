@@ -176,7 +176,7 @@ fn readable_fields<'a>(document: &'a Value, schema: &'a Value) -> Vec<(&'a str, 
     parts.flat_map(|part| readable_fields(document, part)).chain(own).collect()
 }
 
-/// Adds the common parameters, the CSV response and the field `total` to the published document.
+/// Adds the common parameters, the CSV response and the fields `total` and `incomplete` to the published document.
 pub(crate) fn document(document: &mut Value) {
     for (path, route) in routes() {
         let operation = document.get_mut("paths").and_then(|paths| paths.get_mut(path)?.get_mut("get"));
@@ -196,7 +196,14 @@ pub(crate) fn document(document: &mut Value) {
     for fields in lists.filter_map(|(_, list)| list.get_mut("properties")?.as_object_mut()) {
         fields.insert("total".to_owned(), json!({"type": "integer", "minimum": 0, "description": TOTAL}));
     }
+    let history = document.pointer_mut("/components/schemas/List_InteractionView/properties");
+    if let Some(fields) = history.and_then(Value::as_object_mut) {
+        fields.insert("incomplete".to_owned(), json!({"type": "boolean", "description": INCOMPLETE}));
+    }
 }
+
+const INCOMPLETE: &str = "Incomplete. Present while the node is indexing older calls of the period, which the list \
+    lacks until then.";
 
 const TOTAL: &str = "Total. The number of all matches. Present if the request has `q`, a filter or `sort`, except for \
     CDRs, ledger entries, audit records and the inventory in their own order. Example: `2000`.";

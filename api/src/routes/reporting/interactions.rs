@@ -16,7 +16,7 @@ use utoipa::IntoParams;
 use super::cdrs::{cdr_view, parse_time, variant};
 use crate::api::Api;
 use crate::freshness::ReadConsistency;
-use crate::lists::{Listed, Listing};
+use crate::lists::{Completeness, Listed, Listing, not_indexed};
 use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::{Path, Query};
@@ -140,7 +140,8 @@ impl<'a> Filter<'a> {
 ///
 /// Returns one item for each call that has ended, however many phones it rang, newest first. Users see only the calls
 /// of their own extension. A page of a search can be short or empty although more follow, so continue until
-/// `next_cursor` is `null`.
+/// `next_cursor` is `null`. While a node indexes older calls, as after an upgrade, the list has only the newer ones,
+/// and `incomplete` is `true`.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/interactions", tag = "cdrs",
     params(("tenant" = String, Path), HistoryConditions, PageQuery, ReadConsistency),
     responses((status = 200, body = List<InteractionView>)))]
@@ -150,9 +151,10 @@ pub(crate) async fn list(
     Path(tenant): Path<String>,
     Query(conditions): Query<HistoryConditions>,
 ) -> Listed {
+    let completeness = list.completeness();
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
-        read(&api, session, tenant, &conditions.filter()?, page)
+        read(&api, session, tenant, &conditions.filter()?, page, &completeness)
     })
     .await
 }
@@ -163,6 +165,7 @@ fn read(
     tenant: TenantId,
     filter: &Filter<'_>,
     page: &PageQuery,
+    completeness: &Completeness,
 ) -> Result<List<InteractionView>, Problem> {
     let (limit, extension, archive) = (page.limit()?, session.only_extension(), api.cluster.archive());
     let query = HistoryQuery {
@@ -174,6 +177,9 @@ fn read(
         budget: SEARCH_BUDGET,
     };
     let (reader, history) = (archive.history()?, History::new(&session.view, tenant));
+    if !reader.has_all_since(filter.period.start) {
+        completeness.mark_incomplete();
+    }
     // A consultation ends before the call that it belongs to.
     let own_calls = session.view.calls.active().values().filter(|call| call.tenant == tenant);
     let active: BTreeSet<InteractionId> = own_calls.map(|call| call.interaction).collect();
@@ -233,12 +239,14 @@ fn detail(
 ) -> Result<InteractionDetailView, Problem> {
     let archive = api.cluster.archive();
     let reader = archive.history()?;
-    let call =
-        History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?).ok_or_else(unknown)?;
-    let visible = Visible { call: &call, extension: session.only_extension() };
-    if !visible.is_shown() {
-        return Err(unknown());
+    let call = History::new(&session.view, tenant).interaction(reader.cdrs_of(tenant, id)?);
+    let extension = session.only_extension();
+    let call = call.filter(|call| Visible { call, extension }.is_shown());
+    if !reader.has_all_since(call.as_ref().map(|call| call.start).unwrap_or_default()) {
+        return Err(not_indexed());
     }
+    let call = call.ok_or_else(unknown)?;
+    let visible = Visible { call: &call, extension };
     let mut summaries = call.cdrs.iter().filter_map(|cdr| cdr.summary.as_ref());
     Ok(InteractionDetailView {
         call: visible.view(callback(&reader, tenant, &call)?),

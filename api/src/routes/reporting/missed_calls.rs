@@ -109,7 +109,11 @@ impl Report {
         };
         let history = History::new(view, self.tenant);
         let mut counts = BTreeMap::<(Option<String>, Option<u8>), (u64, u64)>::new();
-        let rest = archive.history()?.walk(&query, &mut |cdrs| {
+        let reader = archive.history()?;
+        if !reader.has_all_since(self.period.start) {
+            return Err(crate::lists::not_indexed());
+        }
+        let rest = reader.walk(&query, &mut |cdrs| {
             let call = history.interaction(cdrs).filter(|call| {
                 let is_missed = matches!(call.outcome, CallOutcome::Missed | CallOutcome::Voicemail);
                 is_missed && call.direction == CallDirection::Inbound && self.period.contains(&call.start)

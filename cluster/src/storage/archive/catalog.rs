@@ -6,8 +6,12 @@
 //!
 //! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P`, `Q` -> the next CDR to add to
 //! each [`Part`]. The rows of [`sales`](super::sales) are added with them.
+//!
+//! A history that is far behind skips to the newest CDR, and adds the skipped ones from there backwards. `QL` and `QH`
+//! are the bounds of that gap.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::sync::{Arc, PoisonError};
 
 use tandem_encoding::encode;
@@ -27,6 +31,8 @@ const BATCH_CDRS: usize = 500;
 pub(super) const BATCH_BYTES: usize = 128 * 1024;
 /// A query waits for a catalogue that lags by at most this many CDRs.
 pub(super) const QUERY_LAG_MAX: u64 = 20_000;
+const GAP_START_KEY: &[u8] = b"QL";
+const GAP_END_KEY: &[u8] = b"QH";
 
 /// Keys and their values.
 pub(super) type Rows = Vec<(Vec<u8>, Vec<u8>)>;
@@ -92,6 +98,10 @@ pub fn plain_number(number: &str) -> String {
     number.chars().filter(|c| !matches!(c, '+' | ' ' | '-' | '(' | ')' | '.' | '\0')).collect()
 }
 
+fn number_row(key: &[u8], number: u64) -> (Vec<u8>, Vec<u8>) {
+    (key.to_vec(), number.to_be_bytes().to_vec())
+}
+
 fn terms(cdr: &Cdr) -> impl Iterator<Item = Term<'_>> {
     let trunk = (!cdr.trunk.is_empty()).then_some(Term::Trunk(&cdr.trunk));
     let numbers = [Term::Number(&cdr.from.number), Term::Number(&cdr.to.number)];
@@ -137,35 +147,41 @@ impl Archive {
 
     /// The index, once its search terms and rollups have every CDR that was applied before the call.
     pub(super) fn current_catalog(&self) -> Result<Arc<SledIndex>, ArchiveError> {
-        self.with_current(&[Part::SearchAndReports])
+        let index = self.shared.current_index()?;
+        self.catch_up(&index, Part::SearchAndReports, index.range(Stream::Cdrs)?.1)?;
+        Ok(index)
     }
 
-    /// Like [`Archive::current_catalog`], with the rows of the call history too.
+    /// The index, once the call history has those CDRs too, except for its [gap](Archive::history_gap).
     pub(super) fn current_history(&self) -> Result<Arc<SledIndex>, ArchiveError> {
-        self.with_current(&[Part::History, Part::SearchAndReports])
-    }
-
-    fn with_current(&self, parts: &[Part]) -> Result<Arc<SledIndex>, ArchiveError> {
         let index = self.shared.current_index()?;
         let end = index.range(Stream::Cdrs)?.1;
-        for part in parts {
-            let done = self.position(&index, *part)?;
-            if end.saturating_sub(done) > QUERY_LAG_MAX {
-                return Err(ArchiveError::Rebuilding {
-                    percent: u8::try_from(done * 100 / end).unwrap_or(99),
-                });
-            }
-            while self.position(&index, *part)? < end {
-                self.add_to_part(&index, *part, end)?;
-            }
+        match self.catch_up(&index, Part::SearchAndReports, end) {
+            Ok(()) | Err(ArchiveError::Rebuilding { .. }) => {}
+            Err(error) => return Err(error),
         }
+        self.skip_history(&index, end, QUERY_LAG_MAX)?;
+        self.catch_up(&index, Part::History, end)?;
         Ok(index)
+    }
+
+    fn catch_up(&self, index: &SledIndex, part: Part, end: u64) -> Result<(), ArchiveError> {
+        let done = self.position(index, part)?;
+        if end.saturating_sub(done) > QUERY_LAG_MAX {
+            return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
+        }
+        while self.position(index, part)? < end {
+            self.add_to_part(index, part, end)?;
+        }
+        Ok(())
     }
 
     /// Adds one batch to each part. Returns how many CDRs below `end`, or ledger entries, are still missing.
     pub(super) fn add_batch(&self, index: &SledIndex, end: u64) -> Result<u64, ArchiveError> {
         let missing = self.add_to_part(index, Part::SearchAndReports, end)?;
-        Ok(missing.max(self.add_to_part(index, Part::History, end)?).max(self.add_sales(index)?))
+        self.skip_history(index, end, QUERY_LAG_MAX)?;
+        let history = self.add_to_part(index, Part::History, end)? + self.narrow_history_gap(index)?;
+        Ok(missing.max(history).max(self.add_sales(index)?))
     }
 
     fn add_to_part(&self, index: &SledIndex, part: Part, end: u64) -> Result<u64, ArchiveError> {
@@ -174,9 +190,22 @@ impl Archive {
         if first >= end {
             return Ok(0);
         }
+        let mut cdrs = Vec::new();
+        let next = self.read_batch(first..end, &mut cdrs)?;
+        let mut rows = match part {
+            Part::SearchAndReports => search_and_report_rows(index, &cdrs)?,
+            Part::History => self.rows_of_history(index, &cdrs)?,
+        };
+        rows.push(number_row(part.position_key(), next));
+        index.insert_all(rows)?;
+        Ok(end - next)
+    }
+
+    /// Appends the first CDRs of a range to `cdrs`. Returns the sequence number that follows them.
+    fn read_batch(&self, range: Range<u64>, cdrs: &mut Vec<(u64, Cdr)>) -> Result<u64, ArchiveError> {
+        let (first, mut next) = (range.start, range.start);
         let stored = self.shared.stored_from(Stream::Cdrs, first, BATCH_BYTES)?;
-        let (mut cdrs, mut next) = (Vec::new(), first);
-        for (seq, stored) in (first..end).zip(stored).take(BATCH_CDRS) {
+        for (seq, stored) in range.zip(stored).take(BATCH_CDRS) {
             if let ArchivePayload::Cdr(cdr) = stored.decode()?.payload {
                 cdrs.push((seq, *cdr));
             }
@@ -185,13 +214,53 @@ impl Archive {
         if next == first {
             return Err(ArchiveError::Storage(format!("CDR {first} cannot be read")));
         }
-        let mut rows = match part {
-            Part::SearchAndReports => search_and_report_rows(index, &cdrs)?,
-            Part::History => super::history::history_rows(&cdrs),
-        };
-        rows.push((part.position_key().to_vec(), next.to_be_bytes().to_vec()));
+        Ok(next)
+    }
+
+    /// The history also finds calls by the search terms of their numbers, so it adds those that are missing.
+    fn rows_of_history(&self, index: &SledIndex, cdrs: &[(u64, Cdr)]) -> Result<Rows, ArchiveError> {
+        let searched = self.position(index, Part::SearchAndReports)?;
+        let mut rows = super::history::history_rows(cdrs);
+        for (seq, cdr) in cdrs.iter().filter(|(seq, _)| *seq >= searched) {
+            rows.extend([&cdr.from, &cdr.to].map(|party| term_row(Term::Number(&party.number), *seq, cdr)));
+        }
+        Ok(rows)
+    }
+
+    /// The retained CDRs that the history has skipped, and not added since.
+    pub(super) fn history_gap(&self, index: &SledIndex) -> Result<Range<u64>, ArchiveError> {
+        let start = index.get_u64(GAP_START_KEY)?.unwrap_or(0).max(self.first_retained(Stream::Cdrs));
+        Ok(start..index.get_u64(GAP_END_KEY)?.unwrap_or(0))
+    }
+
+    /// Moves the history's position to `end` if it lags by more than `lag_max`, which opens or widens its gap.
+    pub(super) fn skip_history(&self, index: &SledIndex, end: u64, lag_max: u64) -> Result<(), ArchiveError> {
+        if end.saturating_sub(self.position(index, Part::History)?) <= lag_max {
+            return Ok(());
+        }
+        let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let (first, gap) = (self.position(index, Part::History)?, self.history_gap(index)?);
+        let (start, end) = (if gap.is_empty() { first } else { gap.start }, end.max(first));
+        let bounds = [(GAP_START_KEY, start), (GAP_END_KEY, end), (Part::History.position_key(), end)];
+        index.insert_all(bounds.into_iter().map(|(key, seq)| number_row(key, seq)).collect())
+    }
+
+    /// Adds the newest CDRs of the history's gap. Returns how many are left.
+    fn narrow_history_gap(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
+        let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
+        let gap = self.history_gap(index)?;
+        if gap.is_empty() {
+            return Ok(0);
+        }
+        let first = gap.end.saturating_sub(BATCH_CDRS as u64).max(gap.start);
+        let (mut cdrs, mut next) = (Vec::new(), first);
+        while next < gap.end {
+            next = self.read_batch(next..gap.end, &mut cdrs)?;
+        }
+        let mut rows = self.rows_of_history(index, &cdrs)?;
+        rows.push(number_row(GAP_END_KEY, first));
         index.insert_all(rows)?;
-        Ok(end - next)
+        Ok(first - gap.start)
     }
 
     /// The next CDR to add.

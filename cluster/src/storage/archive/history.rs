@@ -103,9 +103,14 @@ pub(super) fn history_rows(cdrs: &[(u64, Cdr)]) -> Rows {
 }
 
 impl Archive {
-    /// A reader of the call history, which has every CDR that was applied before the call.
+    /// A reader of the call history, which has every CDR that was applied before the call, unless older ones are still
+    /// [being added](HistoryReader::has_all_since).
     pub fn history(&self) -> Result<HistoryReader<'_>, ArchiveError> {
-        Ok(HistoryReader { archive: self, index: self.current_history()? })
+        let index = self.current_history()?;
+        // CDRs are in the order of their ends. An interaction that has a missing one can have later ones too.
+        let newest_missing = self.history_gap(&index)?.next_back().map(|seq| self.cdr(seq)).transpose()?;
+        let complete_since = newest_missing.map_or(ClusterTime(0), |cdr| cdr.end.plus_ms(LATE_PARTY_MS));
+        Ok(HistoryReader { archive: self, index, complete_since })
     }
 }
 
@@ -114,9 +119,15 @@ impl Archive {
 pub struct HistoryReader<'a> {
     archive: &'a Archive,
     index: Arc<SledIndex>,
+    complete_since: ClusterTime,
 }
 
 impl HistoryReader<'_> {
+    /// Whether the index has all interactions that started at or after this time. A walk leaves out the others.
+    pub fn has_all_since(&self, time: ClusterTime) -> bool {
+        time >= self.complete_since
+    }
+
     /// The CDRs of an interaction.
     pub fn cdrs_of(&self, tenant: TenantId, id: InteractionId) -> Result<Vec<Cdr>, ArchiveError> {
         Ok(self.numbered_cdrs(tenant, id)?.into_iter().map(|(_, cdr)| cdr).collect())
@@ -125,7 +136,8 @@ impl HistoryReader<'_> {
     /// Visits interactions, newest first. Returns the cursor from which to go on, unless it has seen all.
     pub fn walk(&self, query: &HistoryQuery<'_>, visit: Visit<'_>) -> Result<Option<String>, ArchiveError> {
         let late_ms = if matches!(query.candidates, Candidates::Number(_)) { LATE_PARTY_MS } else { 0 };
-        let (since, until) = (query.period.start, ClusterTime(query.period.end.0.saturating_add(late_ms)));
+        let since = query.period.start.max(self.complete_since);
+        let until = ClusterTime(query.period.end.0.saturating_add(late_ms));
         let before = query.cursor.map(parse_cursor).transpose()?;
         let mut range =
             CdrRange { tenant: Some(query.tenant), since: Some(since), until: Some(until), before };
@@ -247,6 +259,24 @@ mod tests {
             }
             next = rest;
         }
+    }
+
+    #[test]
+    fn a_history_that_is_far_behind_lists_new_calls_at_once_and_adds_the_older_ones_later() {
+        let mut node = Replica::filled();
+        let index = node.archive().shared.current_index().unwrap();
+        node.archive().skip_history(&index, CDRS, 0).unwrap();
+        let ArchivePayload::Cdr(mut new) = cdr(CDRS, 1, OTHER) else { panic!() };
+        (new.interaction, new.start, new.end) = (InteractionId(2), ClusterTime(DAY_MS), ClusterTime(DAY_MS));
+        node.add(ArchivePayload::Cdr(new), Stream::Cdrs);
+        let has_all_since = |ms: u64| node.archive().history().unwrap().has_all_since(ClusterTime(ms));
+        let all = [Candidates::All, Candidates::Number(OTHER), Candidates::UnansweredInbound];
+        assert_eq!(all.map(|candidates| sizes(&node, candidates)), [[1]; 3]);
+        assert_eq!([0, DAY_MS].map(has_all_since), [false, true]);
+
+        while node.archive().update_catalog().unwrap() > 0 {}
+        assert_eq!(all.map(|candidates| sizes(&node, candidates)), [[1, 30]; 3]);
+        assert!(has_all_since(0));
     }
 
     #[test]

@@ -1,8 +1,8 @@
 // One row for each call of a tenant, or of the user's own extension.
 
-import { Button } from "@mantine/core";
+import { Alert, Button } from "@mantine/core";
 import { History, SearchX, X } from "lucide-react";
-import { useSession, useTenant } from "../../api";
+import { useGet, useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { type Column, DataTable, Page, Picker, type TableFilter, setUrlParams, useUrlState } from "../../kit";
 import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "../../kit";
@@ -70,6 +70,16 @@ const NO_MATCHES = {
   ),
 };
 
+/** The table keeps only the rows of a page, so this asks by itself whether the period is complete. */
+function IncompleteNotice({ since }: { since?: string }) {
+  const tenant = useTenant();
+  const newest = useGet("/v1/tenants/{tenant}/interactions", { path: { tenant }, query: { since, limit: 1 } });
+  if (!newest.data?.incomplete) return null;
+  return (
+    <Alert color="yellow">{t("Older calls are missing from this list. They appear as the server indexes them.")}</Alert>
+  );
+}
+
 export default function CallHistory() {
   const tenant = useTenant();
   const isUser = useSession().role === "user";
@@ -100,6 +110,7 @@ export default function CallHistory() {
       title={t("Call history")}
       description={isUser ? t("The calls of your extension, newest first.") : t("One row for each call, newest first.")}
     >
+      <IncompleteNotice since={since} />
       <DataTable
         list="/v1/tenants/{tenant}/interactions"
         label={t("Call history")}
