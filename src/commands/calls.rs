@@ -54,7 +54,7 @@ pub(super) fn format_call(call: &CallView) -> String {
         format!("answer  {answer}"),
         format!("node    {} (epoch {})", call.node, call.epoch),
     ];
-    let rows = call.legs.iter().map(|leg| {
+    let rows = call.legs.iter().chain(&call.linked_legs).map(|leg| {
         let (direction, party, transport) = (leg.direction.clone(), leg.party.clone(), leg.transport.clone());
         let (remote, codec, held) = (leg.remote.clone(), leg.codec.clone(), yes_no(leg.held).to_owned());
         [leg.id.clone(), direction, party, transport, remote, codec, held, format_control(leg)]

@@ -175,6 +175,12 @@ fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
     office.await_release(2);
     await_connected_line(&mut office.carla, &office.ann.account.number);
     office.await_listed(&number);
+    eventually(SOON, "Carla's own leg in the one listed call", || {
+        let calls = office.demo.items(3, "/v1/calls");
+        let [call] = calls.as_slice() else { return None };
+        let [leg] = call["linked_legs"].as_array()?.as_slice() else { return None };
+        (leg["party"] == number && leg["connected"] == true && leg["call"] != call["id"]).then_some(())
+    });
     office.ann.hang_up(&mut office.calls.0);
     office.carla.await_bye(&consulted.expect("Carla's call"));
     office.assert_one_interaction(&office.carla);

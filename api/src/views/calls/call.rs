@@ -56,6 +56,10 @@ pub struct CallView {
     pub epoch: u64,
     /// Legs. The call's SIP dialogs.
     pub legs: Vec<LegView>,
+    /// Linked legs. The dialogs with phones and carriers in the calls that an attended transfer has linked to this one.
+    /// In `legs`, the link stands for their party.
+    #[serde(default)]
+    pub linked_legs: Vec<LegView>,
     /// Recording. The call is being recorded.
     #[serde(default)]
     pub recording: bool,
@@ -83,6 +87,10 @@ pub struct OriginatedCallView {
 pub struct LegView {
     /// Leg ID. The unique ID of the leg. Example: `"9b8a7c6d5e4f40318273645546372819"`.
     pub id: String,
+    /// Call ID. The call that has the leg. Call control finds the leg's ID only in that call. Example:
+    /// `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
+    #[serde(default)]
+    pub call: String,
     /// Direction. `in` if the party called Tandem, and `out` if Tandem called the party. Example: `"in"`.
     pub direction: String,
     /// Party. The remote party's number. Example: `"101"`.
@@ -135,9 +143,13 @@ pub struct MoveView {
 impl CallView {
     pub(crate) fn of(state: &State, call: &Call) -> CallView {
         let (from, to) = state.calls.present_parties(call);
-        let legs = call.legs.iter().filter_map(|id| state.calls.legs().get(id));
-        // The other party may be a user, who must not learn the number of a mobile that rings for a handover.
-        let legs = legs.filter(|leg| !leg.control().is_handover_target);
+        let conversation = state.calls.conversation(call);
+        let others = conversation.calls().iter().copied().filter(|other| other.id != call.id);
+        let linked_legs = others.flat_map(|other| {
+            let legs = shown_legs(state, other).filter(|leg| !leg.is_transfer_link());
+            legs.map(move |leg| LegView::of(state, other, leg))
+        });
+        let linked_legs = linked_legs.collect();
         CallView {
             id: call.id.to_string(),
             tenant: tenant_name(state, call.tenant),
@@ -152,11 +164,18 @@ impl CallView {
             answer: call.answer.map(rfc3339),
             node: node_name(state, call.owner),
             epoch: call.epoch.0,
-            legs: legs.map(|leg| LegView::of(state, call, leg)).collect(),
+            legs: shown_legs(state, call).map(|leg| LegView::of(state, call, leg)).collect(),
+            linked_legs,
             recording: state.calls.is_recorded(call),
             recording_available: state.recording_quota(call.tenant).is_some(),
         }
     }
+}
+
+/// The other party may be a user, who must not learn the number of a mobile that rings for a handover.
+fn shown_legs<'a>(state: &'a State, call: &'a Call) -> impl Iterator<Item = &'a LegRecord> {
+    let legs = call.legs.iter().filter_map(move |id| state.calls.legs().get(id));
+    legs.filter(|leg| !leg.control().is_handover_target)
 }
 
 impl LegView {
@@ -165,6 +184,7 @@ impl LegView {
         let extension = state.extension(call.tenant, &leg.party.number).filter(|_| leg.is_own_party());
         LegView {
             id: leg.id.to_string(),
+            call: call.id.to_string(),
             direction: variant_name(leg.direction),
             party: leg.party.number.clone(),
             transport: variant_name(leg.flow.transport),

@@ -50,7 +50,7 @@ export function ActiveCall({ call }: { call: LiveCall }) {
       )}
       <SimpleTable
         label={t("Call legs")}
-        rows={call.legs}
+        rows={[...call.legs, ...(call.linked_legs ?? [])]}
         rowKey={(leg) => leg.id}
         columns={[
           {
