@@ -4,9 +4,21 @@
 //! is not higher than the last one, but accepts a gap, because each document has the full state. So a node counts by
 //! one only while no other node can have notified the phone. Otherwise it continues with a number from the
 //! subscription's age, which no node has exceeded.
+//!
+//! Ending the subscription with `reason=deactivated` would avoid the gap. But every BLF key would then need a commit
+//! during a failover, and a phone that ignores the reason would show nothing until its next refresh.
 
 use tandem_state::config::Subscription;
 use tandem_state::{ClusterTime, NodeEpoch};
+
+/// A CSeq must be below 2^31 (RFC 3261 section 8.1.1.5), which the numbers reach after 248 days.
+const AGE_MAX_MS: u64 = 200 * 24 * 3_600_000;
+
+/// Whether a subscription is too old to be refreshed. After a 481, its phone subscribes again (RFC 6665 section
+/// 4.1.2.2).
+pub fn is_used_up(subscription: &Subscription, now: ClusterTime) -> bool {
+    now.since_ms(subscription.since) > AGE_MAX_MS
+}
 
 /// The reason for a NOTIFY.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,6 +85,14 @@ mod tests {
         let second = next(Some(first), Trigger::Changed, (10, 60), 1);
         let third = next(Some(second), Trigger::Refreshed(ClusterTime(60)), (50, 110), 1);
         assert_eq!([first, second, third].map(|numbers| numbers.version), [0, 1, 2]);
+    }
+
+    #[test]
+    fn a_subscription_ends_before_its_cseq_is_too_large() {
+        let is_used_up = |day: u64| is_used_up(&Subscription::default(), ClusterTime(day * 86_400_000));
+        let last_refresh = (0..1_000).take_while(|day| !is_used_up(*day)).last().unwrap();
+        let expiry_s = (last_refresh + 2) * 86_400;
+        assert!(next(None, Trigger::Changed, (expiry_s, 0), 1).cseq < 1 << 31);
     }
 
     #[test]

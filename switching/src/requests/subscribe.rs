@@ -14,7 +14,7 @@ use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
 use crate::presence::blf;
-use crate::presence::numbering::Trigger;
+use crate::presence::numbering::{self, Trigger};
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 use crate::requests::task::{Input, Output, RequestTask};
@@ -84,6 +84,7 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         let known = known.filter(|subscription| {
             subscription.call_id == request.call_id() && subscription.by == user.party.number
         });
+        let known = known.filter(|subscription| expires_s == 0 || !numbering::is_used_up(subscription, now));
         let subscription = known.cloned().ok_or_else(|| Answer::of(481).stateless())?;
         return Ok(PlannedSubscription {
             trigger: Trigger::Refreshed(subscription.until),
