@@ -99,7 +99,9 @@ impl Completeness {
 
 /// The response to a request that a part of the records cannot answer.
 pub(crate) fn not_indexed() -> Problem {
-    Problem::unavailable("this node is still indexing older calls; ask for a later period, or try again later")
+    Problem::unavailable(
+        "this node is still indexing older calls; ask for a later period, or try again later",
+    )
 }
 
 impl FromRequestParts<Api> for Listing {
@@ -162,7 +164,9 @@ impl Listing {
         let Listing { api, session, uri, searched, completeness } = self;
         let (page, position) = (parse_uri::<PageQuery>(&uri)?, session.view.position);
         let Some(route) = searched else {
-            let work = move || Ok::<_, Problem>(Rendered::of(read(&session, &page)?).into_json(position, &completeness));
+            let work = move || {
+                Ok::<_, Problem>(Rendered::of(read(&session, &page)?).into_json(position, &completeness))
+            };
             return workers::run(&api.pools.list_pages, Priority::Normal, work).await?;
         };
         let selection = match Selection::of(route, &uri) {

@@ -7,7 +7,7 @@ use tandem_billing::cdr::variant_name;
 use super::cdrs::parse_time;
 use crate::cli::history::HistoryArgs;
 use crate::client::{Client, segment};
-use crate::output::{show, table};
+use crate::output::{progress, show, table};
 
 pub(super) async fn run(client: Client, args: &HistoryArgs) -> anyhow::Result<()> {
     let path = super::scoped(Some(&args.tenant), "interactions");
@@ -31,7 +31,7 @@ pub(super) async fn run(client: Client, args: &HistoryArgs) -> anyhow::Result<()
         given.into_iter().filter_map(|(name, value)| Some((name, value?))).collect();
     let first: serde_json::Value = client.get(&path, &[query.as_slice(), &[("limit", "1")]].concat()).await?;
     if first.get("incomplete").is_some() {
-        eprintln!("warning: the node is still indexing older calls, so the list lacks them");
+        progress("warning: the node is still indexing older calls, so the list lacks them");
     }
     let calls: List<InteractionView> = client.list(&path, &query, args.limit.unwrap_or(usize::MAX)).await?;
     show(args.remote.format(), &calls, |calls| overview(&calls.items))

@@ -75,9 +75,8 @@ function IncompleteNotice({ since }: { since?: string }) {
   const tenant = useTenant();
   const newest = useGet("/v1/tenants/{tenant}/interactions", { path: { tenant }, query: { since, limit: 1 } });
   if (!newest.data?.incomplete) return null;
-  return (
-    <Alert color="yellow">{t("Older calls are missing from this list. They appear as the server indexes them.")}</Alert>
-  );
+  const text = t("Older calls are missing from this list. They appear as the server indexes them.");
+  return <Alert color="yellow">{text}</Alert>;
 }
 
 export default function CallHistory() {
