@@ -173,7 +173,8 @@ fn rounded(statement: &Statement, invoice: &InvoiceView) -> String {
     let fault = invoice.fault.as_ref().map(|fault| format!("this invoice is wrong: {fault}"));
     let notes: String = earlier.into_iter().chain(fault).map(|text| text + "\n").collect();
     format!(
-        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n{taxes}{notes}"
+        "{rows}total {currency} {total}, of which {tax} are tax\nnet {net}, issued {issued}{due}, {status}\n\
+         {taxes}{notes}"
     )
 }
 

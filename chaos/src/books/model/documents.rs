@@ -130,7 +130,7 @@ impl Account {
         self.keep(note)
     }
 
-    /// What refunds of an invoice's charges have returned, in cents.
+    /// The refunds of an invoice's charges, rounded to cents.
     pub(super) fn refunded_of(&self, number: &str) -> i64 {
         let own = self.booked.values().filter(|one| one.documents == [number]);
         (own.map(|one| one.refunded).sum::<i64>() + CENT / 2) / CENT * CENT

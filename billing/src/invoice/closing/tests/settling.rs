@@ -1,0 +1,71 @@
+//! Payments, refunds and write-offs, and what they leave unpaid.
+
+use super::*;
+use crate::accounting::journal::Ledger;
+use crate::accounting::reports::Aged;
+
+#[test]
+fn a_payment_of_the_exact_balance_leaves_nothing_unpaid_beside_a_refund() {
+    let mut provider = Provider::open(5, invoiced());
+    provider.call("10.00");
+    provider.bill_at("02-01T00");
+    provider.rerate("0.081");
+    provider.post(EntryKind::TopUp, "9.919");
+    assert_eq!(provider.status(0), PaymentStatus::Paid);
+}
+
+#[test]
+fn a_refund_leaves_less_for_credit_notes_also_before_its_charge_is_invoiced() {
+    for is_billed in [true, false] {
+        let mut provider = Provider::open(5, taxed("20", "net"));
+        provider.call("10.00");
+        provider.travel(hour("02-01T00"));
+        if is_billed {
+            provider.bill();
+        }
+        provider.rerate("4.00");
+        provider.bill();
+        assert_eq!(provider.state.billing.creditable(&provider.state, provider.invoice(0)), money("7.20"));
+    }
+}
+
+#[test]
+fn each_issuers_share_of_the_balance_is_its_unpaid_invoices() {
+    let by = |issuer: &str| json!({"plans": ["basic"], "invoices": {"issuer": issuer}});
+    let shares = |provider: &Provider| {
+        ["us", "them"].map(|issuer| {
+            let own = provider.ledger.entries(ACME).iter().filter(|one| one.issuer() == issuer);
+            own.map(|one| one.entry.amount).sum::<Money>().to_string()
+        })
+    };
+    let mut provider = Provider::open(5, by("us"));
+    provider.put_issuer(json!({"name": "them"}));
+    provider.travel(hour("01-11T00"));
+    provider.put("acme", by("them"), json!({}));
+    provider.bill_at("02-01T00");
+    let (invoice, reason) = ("00000001".to_owned(), "goodwill".to_owned());
+    provider.run(Action::Ledger(ACME, LedgerAction::WriteOff { invoice, amount: Some(money("4")), reason }));
+    assert_eq!(provider.ledger.entries(ACME).last().unwrap().issuer(), "us");
+    assert_eq!(shares(&provider), ["-6.00", "-21.00"]);
+    provider.post(EntryKind::TopUp, "7");
+    assert_eq!(shares(&provider), ["0.00", "-20.00"]);
+}
+
+#[test]
+fn receivables_are_aged_as_they_were_at_a_closing_date() {
+    let mut provider = Provider::open(5, json!({"plans": ["basic"], "invoices": {"issuer": "us"}}));
+    provider.bill_at("02-01T00");
+    provider.bill_at("03-01T00");
+    provider.call("5.00");
+    provider.travel(hour("03-10T00"));
+    provider.post(EntryKind::TopUp, "40");
+    let aged = |time: &str| {
+        let ledger = Ledger { source: &provider.ledger, tenant: ACME, now: provider.state.time };
+        let aged =
+            Aged::before(&provider.state, hour(time), &ledger.last_before(hour(time)).unwrap().unwrap());
+        [aged.not_due, aged.overdue[0], aged.total()].map(|sum| sum.to_string())
+    };
+    assert_eq!(aged("03-01T00"), ["0.00", "31.00", "31.00"]);
+    assert_eq!(aged("03-05T00"), ["31.00", "31.00", "62.00"]);
+    assert_eq!(aged("03-11T00"), ["22.00", "0.00", "22.00"]);
+}
