@@ -77,6 +77,9 @@ pub struct EndPlan {
     pub payloads: Vec<PayloadType>,
     /// DTMF events (RFC 4733) with this payload type are reported as well as relayed. This needs no processor.
     pub dtmf_payload_type: Option<u8>,
+    /// Of those events, a `*` and the digits after it are [withheld](crate::processor::Event::WithheldDigit), because
+    /// they may be an in-call code.
+    pub withholds_codes: bool,
     /// In-band DTMF is reported, and its tones are not passed on. This needs `payloads`, but no processor.
     pub extracts_tones: bool,
     /// SRTP keys, if the media is encrypted.
@@ -92,6 +95,8 @@ pub struct EndPlan {
     pub trusted_networks: Vec<HostRange>,
     /// A host other than those from which the party's RTP has come, so that a new owner accepts it at once.
     pub former_host: Option<IpAddr>,
+    /// The SSRC in the party's SDP (RFC 5576), which identifies its packets from any host.
+    pub signalled_ssrc: Option<u32>,
     /// The packet time that the party asked for. It applies to audio that the session generates.
     pub ptime_ms: Option<u16>,
     /// DTMF digits to generate for the party.
@@ -336,6 +341,7 @@ impl EndPlan {
             may_receive: true,
             payloads: Vec::new(),
             dtmf_payload_type: None,
+            withholds_codes: false,
             extracts_tones: false,
             srtp: None,
             ice: None,
@@ -343,6 +349,7 @@ impl EndPlan {
             keepalive: None,
             trusted_networks: Vec::new(),
             former_host: None,
+            signalled_ssrc: None,
             ptime_ms: None,
             outgoing_dtmf: None,
             expected: crate::relay::Expected::default(),

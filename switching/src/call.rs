@@ -288,7 +288,8 @@ impl Call {
             Input::Pickup(joiner) => self.on_pickup(now, *joiner),
             Input::Control(order) => self.on_control(now, *order, None),
             Input::LinksInspected { found, order } => self.on_control(now, *order, Some(*found)),
-            Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit),
+            Input::Dtmf { end, digit } => self.on_dtmf(now, end, digit, false),
+            Input::WithheldDtmf { end, digit } => self.on_dtmf(now, end, digit, true),
             Input::WebhookResponse { number, answer } => self.on_webhook_response(now, number, answer),
             Input::FaxNegotiated => self.flow.on_fax_negotiated(&mut self.legs),
             Input::CallerNamed(name) => self.flow.on_caller_named(&mut self.legs, name),
@@ -349,6 +350,10 @@ impl Machine for Call {
         self.flow.follow_hold(&self.legs, now);
         self.update_handover(now);
         self.update_connected_lines(now);
+        let is_changing = self.node_handover.is_frozen() || self.mobility.is_active();
+        if !is_changing && self.offers.is_idle() && self.deferred_input.is_none() {
+            self.offers.stream_renewal.advance(&mut self.legs, now);
+        }
         self.move_to_conference_node(now);
         self.recorder.update(&mut self.legs, &self.flow, now);
         self.follow_up(now);

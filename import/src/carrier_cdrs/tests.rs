@@ -9,7 +9,16 @@ const LONDON: &str = "+442079460000";
 
 fn bill(file: &str, map: &str) -> Result<Bill, ImportError> {
     let zone = TimeZone::fixed(Offset::constant(1));
-    read(file.as_bytes().to_vec(), &Mapping::parse(map).unwrap(), "GBP", &zone)
+    read(file.as_bytes().to_vec(), &Mapping::parse(map).unwrap(), "GBP", &zone, &|| false)
+}
+
+#[test]
+fn an_abandoned_file_is_not_read_to_its_end() {
+    let file = b"to,start,seconds\n+442079460000,2026-11-22T13:00:00Z,65\n";
+    for is_abandoned in [false, true] {
+        let bill = read(file.to_vec(), &Mapping::default(), "GBP", &TimeZone::UTC, &|| is_abandoned);
+        assert_eq!(bill.is_err(), is_abandoned);
+    }
 }
 
 #[test]
@@ -137,4 +146,11 @@ fn one_extra_call_among_thousands_to_the_same_number_is_the_only_difference() {
         ours.iter().enumerate().map(|(at, call)| billed(at + 3, call)).collect();
     theirs.push(billed(2, &own(0, LONDON, 500, 900)));
     assert_eq!(listed(&compare(&mut theirs, &mut ours, &rules())), [(Kind::OnlyCarrier, Some(2), 180_000)]);
+}
+
+#[test]
+fn a_number_is_shown_with_its_leading_zeros() {
+    for text in ["", "0", "000", "112", "118118", "+0012345", LONDON, "+999999999999999999"] {
+        assert_eq!(Number::of(text).to_string(), text);
+    }
 }

@@ -64,78 +64,93 @@ pub struct InvoiceFiles {
     pub ubl: Option<FileHash>,
     #[n(6, since = 5)]
     pub taxes: Vec<TaxSum>,
+    #[n(7, since = 5)]
+    pub issuer_tax: Option<IssuerTax>,
     /// `None` before version 5.
     #[n(20, since = 5)]
     pub buyer: Option<InvoiceBuyer>,
 }
 
-impl State {
-    /// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
-    pub(crate) fn bill_month(&mut self, step: &mut ApplyStep<'_>, bill: &MonthBill) -> Result<(), Refusal> {
-        let (tenant, month) = (bill.tenant, self.billing.take_billed_month(&self.common, bill)?);
-        self.billing.book_closing_entries(&self.common, step, bill, &month)?;
-        let issued = bill.files.as_ref().zip(bill.total);
-        if let Some((files, total)) = issued {
-            let invoice = Invoice { tenant, total, due: Some(files.due), ..invoice_of(month) };
-            store_invoice(self, step, files, invoice)?;
-            let carried = self.billing.open_receivable(&self.common, tenant, files, total);
-            let stored = self.find::<Invoice>(TenantId::PROVIDER, &files.number);
-            if let Some(invoice) = stored.filter(|_| carried > Money(0)).cloned() {
-                self.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
-            }
-        }
-        let covered = self.billing.take_covered(&self.common, tenant);
-        if issued.is_some() || (self.apply_version >= BOOKS_SINCE && covered > Money(0)) {
-            let State { common, outbox, commerce, billing, .. } = self;
-            billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
-        }
-        self.billing.end_early_settlements(&self.common, tenant);
-        Ok(())
-    }
+/// A document's tax in the currency of its issuer, if that is another.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct IssuerTax {
+    #[n(1)]
+    pub currency: String,
+    #[n(2)]
+    pub tax: Money,
+    /// The price of one unit of the document's currency.
+    #[n(3)]
+    pub rate: Money,
+}
 
-    /// Issues a credit note for a part or all of an invoice, and credits the amount.
-    pub(crate) fn issue_credit_note(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        invoice: &str,
-        (amount, reason): (Money, &str),
-        files: &InvoiceFiles,
-    ) -> Result<(), Refusal> {
-        check_non_blank_len("reason", reason, ACTION_MAX)?;
-        let known = self.find::<Invoice>(TenantId::PROVIDER, invoice);
-        let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
-        self.billing.account_of(&self.common, known.tenant)?;
-        let left = self.billing.creditable(&self.common, &known);
-        if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
-            let why = reason!(
-                OutOfRange,
-                "must be a payable amount above zero, and at most {left} {}",
-                known.currency
-            );
-            return Err(invalid("amount", why));
+/// Books a closed month's fees, tax and rounding, so that the ledger's debits add up to the invoice's total.
+pub(crate) fn bill_month(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    bill: &MonthBill,
+) -> Result<(), Refusal> {
+    let (tenant, month) = (bill.tenant, state.billing.take_billed_month(&state.common, bill)?);
+    state.billing.book_closing_entries(&state.common, step, bill, &month)?;
+    let issued = bill.files.as_ref().zip(bill.total);
+    if let Some((files, total)) = issued {
+        let invoice = Invoice { tenant, total, due: Some(files.due), ..invoice_of(month) };
+        store_invoice(state, step, files, invoice)?;
+        let carried = state.billing.open_receivable(&state.common, tenant, files, total);
+        let stored = state.find::<Invoice>(TenantId::PROVIDER, &files.number);
+        if let Some(invoice) = stored.filter(|_| carried > Money(0)).cloned() {
+            state.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
         }
-        let Invoice { tenant, from, until, issuer, .. } = known;
-        let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
-        let facts = Facts { invoice: files.number.clone(), treatment, ..Facts::default() };
-        let (total, corrects) = (amount.negated(), invoice.to_owned());
-        let coverage = (self.apply_version >= BOOKS_SINCE).then(Coverage::default);
-        let note = Invoice { tenant, from, until, total, corrects, issuer, coverage, ..Invoice::default() };
-        store_invoice(self, step, files, note)?;
-        let name = format!("credit note {}", files.number);
-        let entry = NewEntry::of(EntryKind::CreditNote, amount, format!("{name}: {reason}"));
-        self.billing.post(&self.common, step, tenant, entry, facts.clone());
-        for TaxSum { name: tax, tax: amount, .. } in &files.taxes {
-            self.billing.book_included_tax(
-                &self.common,
-                step,
-                tenant,
-                (*amount, format!("{name}: {tax}")),
-                &facts,
-            );
-        }
-        self.use_credit(step, tenant, invoice, amount);
-        Ok(())
     }
+    let covered = state.billing.take_covered(&state.common, tenant);
+    if issued.is_some() || (state.apply_version >= BOOKS_SINCE && covered > Money(0)) {
+        let State { common, outbox, commerce, billing, .. } = state;
+        billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
+    }
+    state.billing.end_early_settlements(&state.common, tenant);
+    state.billing.follow_receivables(&state.common, step, tenant);
+    Ok(())
+}
+
+/// Issues a credit note for a part or all of an invoice, and credits the amount.
+pub(crate) fn issue_credit_note(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    invoice: &str,
+    (amount, reason): (Money, &str),
+    files: &InvoiceFiles,
+) -> Result<(), Refusal> {
+    check_non_blank_len("reason", reason, ACTION_MAX)?;
+    let known = state.find::<Invoice>(TenantId::PROVIDER, invoice);
+    let known = known.ok_or_else(|| Refusal::NoSuch(format!("invoice {invoice}")))?.clone();
+    state.billing.account_of(&state.common, known.tenant)?;
+    state.billing.start_books(&state.common, known.tenant);
+    let left = state.billing.creditable(&state.common, &known);
+    if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
+        let why =
+            reason!(OutOfRange, "must be a payable amount above zero, and at most {left} {}", known.currency);
+        return Err(invalid("amount", why));
+    }
+    let Invoice { tenant, from, until, issuer, .. } = known;
+    let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
+    let facts = Facts { invoice: files.number.clone(), treatment, ..Facts::default() };
+    let (total, corrects) = (amount.negated(), invoice.to_owned());
+    let coverage = (state.apply_version >= BOOKS_SINCE).then(Coverage::default);
+    let note = Invoice { tenant, from, until, total, corrects, issuer, coverage, ..Invoice::default() };
+    store_invoice(state, step, files, note)?;
+    let name = format!("credit note {}", files.number);
+    let entry = NewEntry::of(EntryKind::CreditNote, amount, format!("{name}: {reason}"));
+    state.billing.post(&state.common, step, tenant, entry, facts.clone());
+    for TaxSum { name: tax, tax: amount, .. } in &files.taxes {
+        state.billing.book_included_tax(
+            &state.common,
+            step,
+            tenant,
+            (*amount, format!("{name}: {tax}")),
+            &facts,
+        );
+    }
+    state.use_credit(step, tenant, invoice, amount);
+    Ok(())
 }
 
 fn invoice_of(month: ClosedMonth) -> Invoice {
@@ -173,8 +188,14 @@ impl Billing {
                 account.settled_early = account.settled_early.min(refunds.rounded_up(currency));
             }
         }
+        if period.until < month.until {
+            account.calendar.note_billed_part(month.from, period.until);
+        }
         let books = &mut account.books;
         (books.bills, books.billed_legacy) = (bill.nth, books.billed_legacy.plus(legacy));
+        if let Some(files) = bill.files.as_ref().filter(|_| period.refunded > Money(0)) {
+            books.refunded.insert(files.number.clone(), period.refunded);
+        }
         books.added_tax = books.added_tax.minus(period.unbilled.added_tax);
         Ok(month)
     }
@@ -262,7 +283,10 @@ fn store_invoice(
     let (document, pdf, ubl, taxes) = (files.document, Some(files.pdf), files.ubl, files.taxes.clone());
     let invoice =
         Invoice { number: number.clone(), currency, document, pdf, ubl, taxes, made: step.now, ..invoice };
-    state.put_resource(TenantId::PROVIDER, Invoice { buyer: files.buyer.clone(), ..invoice });
+    let reseller =
+        state.billing.claims_on(tenant).and_then(|claims| claims.creditor_of(&invoice.issuer).reseller);
+    let (buyer, issuer_tax) = (files.buyer.clone(), files.issuer_tax.clone());
+    state.put_resource(TenantId::PROVIDER, Invoice { buyer, reseller, issuer_tax, ..invoice });
     mail_invoice(state, tenant, &number);
     step.effects.push(Publication::Audit(format!("write invoice {number}")));
     step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });

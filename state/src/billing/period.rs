@@ -7,7 +7,9 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{Account, Billing, ChargeKind, ClosedMonth, PlanSubscription, Treatment};
+use super::{
+    Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription, Treatment,
+};
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -49,6 +51,14 @@ pub struct Books {
     /// The part of the account's credit that adjustments have given, and no payment.
     #[n(11)]
     pub(super) goodwill: Money,
+    /// What refunds of its charges have returned of each invoice, with tax.
+    #[n(12)]
+    pub(super) refunded: OrdMap<String, Money>,
+    /// The months before this time were billed when the books were started.
+    #[n(13)]
+    pub(super) billed_before: ClusterTime,
+    #[n(14)]
+    pub(super) claims: Claims,
 }
 
 /// The sums of charges that await their invoice.
@@ -77,6 +87,9 @@ pub struct BillingPeriod {
     pub coverage: Coverage,
     #[n(5)]
     pub(super) unbilled: Unbilled,
+    /// What refunds in later periods have returned of its charges, with tax.
+    #[n(6)]
+    pub(super) refunded: Money,
 }
 
 /// The ledger entries from which an invoice takes the charges of its issuer.
@@ -115,6 +128,17 @@ impl Legacy {
     }
 }
 
+impl Coverage {
+    /// Whether the invoice of `issuer` for these entries has a charge.
+    pub(super) fn has(&self, issuer: &str, charge: &Corrected) -> bool {
+        if charge.entry < self.first {
+            return self.legacy.as_ref().is_some_and(|legacy| legacy.contains(charge.at));
+        }
+        charge.entry <= self.last
+            && charge.treatment.as_ref().is_none_or(|treatment| treatment.issuer == issuer)
+    }
+}
+
 impl Unbilled {
     pub(super) fn cost(self) -> Money {
         self.debits.minus(self.credits)
@@ -143,7 +167,15 @@ impl Books {
         *sums = sums.plus(charge);
     }
 
-    fn follow(&mut self, settings: Option<&InvoiceSettings>) {
+    /// An issuer's debits in the running period.
+    pub(super) fn debits_of(&self, issuer: &str) -> Money {
+        self.unbilled.get(issuer).map_or(Money(0), |sums| sums.debits)
+    }
+
+    fn follow(&mut self, common: &Common, tenant: TenantId) {
+        let settings = common.invoice_settings(tenant);
+        let issuer = settings.map(|settings| settings.issuer.clone()).unwrap_or_default();
+        self.claims.follow(common.time, Creditor { issuer, reseller: common.reseller(tenant) });
         self.treatment = Some(Arc::new(Treatment::of(settings)));
         self.recipient = settings.cloned().map(Arc::new).or(self.recipient.take());
     }
@@ -170,7 +202,7 @@ impl Account {
         self.books.treatment.is_some()
     }
 
-    fn closed_periods(&self) -> impl Iterator<Item = &BillingPeriod> {
+    pub(super) fn closed_periods(&self) -> impl Iterator<Item = &BillingPeriod> {
         self.closed_months.iter().filter_map(|month| month.period.as_ref())
     }
 
@@ -194,6 +226,28 @@ impl Account {
         }
     }
 
+    /// Counts a refund against the invoice of its charge, unless both will be on the same invoice.
+    pub(super) fn note_refund(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        charge: &Corrected,
+        amount: Money,
+    ) {
+        let sum = match common.invoice_with(tenant, charge) {
+            Some(invoice) => Some(self.books.refunded.entry(invoice.number.clone()).or_default()),
+            None => {
+                let mut periods = self.closed_months.iter_mut().filter_map(|month| month.period.as_mut());
+                periods
+                    .find(|one| one.coverage.has(&one.treatment.issuer, charge))
+                    .map(|one| &mut one.refunded)
+            }
+        };
+        if let Some(sum) = sum {
+            *sum = sum.plus(amount);
+        }
+    }
+
     /// Whether the issuer has a closed period or a charge to invoice.
     pub(super) fn awaits_invoice_of(&self, is_issuer: impl Fn(&str) -> bool) -> bool {
         let running = self.books.unbilled.iter().filter(|(_, sums)| **sums != Unbilled::default());
@@ -203,8 +257,10 @@ impl Account {
 
     /// Gives the uninvoiced months the current treatment, and windows of time that do not overlap.
     fn start_books(&mut self, common: &Common, tenant: TenantId) {
-        self.books.follow(common.invoice_settings(tenant));
+        self.books.follow(common, tenant);
         let treatment = self.books.treatment.clone().unwrap_or_default();
+        let creditor = self.books.claims.creditor_of(&treatment.issuer);
+        self.books.claims.add(&creditor, self.balance);
         let invoiced = common.invoices_of(tenant).map(|invoice| invoice.until).max().unwrap_or_default();
         let legacy = |since: ClusterTime, until: ClusterTime, spent: Money| {
             let (since, treatment) = (since.max(invoiced), Arc::clone(&treatment));
@@ -219,6 +275,7 @@ impl Account {
                 treatment: Arc::clone(&treatment),
                 coverage: Coverage { first, last, legacy: legacy(since, month.until, Money(0)) },
                 unbilled: Unbilled::default(),
+                refunded: Money(0),
             });
         }
         if self.entries > 0 {
@@ -226,6 +283,7 @@ impl Account {
             self.books.legacy = legacy(previous.unwrap_or(self.month_start), ClusterTime(u64::MAX), spent);
             self.books.unbilled.insert(treatment.issuer.clone(), Unbilled::default());
         }
+        self.books.billed_before = self.closed_months.first().map_or(self.month_start, |month| month.from);
         self.books.since = previous.unwrap_or_default().max(invoiced);
         (self.books.closed_entries, self.books.first_treatment) = (last, Some(treatment));
     }
@@ -245,6 +303,7 @@ impl Account {
             coverage: Coverage { first: books.closed_entries.saturating_add(1), last: self.entries, legacy },
             unbilled: books.unbilled.get(&treatment.issuer).copied().unwrap_or_default(),
             treatment,
+            refunded: Money(0),
         }
     }
 
@@ -273,7 +332,7 @@ impl Account {
     }
 
     /// Returns the subscriptions up to `at`, and lets those that continue begin then.
-    fn split_subscriptions(&mut self, at: ClusterTime) -> Vec<PlanSubscription> {
+    pub(super) fn split_subscriptions(&mut self, at: ClusterTime) -> Vec<PlanSubscription> {
         let mut ended = self.subscriptions.clone();
         ended.iter_mut().for_each(|one| one.until = Some(one.until.unwrap_or(at).min(at)));
         self.subscriptions.retain(|one| one.until.is_none_or(|until| until > at));
@@ -297,6 +356,7 @@ impl Billing {
             && common.tenant(tenant).is_some();
         if is_due && let Some(account) = self.accounts.get_mut(&tenant) {
             account.start_books(common, tenant);
+            self.start_unpaid_history(common, tenant);
         }
     }
 
@@ -321,7 +381,7 @@ impl Billing {
             self.end_period_early(common, tenant);
         }
         if let Some(account) = self.accounts.get_mut(&tenant) {
-            account.books.follow(settings);
+            account.books.follow(common, tenant);
         }
     }
 

@@ -14,3 +14,5 @@ mod replica;
 mod show;
 mod transcripts;
 mod trunks;
+mod unbilled;
+mod video;

@@ -1,7 +1,7 @@
 //! Runs a provider through its months. The books' identities are checked after each command.
 
 mod older;
-
+mod settling;
 mod upgrade;
 
 use serde_json::{Value, json};
@@ -15,6 +15,7 @@ use tandem_state::nodes::clock::TimeStep;
 use tandem_state::*;
 
 use super::*;
+use crate::accounting::reports::taxes;
 use crate::invoice::{CoveredEntries, MemoryLedger, StoredDocument, itemised};
 
 const ACME: TenantId = TenantId(1);
@@ -522,6 +523,8 @@ fn an_invoice_in_a_foreign_currency_waits_for_the_rate_of_its_tax() {
     provider.bill();
     let converted = json!(provider.issued[0].statement.converted_tax);
     assert_eq!(converted, json!({"currency": "EUR", "tax": "1.80", "rate": "0.90"}));
+    let row = taxes([provider.invoice(0)].into_iter()).into_values().next().unwrap();
+    assert_eq!([row.issuer_net, row.issuer_tax], ["9", "1.80"].map(money));
 }
 
 #[test]
@@ -545,4 +548,20 @@ fn the_audit_finds_each_kind_of_difference() {
     let unpaid = Receivable { open: money("7"), due: ClusterTime(0), attempts: 0 };
     provider.state.billing.edit().receivables.insert((ACME, "00000001".into()), unpaid);
     assert_eq!(provider.differences(), ["its invoices have 1.00 more unpaid than it owes"]);
+}
+
+#[test]
+fn a_change_of_issuer_under_a_clock_that_is_set_back_repeats_no_fee() {
+    let by = |issuer: &str| json!({"plans": ["basic"], "invoices": {"issuer": issuer}});
+    let mut provider = Provider::open(5, by("us"));
+    provider.put_issuer(json!({"name": "them"}));
+    provider.bill_at("05-02T00");
+    provider.travel(hour("05-11T00"));
+    provider.put("acme", by("them"), json!({}));
+    provider.bill();
+    provider.run(Command::Time(TimeStep::Set(hour("01-10T00"))));
+    for time in ["01-10T00", "02-01T00", "03-01T00", "04-01T00", "05-01T00", "06-01T00"] {
+        provider.bill_at(time);
+    }
+    assert_eq!(provider.totals(), ["31.00", "10.00", "31.00", "31.00", "31.00", "21.00"]);
 }

@@ -6,6 +6,7 @@ use super::account::{Account, Charge, Period, WHOLE};
 use super::{Checked, Model, compare, ensure, share};
 use crate::books::facts::{AccountView, Document, Line};
 use crate::books::scenario::{CENT, decimal, timestamp};
+use crate::books::settings::Invoicing;
 
 /// Each fee and each share of a tax is rounded to a millionth.
 const DUST: i64 = 100;
@@ -54,6 +55,10 @@ impl Account {
             batches.entry((document.until, document.issuer.clone())).or_default().documents.push(document);
         }
         let (mut fees, mut periods, mut is_estimate) = (0, 0, false);
+        if self.is_version_4 {
+            let later = batches.values().skip_while(|batch| batch.documents.is_empty()).skip(1);
+            self.misjudged += later.flat_map(Batch::charges).map(|one| (-one.amount).max(0)).sum::<i64>();
+        }
         for ((until, issuer), mut batch) in batches {
             // An invoice does not know the debt while a later period has entries of version 4.
             let is_older = batch.periods.iter().any(|period| period.began_at_version_4);
@@ -83,7 +88,12 @@ impl Account {
         let numbers: Vec<String> = batch.documents.iter().map(|one| one.number.clone()).collect();
         for charge in batch.periods.iter().flat_map(|period| &period.charges).filter(|one| !one.is_correction)
         {
-            self.booked.entry(charge.sale.clone()).or_default().documents.clone_from(&numbers);
+            let booked = self.booked.entry(charge.sale.clone()).or_default();
+            booked.documents.clone_from(&numbers);
+            // Version 4 keeps a charge's issuer and taxes only on its invoice.
+            if self.is_version_4 && numbers.is_empty() {
+                booked.invoicing = Invoicing::default();
+            }
         }
         batch.documents.into_iter().try_for_each(|document| self.keep(document))
     }
@@ -106,6 +116,7 @@ impl Account {
     /// A credit note returns the same share of each tax. Together, the notes return no more than the invoice.
     pub(super) fn credit(&mut self, note: Document, invoice: &str, amount: i64) -> Checked {
         let ((left, total), number) = (self.left_of(invoice), &note.number);
+        let left = (left - self.refunded_of(invoice)).max(0);
         ensure(amount <= left, "credit-note", || format!("{number} credits more than is left of {invoice}"))?;
         compare("credit-note", || format!("the total of {number}"), note.total, -amount, 0)?;
         if let Some(original) = self.documents.get(invoice) {
@@ -117,6 +128,21 @@ impl Account {
         }
         *self.credited.entry(invoice.to_owned()).or_default() += amount;
         self.keep(note)
+    }
+
+    /// The refunds of an invoice's charges, rounded to cents.
+    pub(super) fn refunded_of(&self, number: &str) -> i64 {
+        let own = self.booked.values().filter(|one| one.documents == [number]);
+        (own.map(|one| one.refunded).sum::<i64>() + CENT / 2) / CENT * CENT
+    }
+
+    /// The most that an undo can return of an invoice that has both a refund and a credit note or write-off.
+    pub(super) fn refundable_of(&self, number: &str) -> i64 {
+        let ((left, total), refunded) = (self.left_of(number), self.refunded_of(number));
+        match self.documents.get(number).filter(|_| left < total && refunded > 0) {
+            Some(one) => share((left - refunded).max(0), total - one.tax() + one.included, total),
+            None => i64::MAX,
+        }
     }
 
     /// The part of an invoice that credit notes and write-offs have not cancelled, and its total.

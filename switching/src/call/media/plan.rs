@@ -54,6 +54,9 @@ impl Leg {
             sdp.destination(line).and_then(|(host, port)| Some(SocketAddr::new(host.parse().ok()?, port)));
         plan.remote = destination.filter(|remote| !is_null_address(remote.ip()));
         plan.remote_rtcp = plan.remote.and_then(|rtp| Some(SocketAddr::new(rtp.ip(), line.rtcp_port()?)));
+        // Some devices write a constant, such as 1, which anybody could send.
+        let ssrc = line.attribute("ssrc").and_then(|value| value.split(' ').next()?.parse::<u32>().ok());
+        plan.signalled_ssrc = ssrc.filter(|ssrc| *ssrc > u32::from(u16::MAX));
         (plan.may_send, plan.may_receive) = match sdp.direction(line) {
             Direction::SendRecv => (true, true),
             Direction::SendOnly => (true, false),
@@ -119,6 +122,7 @@ impl MediaPlanner<'_> {
         for end in plan.ends.iter_mut().filter(|_| is_bridged) {
             let leg = if end.end == callee.media.end { callee } else { &self.legs.caller };
             end.dtmf_payload_type = leg.may_use_feature_codes().then(|| leg.dtmf_payload_type()).flatten();
+            end.withholds_codes = leg.may_use_feature_codes();
             end.keepalive = leg.keepalive().filter(|_| end.may_receive);
         }
         plan.detect_media_timeout = is_bridged && !held;
