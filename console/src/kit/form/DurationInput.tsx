@@ -1,6 +1,7 @@
 import { NumberInput } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { t } from "../../i18n";
+import { UNITS, durationMs, parts, unitMs } from "./duration";
 
 /** The props that all inputs of the kit share. */
 export interface InputProps<Value> {
@@ -13,21 +14,6 @@ export interface InputProps<Value> {
   value: Value | null | undefined;
   onChange: (value: Value | undefined) => void;
 }
-
-const UNITS = [
-  { value: "ms", label: "ms", ms: 1 },
-  { value: "s", label: t("seconds"), ms: 1_000 },
-  { value: "m", label: t("minutes"), ms: 60_000 },
-  { value: "h", label: t("hours"), ms: 3_600_000 },
-  { value: "d", label: t("days"), ms: 86_400_000 },
-];
-
-const unitMs = (unit?: string) => UNITS.find(({ value }) => value === unit)?.ms ?? 1;
-const parts = (text: string) => [...text.matchAll(/(\d+)(ms|[smhd])/g)];
-
-/** The milliseconds of an API duration, such as "1m30s". */
-export const durationMs = (text: string) =>
-  parts(text).reduce((sum, [, count, unit]) => sum + Number(count) * unitMs(unit), 0);
 
 /** Edits an API duration, such as "30s", as a number and a unit. */
 export function DurationInput({ value, onChange, ...props }: InputProps<string>) {
