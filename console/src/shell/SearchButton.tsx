@@ -1,9 +1,10 @@
 import { Box, Kbd, UnstyledButton } from "@mantine/core";
 import { useHotkeys } from "@mantine/hooks";
 import { Search } from "lucide-react";
-import { useState } from "react";
+import { Suspense, lazy, useState } from "react";
 import { t } from "../i18n";
-import { SearchDialog } from "./SearchDialog";
+
+const SearchDialog = lazy(() => import("./SearchDialog").then((module) => ({ default: module.SearchDialog })));
 
 export function SearchButton({ tenant }: { tenant?: string }) {
   const [isOpen, setOpen] = useState(false);
@@ -20,7 +21,9 @@ export function SearchButton({ tenant }: { tenant?: string }) {
           /
         </Kbd>
       </UnstyledButton>
-      <SearchDialog opened={isOpen} tenant={tenant} onClose={() => setOpen(false)} />
+      <Suspense>
+        <SearchDialog opened={isOpen} tenant={tenant} onClose={() => setOpen(false)} />
+      </Suspense>
     </>
   );
 }

@@ -14,10 +14,10 @@ import { GuardedRouter } from "./GuardedRouter";
 import { Pages } from "./Pages";
 import { SearchButton } from "./SearchButton";
 import { Sidebar } from "./Sidebar";
-import { TenantSwitcher } from "./TenantSwitcher";
 import { UserMenu } from "./UserMenu";
 
 const SIDEBAR_WIDTH = 232;
+const TenantSwitcher = lazy(() => import("./TenantSwitcher").then((module) => ({ default: module.TenantSwitcher })));
 const PasswordPrompt = lazy(() => import("../auth/PasswordPrompt"));
 const ScreenPops = lazy(() => import("../crm/calling/ScreenPops"));
 const FreezeBanner = lazy(() => import("../customers/standing/FreezeBanner"));
@@ -55,7 +55,9 @@ function Layout() {
           <Box w={SIDEBAR_WIDTH - 10} pl={4} flex="none" visibleFrom="sm">
             <Brand brand={session.brand} />
           </Box>
-          <TenantSwitcher tenant={tenant} />
+          <Suspense>
+            <TenantSwitcher tenant={tenant} />
+          </Suspense>
           <Box flex={1} />
           <SearchButton tenant={tenant} />
           <PhoneButton />
