@@ -2,25 +2,24 @@
 
 import { IntlMessageFormat } from "intl-messageformat";
 import { Fragment, type ReactNode, createElement } from "react";
-import { type BuiltCatalogue, keyOf } from "./key";
 import { language, locale } from "./language";
 
 export { language, locale };
 
-const CATALOGUES = import.meta.glob<BuiltCatalogue>("./catalogues/*.json", { import: "default" });
+const CATALOGUES = import.meta.glob<string[]>("./catalogues/*.json", { import: "default" });
 
-let catalogue = new Map<string, string | undefined>();
+let catalogue: string[] = [];
 const formats = new Map<string, IntlMessageFormat>();
 
 /** Must finish before any module that calls `t` is imported. If the catalogue does not load, texts stay in English. */
 export async function loadCatalogue(): Promise<void> {
   const built = await CATALOGUES[`./catalogues/${language}.json`]?.().catch(() => undefined);
-  catalogue = new Map(built?.keys.map((key, index) => [key, built.texts[index]]));
+  catalogue = built ?? [];
   document.documentElement.lang = built ? language : "en";
 }
 
-/** A suffix such as "|verb" tells apart two meanings of one English text. */
-const wording = (text: string) => catalogue.get(keyOf(text)) ?? text.replace(/\|\w+$/, "");
+/** The prefix comes from numbering.ts. A suffix such as "|verb" tells apart two meanings of one English text. */
+const wording = (text: string) => catalogue[Number(/^(\d+)¦/.exec(text)?.[1])] || text.replace(/^\d+¦|\|\w+$/g, "");
 
 function formatOf(text: string): IntlMessageFormat {
   const format = formats.get(text) ?? new IntlMessageFormat(wording(text), language);

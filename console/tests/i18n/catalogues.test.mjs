@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { IntlMessageFormat } from "intl-messageformat";
+import ts from "typescript";
 import { SOURCES, STAFF_ONLY, mustTranslate, parseSource, sourceFiles, textsOf } from "./sources.mjs";
 
 const files = sourceFiles().map((path) => ({ path, ...textsOf(parseSource(path)) }));
@@ -40,6 +41,18 @@ test("each text is a literal, and gets exactly the values that it names", () => 
   const needed = (text) => placeholders(text).filter((name) => !name.startsWith("$"));
   const isRight = ({ text, names }) => text && names && needed(text).join() === names.toSorted().join();
   assertNone(uses.filter((use) => !isRight(use)).map(({ at, text }) => `${at}: ${text}`));
+});
+
+test("the build numbers each text, so that its translation is found", async () => {
+  const read = (path) => readFileSync(SOURCES + path, "utf8");
+  const { outputText } = ts.transpileModule(read("i18n/numbering.ts"), { compilerOptions: { target: "es2022" } });
+  const { numberTexts } = await import(`data:text/javascript,${encodeURIComponent(outputText)}`);
+  const positions = new Map([...texts].map((text, index) => [text, index]));
+  for (const { path, translated } of files.filter((file) => file.translated.length > 0)) {
+    const numbered = textsOf(parseSource(path, numberTexts(read(path), positions))).translated;
+    const expected = translated.map(({ at, text }) => `${at} ${positions.get(text)}¦${text}`);
+    assert.deepEqual(numbered.map(({ at, text }) => `${at} ${text}`), expected);
+  }
 });
 
 test("each path that is exempt from translation exists", () => {

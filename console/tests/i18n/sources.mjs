@@ -22,7 +22,7 @@ export const STAFF_ONLY = `
   .split(/\s+/);
 
 /** The service worker and the build have no catalogue, and the selector names each language in that language. */
-const WITHOUT_CATALOGUE = ["failover/worker", "failover/notifications", "i18n/key", "i18n/language"];
+const WITHOUT_CATALOGUE = ["failover/worker", "failover/notifications", "i18n/numbering", "i18n/language"];
 
 export const sourceFiles = () =>
   readdirSync(SOURCES, { recursive: true }).filter((path) => /\.tsx?$/.test(path) && !path.endsWith(".d.ts"));
