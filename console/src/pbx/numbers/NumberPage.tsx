@@ -1,9 +1,10 @@
-import { Text } from "@mantine/core";
+import { Suspense, lazy } from "react";
 import { type Schemas, api, useGet, useMay, useSession, useTenant } from "../../api";
 import { AddressSection } from "../../emergency/NumberSection";
-import { rich, t } from "../../i18n";
+import { t } from "../../i18n";
 import { ConfirmButton, DescriptionList, Form, Loaded, Page, Section, SelectField, formatAmount } from "../../kit";
 import { formatPhone, tenantPath, useForm, useNavigate, useParam } from "../../kit";
+import { Loading } from "../../kit";
 import { productsOf, useCatalog, useSubscriptions } from "../../shop/catalog";
 import { NumberSms } from "../../sms/NumberSms";
 import { CallLabelSection, labelBody } from "../CallLabelSection";
@@ -11,7 +12,9 @@ import { DeleteButton } from "../DeleteButton";
 import { explainInUse } from "../refusal";
 import { isDid } from "../routing/destination";
 import { NUMBER } from "../routing/numbers";
-import { BoundDestination, DestinationLink } from "./fields";
+import { BoundDestination } from "./fields";
+
+const CallRoute = lazy(() => import("./route/CallRoute"));
 
 function useSubscription(number?: string) {
   const { items, currency } = useSubscriptions().data ?? {};
@@ -70,9 +73,6 @@ function NumberForm({ saved }: { saved: Schemas["Number"] }) {
     <Form form={form} readOnly={!useMay()(`PUT ${NUMBER}`)}>
       <Section title={t("Routing")}>
         <BoundDestination />
-        <Text size="sm" c="dimmed">
-          {rich("Calls now go to {destinationlink}.", { destinationlink: <DestinationLink to={saved.to} /> })}
-        </Text>
       </Section>
       <CallLabelSection />
       {isDid(saved.number) && (
@@ -105,7 +105,7 @@ function Removal({ saved: { number = "", product } }: { saved: Schemas["Number"]
   if (isDid(number) && role !== "operator") return null;
   return (
     <DeleteButton
-      what={t("number {number}", { number })}
+      what={t("number {number}", { number: formatPhone(number) })}
       message={t("Calls to this number will fail.")}
       page="numbers"
       remove={remove}
@@ -129,6 +129,7 @@ export default function NumberPage() {
       breadcrumbs={[{ label: t("Numbers"), href: tenantPath(tenant, "numbers") }]}
       actions={mayDelete && query.data && <Removal saved={query.data} />}
     >
+      <Suspense fallback={<Loading />}>{query.data && <CallRoute number={key} />}</Suspense>
       <Loaded query={query}>{(saved) => <NumberForm saved={saved} />}</Loaded>
     </Page>
   );

@@ -1,0 +1,121 @@
+// Turns the server's account of a call into the stops of a drawing. The server makes each decision: this file only
+// words them, and shows a finding that it does not know as the server wrote it.
+
+import { CircleAlert, type LucideIcon, PhoneForwarded, Server, Workflow } from "lucide-react";
+import type { Schemas } from "../../../api";
+import { KINDS, kindOf, summaryOf } from "../../../flows/model/catalogue";
+import { type Step, own } from "../../../flows/model/flow";
+import { outcomeLabel } from "../../../flows/model/outcomes";
+import { sentence } from "../../../flows/model/refusal";
+import { t } from "../../../i18n";
+import { formatPhone, humanize } from "../../../kit";
+
+type Finding = Schemas["StepView"];
+
+interface Look {
+  label: string;
+  icon: LucideIcon;
+}
+
+export interface Stop extends Look {
+  /** The call flow's step, if the stop is one. */
+  step?: string;
+  /** The step's settings, such as a schedule's opening hours. */
+  summary?: string;
+  lines: string[];
+  /** Why the call leaves the stop, such as "Closed". */
+  outcome?: string;
+  /** Another number of the tenant, at which the call continues. */
+  continuesAt?: string;
+}
+
+/** Names an extension, and groups a phone number. */
+type Naming = (number: string) => string;
+type Wording = [pattern: RegExp, word: (parts: string[], name: Naming) => string, look?: Look];
+
+const FORWARD = { label: t("Call forwarding"), icon: PhoneForwarded };
+const PBX = { label: "PBX", icon: Server };
+
+const WORDINGS: Wording[] = [
+  [
+    /^(.+) rings?(?:, and the call is answered)?$/,
+    ([numbers = ""], name) => t("Rings {phones}.", { phones: numbers.split(", ").map(name).join(", ") }),
+    KINDS.dial,
+  ],
+  [
+    /^the caller leaves a voicemail for (\S+)$/,
+    ([mailbox = ""], name) => t("The caller can leave a message for {mailbox}.", { mailbox: name(mailbox) }),
+    KINDS.voicemail,
+  ],
+  [
+    /^the caller waits in the queue ([^\s,]+)/,
+    ([queue]) => t("The caller waits in the queue {queue}.", { queue }),
+    KINDS.queue,
+  ],
+  [/^the caller joins the conference$/, () => t("The caller joins the conference."), KINDS.room],
+  [/^the caller hears (.+?)(?: in a loop)?$/, ([audio]) => t("The caller hears {audio}.", { audio })],
+  [/^the local time is \w+ (\S+)$/, ([time]) => t("The local time is {time}.", { time })],
+  [
+    /^(\S+) forwards the call to (\S+)/,
+    ([from = "", to = ""], name) => t("{from} forwards the call to {to}.", { from: name(from), to: name(to) }),
+  ],
+];
+
+/** The findings outside a call flow that say where a call goes. The others are about the caller, or about prices. */
+const OTHER_STOPS: Record<string, Look> = {
+  forward: FORWARD,
+  pbx: PBX,
+  target: { label: t("Destination"), icon: CircleAlert },
+};
+
+function addLine(stop: Stop, found: string, step: Step | undefined, name: Naming): void {
+  const [, outcome, end] = /^ends with ([^\s,]+)(, and the call ends)?$/.exec(found) ?? [];
+  if (outcome) {
+    if (end) stop.lines.push(t("The call ends."));
+    else stop.outcome = step ? outcomeLabel(step, outcome) : (own(KINDS.dial.outcomes, outcome) ?? humanize(outcome));
+    return;
+  }
+  const [pattern, word, look] = WORDINGS.find(([one]) => one.test(found)) ?? [];
+  stop.lines.push(word?.(pattern?.exec(found)?.slice(1) ?? [], name) ?? sentence(found));
+  // The server makes up the steps of an extension, a queue or a mailbox, and their names mean nothing to the user.
+  if (look && !step) Object.assign(stop, { label: look.label, icon: look.icon });
+}
+
+/** The stops of a simulation's transcript. `steps` are those of the saved call flow, if the call is in one. */
+export function stopsOfFlow(transcript: Finding[], steps: Record<string, Step> | undefined, name: Naming): Stop[] {
+  return stopsOf(
+    transcript.map(({ step, found }) => ({ step: "flow", found: `${step}: ${found}` })),
+    steps,
+    name,
+  );
+}
+
+/** The stops of an explanation. */
+export function stopsOf(findings: Finding[], steps: Record<string, Step> | undefined, name: Naming): Stop[] {
+  const stops: Stop[] = [];
+  for (const { step: kind, found } of findings) {
+    const [, id = "", text = found] = (kind === "flow" && /^(.*?): (.*)$/s.exec(found)) || [];
+    const [step, other, last] = [own(steps, id), own(OTHER_STOPS, kind), stops.at(-1)];
+    const next = kind === "target" && /^(\S+) routes to /.exec(found)?.[1];
+    if (next && last) last.continuesAt = next;
+    else if (other) {
+      const stop = { ...other, lines: [] };
+      addLine(stop, text, undefined, name);
+      // A forward or a refusal belongs to the step that dials, which may go on after it.
+      if (last?.step) last.lines.push(...stop.lines);
+      else stops.push(stop);
+    } else if (kind === "flow") {
+      const { label, icon } = step ? kindOf(step) : { label: humanize(id), icon: Workflow };
+      const isSame = last?.step === id && !last.outcome;
+      const stop = isSame ? last : { label, icon, step: id, summary: step && summaryOf(step), lines: [] };
+      if (!isSame) stops.push(stop);
+      addLine(stop, text, step, name);
+    }
+  }
+  return stops;
+}
+
+export const namingOf =
+  (extensions?: Map<string, string>): Naming =>
+  (number) =>
+    extensions?.get(number) ? `${extensions.get(number)} (${number})` : formatPhone(number);
