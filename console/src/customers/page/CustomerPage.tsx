@@ -20,6 +20,7 @@ import { Shares } from "./Shares";
 
 // The chart library would take the page over the budget of a first page.
 const Usage = lazy(() => import("./Usage").then((module) => ({ default: module.Usage })));
+const SetupCard = lazy(() => import("../../setup/SetupCard"));
 
 type Account = Schemas["AccountView"];
 
@@ -160,6 +161,7 @@ export default function CustomerPage() {
       breadcrumbs={isProvider(session) ? [{ label: t("Customers"), href: "/customers" }] : undefined}
       actions={manages && account && <EntryButtons tenant={tenant} account={account} />}
     >
+      <Suspense>{session.role === "tenant_admin" && <SetupCard />}</Suspense>
       <Loaded query={customer}>{(data) => <Content customer={data} account={account} />}</Loaded>
     </Page>
   );

@@ -1,0 +1,12 @@
+import { ListChecks } from "lucide-react";
+import { t } from "../i18n";
+import type { PageRoute } from "../shell/route";
+
+export const routes: PageRoute[] = [
+  {
+    path: "/t/:tenant/setup",
+    needs: "PUT /v1/tenants/{tenant}/extensions/{key}",
+    load: () => import("./SetupPage"),
+    nav: { group: "pbx", label: t("Guided set-up"), icon: ListChecks, order: 0 },
+  },
+];
