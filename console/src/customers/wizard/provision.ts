@@ -2,6 +2,7 @@
 
 import { ApiError, type Schemas, api, randomHex } from "../../api";
 import { toE164 } from "../../kit";
+import { EXTENSION, TO_VOICEMAIL } from "../../pbx/extensions/extension";
 import { type Answers, STEP, extensionPart, listedExtension } from "./values";
 
 export interface Provisioned {
@@ -43,10 +44,10 @@ function tenantPart(answers: Answers, tenant: string): Part {
 
 function partsOf(answers: Answers, { tenant, phones, admin: email }: Provisioned): Part[] {
   const parts = [tenantPart(answers, tenant)];
-  phones.forEach(({ number: key, ...body }, index) =>
+  phones.forEach(({ number: key, ...phone }, index) =>
     parts.push({
       key: extensionPart(key),
-      write: () => api.put("/v1/tenants/{tenant}/extensions/{key}", { path: { tenant, key }, body }),
+      write: () => api.put(EXTENSION, { path: { tenant, key }, body: { ...phone, forward: TO_VOICEMAIL } }),
       locate: ({ field }) => [STEP.extensions, `extensions.${index}.${field?.endsWith("name") ? "name" : "number"}`],
     }),
   );

@@ -8,7 +8,7 @@ import { FieldRow, FormDialog, SwitchField, TextField, tenantPath, useForm } fro
 import { digitsError, toNumber } from "../names";
 import { refuseUsedNumber, useNumbers } from "../routing/numbers";
 import { useExtensionNames } from "../useExtensionLabel";
-import { EXTENSION, type Extension } from "./extension";
+import { EXTENSION, type Extension, TO_VOICEMAIL } from "./extension";
 import { generatePassword } from "./password";
 import { SipSettings } from "./SipSettings";
 
@@ -18,8 +18,6 @@ interface Credentials {
 }
 
 type Values = Pick<Extension, "number" | "name" | "email" | "location"> & { voicemail: boolean };
-
-const TO_VOICEMAIL = { busy: "voicemail", no_answer: "voicemail", unreachable: "voicemail" };
 
 /** The first free number after the lowest extension. */
 function useFreeNumber(): string | undefined {

@@ -14,3 +14,6 @@ export function RegistrationBadge({ extension: { registrations = 0, pbx } }: { e
     </StatusBadge>
   );
 }
+
+/** The forwarding of a new extension. */
+export const TO_VOICEMAIL = { busy: "voicemail", no_answer: "voicemail", unreachable: "voicemail" };
