@@ -6,6 +6,7 @@ import { useState } from "react";
 import { type Schemas, useMay, useTenant } from "../api";
 import { t } from "../i18n";
 import { DataTable, NO_VALUE, Page, StatusBadge, tenantPath, TextLink } from "../kit";
+import { describe } from "../pbx/routing/destination";
 import { KindIcon } from "./editor/KindIcon";
 import { listDrafts } from "./editor/storage";
 import { NewFlowDialog } from "./list/NewFlowDialog";
@@ -33,9 +34,12 @@ function Steps({ flow }: { flow: Schemas["Callflow"] }) {
 }
 
 function Name({ flow }: { flow: Schemas["Callflow"] }) {
+  const { noun, href } = describe(useTenant(), { flow: flow.name ?? "" }, [flow]);
+  const hasOwnPage = href.split("/")[3] !== "flows";
   return (
     <Group gap="xs" component="span">
       {flow.name}
+      {hasOwnPage && <StatusBadge>{noun}</StatusBadge>}
       {Boolean(flow.last_error) && <StatusBadge tone="bad">{t("Stream failed")}</StatusBadge>}
     </Group>
   );

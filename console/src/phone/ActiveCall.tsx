@@ -1,7 +1,9 @@
 import { Button, Group, Stack, Text } from "@mantine/core";
 import { type LucideIcon, Mic, MicOff, Pause, Phone, PhoneForwarded, PhoneOff, Play } from "lucide-react";
 import { type ReactElement, useState } from "react";
+import { monitoringOf } from "../desk/wallboard/monitoring";
 import { t } from "../i18n";
+import { formatPhone } from "../kit/format";
 import { startCallDrag } from "./drag";
 import { Keypad } from "./Keypad";
 import { MoveToMobile } from "./MoveToMobile";
@@ -13,15 +15,17 @@ import { Timer } from "./Timer";
 import { TransferForm } from "./TransferForm";
 
 function Party({ call, isDraggable }: { call: CallState; isDraggable: boolean }): ReactElement {
-  const { name, number, answeredAt } = call;
+  const { number, answeredAt } = call;
+  const agent = monitoringOf(call)?.agent;
+  const name = agent ? t("Monitoring {agent}", { agent }) : call.name;
   const hasName = name !== "" && name !== number;
   return (
     <div className={classes.party} draggable={isDraggable} onDragStart={startCallDrag}>
       <Text size="lg" fw={600} lh={1.3}>
-        {hasName ? name : number}
+        {hasName ? name : formatPhone(number)}
       </Text>
       <Group gap="xs" justify="center" c="dimmed" fz="sm">
-        {hasName && <span>{number}</span>}
+        {hasName && !agent && <span>{formatPhone(number)}</span>}
         {answeredAt && (
           <span role="timer" aria-label={t("Call duration")}>
             <Timer since={answeredAt} />
@@ -130,7 +134,8 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
           )}
         </Group>
       )}
-      {audioGap && (
+      {/* A monitored agent who has no call sends no audio, which is no fault. */}
+      {audioGap && !monitoringOf(call) && (
         <Text size="xs" c="dimmed" ta="center">
           {t("Last audio gap: {ms} ms", { ms: audioGap.ms })}
         </Text>

@@ -17,7 +17,7 @@ const options = (...values: string[]) => values.map((value) => ({ value, label: 
 
 const FILTERS: TableFilter[] = [
   { field: "direction", label: t("Direction"), isParameter: true, options: options("inbound", "outbound", "internal") },
-  { field: "status", label: t("Status"), isParameter: true, options: options("answered", "not_answered") },
+  { field: "status", label: t("Answered or not"), isParameter: true, options: options("answered", "not_answered") },
   { field: "cause", label: t("Result"), isParameter: true, options: CAUSE_OPTIONS },
   { field: "fault", label: t("Media fault"), isParameter: true, options: FAULT_OPTIONS },
 ];

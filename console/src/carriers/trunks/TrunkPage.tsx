@@ -3,7 +3,7 @@ import { Pencil, TriangleAlert } from "lucide-react";
 import { Link } from "wouter";
 import { api, useGet } from "../../api";
 import { formatPdd } from "../../dashboard/traffic";
-import { ConfirmButton, DescriptionList, Loaded, Page, Section, TextLink } from "../../kit";
+import { ConfirmButton, DescriptionList, Loaded, Page, Section, StatusBadge, TextLink } from "../../kit";
 import { formatPercent, useNavigate, useParam } from "../../kit";
 import { TRUNKS, deckPath, trunkPath } from "../paths";
 import type { Trunk } from "./model";
@@ -54,6 +54,8 @@ function emergencyUse({ emergency_preferred, emergency_location }: Trunk): strin
   return `${emergency_preferred ? "Preferred" : "Not preferred"}, ${address}`;
 }
 
+const NO_SOURCES = <StatusBadge tone="warning">None, so inbound calls are refused</StatusBadge>;
+
 function Settings({ trunk }: { trunk: Trunk }) {
   const { rate_deck: deck, inbound_rate_deck: inbound } = trunk;
   return (
@@ -63,7 +65,7 @@ function Settings({ trunk }: { trunk: Trunk }) {
           { label: "Preset", value: PRESETS[trunk.preset ?? "e164"].label },
           { label: "Authentication", value: authentication(trunk) },
           { label: "Outbound prefixes", value: outboundPrefixes(trunk) },
-          { label: "Source addresses", value: trunk.from?.join(", ") || "None, so inbound calls are refused" },
+          { label: "Source addresses", value: trunk.from?.join(", ") || NO_SOURCES },
           { label: "Rate deck", value: deck && <TextLink href={deckPath(deck)}>{deck}</TextLink> },
           { label: "Inbound prices", value: inbound && <TextLink href={deckPath(inbound)}>{inbound}</TextLink> },
           { label: "Codecs", value: trunk.codecs?.join(", ") || "All" },

@@ -58,7 +58,7 @@ export function AuthenticationSection({ hasPassword }: { hasPassword?: boolean }
       <SwitchField
         name="auth.register"
         label="Register with the carrier"
-        description="Tandem sends REGISTER, and the carrier delivers inbound calls to that contact."
+        description="Tandem sends REGISTER. It accepts inbound calls to that contact only from the source addresses."
       />
     </Section>
   );

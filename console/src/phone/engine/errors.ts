@@ -18,7 +18,7 @@ export const NO_NETWORK = t(
 const BY_STATUS: Record<number, string> = {
   401: LOGIN_REFUSED,
   402: t("The account has too little credit, or has reached its spending limit."),
-  403: t("Your extension is not allowed to make this call."),
+  403: t("Calls to this number are not allowed for your extension or account, or have no price."),
   404: NO_SUCH_NUMBER,
   407: LOGIN_REFUSED,
   408: NO_RESPONSE,
