@@ -1,22 +1,34 @@
 import react from "@vitejs/plugin-react";
+import phoneMetadata from "libphonenumber-js/min/metadata";
 import { type Plugin, defineConfig } from "vite";
 import manifest from "./package.json" with { type: "json" };
-import { buildCatalogue } from "./src/i18n/key.ts";
+import german from "./src/i18n/catalogues/de.json" with { type: "json" };
+import { numberTexts } from "./src/i18n/numbering.ts";
+import { buildPhoneFormats } from "./src/kit/phoneFormats.ts";
 
 /** The node to which `npm run dev` forwards API requests. */
 const node = { target: process.env.TANDEM_URL ?? "http://127.0.0.1:8080", ws: true };
+
+const texts = Object.keys(german).filter(Boolean);
+const positions = new Map(texts.map((text, index) => [text, index]));
+
+function buildCatalogue(json: string): string {
+  const catalogue: Record<string, string> = JSON.parse(json);
+  return JSON.stringify(texts.map((text) => catalogue[text] ?? ""));
+}
 
 const catalogues: Plugin = {
   name: "catalogues",
   enforce: "pre",
   transform: {
-    filter: { id: /\/i18n\/catalogues\/\w+\.json/ },
-    handler: (json) => JSON.stringify(buildCatalogue(JSON.parse(json))),
+    filter: { id: { include: [/\/i18n\/catalogues\/\w+\.json/, /\/src\/.*\.tsx?$/], exclude: /\/node_modules\// } },
+    handler: (code, id) => (id.includes(".json") ? buildCatalogue(code) : numberTexts(code, positions)),
   },
 };
 
 export default defineConfig({
   plugins: [react(), catalogues],
+  define: { PHONE_FORMATS: JSON.stringify(buildPhoneFormats(phoneMetadata)) },
   logLevel: process.argv.includes("build") ? "warn" : "info",
   server: {
     proxy: { "^/v1/(?!docs)": node, "^/sip$": node, "^/provision/": node },

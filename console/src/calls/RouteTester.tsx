@@ -7,6 +7,7 @@ import { t, verbatim } from "../i18n";
 import { apiWord } from "../i18n/apiWords";
 import { EmptyState, FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextField } from "../kit";
 import { humanize, setUrlParams, useForm, useUrlState } from "../kit";
+import { formatPhone } from "../kit";
 import { causeOf } from "./causes";
 import { sipStatus } from "./sipCodes";
 
@@ -50,7 +51,7 @@ function Result({ steps, decision: { outcome, target, cause, sip } }: Schemas["E
         {steps.map(({ step, found }, index) => (
           <Timeline.Item key={index} title={STEPS[step] ?? humanize(step)} fz="sm">
             <Text size="sm" c="dimmed">
-              {step === "location" ? found : inWords(found)}
+              {step === "location" ? found : formatPhone(inWords(found))}
             </Text>
           </Timeline.Item>
         ))}

@@ -3,7 +3,7 @@ import { useDebouncedValue } from "@mantine/hooks";
 import { Search } from "lucide-react";
 import { useState } from "react";
 import { t } from "../i18n";
-import { Loaded, formatPhone } from "../kit";
+import { Loaded, formatPhone, matchesSearch } from "../kit";
 import classes from "./chat.module.css";
 import { ChatAvatar } from "./ChatAvatar";
 import { useRecipients } from "./contacts";
@@ -66,7 +66,7 @@ function Row({ conversation, own, people, selected, onSelect }: Props & { conver
 /** The colleagues that match the search and have no listed conversation. */
 function colleagues({ own, people }: Props, listed: Conversation[], search: string) {
   const known = new Set(listed.map(({ id }) => id));
-  const matches = ({ name, extension }: Person) => `${name} ${extension}`.toLowerCase().includes(search.toLowerCase());
+  const matches = ({ name, extension }: Person) => matchesSearch(`${name} ${extension}`, search);
   return people
     .filter((person) => person.extension !== own && !known.has(directId(own, person.extension)) && matches(person))
     .sort((one, other) => Number(one.presence === "offline") - Number(other.presence === "offline"))

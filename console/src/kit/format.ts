@@ -3,6 +3,7 @@
 import type { Role } from "../api";
 import { language, locale, t } from "../i18n";
 import { API_LABELS } from "../i18n/apiWords";
+import { type PhoneFormats, groupPhone } from "./phoneFormats";
 
 export const NO_VALUE = "–";
 
@@ -84,9 +85,12 @@ export function formatDuration(seconds: Maybe<number>): string {
   return `${hours ? `${hours}:${pad(minutes)}` : minutes}:${pad(whole % 60)}`;
 }
 
-/** Groups North American numbers. Other numbers stay in E.164, because their grouping depends on the area. */
-export const formatPhone = (number: Maybe<string>) =>
-  number ? number.replace(/^\+1(\d{3})(\d{3})(\d{4})$/, "+1 $1 $2 $3") : NO_VALUE;
+/** vite.config.ts defines it. */
+declare const PHONE_FORMATS: PhoneFormats;
+const phoneFormats = PHONE_FORMATS;
+
+/** "+44 20 7946 0100", grouped as the number's country writes it. Extensions and feature codes stay as they are. */
+export const formatPhone = (number: Maybe<string>) => (number ? groupPhone(number, phoneFormats) : NO_VALUE);
 
 /** "001565aabbcc" as "00:15:65:AA:BB:CC". */
 export const formatMac = (mac: Maybe<string>) =>

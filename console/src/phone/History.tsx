@@ -4,6 +4,7 @@ import type { ReactElement } from "react";
 import { type Schemas, useGet, useSession } from "../api";
 import { locale, t } from "../i18n";
 import { Loaded, formatDuration } from "../kit";
+import { formatPhone } from "../kit/format";
 import { isDialable, partyLabel } from "./state";
 import { send } from "./store";
 
@@ -56,7 +57,7 @@ function Entry({ call, extension }: { call: Interaction; extension: string }): R
         </Text>
       </Box>
       {isDialable(number) && (
-        <ActionIcon variant="default" aria-label={t("Call {number}", { number })} onClick={dial}>
+        <ActionIcon variant="default" aria-label={t("Call {number}", { number: formatPhone(number) })} onClick={dial}>
           <Phone size={14} />
         </ActionIcon>
       )}

@@ -1,5 +1,7 @@
 // The softphone's state and commands. Both are plain data, because they travel between tabs.
 
+import { formatPhone } from "../kit/format";
+
 export type CallPhase = "ringing" | "calling" | "connected";
 
 export interface CallState {
@@ -49,7 +51,7 @@ export type Command =
 export const INITIAL_STATE: PhoneState = { isRegistered: false };
 
 export const partyLabel = ({ name, number }: { name: string; number: string }): string =>
-  name && name !== number ? `${name} (${number})` : number;
+  name && name !== number ? `${name} (${formatPhone(number)})` : number && formatPhone(number);
 
 /** Removes the spaces and punctuation that people put into phone numbers. */
 export const normalizeNumber = (text: string): string => text.replace(/[\s().\-/]/g, "");

@@ -14,7 +14,9 @@ import {
 } from "lucide-react";
 import { type Schemas, type Session, isProvider, useGet, useSession } from "../api";
 import { t } from "../i18n";
+import { formatPhone } from "../kit/format";
 import { tenantPath } from "../kit/hooks";
+import { matchesSearch, withoutGrouping } from "../kit/search";
 import { navEntries } from "./registry";
 
 type Hit = Schemas["SearchResultView"];
@@ -49,7 +51,7 @@ function matchingPages(session: Session, text: string, tenant?: string): SearchR
   const scopes = new Set([tenant, ...(isProvider(session) ? [undefined] : [])]);
   return [...scopes]
     .flatMap((scope) => navEntries(session, scope).map((entry) => ({ ...entry, kind: t("Page"), detail: scope })))
-    .filter(({ label }) => text !== "" && label.toLowerCase().includes(text.toLowerCase()));
+    .filter(({ label }) => text !== "" && matchesSearch(label, text));
 }
 
 /** A search of the call records, if the text looks like a phone number. A provider searches all of its customers. */
@@ -68,11 +70,11 @@ function callRecordsOf(session: Session, text: string, tenant?: string): SearchR
 export function useSearchResults(text: string, tenant?: string) {
   const session = useSession();
   const [q] = useDebouncedValue(text, 150);
-  const query = useGet("/v1/search", { query: { q }, enabled: q !== "", live: false });
+  const query = useGet("/v1/search", { query: { q: withoutGrouping(q) }, enabled: q !== "", live: false });
   const hits = (q === text ? (query.data?.items ?? []) : []).map((hit) => {
     const owner = isProvider(session) && hit.kind !== "tenant" && hit.tenant;
     const detail = [owner, hit.detail].filter(Boolean).join(" · ");
-    return { ...KINDS[hit.kind], href: hrefOf(hit, session), label: hit.label, detail };
+    return { ...KINDS[hit.kind], href: hrefOf(hit, session), label: formatPhone(hit.label), detail };
   });
   const isLoading = q !== text || query.isLoading;
   // The offer waits for the hits, so that Enter opens an exact hit first.

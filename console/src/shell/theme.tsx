@@ -1,6 +1,7 @@
 import { type CSSVariablesResolver, MantineProvider, createTheme } from "@mantine/core";
 import { type ReactNode, useMemo } from "react";
 import { t, verbatim } from "../i18n";
+import { filterOptions as filter } from "../kit/search";
 import { palette } from "./palette";
 
 const DEFAULT_COLOR = "#4f46e5";
@@ -59,7 +60,10 @@ const buildTheme = (color: string) =>
       InputWrapper: { defaultProps: { inputWrapperOrder: ["label", "input", "error", "description"] } },
       Modal: { defaultProps: { radius: "lg", padding: "lg", closeButtonProps } },
       Drawer: { defaultProps: { position: "right", padding: "lg", closeButtonProps } },
-      Select: { defaultProps: { allowDeselect: false, checkIconPosition: "right", clearButtonProps } },
+      Select: { defaultProps: { allowDeselect: false, checkIconPosition: "right", clearButtonProps, filter } },
+      MultiSelect: { defaultProps: { filter } },
+      Autocomplete: { defaultProps: { filter } },
+      TagsInput: { defaultProps: { filter } },
       NumberInput: { defaultProps: { hideControls: true } },
       Menu: { defaultProps: { withInitialFocusPlaceholder: false } },
       Tooltip: { defaultProps: { openDelay: 300, fz: "xs" } },

@@ -65,7 +65,12 @@ export function Charges({ cdr }: { cdr: Cdr }) {
         <EntryDialog
           tenant={cdr.tenant}
           currency={currency}
-          entry={{ kind: "refund", cdr: cdr.id, amount: cdr.cost ?? "", reason: t("Call to {to}", { to: cdr.to }) }}
+          entry={{
+            kind: "refund",
+            cdr: cdr.id,
+            amount: cdr.cost ?? "",
+            reason: t("Call to {to}", { to: formatPhone(cdr.to) }),
+          }}
           onClose={() => setRefunding(false)}
         />
       )}

@@ -1,4 +1,4 @@
-import { DescriptionList, Section, formatMoney, toE164 } from "../../kit";
+import { DescriptionList, Section, formatMoney, formatPhone, toE164 } from "../../kit";
 import { EmergencyWarning } from "../fields/DialRuleFields";
 import { NoIssuerWarning } from "./invoicing";
 import type { Answers } from "./values";
@@ -24,7 +24,7 @@ export function Review({ answers }: { answers: Answers }) {
             label: "Extensions",
             value: extensions.map(({ number, name = "" }) => `${number} ${name}`.trim()).join(", "),
           },
-          { label: "Phone number", value: did && `${toE164(did, rules)}, rings ${answers.didTarget}` },
+          { label: "Phone number", value: did && `${formatPhone(toE164(did, rules))}, rings ${answers.didTarget}` },
           { label: "Administrator", value: admin.email },
         ]}
       />

@@ -4,6 +4,7 @@ import { ActionIcon, Button, Group, Switch } from "@mantine/core";
 import { Plus, Trash2 } from "lucide-react";
 import { useAll, useSession } from "../../api";
 import { FieldRow, type FormState, MoneyField, PickerField, Section, SelectField, TextField } from "../../kit";
+import { formatPhone } from "../../kit";
 import { DialRuleFields } from "../fields/DialRuleFields";
 import { InvoiceFields } from "../fields/InvoiceFields";
 import { PricingFields } from "../fields/PricingFields";
@@ -116,7 +117,7 @@ function OwnDidField({ tenant, chosen, disabled }: { tenant: string; chosen?: st
       label="Phone number (DID)"
       placeholder={dids.length > 0 ? "One of your own numbers" : "Ask your provider for numbers"}
       disabled={disabled}
-      options={dids.map((value) => ({ value, label: value }))}
+      options={dids.map((value) => ({ value, label: formatPhone(value) }))}
     />
   );
 }

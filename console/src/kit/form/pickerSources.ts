@@ -3,6 +3,8 @@
 import { useDebouncedValue } from "@mantine/hooks";
 import { type ListPage, apiUrl, useGet, useSession, useTenant, useUrl } from "../../api";
 import { language } from "../../i18n";
+import { formatPhone } from "../format";
+import { withoutGrouping } from "../search";
 import { COUNTRY_CODES } from "./countryCodes";
 
 export interface Option {
@@ -61,7 +63,7 @@ interface Item {
 }
 
 function toOption({ number, name = "", currency }: Item, kind: PickerKind): Option {
-  if (number) return { value: number, label: name ? `${number} – ${name}` : number };
+  if (number) return { value: number, label: name ? `${number} – ${name}` : formatPhone(number) };
   return { value: name, label: currency && kind !== "tenant" ? `${name} (${currency})` : name };
 }
 
@@ -75,7 +77,7 @@ export function usePickerOptions(kind: PickerKind, search: string, ownTenant?: s
   const path = { tenant: ownTenant ?? pageTenant };
   const offer = useSession().role === "reseller" ? OFFERS[kind] : undefined;
   const list = isRemote(kind) && !offer ? apiUrl(LISTS[kind], { path, query: { limit: PAGE_SIZE } }) : "";
-  const [q] = useDebouncedValue(search.split(" – ")[0] ?? "", 200);
+  const [q] = useDebouncedValue(withoutGrouping(search.split(" – ")[0] ?? ""), 200);
   const first = useUrl<ListPage<Item>>(list, { enabled: list !== "", live: false });
   const canSearch = q !== "" && Boolean(first.data?.next_cursor);
   const found = useUrl<ListPage<Item>>(apiUrl(list, { query: { q } }), { enabled: canSearch, live: false });

@@ -6,6 +6,7 @@ import { useSearch } from "wouter";
 import { type ListPath, type Query, type ReadOptions, type RowOf, apiUrl, download, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
 import { setUrlParams, useAction } from "../hooks";
+import { withoutGrouping } from "../search";
 import { EmptyState, type EmptyStateProps, ErrorAlert, Loading } from "../states";
 import { Rows, type RowsProps } from "./Rows";
 import { usePages } from "./usePages";
@@ -55,7 +56,7 @@ export function UrlTable<Row>(props: TableProps<Row> & { url: string }) {
   const key = (name: string) => (id ? `${id}.${name}` : name);
   const chosen = (name: string) => new URLSearchParams(location.search).get(key(name)) ?? "";
   const choose = (name: string, value: string | null) => setUrlParams({ [key(name)]: value });
-  const [q] = useDebouncedValue(chosen("q").trim(), SEARCH_DELAY_MS);
+  const [q] = useDebouncedValue(withoutGrouping(chosen("q")), SEARCH_DELAY_MS);
   const sort = chosen("sort") || props.defaultSort;
   const listUrl = apiUrl(url, { query: { q, ...listQuery(props, chosen), ...(sort && { sort }) } });
   const { query, onPrevious, onNext } = usePages<Row>(listUrl, pageSize, key("page"), props);

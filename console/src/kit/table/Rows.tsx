@@ -90,9 +90,11 @@ function BodyRow<Row>({
     <Table.Tr onClick={onClick} data-clickable={href || open ? true : undefined}>
       {columns.map(({ header, cell, align, secondary }, index) => {
         const content = header ? orDash(cell(row)) : cell(row);
+        const isPhoneNumber = typeof content === "string" && /^\+[\d ]+$/.test(content);
         return (
           <Table.Td
             key={index}
+            className={isPhoneNumber ? "no-wrap" : undefined}
             data-label={header}
             data-align={header ? align : "right"}
             data-secondary={secondary || undefined}

@@ -14,6 +14,7 @@ import {
   useField,
   useForm,
 } from "../../kit";
+import { formatPhone } from "../../kit";
 import { DtmfTonesSwitch } from "../DtmfTonesSwitch";
 import { toNumber } from "../names";
 import { isDid } from "../routing/destination";
@@ -25,7 +26,7 @@ import { Permissions } from "./Permissions";
 function CallerId() {
   const label = t("Outbound caller ID");
   const { value = "", ...field } = useField<string>("caller_id", { label });
-  const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid);
+  const dids = (useNumbers().data ?? []).map(({ number = "" }) => number).filter(isDid).map(formatPhone);
   const description = t("Defaults to the extension's own DID, or else to the main number.");
   return (
     <Autocomplete {...{ label, description, value }} {...field} placeholder={t("Default")} limit={50} data={dids} />

@@ -2,7 +2,7 @@ import { TextInput } from "@mantine/core";
 import { Search, SearchX, UsersRound } from "lucide-react";
 import { type Schemas, useAll, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
-import { Loaded, Page, SimpleTable, formatPhone, tenantPath, useUrlState } from "../../kit";
+import { Loaded, Page, SimpleTable, formatPhone, matchesSearch, tenantPath, useUrlState } from "../../kit";
 import { FeatureHint } from "../../shop/features";
 import { type Branch, branchLabel } from "../routing/branch";
 import { type Destination, type Flow, isRingGroup } from "../routing/destination";
@@ -48,7 +48,7 @@ function membersText({ members }: Row): string {
 function GroupTable({ rows, numbers }: { rows: Row[]; numbers: Schemas["Number"][] }) {
   const [search, setSearch] = useUrlState("q");
   const numbersText = ({ to }: Row) => numbersOf(numbers, to).map(formatPhone).join(", ");
-  const isFound = (row: Row) => `${row.name} ${numbersText(row)}`.toLowerCase().includes(search.trim().toLowerCase());
+  const isFound = (row: Row) => matchesSearch(`${row.name}, ${numbersText(row)}`, search);
   const searchBox = (
     <TextInput
       type="search"

@@ -37,7 +37,7 @@ function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void })
   const current = taken && describe(tenant, taken.to);
   return (
     <FormDialog form={form} title={t("Assign a number")} submitLabel={t("Assign")} onClose={onClose}>
-      <NumberChoice choices={numbers.filter((one) => !isSame(one.to, to)).map(({ number = "" }) => number)} />
+      <NumberChoice choices={numbers.filter((one) => !isSame(one.to, to)).map(({ number }) => formatPhone(number))} />
       {current && (
         <Text size="sm">
           {t("Its calls will come here, and not go to {noun} {key}.", {

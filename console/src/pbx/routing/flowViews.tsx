@@ -6,7 +6,7 @@ import type { ReactNode } from "react";
 import { Link } from "wouter";
 import { type Schemas, useAll, useGet, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
-import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable } from "../../kit";
+import { type Column, EmptyState, type EmptyStateProps, Loaded, SimpleTable, matchesSearch } from "../../kit";
 import { formatPhone, tenantPath, useUrlState } from "../../kit";
 import type { Flow } from "./destination";
 import { numbersOf, useNumbers } from "./numbers";
@@ -73,8 +73,7 @@ export function FlowTable({ type, columns, empty }: TableProps) {
     numbersOf(numbers, { flow: flow.name ?? "" })
       .map(formatPhone)
       .join(", ");
-  const isFound = (flow: Flow) =>
-    `${flow.name} ${numbersText(flow)}`.toLowerCase().includes(search.trim().toLowerCase());
+  const isFound = (flow: Flow) => matchesSearch(`${flow.name}, ${numbersText(flow)}`, search);
   const searchBox = (
     <TextInput
       type="search"

@@ -2,7 +2,7 @@
 
 import { ApiError, type Schemas, api, apiUrl, errorText, fetchAll, isNotFound, useAll, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { toast } from "../../kit";
+import { formatPhone, toast } from "../../kit";
 import { digitsError, nameError, toNumber } from "../names";
 import { explainInUse } from "../refusal";
 import { type Destination, isDid, isSame } from "./destination";
@@ -61,7 +61,9 @@ export async function deleteWithNumbers(tenant: string, to: Destination, remove:
   const dids = numbers.filter(isDid);
   if (dids.length > 0)
     throw new Error(
-      t("Calls to {dids} go here. Choose another destination under Numbers first.", { dids: dids.join(", ") }),
+      t("Calls to {dids} go here. Choose another destination under Numbers first.", {
+        dids: dids.map(formatPhone).join(", "),
+      }),
     );
   try {
     for (const key of numbers) await api.delete(NUMBER, { path: { tenant, key } });

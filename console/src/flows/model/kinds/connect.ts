@@ -2,6 +2,7 @@
 
 import { Headset, PhoneCall, PhoneForwarded, Smartphone, Users } from "lucide-react";
 import { t } from "../../../i18n";
+import { formatPhone } from "../../../kit/format";
 import { type Field, type Kind, type Values, list, text } from "../kind";
 
 const UNANSWERED = {
@@ -54,7 +55,7 @@ export const dial: Kind = {
     { key: "ignore_forwarding", label: t("Ignore call forwarding"), type: "switch", when: ringsList },
   ],
   ...UNANSWERED,
-  summary: ({ to, ring_group }) => text(ring_group) || list(to).join(", "),
+  summary: ({ to, ring_group }) => text(ring_group) || list(to).map(formatPhone).join(", "),
   read: ({ dial }) => {
     const isStaggered = typeof dial?.delay === "string";
     return { ...dial, strategy: dial?.in_turn ? "sequence" : isStaggered ? "staggered" : "together" };
@@ -136,7 +137,7 @@ export const transfer: Kind = {
     { key: "flow", label: t("Call flow"), help: t("In place of a number."), type: "flow" },
   ],
   ...UNANSWERED,
-  summary: ({ to, flow }) => (to || flow ? t("To {to}", { to: text(flow || to) }) : ""),
+  summary: ({ to, flow }) => (to || flow ? t("To {to}", { to: formatPhone(text(flow || to)) }) : ""),
   write: ({ flow, ...rest }) => ({ transfer: flow ? { flow: text(flow) } : rest }),
 };
 
@@ -152,7 +153,7 @@ export const follow: Kind = {
     RING,
   ],
   ...UNANSWERED,
-  summary: ({ to }) => list(to).join(", "),
+  summary: ({ to }) => list(to).map(formatPhone).join(", "),
 };
 
 export const room: Kind = {
