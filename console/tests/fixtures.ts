@@ -1,4 +1,5 @@
 import { type Locator, type Page, test as base, expect } from "@playwright/test";
+import { parsePhoneNumberFromString } from "libphonenumber-js";
 import type { Role } from "../src/api/types.ts";
 import { type LoginOptions, api, makeTenant, makeUser, openLink } from "./support/cluster.ts";
 
@@ -63,3 +64,6 @@ export async function openPage(page: Page, name: string) {
   await settings.click();
   await page.getByRole("main").getByRole("link", { name, exact: true }).click();
 }
+
+/** A phone number as the console shows it. */
+export const phoneText = (number: string) => parsePhoneNumberFromString(number)?.formatInternational() ?? number;

@@ -56,6 +56,7 @@ specs! {
     media_faults: "media-faults" in start,
     mobile: "mobile" in start,
     object_stores: "object-stores" in start,
+    office: "office" in start,
     pages: "pages" in start,
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,

@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Page } from "@playwright/test";
-import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, openPage, test, unique } from "../fixtures";
+import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, openPage, phoneText, test, unique } from "../fixtures";
 import { placeCall, startCarrier } from "../support/sipPeers.ts";
 
 const uniqueNumber = () => `+3545${String(Math.random()).slice(2, 8)}`;
@@ -147,8 +147,8 @@ test("an operator hangs up a recorded call, refunds it and plays it", async ({ p
   });
 
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/recordings` });
-  await page.getByRole("row", { name: number }).getByRole("button", { name: "Play" }).click();
-  const player = page.getByRole("row", { name: number }).getByLabel(/^recording of/);
+  await page.getByRole("row", { name: phoneText(number) }).getByRole("button", { name: "Play" }).click();
+  const player = page.getByRole("row", { name: phoneText(number) }).getByLabel(/^recording of/);
   await expect.poll(() => player.evaluate((audio: HTMLAudioElement) => audio.currentTime)).toBeGreaterThan(0);
   carrier.stop();
   await api.delete(`/v1/trunks/${trunk}`);

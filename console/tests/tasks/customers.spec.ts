@@ -1,6 +1,6 @@
 import { readFile } from "node:fs/promises";
 import type { Locator, Page } from "@playwright/test";
-import { type Schemas, TANDEM_URL, choose, expect, openPage, test, unique } from "../fixtures";
+import { type Schemas, TANDEM_URL, choose, expect, openPage, phoneText, test, unique } from "../fixtures";
 import { api } from "../support/cluster.ts";
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
@@ -134,11 +134,11 @@ test("a reseller creates a customer, which sees the reseller's brand", async ({ 
   await enterCompany(page, tenant);
   await choose(page, "Rate deck", deck);
   for (let step = 0; step < 3; step += 1) await press(page, "Continue");
-  await choose(page, "Phone number (DID)", did);
+  await choose(page, "Phone number (DID)", phoneText(did));
   await press(page, "Continue");
   await press(page, "Create customer");
   await page.getByRole("link", { name: "Open customer" }).click();
-  await expect(page.getByRole("link", { name: did })).toBeVisible();
+  await expect(page.getByRole("link", { name: phoneText(did) })).toBeVisible();
   await book(page, "Top up", "5", "First payment");
   await expect(page.getByRole("group", { name: "Balance" })).toContainText("£5.00");
   expect(await api.get(`/v1/tenants/${tenant}`)).toMatchObject({ reseller });

@@ -1,7 +1,7 @@
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
 import type { Page } from "@playwright/test";
-import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, test as base, unique } from "../fixtures";
+import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, phoneText, test as base, unique } from "../fixtures";
 import { pageFaults, settled } from "../support/inspect";
 import { LOOPBACK, freePort, startSipp } from "./sipp";
 
@@ -49,7 +49,7 @@ test("an administrator follows the warning, and adds, changes and deletes a loca
 
   await page.getByRole("button", { name: "Add location" }).click();
   await fill("Name", "leeds");
-  await choose(dialog, "Callback number", leeds);
+  await choose(dialog, "Callback number", phoneText(leeds));
   await fill("Legal name", ADDRESS.name);
   await fill("Street", ADDRESS.street);
   await fill("City", ADDRESS.city);
@@ -62,7 +62,7 @@ test("an administrator follows the warning, and adds, changes and deletes a loca
   await expect(page.getByRole("row", { name: "leeds" })).toContainText(ADDRESS_LINE);
   await expect(dialog).toBeHidden();
 
-  await choose(page, "Main number", london);
+  await choose(page, "Main number", phoneText(london));
   await choose(page, "Default location", "leeds");
   await save(page);
   await expect(page.getByText("Emergency calls need attention")).toBeHidden();
@@ -91,13 +91,13 @@ test("an extension and a desk phone get and lose a location, and the route teste
   await api.put(`${url}/devices/${mac}`, { vendor: "yealink", model: "t54w", extension: "101" });
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions/101` });
   const section = region(page, "Emergency calls");
-  await expect(section).toContainText(`${london}AddressNo address`);
+  await expect(section).toContainText(`${phoneText(london)}AddressNo address`);
   await choose(page, "Location", "leeds");
   await save(page);
-  await expect(section).toContainText(`${leeds}Address${ADDRESS_LINE}`);
+  await expect(section).toContainText(`${phoneText(leeds)}Address${ADDRESS_LINE}`);
 
   await page.goto(`/t/${tenant}/route-tester?from=101&to=999`);
-  await expect(page.getByRole("main")).toContainText(`Caller ID${leeds}Emergency locationleeds`);
+  await expect(page.getByRole("main")).toContainText(`Caller ID${phoneText(leeds)}Emergency locationleeds`);
   await expect(page.getByRole("main")).toContainText(ADDRESS_LINE);
   await page.goBack();
   await clearLocation(page);
@@ -183,8 +183,8 @@ test("an address is not registered until an operator confirms it, and again afte
   await page.getByRole("button", { name: "leeds" }).click();
   await confirm();
   await page.goto(`/t/${tenant}/numbers`);
-  await expect(page.getByRole("row", { name: leeds })).toContainText("1 Park Row, Leeds Registered");
-  await page.getByRole("link", { name: london }).click();
+  await expect(page.getByRole("row", { name: phoneText(leeds) })).toContainText("1 Park Row, Leeds Registered");
+  await page.getByRole("link", { name: phoneText(london) }).click();
   await confirm();
 
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/numbers/${london}` });

@@ -1,7 +1,7 @@
 // A tenant administrator's daily work: extensions, routing and users.
 
 import type { Page } from "@playwright/test";
-import { type Schemas, choose, expect, openPage, test, unique } from "../fixtures";
+import { type Schemas, choose, expect, openPage, phoneText, test, unique } from "../fixtures";
 
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
 const field = (page: Page, name: string) => page.getByRole("textbox", { name }).first();
@@ -108,14 +108,14 @@ test("builds a ring group, routes a DID to it, and deletes it", async ({ page, a
     .toMatchObject({ items: [{ logged_in: false }] });
 
   await page.getByRole("link", { name: "Numbers", exact: true }).click();
-  await page.getByRole("link", { name: did }).click();
+  await page.getByRole("link", { name: phoneText(did) }).click();
   await choose(page, "Destination", "Ring group Sales team");
   await save(page, "Number saved");
   await page.getByRole("link", { name: /^Ring group sales.team$/i }).click();
   await click(page, "Delete");
   const confirm = page.getByRole("dialog").getByRole("button", { name: "Delete" });
   await confirm.click();
-  await expect(page.getByText(`Calls to ${did} go here.`)).toBeVisible();
+  await expect(page.getByText(`Calls to ${phoneText(did)} go here.`)).toBeVisible();
   await api.delete(`${at}/numbers/${did}`);
   await confirm.click();
   await expect(page.getByText("No ring groups yet")).toBeVisible();

@@ -1,5 +1,5 @@
 import type { Page } from "@playwright/test";
-import { type Schemas, choose, expect, test, unique } from "../fixtures";
+import { type Schemas, choose, expect, phoneText, test, unique } from "../fixtures";
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const press = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
@@ -23,7 +23,7 @@ test("an administrator buys a number from the provider's range", async ({ page, 
 
   await page.getByRole("link", { name: "Buy a number" }).click();
   await page.getByRole("searchbox", { name: "Search numbers" }).fill(block);
-  await page.getByRole("radio", { name: `${block}3` }).click();
+  await page.getByRole("radio", { name: phoneText(`${block}3`) }).click();
   await choose(page, "Destination", "Extension 102");
   await press(page, "Buy number");
   await expect(page.getByText("£2.00 was charged to your balance.")).toBeVisible();
@@ -31,7 +31,7 @@ test("an administrator buys a number from the provider's range", async ({ page, 
   expect(Number(account.balance)).toBe(8);
 
   await page.getByRole("link", { name: "Numbers", exact: true }).click();
-  await expect(page.getByRole("row", { name: `${block}3` })).toContainText(/Extension 102.*£1\.50/);
+  await expect(page.getByRole("row", { name: phoneText(`${block}3`) })).toContainText(/Extension 102.*£1\.50/);
 });
 
 test("an administrator ports two numbers, and replaces a refused document", async ({
@@ -59,7 +59,7 @@ test("an administrator ports two numbers, and replaces a refused document", asyn
   await attach(page, "Recent bill", "bill.pdf", "%PDF-1.4 bill");
   await press(page, "Submit port order");
 
-  await expect(page.getByRole("row", { name: `${block}2` })).toContainText("Submitted");
+  await expect(page.getByRole("row", { name: phoneText(`${block}2`) })).toContainText("Submitted");
   const { items } = await api.get<{ items: Schemas["PortOrderView"][] }>(`/v1/tenants/${tenant}/port-orders`);
   const numbers = [1, 2].map((last) => ({ number: `${block}${last}`, to: { extension: "101" } }));
   expect(items).toMatchObject([{ numbers, documents: [{ name: "loa.pdf" }, { name: "bill.pdf" }] }]);

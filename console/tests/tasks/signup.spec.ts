@@ -72,9 +72,9 @@ test("a company goes from /signup to a ringing phone", async ({ page, mails, cal
   await press("Continue");
 
   await page.getByLabel("Search numbers").fill("+44 20 7946 01");
-  const offer = page.getByRole("radio", { name: /\+4420794601/ }).first();
+  const offer = page.getByRole("radio", { name: /\+44 20 7946 01/ }).first();
   await offer.click();
-  const [number = ""] = /\+\d{12}/.exec(await offer.innerText()) ?? [];
+  const [number = ""] = /\+44 20 7946 \d{4}/.exec(await offer.innerText()) ?? [];
   await expect(page.getByRole("region", { name: "Your order" })).toContainText("Due today£37.50");
   await press("Continue");
 
@@ -100,7 +100,7 @@ test("a company goes from /signup to a ringing phone", async ({ page, mails, cal
 
   await expect(page.getByText("Your phone is ready")).toBeVisible();
   await expect(page.getByRole("main")).toContainText(number);
-  await callFromOutside(number);
+  await callFromOutside(number.replaceAll(" ", ""));
   await expect(page.getByRole("button", { name: "Phone: Incoming call" })).toBeVisible();
 
   const seconds = (performance.now() - started) / 1000;
