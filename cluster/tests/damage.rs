@@ -28,7 +28,7 @@ fn path(world: &World, at: usize, hash: FileHash) -> PathBuf {
 async fn store(world: &World, octet: u8) -> FileHash {
     let hash = world.node(0).store_file(content(octet)).await.unwrap();
     let (name, created) = (format!("prompt-{octet}"), world.node(0).now());
-    let object = Object { name, hash, bytes: 300_000, created, text: String::new() };
+    let object = Object { name, display_name: None, hash, bytes: 300_000, created, text: String::new() };
     let changes = vec![ConfigChange::put("acme", object)];
     world.propose(0, Command::Configure { changes }).await.outcome.unwrap();
     world.settle().await;
@@ -167,7 +167,8 @@ async fn the_scrub_repairs_the_archive_and_reports_a_file_that_all_nodes_have_lo
     let mut world = World::three().await;
     world.make_calls(1).await;
     let (name, created) = ("lost".to_owned(), world.node(0).now());
-    let object = Object { name, hash: FileHash([7; 32]), bytes: 1, created, text: String::new() };
+    let object =
+        Object { name, display_name: None, hash: FileHash([7; 32]), bytes: 1, created, text: String::new() };
     let changes = vec![ConfigChange::put("acme", object)];
     world.propose(1, Command::Configure { changes }).await.outcome.unwrap();
     // A repair closes the segment, and a start reads only the last one.

@@ -26,6 +26,7 @@ pub(crate) fn node(id: u64) -> NodeRecord {
 pub(crate) fn tenant(name: &str) -> Tenant {
     Tenant {
         name: name.into(),
+        display_name: None,
         domain: format!("{name}.example"),
         timezone: "Europe/London".into(),
         currency: "GBP".into(),

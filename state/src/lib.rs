@@ -62,6 +62,7 @@ pub mod invariants;
 pub mod line_test;
 pub mod messaging;
 pub mod microsoft;
+pub mod names;
 pub mod nodes;
 pub mod numbers;
 pub mod object_store;
@@ -119,6 +120,7 @@ pub use registrations::{
     Flow, NewBinding, PhoneStatus, Transport, UnbindReason,
 };
 pub use tables::State;
+pub use tandem_callflow::Language;
 /// Makes the reason of a [`config::ValidationError`].
 pub use tandem_callflow::reason;
 /// Dry runs of a call flow, without a call.

@@ -27,6 +27,11 @@ impl Common {
         self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.name.clone())
     }
 
+    /// Like [`Common::tenant_name`], but prefers the display name.
+    pub fn tenant_label(&self, id: TenantId) -> String {
+        self.tenant(id).map_or_else(|| format!("#{id}"), |tenant| tenant.label().to_owned())
+    }
+
     /// Looks up a tenant by its SIP domain, ignoring case.
     pub fn tenant_by_domain(&self, domain: &str) -> Option<(TenantId, &Tenant)> {
         let id = self.index().claims.get(&(Kind::Tenant, domain.to_ascii_lowercase()))?.0;

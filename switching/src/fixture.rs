@@ -261,6 +261,7 @@ fn node() -> NodeRecord {
 fn put_tenant(name: &str) -> ConfigChange {
     ConfigChange::tenant(Tenant {
         name: name.into(),
+        display_name: None,
         domain: format!("{name}.example"),
         timezone: "UTC".into(),
         currency: "GBP".into(),

@@ -152,7 +152,7 @@ async fn store(calls: &Calls, (tenant, name): &(TenantId, String), text: String,
         Vec::from_iter(evicted(&view, *tenant).map(|old| ConfigChange::remove::<Object>(owner.clone(), old)));
     changes.push(ConfigChange::put(
         owner.clone(),
-        Object { name: name.clone(), hash, bytes, created: view.time, text },
+        Object { name: name.clone(), display_name: None, hash, bytes, created: view.time, text },
     ));
     calls.node.propose(Command::Configure { changes }).await.map(drop)
 }

@@ -99,6 +99,7 @@ impl Work for Calls {
     fn genesis(&self) -> Vec<Command> {
         let tenant = Tenant {
             name: "acme".to_owned(),
+            display_name: None,
             domain: "acme.example".to_owned(),
             timezone: "UTC".to_owned(),
             currency: "GBP".to_owned(),

@@ -40,6 +40,7 @@ pub(crate) fn genesis() -> Command {
 fn put_tenant(name: &str) -> ConfigChange {
     ConfigChange::tenant(Tenant {
         name: name.into(),
+        display_name: None,
         domain: format!("{name}.example"),
         timezone: "UTC".into(),
         currency: "GBP".into(),

@@ -19,6 +19,7 @@ pub(crate) fn config(name: String, data: PathBuf) -> NodeConfig {
 pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
     ConfigChange::tenant(Tenant {
         name: name.into(),
+        display_name: None,
         domain: format!("{name}.example"),
         timezone: "Europe/London".into(),
         currency: "GBP".into(),

@@ -348,6 +348,7 @@ pub(crate) fn tenant(name: &str) -> Command {
     Command::Configure {
         changes: vec![ConfigChange::tenant(Tenant {
             name: name.into(),
+            display_name: None,
             domain: format!("{name}.example"),
             timezone: "Europe/London".into(),
             currency: "GBP".into(),

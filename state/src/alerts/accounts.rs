@@ -17,7 +17,8 @@ pub(super) fn of_account(state: &State, id: TenantId, account: &Account) -> Vec<
     });
     let ports =
         state.commerce.port_orders(id).filter(|port| port.state() == PortState::ActionRequired).map(|port| {
-            let message = format!("A port order of {} must be corrected and submitted again.", tenant.name);
+            let message =
+                format!("A port order of {} must be corrected and submitted again.", tenant.label());
             Alert::warning(AlertKind::PortActionRequired, &port.id.to_string(), message).since(port.changed)
         });
     limits.chain(overdue_invoice(state, id, tenant)).chain(ports).map(|alert| alert.of(id)).collect()
@@ -25,7 +26,7 @@ pub(super) fn of_account(state: &State, id: TenantId, account: &Account) -> Vec<
 
 fn fraud_blocks(tenant: &Tenant, account: &Account) -> impl Iterator<Item = Alert> {
     account.callers.iter().filter_map(|(number, caller)| {
-        let (block, name) = (caller.blocked?, &tenant.name);
+        let (block, name) = (caller.blocked?, tenant.label());
         let message = format!(
             "Extension {number} of {name} is blocked for suspected toll fraud: {}.",
             block.why.as_text()
@@ -35,7 +36,8 @@ fn fraud_blocks(tenant: &Tenant, account: &Account) -> impl Iterator<Item = Aler
 }
 
 /// The tenant's oldest overdue invoice.
-fn overdue_invoice(state: &State, id: TenantId, Tenant { name, currency, .. }: &Tenant) -> Option<Alert> {
+fn overdue_invoice(state: &State, id: TenantId, tenant: &Tenant) -> Option<Alert> {
+    let (name, currency) = (tenant.label(), &tenant.currency);
     let (number, unpaid) = state.billing.receivables_of(id).find(|(_, unpaid)| unpaid.due < state.time)?;
     let effect = match state.commerce.customer(id).dunning.action {
         None | Some(DunningAction::Remind) => "",
@@ -60,7 +62,7 @@ fn awaits_first_payment(state: &State, id: TenantId, settings: &AccountSettings)
 
 fn low_balance(tenant: &Tenant, settings: &AccountSettings, account: &Account) -> Option<Alert> {
     let (name, currency, balance) = (&tenant.name, &tenant.currency, account.balance);
-    let shown = || format!("The balance of {name} is {} {currency}", in_cents(balance));
+    let shown = || format!("The balance of {} is {} {currency}", tenant.label(), in_cents(balance));
     if balance.0.saturating_add(settings.credit_limit.0) <= 0 {
         let message = format!("{}. Its credit is used up, so charged calls are refused.", shown());
         return Some(Alert::critical(AlertKind::LowBalance, name, message));
@@ -77,8 +79,11 @@ fn spend_limit(tenant: &Tenant, settings: &AccountSettings, account: &Account) -
     ];
     limits.into_iter().find_map(|(period, limit, spent)| {
         let (name, limit) = (&tenant.name, limit.filter(|limit| spent >= *limit)?);
-        let message =
-            format!("Tenant {name} has reached its {period} spend limit of {limit} {}.", tenant.currency);
+        let message = format!(
+            "Tenant {} has reached its {period} spend limit of {limit} {}.",
+            tenant.label(),
+            tenant.currency
+        );
         Some(Alert::critical(AlertKind::SpendLimit, name, message))
     })
 }

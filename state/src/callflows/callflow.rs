@@ -8,7 +8,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::CounterpartError;
-use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
+use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
 
 /// A call flow (IVR, dialplan): a graph of named steps. Each step performs one action and ends with an outcome. The
 /// step's `then` maps outcomes to next steps, and an outcome without a next step ends the call.
@@ -19,6 +19,11 @@ pub struct Callflow {
     /// `_` and `-`. Example: `"front-desk"`.
     #[n(1)]
     pub name: String,
+    /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`. If omitted, it keeps
+    /// its value; an empty string removes it. Example: `"Front Desk"`.
+    #[n(160, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// First step. The name of the step at which a call enters the flow. Example: `"greet"`.
     #[n(2)]
     pub start: String,
@@ -28,6 +33,11 @@ pub struct Callflow {
 }
 
 impl Callflow {
+    /// The name that people see.
+    pub fn label(&self) -> &str {
+        self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
     /// Removes all steps of one kind, and the transitions to them.
     pub(crate) fn remove_steps(&mut self, kind: &str) {
         let gone = self.steps.extract_if(.., |_, step| step.kind() == kind);
@@ -48,7 +58,21 @@ impl Resource for Callflow {
         &self.name
     }
 
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        crate::names::complete(
+            &mut self.display_name,
+            former.and_then(|former| former.display_name.as_ref()),
+        );
+        Ok(())
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)?;
         graph::check(&self.start, &self.steps).map_err(|(field, why)| ValidationError::new(field, why))
     }

@@ -16,6 +16,11 @@ pub struct Object {
     /// `-`. Example: `"main-menu"`.
     #[n(1)]
     pub name: String,
+    /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`.
+    /// Example: `"Main Menu"`.
+    #[n(160, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// Content hash. The SHA-256 of the content, as 64 hexadecimal digits.
     /// Example: `"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"`.
     #[n(2)]
@@ -35,6 +40,11 @@ pub struct Object {
 }
 
 impl Object {
+    /// The name that people see.
+    pub fn label(&self) -> &str {
+        self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
     /// Whether a file with this name replaces one of Tandem's prompts.
     pub fn is_built_in_prompt(name: &str) -> bool {
         tandem_callflow::prompt::shipped(name).is_some()
@@ -51,6 +61,7 @@ impl Resource for Object {
     }
 
     fn check(&self) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)
     }
 }

@@ -6,7 +6,9 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name, is_number};
+use crate::config::{
+    Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name, is_number,
+};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 use crate::tenants::PinFailures;
@@ -21,6 +23,11 @@ pub struct Conference {
     /// digits, `.`, `_` and `-`. Example: `"board"`.
     #[n(1)]
     pub name: String,
+    /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`. If omitted, it keeps
+    /// its value; an empty string removes it. Example: `"Board Room"`.
+    #[n(160, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// Participant PIN. 4 to 12 digits that a caller must enter to join. If empty, callers join without a PIN.
     /// Example: `"4711"`.
     #[n(2)]
@@ -74,6 +81,11 @@ pub struct Conference {
 const PIN_FAILURES_MAX: u32 = 20;
 
 impl Conference {
+    /// The name that people see.
+    pub fn label(&self) -> &str {
+        self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
     /// Whether PIN entry is locked out for external (`is_external`) or internal callers.
     pub fn is_pin_locked(&self, is_external: bool, now: ClusterTime) -> bool {
         let failures = if is_external { self.external_pin_failures } else { self.internal_pin_failures };
@@ -91,6 +103,7 @@ impl Default for Conference {
     fn default() -> Self {
         Conference {
             name: String::new(),
+            display_name: None,
             pin: String::new(),
             moderator_pin: String::new(),
             moderators: Vec::new(),
@@ -135,7 +148,21 @@ impl Resource for Conference {
         &self.name
     }
 
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        crate::names::complete(
+            &mut self.display_name,
+            former.and_then(|former| former.display_name.as_ref()),
+        );
+        Ok(())
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)?;
         for (field, pin) in [("pin", &self.pin), ("moderator_pin", &self.moderator_pin)] {
             let fits = (4..=12).contains(&pin.len()) && pin.bytes().all(|b| b.is_ascii_digit());

@@ -229,8 +229,10 @@ pub fn alerts<'a>(
     alerts.sort_by_key(|alert| std::cmp::Reverse(alert.since));
     let floods = recent.into_iter().filter(|(_, count)| *count >= FLOOD_CALLS).map(|(tenant, count)| {
         let name = state.tenant_name(tenant);
-        let message =
-            format!("Tenant {name} has made {count} emergency calls in ten minutes. None is refused.");
+        let message = format!(
+            "Tenant {} has made {count} emergency calls in ten minutes. None is refused.",
+            state.tenant_label(tenant)
+        );
         Alert::critical(AlertKind::EmergencyCallFlood, &name, message).of(tenant)
     });
     alerts.into_iter().chain(floods).collect()

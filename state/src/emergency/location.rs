@@ -7,7 +7,8 @@ use utoipa::ToSchema;
 
 use crate::config::resource::check_name;
 use crate::config::{
-    Kind, LiveField, Network, PostalAddress, Reference, Resource, ValidationError, check_e164, check_email,
+    Kind, LiveField, Network, PostalAddress, Reference, Resource, ResourceEnv, ValidationError, check_e164,
+    check_email,
 };
 use crate::ids::TenantId;
 use crate::tables::State;
@@ -24,6 +25,11 @@ pub struct Location {
     /// Name. Identifies the location in its tenant. 1 to 63 letters, digits, `.`, `_` and `-`. Example: `"leeds"`.
     #[n(1)]
     pub name: String,
+    /// Display name. The name that the console and e-mails show, up to 128 bytes. Without one, it is `name`. If
+    /// omitted, it keeps its value; an empty string removes it. Example: `"Leeds Office"`.
+    #[n(160)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// Callback number. The DID of the tenant that emergency calls from here present. For an hour after such a call, it
     /// also rings the phone that called. Required. Example: `"+442079460100"`.
     #[n(2)]
@@ -43,6 +49,11 @@ pub struct Location {
 }
 
 impl Location {
+    /// The name that people see.
+    pub fn label(&self) -> &str {
+        self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
     /// The reference that the field `location` of another resource makes.
     pub(crate) fn reference(name: Option<&str>) -> impl Iterator<Item = Reference> + use<> {
         Reference::unless_empty(Kind::Location, name.unwrap_or_default())
@@ -64,7 +75,21 @@ impl Resource for Location {
         &self.name
     }
 
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        crate::names::complete(
+            &mut self.display_name,
+            former.and_then(|former| former.display_name.as_ref()),
+        );
+        Ok(())
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)?;
         check_e164("callback", &self.callback)?;
         self.address.check("address")?;

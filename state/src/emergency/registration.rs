@@ -229,7 +229,7 @@ pub(crate) fn alert(state: &State, tenant: TenantId) -> Option<Alert> {
     if named.is_empty() {
         return None;
     }
-    let (name, more) = (state.tenant_name(tenant), if open.next().is_some() { " and more" } else { "" });
+    let (name, more) = (state.tenant_label(tenant), if open.next().is_some() { " and more" } else { "" });
     let message = format!(
         "The carrier lacks the emergency address of {}{more} of tenant {name}. An operator has to register it there, \
          and to confirm that.",

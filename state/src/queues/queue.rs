@@ -9,7 +9,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::calls::Party;
-use crate::config::{Kind, LiveField, Reference, Resource, ValidationError, check_name};
+use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -22,6 +22,11 @@ pub struct Queue {
     /// digits, `.`, `_` and `-`. Example: `"support"`.
     #[n(1)]
     pub name: String,
+    /// Display name. The name that the console shows, up to 128 bytes. Without one, it is `name`. If omitted, it keeps
+    /// its value; an empty string removes it. Example: `"Customer Support"`.
+    #[n(160, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// Ring strategy. How the queue selects among its available agents.
     #[n(2)]
     pub strategy: QueueStrategy,
@@ -172,6 +177,11 @@ impl QueueAgent {
 const AGENTS_MAX: usize = 1_000;
 
 impl Queue {
+    /// The name that people see.
+    pub fn label(&self) -> &str {
+        self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
     /// Whether this extension is one of the queue's agents.
     pub fn has_agent(&self, extension: &str) -> bool {
         self.agents.iter().any(|agent| agent.extension == extension)
@@ -182,6 +192,7 @@ impl Default for Queue {
     fn default() -> Self {
         Queue {
             name: String::new(),
+            display_name: None,
             strategy: QueueStrategy::default(),
             agents: Vec::new(),
             wrap_up: Span::seconds(10),
@@ -230,7 +241,21 @@ impl Resource for Queue {
         Some(&self.name)
     }
 
+    fn complete(
+        &mut self,
+        former: Option<&Self>,
+        _: &str,
+        _: &dyn ResourceEnv,
+    ) -> Result<(), ValidationError> {
+        crate::names::complete(
+            &mut self.display_name,
+            former.and_then(|former| former.display_name.as_ref()),
+        );
+        Ok(())
+    }
+
     fn check(&self) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)?;
         let within = |field, span: Span, from: u64, to: u64| {
             let fits = (Span::seconds(from)..=Span::seconds(to)).contains(&span);

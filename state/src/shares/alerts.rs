@@ -29,7 +29,7 @@ pub(crate) fn of_tenants(state: &State, is_wanted: impl Fn(TenantId) -> bool) ->
         let shares = TenantShares::of(&state.common, &state.commerce, tenant);
         let limit = shares.limit(share).filter(|_| !shares.is_on_probation && !share.terms().is_capped)?;
         is_nearly_full(used as usize, limit).then(|| {
-            let (owner, name) = (state.tenant_name(tenant), share.name());
+            let (owner, name) = (state.tenant_label(tenant), share.name());
             let message = format!("Tenant {owner} holds {used} {name}, and its share is {limit}.");
             Alert::warning(AlertKind::ShareNearlyFull, name, message).of(tenant)
         })

@@ -37,7 +37,7 @@ fn deck(name: &str, price: Option<&str>) -> RateDeck {
 fn ringing(balance: &str) -> State {
     let mut state = with_account(balance);
     state.apply_version = 4;
-    let flow = Callflow { name: "agent".into(), start: "bot".into(), steps: steps() };
+    let flow = Callflow { name: "agent".into(), display_name: None, start: "bot".into(), steps: steps() };
     let changes = vec![ConfigChange::put("", deck("retail", Some("0.60"))), ConfigChange::put("acme", flow)];
     submit(&mut state, START_MS, configure(changes)).unwrap();
     submit(&mut state, START_MS, create_call(1)).unwrap();

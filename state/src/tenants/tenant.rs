@@ -25,6 +25,11 @@ pub struct Tenant {
     /// Example: `"acme"`.
     #[n(1)]
     pub name: String,
+    /// Display name. The name that the console, e-mails and invoices show, up to 128 bytes. Without one, it is `name`.
+    /// If omitted, it keeps its value; an empty string removes it. Example: `"Müller & Söhne Dental Ltd"`.
+    #[n(160, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// SIP domain. The host name with which the tenant's phones register, which is also the digest realm. It is unique
     /// in the cluster, and stored in lower case. Changing it removes all registrations, and each extension's password
     /// must be set again. Example: `"acme.example.com"`.
@@ -63,9 +68,10 @@ pub struct Tenant {
     #[n(10, since = 3)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub brand: Option<Box<Brand>>,
-    /// Language. The language of the built-in prompts, and of spoken numbers, dates and amounts. If omitted, an
-    /// existing tenant keeps its language, and a new one has English. `en`, `es`, `fr` and `de` are built in; another
-    /// ISO 639-1 code uses the prompts that the provider has uploaded. Example: `"es"`.
+    /// Language. The language of the built-in prompts, of spoken numbers, dates and amounts, and of e-mails and
+    /// invoices. If omitted, an existing tenant keeps its language, and a new one has English. `en`, `es`, `fr` and
+    /// `de` are built in; another ISO 639-1 code uses the prompts that the provider has uploaded, and English texts.
+    /// Example: `"es"`.
     #[n(11, since = 4)]
     #[schema(value_type = Option<String>)]
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -185,10 +191,18 @@ pub struct DialRules {
     pub emergency: Vec<String>,
 }
 
+impl Tenant {
+    /// The name that people see.
+    pub fn label(&self) -> &str {
+        self.display_name.as_deref().unwrap_or(&self.name)
+    }
+}
+
 impl Default for Tenant {
     fn default() -> Self {
         Tenant {
             name: String::new(),
+            display_name: None,
             domain: String::new(),
             timezone: "UTC".to_owned(),
             currency: "USD".to_owned(),
@@ -234,6 +248,7 @@ impl Resource for Tenant {
     }
 
     fn check(&self) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         if !(1..=NAME_MAX).contains(&self.name.len()) || !self.name.bytes().all(is_label) {
             return Err(ValidationError::new(
                 "name",
@@ -287,6 +302,10 @@ impl Resource for Tenant {
         _domain: &str,
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
+        crate::names::complete(
+            &mut self.display_name,
+            former.and_then(|former| former.display_name.as_ref()),
+        );
         self.domain.make_ascii_lowercase();
         complete_name(&mut self.main_number, former.and_then(|former| former.main_number.as_ref()));
         complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
-use tandem_callflow::reason;
+use tandem_callflow::{Language, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -12,9 +12,13 @@ use crate::config::{
     Common, ConfigChange, Kind, PlainPassword, Reference, Resource, ResourceEnv, Secret, StatField, Token,
     ValidationError, check_email,
 };
+use crate::emergency::location::complete_name;
 use crate::ids::TenantId;
 use crate::tables::State;
 use crate::tenants::password::weakness;
+
+/// How many recovery codes a user gets.
+pub const RECOVERY_CODES: usize = 10;
 
 /// A person who logs in to the console. Users belong to a tenant, except for operators and resellers, who are listed at
 /// the top level.
@@ -80,6 +84,15 @@ pub struct User {
     #[n(12, since = 5)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub provisional: bool,
+    /// Language. The ISO 639-1 code of the language of the user's e-mails. Without one, it is the tenant's. If omitted,
+    /// it keeps its value; an empty string removes it. Example: `"de"`.
+    #[n(160, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
+    /// The SHA-256 of each unused recovery code, in hexadecimal. A code replaces one TOTP code.
+    #[n(161, since = 5)]
+    #[serde(skip)]
+    pub recovery_codes: Vec<Secret>,
 }
 
 /// A role, from the fewest rights to the most.
@@ -188,6 +201,13 @@ impl Resource for User {
                 reason!(BadFormat, "is not 16 to 128 characters of base 32"),
             ));
         }
+        if self.recovery_codes.len() > RECOVERY_CODES {
+            return Err(ValidationError::new("totp", reason!(TooMany, "has too many recovery codes")));
+        }
+        if self.language.as_ref().is_some_and(|code| Language::try_from(code.clone()).is_err()) {
+            let why = reason!(BadFormat, "is not an ISO 639-1 code, such as de");
+            return Err(ValidationError::new("language", why));
+        }
         if !self.queues.is_empty() && self.role != UserRole::Supervisor {
             return Err(ValidationError::new("queues", reason!(NotApplicable, "are for supervisors")));
         }
@@ -273,12 +293,15 @@ impl Resource for User {
         }
         if let Some(former) = former.filter(|former| self.totp.is_none() || self.totp == former.totp) {
             (self.totp, self.totp_used) = (former.totp.clone(), former.totp_used);
+            self.recovery_codes.clone_from(&former.recovery_codes);
         }
+        complete_name(&mut self.language, former.and_then(|former| former.language.as_ref()));
         Ok(())
     }
 
     fn redact(&mut self) {
         self.totp = Secret::default();
+        self.recovery_codes.clear();
     }
 
     fn claim(&self) -> Option<&str> {

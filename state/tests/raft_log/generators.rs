@@ -127,6 +127,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
         let (domain, timezone) = (format!("{domain}.example"), "UTC".to_owned());
         ConfigChange::tenant(Tenant {
             name,
+            display_name: None,
             domain,
             timezone,
             currency: "GBP".into(),

@@ -54,6 +54,7 @@ fn tenant(name: &str) -> Tenant {
     let emergency = vec!["999".into(), "112".into()];
     Tenant {
         name: name.into(),
+        display_name: None,
         domain: format!("{name}.example"),
         timezone: "Europe/London".into(),
         currency: "GBP".into(),

@@ -296,6 +296,21 @@ fn ledger() -> Vec<Command> {
     ]
 }
 
+fn names() -> Vec<Command> {
+    use tandem_state::config::{Secret, User};
+
+    let (language, recovery_codes) = (Some("de".into()), vec![Secret("0".repeat(64))]);
+    let user = User { email: "jorg@names.example".into(), language, recovery_codes, ..User::default() };
+    vec![
+        put::<Tenant>(
+            "names",
+            json!({"name": "names", "domain": "names.example", "display_name": "Müller & Söhne"}),
+        ),
+        put::<tandem_state::config::Queue>("names", json!({"name": "desk", "display_name": "Front Desk"})),
+        Command::Configure { changes: vec![ConfigChange::put("names", user)] },
+    ]
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -312,6 +327,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(timelines())
         .chain(sources())
         .chain(ledger())
+        .chain(names())
         .zip(7..)
         .map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));

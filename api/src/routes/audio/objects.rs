@@ -105,7 +105,8 @@ pub(crate) async fn store(
     let hash = api.cluster.store_file(bytes).await?;
     let existing = session.view.find::<Object>(id, &name).filter(|existing| existing.hash == hash);
     let created = existing.map_or(session.view.time, |existing| existing.created);
-    let object = Object { name, hash, bytes: length, created, text };
+    let display_name = session.view.find::<Object>(id, &name).and_then(|former| former.display_name.clone());
+    let object = Object { name, display_name, hash, bytes: length, created, text };
     let changes = vec![ConfigChange::put(tenant, object.clone())];
     let done = execute(api, session, key, Command::Configure { changes }).await?;
     Ok(JsonResponse::ok(done.position, ObjectView::from(&object)))

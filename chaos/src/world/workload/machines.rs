@@ -54,6 +54,7 @@ impl Workload for Machines {
     fn genesis(&mut self) -> Vec<Command> {
         let tenant = ConfigChange::tenant(Tenant {
             name: "acme".to_owned(),
+            display_name: None,
             domain: "acme.example".to_owned(),
             timezone: "UTC".to_owned(),
             currency: "GBP".to_owned(),

@@ -60,6 +60,7 @@ fn change_config(random: &mut Random) -> Command {
 fn put_tenant(name: &str, calls: Option<u32>) -> ConfigChange {
     ConfigChange::tenant(Tenant {
         name: name.to_owned(),
+        display_name: None,
         domain: format!("{name}.example"),
         timezone: "UTC".to_owned(),
         currency: "GBP".to_owned(),

@@ -131,7 +131,10 @@ impl FlowPosition {
         let mut menu = Step::from(Menu { prompt, secret: true, ..Menu::default() });
         menu.then = [(pin.to_owned(), id.to_owned())].into();
         let steps = [(prompt_id.clone(), menu), (id.to_owned(), step)].into();
-        FlowPosition::first(Arc::new(Callflow { name: name.to_owned(), start: prompt_id, steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name: name.to_owned(), display_name: None, start: prompt_id, steps }),
+            "UTC",
+        )
     }
 
     /// Restores the position of a caller who was being asked for a PIN.
@@ -178,7 +181,10 @@ impl FlowPosition {
         let mut menu = Step::from(Menu { prompt: "call-back-accept".to_owned().into(), ..Menu::default() });
         menu.then = [("1".to_owned(), waits.clone())].into();
         let steps = [(prompt_id.clone(), menu), (waits, wait.into())].into();
-        FlowPosition::first(Arc::new(Callflow { name: CALLBACK.to_owned(), start: prompt_id, steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name: CALLBACK.to_owned(), display_name: None, start: prompt_id, steps }),
+            "UTC",
+        )
     }
 
     /// A flow that rings the targets `first`, and then follows the DID's normal route.
@@ -189,7 +195,10 @@ impl FlowPosition {
         rings.then = outcomes.map(|outcome| (outcome.to_owned(), did.to_owned())).into();
         let normal = Dial { to: vec![did.to_owned()], ..Dial::default() };
         let steps = [(start.clone(), rings), (did.to_owned(), normal.into())].into();
-        FlowPosition::first(Arc::new(Callflow { name: EMERGENCY_CALLBACK.to_owned(), start, steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name: EMERGENCY_CALLBACK.to_owned(), display_name: None, start, steps }),
+            "UTC",
+        )
     }
 
     pub(in crate::call) fn is_emergency_callback(&self) -> bool {
@@ -211,7 +220,10 @@ impl FlowPosition {
             (number.to_string(), play)
         });
         let (name, start) = (WAKE_UP.to_owned(), "1".to_owned());
-        FlowPosition::first(Arc::new(Callflow { name, start, steps: steps.collect() }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name, display_name: None, start, steps: steps.collect() }),
+            "UTC",
+        )
     }
 
     /// A flow that plays the caller's voicemail.
@@ -308,7 +320,10 @@ impl FlowPosition {
         hold.then = [("done".to_owned(), back.clone())].into();
         dial.then = [("no_answer".to_owned(), waits.clone())].into();
         let steps = [(waits.clone(), hold), (back, dial)].into();
-        FlowPosition::first(Arc::new(Callflow { name: PARKED.to_owned(), start: waits, steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name: PARKED.to_owned(), display_name: None, start: waits, steps }),
+            "UTC",
+        )
     }
 
     /// A flow that rings a PBX, and its `when_down` number if the PBX is unreachable. `None` if it has no such number.
@@ -331,7 +346,10 @@ impl FlowPosition {
         // Busy or no answer shows that the PBX is up.
         first.then = [("unreachable".to_owned(), down.clone())].into();
         let steps = [(rings.clone(), first), (down, second)].into();
-        FlowPosition::first(Arc::new(Callflow { name: PBX.to_owned(), start: rings, steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name: PBX.to_owned(), display_name: None, start: rings, steps }),
+            "UTC",
+        )
     }
 
     /// The slot in which a replicated call is parked.
@@ -395,7 +413,10 @@ impl FlowPosition {
     /// A built-in flow with one step.
     fn built_in(name: &str, start: &str, step: Step) -> Option<FlowPosition> {
         let (name, steps) = (name.to_owned(), [(start.to_owned(), step)].into());
-        FlowPosition::first(Arc::new(Callflow { name, start: start.to_owned(), steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name, display_name: None, start: start.to_owned(), steps }),
+            "UTC",
+        )
     }
 
     /// Restores a call's position from the replicated state. The flow restarts if it no longer has that step.
@@ -499,8 +520,12 @@ mod tests {
     #[test]
     fn local_time_is_correct_on_dst_transition_days() {
         let dial = Step::from(Dial { to: vec!["101".to_owned()], ..Dial::default() });
-        let flow =
-            Callflow { name: "x".to_owned(), start: "x".to_owned(), steps: [("x".to_owned(), dial)].into() };
+        let flow = Callflow {
+            name: "x".to_owned(),
+            display_name: None,
+            start: "x".to_owned(),
+            steps: [("x".to_owned(), dial)].into(),
+        };
         let position = FlowPosition::first(Arc::new(flow), "Europe/London").unwrap();
         for (at, shown) in [
             ("2026-03-29T00:59:00Z", "2026-03-29T00:59:00"),

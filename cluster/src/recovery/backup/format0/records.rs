@@ -78,6 +78,7 @@ structs! {
     Flow { node, transport, local, remote, connection }
     Tenant {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
+        display_name,
         main_number, default_location, shares
     }
     Limits {

@@ -61,7 +61,10 @@ impl FlowPosition {
         let outcomes = outcomes.into_iter().filter(|(_, what)| steps.contains_key(&named(what)));
         rings.then = outcomes.map(|(outcome, what)| (outcome.to_owned(), named(what))).collect();
         steps.insert(named("rings"), rings);
-        FlowPosition::first(Arc::new(Callflow { name: FORWARDED.to_owned(), start, steps }), "UTC")
+        FlowPosition::first(
+            Arc::new(Callflow { name: FORWARDED.to_owned(), display_name: None, start, steps }),
+            "UTC",
+        )
     }
 
     pub(crate) fn no_answer_time(extension: &Extension) -> Span {
