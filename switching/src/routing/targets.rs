@@ -211,7 +211,11 @@ impl Resolver<'_> {
             None => own,
             Some(Forward::Flow(flow)) => Destination::new(own.resolved.to, Vec::new(), Some(flow)),
             Some(Forward::AtOnce { to, reason, flow }) => {
-                self.forward_at_once(own, &to, reason, flow, diversions)
+                self.forward_at_once(own, &to, reason, flow, diversions).unwrap_or_else(|| {
+                    let mut rest = extension.clone();
+                    rest.forward.iter_mut().for_each(|rules| rules.always.clear());
+                    self.resolve_extension(from, &rest, diversions)
+                })
             }
             Some(Forward::NoAnswer { to, after }) => self.forward_later(own, to, after, diversions),
         }
@@ -233,7 +237,8 @@ impl Resolver<'_> {
         skipped
     }
 
-    /// Follows a forward that applies before any phone rings, while the dialling step stays in charge.
+    /// Follows a forward that applies before any phone rings, while the dialling step stays in charge. `None` if it is
+    /// an `always` that does not apply to this call, so that the extension's other forwards do.
     fn forward_at_once(
         &self,
         own: Destination,
@@ -241,25 +246,25 @@ impl Resolver<'_> {
         reason: DiversionReason,
         flow: FlowPosition,
         diversions: &[Diversion],
-    ) -> Destination {
+    ) -> Option<Destination> {
         let to = own.resolved.to.clone();
         let onward = (number != VOICEMAIL)
             .then(|| self.forward(&to, (to.number.as_str(), reason), number, diversions));
-        match onward {
+        Some(match onward {
             Some(onward) if onward.resolved.position.is_none() => onward,
+            _ if reason != DiversionReason::Unconditional => own,
             // The extension forwards to the call flow that is ringing it, as for follow-me, or an agent to a queue.
             Some(Destination { resolved: ResolvedTarget { position: Some(flow), .. }, .. })
                 if flow.name() == self.request.flow || (self.request.is_at_queue && flow.is_queue()) =>
             {
-                own
+                return None;
             }
-            _ if reason != DiversionReason::Unconditional => own,
             _ if self.request.forwarding == Forwarding::Single => {
                 Destination::new(to, Vec::new(), Some(flow))
             }
             // One member's voicemail must not take a group's call.
             _ => Destination::failed(to, Cause::Busy),
-        }
+        })
     }
 
     /// Lets a member's phones stop ringing after a while, if the forward leads to anything that can ring.

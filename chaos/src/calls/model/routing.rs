@@ -206,32 +206,21 @@ impl Model {
     /// Rings a member of a group or an agent. Only forwards to a phone or an outside number apply.
     pub(super) fn ring_member(&mut self, call: &mut Call, number: Number, branch: Branch) {
         let is_busy = self.is_busy(call, number);
-        let when = match self.setup.forward(number, &Condition::Always) {
-            _ if self.ignores_forwarding(call) => None,
-            Some(_) => Some(Condition::Always),
-            None if is_busy => Some(Condition::Busy),
-            None => self.setup.is_offline(Party::Phone(number)).then_some(Condition::Unreachable),
-        };
-        let to = when.as_ref().and_then(|when| self.forward(call, &branch.history, number, when));
-        if to.is_some_and(|to| self.ring_instead(call, to, branch.diverted(number, Hop::Forward(number)))) {
+        let is_offline = self.setup.is_offline(Party::Phone(number));
+        let failure = if is_busy { Some(Condition::Busy) } else { is_offline.then_some(Condition::Unreachable) };
+        let (mut always, mut other) = (None, None);
+        if !self.ignores_forwarding(call) {
+            always = self.forward(call, &branch.history, number, &Condition::Always);
+            always = always.filter(|to| !self.is_own_flow(call, *to));
+            // If `always` does not apply, "the extension's other forwards still do".
+            let when = failure.filter(|_| always.is_none());
+            other = when.and_then(|when| self.forward(call, &branch.history, number, &when));
+        }
+        let onward = branch.diverted(number, Hop::Forward(number));
+        if always.or(other).is_some_and(|to| self.ring_instead(call, to, onward)) {
             return;
         }
-        let own_flow = match call.stage {
-            Stage::Group { number, .. } | Stage::Queue { number, .. } => Some(number),
-            _ => None,
-        };
-        // "An agent who forwards all calls to a queue still gets the calls of queues."
-        let is_own = |number: Number| {
-            own_flow.is_some_and(|own| {
-                let has_overflowed = self.setup.overflow(number) == Some(Target::Internal(own))
-                    && call.history.count(Hop::Flow(number)) > 0;
-                own == number || has_overflowed || [own, number].map(kind_of) == [Kind::Queue; 2]
-            })
-        };
-        let is_skipped = when == Some(Condition::Always)
-            && to.is_some_and(|to| !to.within(call.tenant).is_some_and(is_own));
-
-        match is_busy || is_skipped {
+        match is_busy || always.is_some() {
             true => call.failure = call.failure.max(Failure::Busy),
             false => {
                 let first = call.rings.len();
@@ -240,6 +229,19 @@ impl Model {
                 call.rings.iter_mut().skip(first).for_each(|ring| ring.forward = forward);
             }
         }
+    }
+
+    /// Whether the target is the call flow that is ringing. "An agent who forwards all calls to a queue still gets the
+    /// calls of queues."
+    fn is_own_flow(&self, call: &Call, to: Target) -> bool {
+        let (Stage::Group { number: own, .. } | Stage::Queue { number: own, .. }) = call.stage else {
+            return false;
+        };
+        to.within(call.tenant).is_some_and(|number| {
+            let has_overflowed = self.setup.overflow(number) == Some(Target::Internal(own))
+                && call.history.count(Hop::Flow(number)) > 0;
+            own == number || has_overflowed || [own, number].map(kind_of) == [Kind::Queue; 2]
+        })
     }
 
     /// "A member's `no_answer` applies if its `after` is shorter than the step's ring time." A queue's is longer only
