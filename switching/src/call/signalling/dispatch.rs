@@ -137,7 +137,9 @@ impl Call {
             Method::Options => self.legs.on_ping_timeout(now, id, cseq),
             Method::Bye => self.legs.on_bye_completed(id),
             Method::Invite if self.legs.is_pending_refresh(id, cseq) => {
-                self.offers.on_refresh_timeout(&mut self.legs, now, id)
+                self.offers.on_refresh_timeout(&mut self.legs, now, id);
+                self.follow_up(now);
+                self.resume_deferred_offer(now);
             }
             Method::Invite | Method::Update => self.offers.on_failure(&mut self.legs, id, cseq, status),
             _ => {}
@@ -153,7 +155,9 @@ impl Call {
             Method::Invite if !first && self.legs.handle_abandoned_response(id, &message) => {}
             Method::Invite if first => self.on_invite_response(now, id, message),
             Method::Invite if self.legs.is_pending_refresh(id, cseq) => {
-                self.on_refresh_response(now, id, &message)
+                self.on_refresh_response(now, id, &message);
+                self.follow_up(now);
+                self.resume_deferred_offer(now);
             }
             Method::Invite | Method::Update => {
                 self.offers.on_response(&mut self.legs, now, id, cseq, &message)
@@ -264,10 +268,13 @@ impl Call {
         self.offers.relay(&mut self.legs, id, key, message, sdp_body);
     }
 
-    /// Handles the offer that waited for an ACK.
+    /// Handles the offer that waited for an ACK or for our re-INVITE. If that has failed, its retry goes first.
     pub(in crate::call) fn resume_deferred_offer(&mut self, now: Now) {
         let Some((id, key, message)) = self.offers.take_deferred() else { return };
+        let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
+        let has_failed = peer.is_some_and(|peer| matches!(peer.refresh, TargetRefresh::Due { tries: 1.., .. }));
         match self.legs.leg_mut(id).is_some_and(|leg| !leg.is_over()) {
+            true if has_failed => self.legs.respond_without_body(id, key, &message, 491, None),
             true => self.on_offer(now, id, key, message),
             false => self.legs.respond_without_body(id, key, &message, 481, None),
         }

@@ -8,7 +8,7 @@ use tandem_state::{Cause, LegId};
 
 use crate::call::Output;
 use crate::call::failover::retarget::TargetRefresh;
-use crate::call::leg::Stage;
+use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::media::stream_renewal::StreamRenewal;
@@ -20,7 +20,7 @@ use crate::refusal;
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct OfferAnswer {
     exchange: Option<Exchange>,
-    /// A re-INVITE or UPDATE that waits for an ACK before it is relayed.
+    /// A re-INVITE or UPDATE that waits for an ACK, or for our own re-INVITE on the other leg, before it is relayed.
     deferred: Option<(LegId, ServerKey, Message)>,
     pub(in crate::call) stream_renewal: StreamRenewal,
 }
@@ -38,6 +38,10 @@ impl OfferAnswer {
     /// Notes that a party has joined with audio alone.
     pub(in crate::call) fn note_joined(&mut self) {
         self.stream_renewal = StreamRenewal::Due;
+    }
+
+    pub(in crate::call) fn has_deferred_from(&self, id: LegId) -> bool {
+        self.deferred.as_ref().is_some_and(|(from, ..)| *from == id)
     }
 
     pub(in crate::call) fn take_deferred(&mut self) -> Option<(LegId, ServerKey, Message)> {
@@ -91,7 +95,7 @@ impl OfferAnswer {
         message: Message,
         sdp_body: Option<SdpText>,
     ) {
-        if self.deferred.is_none() && self.lacks_only_an_ack(legs) {
+        if self.deferred.is_none() && (self.lacks_only_an_ack(legs) || self.follows_refresh(legs, id, &message)) {
             self.deferred = Some((id, key, message));
             return;
         }
@@ -135,6 +139,17 @@ impl OfferAnswer {
             && legs.iter().all(|leg| leg.stage == Stage::Confirmed && leg.refresh == TargetRefresh::Done)
     }
 
+    /// Whether only our own re-INVITE on the other leg keeps a re-INVITE from being relayed. The sender's dialog has no
+    /// glare then, and JsSIP hangs up after a second 491. An UPDATE must be answered at once (RFC 3311 section 5.2).
+    fn follows_refresh(&self, legs: &Legs, id: LegId, request: &Message) -> bool {
+        let is_refreshing = |leg: &Leg| matches!(leg.refresh, TargetRefresh::Sent { .. });
+        let is_free = |leg: &Leg| leg.stage == Stage::Confirmed && !leg.awaits_ack() && !is_refreshing(leg);
+        *request.method() == Method::Invite
+            && self.exchange.is_none()
+            && legs.find_leg(id).is_some_and(is_free)
+            && legs.peer_of(id).and_then(|peer| legs.find_leg(peer)).is_some_and(is_refreshing)
+    }
+
     /// The status and `Retry-After` for an offer that cannot be relayed yet: 500 if the leg's own request is pending,
     /// 491 if ours or the other leg's is (RFC 3261 section 14.2, RFC 3311 section 5.2).
     fn glare_response(&self, legs: &Legs, id: LegId) -> Option<(u16, Option<u32>)> {
@@ -146,7 +161,7 @@ impl OfferAnswer {
         if let Some(busy) = &self.exchange {
             return Some(if busy.from == id { OWN_REQUEST_PENDING } else { OTHER_REQUEST_PENDING });
         }
-        let waits = |leg: &crate::call::Leg| {
+        let waits = |leg: &Leg| {
             let is_refreshing = matches!(leg.refresh, TargetRefresh::Sent { .. });
             is_refreshing || leg.awaits_ack() || leg.stage != Stage::Confirmed
         };
@@ -283,9 +298,11 @@ impl OfferAnswer {
     /// node has failed, that ACK never comes.
     pub(in crate::call) fn supersede_exchange(&mut self, legs: &mut Legs, id: LegId, request: &Message) {
         let is_complete = |exchange: &mut Exchange| {
-            exchange.from == id && exchange.stage == ExchangeStage::Answered && super::messages::sdp_body(&exchange.request).is_some()
-// A successor begins a new block of CSeqs.
-&& request.cseq().number / CSEQ_BLOCK > exchange.request.cseq().number / CSEQ_BLOCK
+            exchange.from == id
+                && exchange.stage == ExchangeStage::Answered
+                && super::messages::sdp_body(&exchange.request).is_some()
+                // A successor begins a new block of CSeqs.
+                && request.cseq().number / CSEQ_BLOCK > exchange.request.cseq().number / CSEQ_BLOCK
         };
         if let Some(leg) = self.exchange.take_if(is_complete).and_then(|_| legs.leg_mut(id)) {
             leg.unacknowledged = None;
