@@ -207,7 +207,8 @@ impl Model {
     pub(super) fn ring_member(&mut self, call: &mut Call, number: Number, branch: Branch) {
         let is_busy = self.is_busy(call, number);
         let is_offline = self.setup.is_offline(Party::Phone(number));
-        let failure = if is_busy { Some(Condition::Busy) } else { is_offline.then_some(Condition::Unreachable) };
+        let failure =
+            if is_busy { Some(Condition::Busy) } else { is_offline.then_some(Condition::Unreachable) };
         let (mut always, mut other) = (None, None);
         if !self.ignores_forwarding(call) {
             always = self.forward(call, &branch.history, number, &Condition::Always);

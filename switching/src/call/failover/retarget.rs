@@ -161,7 +161,9 @@ impl OfferAnswer {
     }
 
     fn is_busy(&mut self, legs: &mut Legs, id: LegId) -> bool {
-        self.is_exchanging() || self.has_deferred_from(id) || legs.leg_mut(id).is_none_or(|leg| leg.awaits_ack())
+        self.is_exchanging()
+            || self.has_deferred_from(id)
+            || legs.leg_mut(id).is_none_or(|leg| leg.awaits_ack())
     }
 
     /// Handles a re-INVITE that got no final response: it is retried, over the next path if there is one.

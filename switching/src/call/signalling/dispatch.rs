@@ -229,6 +229,7 @@ impl Call {
     fn on_offer(&mut self, now: Now, id: LegId, key: ServerKey, message: Message) {
         self.offers.supersede_exchange(&mut self.legs, id, &message);
         self.legs.read_linked_party(id, &message);
+        self.legs.read_linked_transfer(id, &message);
         self.follow_up(now);
         let sdp_body = super::messages::sdp_body(&message);
         if *message.method() == Method::Update && sdp_body.is_none() {
@@ -272,7 +273,8 @@ impl Call {
     pub(in crate::call) fn resume_deferred_offer(&mut self, now: Now) {
         let Some((id, key, message)) = self.offers.take_deferred() else { return };
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
-        let has_failed = peer.is_some_and(|peer| matches!(peer.refresh, TargetRefresh::Due { tries: 1.., .. }));
+        let has_failed =
+            peer.is_some_and(|peer| matches!(peer.refresh, TargetRefresh::Due { tries: 1.., .. }));
         match self.legs.leg_mut(id).is_some_and(|leg| !leg.is_over()) {
             true if has_failed => self.legs.respond_without_body(id, key, &message, 491, None),
             true => self.on_offer(now, id, key, message),

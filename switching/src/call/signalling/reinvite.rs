@@ -95,7 +95,9 @@ impl OfferAnswer {
         message: Message,
         sdp_body: Option<SdpText>,
     ) {
-        if self.deferred.is_none() && (self.lacks_only_an_ack(legs) || self.follows_refresh(legs, id, &message)) {
+        if self.deferred.is_none()
+            && (self.lacks_only_an_ack(legs) || self.follows_refresh(legs, id, &message))
+        {
             self.deferred = Some((id, key, message));
             return;
         }

@@ -1,6 +1,9 @@
 //! A transfer that call control orders. It works like a phone's, and also takes a caller out of a call flow.
 
 use tandem_callflow::Event;
+use tandem_sip::header::Header;
+use tandem_sip::message::Message;
+use tandem_sip::method::Method;
 use tandem_state::calls::MoveKind;
 use tandem_state::{CallDirection, Cause, LegId, Party};
 
@@ -9,11 +12,14 @@ use crate::call::attempts::Attempts;
 use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-
+use crate::call::leg::{Leg, Stage};
 use crate::call::legs::Legs;
-use crate::call::{Call, Phase};
+use crate::call::{Call, Output, Phase};
 use crate::features::linked_calls::BehindLinks;
 use crate::machine::Now;
+
+/// The `Reason` (RFC 3326) of an UPDATE on a link, when a transfer of the party behind it begins.
+const TRANSFER_REASON: &str = "Tandem;text=\"transfer\"";
 
 impl FlowRunner {
     /// The party that pays for the call's onward legs, if no extension is asked to.
@@ -29,7 +35,28 @@ impl Legs {
     /// A transfer ends the hold and the playback that call control has put on the transferee.
     pub(super) fn end_transferee_hold(&mut self) {
         if self.is_in_flow() {
-            self.end_control_hold(self.caller.id);
+            self.end_hold_for_transfer(self.caller.id);
+        }
+    }
+
+    /// Ends the hold of this call's party if the linked call reports that it is transferring that party.
+    pub(in crate::call) fn read_linked_transfer(&mut self, id: LegId, request: &Message) {
+        let is_reported = request.header(Header::Reason) == Some(TRANSFER_REASON)
+            && self.find_leg(id).is_some_and(Leg::is_transfer_link);
+        if let Some(peer) = self.peer_of(id).filter(|_| is_reported) {
+            self.end_hold_for_transfer(peer);
+        }
+    }
+
+    /// A party behind a link may be held in its own call, which gets an UPDATE.
+    fn end_hold_for_transfer(&mut self, id: LegId) {
+        self.end_control_hold(id);
+        let product = self.settings.product.clone();
+        let link = self.leg_mut(id).filter(|leg| leg.is_transfer_link() && leg.stage == Stage::Confirmed);
+        let Some(link) = link else { return };
+        if let Some(message) = link.request(&Method::Update, None, Some(TRANSFER_REASON), &product) {
+            let flow = link.flow.clone();
+            self.emit(Output::Request { message, flow });
         }
     }
 
