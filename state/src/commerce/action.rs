@@ -154,7 +154,7 @@ pub enum TenantAction {
         #[n(3)]
         reason: String,
         #[n(4)]
-        files: InvoiceFiles,
+        files: Box<InvoiceFiles>,
     },
     #[n(21, since = 5)]
     SetFrozen {

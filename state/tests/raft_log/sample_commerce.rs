@@ -142,7 +142,15 @@ pub(crate) fn commands() -> Vec<(u64, Command)> {
         (33, Command::Configure { changes: vec![ConfigChange::remove::<Number>("acme", SUPPLIED)] }),
         (40, month(40_000, 80_000)),
         (41, Action::BillMonths(vec![bill]).into()),
-        (42, act(TenantAction::IssueCreditNote { invoice, amount, reason, files: files("00000002") })),
+        (
+            42,
+            act(TenantAction::IssueCreditNote {
+                invoice,
+                amount,
+                reason,
+                files: Box::new(files("00000002")),
+            }),
+        ),
         (43, Action::Review(vec![ACME]).into()),
     ]
 }

@@ -393,7 +393,10 @@ fn each_tax_and_surcharge_has_its_own_line_and_a_credit_note_reverses_them() {
         let number = provider.state.next_number_of("us", 0);
         let files = InvoiceFiles { number, taxes: note.tax_sums(), ..InvoiceFiles::default() };
         let (invoice, reason) = (provider.issued[0].number.clone(), "outage".to_owned());
-        provider.run(Action::Tenant(ACME, TenantAction::IssueCreditNote { invoice, amount, reason, files }));
+        provider.run(Action::Tenant(
+            ACME,
+            TenantAction::IssueCreditNote { invoice, amount, reason, files: Box::new(files) },
+        ));
     }
     assert_eq!([provider.balance(), provider.tax_in_ledger()], ["0.00", "0.00"]);
     assert_eq!(provider.status(0), PaymentStatus::Credited);

@@ -221,7 +221,12 @@ impl Shell {
         let invoice = invoice.number;
         self.commit_for(
             tenant,
-            TenantAction::IssueCreditNote { invoice: invoice.clone(), amount, reason, files },
+            TenantAction::IssueCreditNote {
+                invoice: invoice.clone(),
+                amount,
+                reason,
+                files: Box::new(files),
+            },
         )?;
         self.archive.documents.insert(number.clone(), StoredDocument::Rounded(Box::new(note)));
         self.facts.push(Fact::Credited { note: self.document(&number)?, invoice, amount: amount.0 });

@@ -136,8 +136,15 @@ fn credit_notes_reduce_an_invoice_up_to_its_total() {
     let (mut shop, invoice) = in_debt();
     let mut credit = |amount| {
         let (invoice, amount, files) = (invoice.clone(), money(amount), shop.files());
-        let done =
-            shop.act(ACME, TenantAction::IssueCreditNote { invoice, amount, reason: "outage".into(), files });
+        let done = shop.act(
+            ACME,
+            TenantAction::IssueCreditNote {
+                invoice,
+                amount,
+                reason: "outage".into(),
+                files: Box::new(files),
+            },
+        );
         done.map(|_| open_amounts(&shop)).ok()
     };
     assert_eq!(
@@ -230,8 +237,11 @@ fn a_refund_that_also_reduces_the_next_invoice_counts_once() {
 fn undoing_an_order_refunds_nothing_if_its_invoice_is_credited_in_full() {
     let (mut shop, order, invoice) = in_debt_for_an_order();
     let (amount, files) = (money("15"), shop.files());
-    shop.act(ACME, TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files })
-        .unwrap();
+    shop.act(
+        ACME,
+        TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files: Box::new(files) },
+    )
+    .unwrap();
     undo(&mut shop, order);
     assert_eq!((shop.balance(ACME), shop.state.find_did(OWN).is_none()), ("10.00".into(), true));
 }
@@ -240,8 +250,11 @@ fn undoing_an_order_refunds_nothing_if_its_invoice_is_credited_in_full() {
 fn undoing_an_order_refunds_the_share_of_its_fee_that_is_not_credited() {
     let (mut shop, order, invoice) = in_debt_for_an_order();
     let (amount, files) = (money("6"), shop.files());
-    shop.act(ACME, TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files })
-        .unwrap();
+    shop.act(
+        ACME,
+        TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files: Box::new(files) },
+    )
+    .unwrap();
     shop.state.apply_version = 5;
     undo(&mut shop, order);
     // The note has returned 6 of 15, so 9 fifteenths of the fee of 2.00 are left.

@@ -115,7 +115,12 @@ async fn prepare(
         InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes, issuer_tax, buyer },
         body.reason.clone(),
     );
-    let action = TenantAction::IssueCreditNote { invoice: invoice.number.clone(), amount, reason, files };
+    let action = TenantAction::IssueCreditNote {
+        invoice: invoice.number.clone(),
+        amount,
+        reason,
+        files: Box::new(files),
+    };
     Ok(Command::from(Action::Tenant(invoice.tenant, action)))
 }
 
