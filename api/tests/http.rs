@@ -449,6 +449,7 @@ fn lost_cdr(tenant: TenantId) -> String {
         carrier_cost: None,
         endpoints: Vec::new(),
         summary: None,
+        account_code: String::new(),
         verification: None,
     })
 }

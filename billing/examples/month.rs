@@ -124,6 +124,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         carrier_cost: None,
         endpoints: Vec::new(),
         summary: None,
+        account_code: String::new(),
         verification: None,
     }
 }

@@ -119,6 +119,10 @@ pub struct CdrView {
     /// neither signed nor verified the call, and not part of the CSV and classic layouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stir_shaken: Option<stir::StirView>,
+    /// Account code. The code that the user has dialled with an outbound call. Omitted if there is none, and not part
+    /// of the CSV and classic layouts. Example: `"4711"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub account_code: Option<String>,
     /// Fault codes. The codes of `faults`, separated by spaces, for a CSV column. Omitted if there are none.
     /// Example: `"nat_rebinding"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -268,6 +272,7 @@ impl CdrView {
             carrier_billed_s: None,
             sip_call_id: None,
             stir_shaken: stir::StirView::of(cdr),
+            account_code: Some(cdr.account_code.clone()).filter(|code| !code.is_empty()),
             fault: faults::codes(cdr),
             faults: cdr.faults.iter().map(|fault| faults::FaultView::of(fault, false)).collect(),
             carriers: Vec::new(),

@@ -23,6 +23,8 @@ pub enum Dimension {
     Tenant,
     /// The called country's prefix, for outbound calls.
     Destination,
+    /// The account code, for the calls that have one. It has no rollups.
+    AccountCode,
 }
 
 /// The calls whose totals can be added: they share the dimension's value and both currencies.
@@ -126,6 +128,7 @@ pub fn contributions(cdr: &Cdr, dimension: Dimension) -> Vec<(Group, Totals)> {
         Dimension::Tenant => Some(cdr.tenant.0.to_string()),
         Dimension::Trunk => Some(cdr.trunk.clone()).filter(|trunk| !trunk.is_empty()),
         Dimension::Destination => is_pstn.then(|| country(&cdr.to.number).to_owned()),
+        Dimension::AccountCode => Some(cdr.account_code.clone()).filter(|code| !code.is_empty()),
     };
     let carrier_currency = cdr.carrier_cost.as_ref().map(|cost| cost.currency.clone()).unwrap_or_default();
     let own = name.map(|name| (Group { carrier_currency, ..group(&name) }, Totals::of(cdr)));
@@ -140,6 +143,7 @@ const DIMENSIONS: [Dimension; 4] =
 /// nearly a row each.
 pub fn grains(scope: TenantId, dimension: Dimension) -> &'static [u64] {
     match (scope == TenantId::PROVIDER, dimension) {
+        (_, Dimension::AccountCode) => &[],
         (true, _) | (false, Dimension::Total) => &[DAY_MS, HOUR_MS],
         (false, Dimension::Trunk | Dimension::Destination) => &[DAY_MS],
         (false, Dimension::Tenant) => &[],
@@ -154,6 +158,7 @@ impl Dimension {
             Dimension::Trunk => *b"Rk",
             Dimension::Tenant => *b"Rt",
             Dimension::Destination => *b"Rd",
+            Dimension::AccountCode => *b"Rc",
         }
     }
 }

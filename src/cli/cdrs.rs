@@ -22,6 +22,9 @@ pub(crate) struct CdrsArgs {
     /// Show calls that this trunk carried
     #[arg(long, value_name = "NAME")]
     pub(crate) trunk: Option<String>,
+    /// Show calls with this account code
+    #[arg(long, value_name = "CODE")]
+    pub(crate) account_code: Option<String>,
     /// Show calls with this status
     #[arg(long, value_parser = ["answered", "not_answered"])]
     pub(crate) status: Option<String>,

@@ -28,6 +28,7 @@ pub(super) async fn list(client: Client, args: &CdrsArgs) -> anyhow::Result<()> 
         ("until", until.as_deref()),
         ("number", args.number.as_deref()),
         ("trunk", args.trunk.as_deref()),
+        ("account_code", args.account_code.as_deref()),
         ("status", args.status.as_deref()),
         ("cause", args.cause.as_deref()),
         ("fault", args.fault.as_deref()),

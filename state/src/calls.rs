@@ -12,6 +12,7 @@ pub(crate) mod event_parties;
 pub(crate) mod failover;
 mod index;
 pub(crate) mod invite;
+mod last_callers;
 pub(crate) mod leg;
 pub(crate) mod lifecycle;
 pub(crate) mod links;
@@ -63,6 +64,8 @@ subject_tables! {
             4 active: SharedRows<CallId, Call> => Owner::Row(|call| Some(call.tenant)),
             /// The legs of the active calls.
             5 legs: SharedRows<LegId, LegRecord> => Owner::Call,
+            /// The last caller for whom each extension has rung.
+            59 last_callers: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
         }
         derived {
             /// Callers' legs by the Call-ID of their INVITEs.
@@ -88,13 +91,19 @@ subject_tables! {
 }
 
 impl Subject for Calls {
-    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Extension) {
+            self.last_callers.remove(&(change.owner, change.key.to_owned()));
+        }
+    }
 
     fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
         None
     }
 
-    fn erase(&mut self, _: &Common, _: &Person) {}
+    fn erase(&mut self, _: &Common, person: &Person) {
+        self.erase_last_callers(person);
+    }
 
     fn shift_times(&mut self, _: &Common, by_ms: i64) {
         self.active.0.shift_times(by_ms);

@@ -40,6 +40,9 @@ pub(crate) fn tenant(name: &str) -> Tenant {
         speech: None,
         main_number: None,
         default_location: None,
+        feature_codes: None,
+        blocklist: None,
+        caller_ids: None,
         shares: None,
     }
 }

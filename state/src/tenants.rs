@@ -1,9 +1,11 @@
 //! Tenants and their extensions, users, API tokens, desk phones, call forwarding and PINs.
 
+pub(crate) mod blocklist;
 pub(crate) mod brand;
 pub(crate) mod calendar;
 pub(crate) mod device;
 pub(crate) mod extension;
+pub(crate) mod feature_codes;
 pub(crate) mod forwarding;
 pub(crate) mod key_layout;
 pub(crate) mod password;

@@ -121,9 +121,12 @@ pub(crate) fn is_emergency_invite(ctx: &NodeContext<'_>, request: &Message) -> b
 /// Whether the request is an INVITE to an emergency number of this tenant.
 fn dials_emergency(ctx: &NodeContext<'_>, tenant: TenantId, request: &Message) -> bool {
     let dialled = || Uri::parse(request.request_uri()).ok()?.number();
+    let is_emergency = |dialled: &str| {
+        let (_, number) = tandem_state::config::CodeTable::of(ctx.view, tenant).call_options(dialled);
+        ctx.view.is_emergency(tenant, number)
+    };
     *request.method() == Method::Invite
-        && dialled()
-            .is_some_and(|dialled| ctx.view.is_emergency(tenant, crate::routing::without_hash(&dialled)))
+        && dialled().is_some_and(|dialled| is_emergency(crate::routing::without_hash(&dialled)))
 }
 
 /// A node's handler for out-of-dialog requests.

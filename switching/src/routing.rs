@@ -200,9 +200,11 @@ fn find_route(
         let position = position.within_plans(state, tenant).ok_or_else(|| unknown(Cause::Forbidden))?;
         Ok(Route::to_flow(to, Some(position)))
     };
-    let own = match feature_codes::parse(dialled) {
+    let own = match feature_codes::parse(state, tenant, dialled) {
         Some(FeatureCode::Voicemail) => Some(("Voicemail", FlowPosition::mailbox())),
         Some(FeatureCode::Set(setting)) => Some(("Settings", FlowPosition::change_setting(setting))),
+        Some(FeatureCode::Switch(switch, on)) => Some(("Settings", switch.flow(state, tenant, from, on))),
+        Some(FeatureCode::CallReturn) => Some(("Call return", FlowPosition::announcement("no-call"))),
         Some(FeatureCode::HotDesk(hot_desk_user)) => {
             Some(("Hot desk", FlowPosition::hot_desk(state, tenant, hot_desk_user)))
         }
@@ -215,6 +217,9 @@ fn find_route(
             Some(("Voicemail", FlowPosition::voicemail(of)))
         }
         Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, call, to),
+        Some(FeatureCode::MailboxLogin(_)) => None,
+        Some(FeatureCode::RingGroup(_)) => None,
+        Some(FeatureCode::Directory) => None,
         Some(FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull) | None => None,
     };
     if let Some((name, position)) = own {

@@ -48,6 +48,7 @@ specs! {
     dashboard: "dashboard" in start,
     desk: "desk" in start,
     emergency: "emergency" in start,
+    feature_codes: "feature-codes" in start,
     flows: "flows" in start,
     frame: "frame" in start,
     hep: "hep" in start,

@@ -130,6 +130,10 @@ def examples(api: Api) -> None:
     settings = api.call("put_tenants_tenant_emergency", "example", body={"default_location": "leeds"})
     assert settings["default_location"] == "leeds"
     api.call("put_tenants_tenant_emergency", "example", body={"default_location": ""})
+    codes = api.call("put_tenants_tenant_feature_codes", "example", body={"preset": "3cx"})
+    assert codes["active"]["withhold"] == "*5"
+    blocked = api.call("post_tenants_tenant_blocklist", "example", body={"add": ["+44871*"]})
+    assert "+44871*" in blocked["callers"]
     configuration(api)
     for name, path, _ in reversed(created):
         api.call(f"delete_{name}", *path)

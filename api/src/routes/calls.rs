@@ -3,10 +3,12 @@
 //! Active calls: list, inspect and hang up, and the busy state of extensions (BLF).
 
 pub(crate) mod agents;
+mod blocklist;
 pub(crate) mod call_control;
 pub(crate) mod call_handling;
 pub(crate) mod conferences;
 pub(crate) mod explain;
+mod feature_codes;
 pub(crate) mod flow_simulation;
 pub(crate) mod parking;
 pub(crate) mod queue_statistics;
@@ -42,10 +44,12 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(hangup_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
     table.route(handler!(hangup), Access::USER, BodyLimit::None, ListKind::No);
     agents::add_to(table);
+    blocklist::add_to(table);
     call_control::add_to(table);
     call_handling::add_to(table);
     conferences::add_to(table);
     explain::add_to(table);
+    feature_codes::add_to(table);
     flow_simulation::add_to(table);
     parking::add_to(table);
     queue_statistics::add_to(table);

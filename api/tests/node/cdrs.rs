@@ -68,6 +68,7 @@ pub fn cdr(nth: u64, tenants: &[TenantId]) -> Cdr {
         verification: None,
         endpoints: Vec::new(),
         summary: None,
+        account_code: String::new(),
         carrier_cost: is_answered.then(|| CarrierCost {
             amount: Money(i64::from(billed_s) * 100),
             currency: carrier_currency.into(),

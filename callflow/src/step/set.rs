@@ -77,6 +77,10 @@ pub enum Setting {
         #[n(2)]
         to: String,
     },
+    /// Puts the extension's last caller on the tenant's blocklist.
+    #[n(120, since = 5)]
+    #[serde(skip)]
+    BlockLastCaller,
 }
 
 /// The condition for call forwarding:

@@ -113,6 +113,9 @@ impl Work for Calls {
             speech: None,
             main_number: None,
             default_location: None,
+            feature_codes: None,
+            blocklist: None,
+            caller_ids: None,
             shares: None,
         };
         let extensions = (1..=PHONES_MAX).map(|nth| {

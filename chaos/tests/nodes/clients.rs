@@ -54,6 +54,9 @@ fn put_tenant(name: &str) -> ConfigChange {
         speech: None,
         main_number: None,
         default_location: None,
+        feature_codes: None,
+        blocklist: None,
+        caller_ids: None,
         shares: None,
     })
 }

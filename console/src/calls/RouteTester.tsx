@@ -12,6 +12,9 @@ import { causeOf } from "./causes";
 import { sipStatus } from "./sipCodes";
 
 const STEPS: Record<string, string> = {
+  account_code: t("Account code"),
+  feature: t("Feature codes"),
+  blocklist: t("Blocklist"),
   block: t("Fraud block"),
   cap: t("Spend cap"),
   class: t("Number class"),

@@ -38,6 +38,7 @@ export const CAUSES: Record<string, Cause> = {
     t("An extension is also busy while do not disturb is on, and a queue while it is full."),
   ),
   declined: ordinary(t("Declined"), t("The destination rejected the call, or blocks this caller.")),
+  caller_blocked: ordinary(t("Caller blocked"), t("The caller is on the blocklist.")),
   no_answer: ordinary(t("No answer"), t("Nobody answered before the ring timeout.")),
   admin_hangup: ordinary(t("Ended by an administrator"), t("An administrator or a supervisor ended the call.")),
   not_registered: failure(

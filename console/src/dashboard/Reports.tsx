@@ -14,7 +14,7 @@ export default function Reports() {
   const tenant = useParam("tenant");
   const isUsage = tenant !== "";
   const seesTrunks = useMay()("GET /v1/trunks") && !isUsage;
-  const isOffered = (by: string) => (by === "trunk" ? seesTrunks : by !== "tenant" || !isUsage);
+  const isOffered = (by: string) => (by === "trunk" ? seesTrunks : by !== (isUsage ? "tenant" : "account_code"));
   const offered = (Object.keys(DIMENSIONS) as Dimension[]).filter(isOffered);
   const [chosen] = useUrlState("by");
   const [customer, setCustomer] = useUrlState("customer");

@@ -12,6 +12,7 @@ export const DIMENSIONS: Record<Dimension, { label: string; name: (key: string) 
   tenant: { label: t("Customer"), name: (key) => key },
   trunk: { label: t("Trunk"), name: (key) => key || t("No trunk") },
   destination: { label: t("Destination"), name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : t("Other")) },
+  account_code: { label: t("Account code"), name: (key) => key || t("None") },
 };
 
 const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], secondary = false) =>

@@ -7,7 +7,7 @@ import type { Period } from "./period";
 
 export type TrafficRow = Schemas["TrafficView"];
 export type SalesRow = Schemas["SalesView"];
-export type Dimension = "trunk" | "tenant" | "day" | "hour" | "destination";
+export type Dimension = "trunk" | "tenant" | "day" | "hour" | "destination" | "account_code";
 
 /** Amounts by currency. `null` stands for an amount that is unknown. */
 export type Money = Record<string, number | null>;

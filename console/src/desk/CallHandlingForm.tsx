@@ -6,6 +6,7 @@ import { t } from "../i18n";
 import { DurationField, FieldRow, Form, SecretField, SwitchField, TagsField, TextField } from "../kit";
 import { Loaded, Section, useAction, useField, useForm } from "../kit";
 import { GroupLogins } from "../pbx/ring-groups/logins";
+import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
 import { ForwardField } from "./handling/ForwardField";
 import { CALL_HANDLING, type CallHandling, type ExtensionRef } from "./handling/save";
 import { changesOf, fromValues, saveChanges, toValues } from "./handling/save";
@@ -21,9 +22,7 @@ function DoNotDisturb({ saved, ...path }: Props): ReactElement {
       <Switch
         size="md"
         label={t("Do not disturb")}
-        description={t(
-          "No phone rings, and calls are handled as when busy. The switch applies at once, like dialling *41.",
-        )}
+        description={t("No phone rings, and calls are handled as when busy. The switch applies at once.")}
         checked={saved.do_not_disturb ?? false}
         aria-busy={toggle.isPending}
         onChange={(event) => toggle.run(event.currentTarget.checked)}
@@ -99,6 +98,8 @@ function Calendar({ error }: { error?: string | null }): ReactElement {
 }
 
 function Settings({ saved, ...path }: Props): ReactElement {
+  const codes = useFeatureCodes(path.tenant);
+  const [pull, hotDesk] = [codes.of("call_pull"), codes.of("hot_desk")];
   const initial = toValues(saved);
   const form = useForm({
     initial,
@@ -115,7 +116,9 @@ function Settings({ saved, ...path }: Props): ReactElement {
       <Forwarding {...path} />
       <Section
         title={t("Mobile handover")}
-        description={t("Press *40 during a call to move it to your mobile. Dial *40 on a phone to move it back.")}
+        description={
+          pull && t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
+        }
       >
         <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />
       </Section>
@@ -132,9 +135,10 @@ function Settings({ saved, ...path }: Props): ReactElement {
       <Calendar error={saved.calendar_error} />
       <Section
         title={t("Hot desking")}
-        description={t("Dial *0{extension} at any phone and enter the PIN to take calls there.", {
-          extension: path.extension,
-        })}
+        description={
+          hotDesk &&
+          t("Dial {code} at any phone and enter the PIN to take calls there.", { code: hotDesk + path.extension })
+        }
       >
         <SecretField name="pin" label={t("New PIN")} placeholder={t("4 to 12 digits")} inputMode="numeric" maw={260} />
       </Section>

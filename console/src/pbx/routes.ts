@@ -1,4 +1,6 @@
 import {
+  Asterisk,
+  Ban,
   CalendarClock,
   Clock,
   Hash,
@@ -80,6 +82,16 @@ export const routes: PageRoute[] = [
   },
   page("phones/import", "POST /v1/tenants/{tenant}/devices", () => import("./phones/ImportPage")),
   page("phones/:mac", "GET /v1/tenants/{tenant}/devices/{key}", () => import("./phones/PhonePage")),
+  {
+    ...page("blocklist", "GET /v1/tenants/{tenant}/blocklist", () => import("./blocklist/BlocklistPage")),
+    ...entry(80, t("Blocklist"), Ban),
+  },
+  {
+    path: "/t/:tenant/feature-codes",
+    needs: "GET /v1/tenants/{tenant}/feature-codes",
+    load: () => import("./codes/FeatureCodesPage"),
+    nav: { group: "pbx", order: 85, label: t("Feature codes"), icon: Asterisk },
+  },
   {
     ...page("scheduled-calls", "GET /v1/tenants/{tenant}/appointments", () => import("./scheduled/ScheduledList")),
     nav: { group: "calls", order: 80, label: t("Scheduled calls"), icon: CalendarClock },

@@ -10,7 +10,7 @@ const dial = (tenant: string, number: string, dialled: string) => {
   return placeCall({ node, domain: `${tenant}.example.com`, number, password: SIP_PASSWORD }, dialled);
 };
 
-const CALL_FIELDS = "direction,from,from_name,to,to_name,status,cause,sip_code,billed_s,cost,currency";
+const CALL_FIELDS = "direction,from,from_name,to,to_name,status,cause,sip_code,billed_s,cost,currency,account_code";
 
 async function exported(page: Page, button: string): Promise<string[][]> {
   const download = page.waitForEvent("download");

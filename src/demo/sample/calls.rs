@@ -123,6 +123,7 @@ impl<'a> CallMaker<'a> {
             carrier_cost: None,
             endpoints: Vec::new(),
             summary: None,
+            account_code: String::new(),
             verification: None,
         }
     }

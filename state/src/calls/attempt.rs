@@ -146,6 +146,9 @@ pub enum Cause {
     /// The caller's phone model or firmware is on the provider's deny list.
     #[n(28, since = 4)]
     PhoneDenied,
+    /// The caller is on the tenant's blocklist.
+    #[n(120, since = 5)]
+    CallerBlocked,
 }
 
 /// The media quality of an attempt, for the worse of the two directions.
@@ -310,6 +313,9 @@ pub struct Cdr {
     /// The call's timeline. Only its first CDR has it, and the CDR of a refused call has none.
     #[n(81, since = 5)]
     pub summary: Option<Box<super::CallSummary>>,
+    /// The account code that the user has dialled with an outbound call; otherwise empty.
+    #[n(120, since = 5)]
+    pub account_code: String,
 }
 
 impl Cdr {

@@ -52,6 +52,7 @@ pub fn response_for(cause: Cause) -> CauseResponse {
         Cause::BelowCost => answer(503, "Service Unavailable", "below_cost"),
         Cause::AccountSuspended => answer(403, "Forbidden", "account_suspended"),
         Cause::PhoneDenied => answer(403, "Forbidden", "phone_denied"),
+        Cause::CallerBlocked => answer(603, "Decline", "caller_blocked"),
     }
 }
 

@@ -11,7 +11,7 @@ use crate::calls::{
     Attempt, AttemptEnd, Call, CallDirection, CallSummary, Calls, Cause, Cdr, LegDirection, Party,
     RefusedCall, Timeline,
 };
-use crate::config::{Common, Number};
+use crate::config::{CodeTable, Common, Number};
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
@@ -192,7 +192,8 @@ fn show_as_inbound(common: &Common, cdr: &mut Cdr) {
     let number = &cdr.to.number;
     let is_own =
         common.extension(cdr.tenant, number).is_some() || common.find::<Number>(cdr.tenant, number).is_some();
-    if !is_own && !number.starts_with('*') {
+    let is_code = number.starts_with('*') || CodeTable::of(common, cdr.tenant).find(number).is_some();
+    if !is_own && !is_code {
         cdr.direction = CallDirection::Inbound;
         std::mem::swap(&mut cdr.from, &mut cdr.to);
     }
@@ -234,6 +235,7 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         None => (call.direction, &call.from),
     };
     let billed_s = attempt.billed_s(end);
+    let is_pstn = direction != CallDirection::Inbound && attempt.to.number.starts_with('+');
     Cdr {
         id: format!("{}-{}", call.id, attempt.number),
         interaction: call.interaction,
@@ -261,6 +263,7 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
         carrier_cost: attempt.carrier_cost(billed_s),
         endpoints: Vec::new(),
         summary: None,
+        account_code: if is_pstn { call.timeline.account_code().to_owned() } else { String::new() },
         verification: call.verification.filter(|_| direction == CallDirection::Inbound),
     }
 }
@@ -301,6 +304,7 @@ fn refused_cdr(refused: &RefusedCall, step: &ApplyStep<'_>, currency: String) ->
         carrier_cost: None,
         endpoints: Vec::new(),
         summary,
+        account_code: String::new(),
         verification: refused.verification,
     }
 }

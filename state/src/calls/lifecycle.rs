@@ -281,6 +281,7 @@ pub(crate) fn store_changed(
         state.calls.take_leg(&mut state.trunks, tenant, id);
     }
     for leg in changed.legs {
+        state.calls.note_caller(&state.common, &changed.call, &leg);
         state.calls.put_leg(&mut state.trunks, tenant, leg);
     }
     if let Some(event) = event {

@@ -4,10 +4,11 @@ use tandem_callflow::reason;
 
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::Billing;
-use crate::bounds::{invalid, truncate_party};
+use crate::bounds::{invalid, truncate, truncate_party};
 use crate::calls::{Calls, Cdr, Initiator};
 use crate::config::Common;
 use crate::outcome::{Outcome, Refusal, Reply};
+use crate::tenants::feature_codes::ACCOUNT_CODE_MAX;
 
 impl Calls {
     /// Archives and bills a salvaged CDR. Refuses it if the call is still active here, because that call writes its own
@@ -41,6 +42,7 @@ impl Calls {
         step.effects.push(Publication::Audit(format!("salvage CDR {}", cdr.id)));
         let mut cdr = Cdr { from: truncate_party(&cdr.from), to: truncate_party(&cdr.to), ..cdr.clone() };
         cdr.summary = cdr.summary.as_deref().map(super::CallSummary::bounded);
+        cdr.account_code = truncate(&cdr.account_code, ACCOUNT_CODE_MAX).to_owned();
         // The call took place, but this cluster has not billed it.
         if billing.accounts().contains_key(&cdr.tenant) {
             billing.settle(common, step, &mut cdr, Initiator::Payer);

@@ -12,7 +12,9 @@ use tandem_callflow::{QueueStepState, StepState};
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, SCHEDULED_CALLS_MAX, truncate};
 use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind};
-use crate::config::{Callback, Common, Conference, Queue, Resource, ScheduledCall, ScheduledTarget};
+use crate::config::{
+    Callback, CodeTable, Common, Conference, Feature, Queue, Resource, ScheduledCall, ScheduledTarget,
+};
 use crate::event::{CallInfo, EventKind, QueueEventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
@@ -33,8 +35,6 @@ const DISPATCH_TIMEOUT_MS: u64 = 10_000;
 const PER_TICK_MAX: usize = 100;
 /// The most concurrent scheduled calls of one extension; further ones wait.
 const CONCURRENT_MAX: usize = 10;
-/// The feature code that makes an extension's phones auto-answer.
-const INTERCOM: &str = "*80";
 /// A queue callback is dropped after this time.
 const CALLBACK_TTL_MS: u64 = 24 * 3_600_000;
 
@@ -176,6 +176,9 @@ impl Calls {
         let caller_number = self.party_in_flow(call).number.clone();
         let payer = &call.program.payer.as_deref().unwrap_or(&call.from).number;
         let own = common.extension(call.tenant, payer).map(|_| payer.clone());
+        // The intercom code makes an extension's phones auto-answer.
+        let intercom = CodeTable::of(common, call.tenant).code(Feature::Intercom).filter(|_| room.pages);
+        let prefix = intercom.unwrap_or_default().to_owned();
         for number in room.calls.iter().filter(|number| **number != caller_number) {
             // An extension pays for each call, so a PSTN caller cannot trigger outbound calls.
             let by = own.clone().unwrap_or_else(|| number.clone());
@@ -184,7 +187,7 @@ impl Calls {
             }
             let one = ScheduledCall {
                 id: format!("{}-{}-{number}", room.name, call.id),
-                calls: if room.pages { format!("{INTERCOM}{number}") } else { number.clone() },
+                calls: format!("{prefix}{number}"),
                 at: step.now,
                 to: ScheduledTarget::Room(room.name.clone()),
                 by,

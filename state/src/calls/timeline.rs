@@ -9,8 +9,9 @@ use tandem_encoding::Record;
 
 use super::{Call, CallDirection, Calls, Cdr, Party};
 use crate::bounds::{NAME_MAX, PARTY_NUMBER_MAX, truncate, truncate_party};
-use crate::config::Common;
+use crate::config::{CodeTable, Common};
 use crate::ids::ClusterTime;
+use crate::tenants::feature_codes::ACCOUNT_CODE_MAX;
 
 /// The state machine version from which calls have a timeline.
 const SINCE: u16 = 5;
@@ -142,6 +143,9 @@ pub struct Timeline {
     entries: Vec<TimelineEntry>,
     #[n(3)]
     is_truncated: bool,
+    /// For the call's outbound CDRs.
+    #[n(120)]
+    account_code: String,
 }
 
 impl Timeline {
@@ -152,6 +156,17 @@ impl Timeline {
 
     pub fn dialled(&self) -> &str {
         &self.dialled
+    }
+
+    pub fn account_code(&self) -> &str {
+        &self.account_code
+    }
+
+    /// The first account code of a call stays.
+    pub fn note_account_code(&mut self, code: &str) {
+        if self.account_code.is_empty() {
+            truncate(code, ACCOUNT_CODE_MAX).clone_into(&mut self.account_code);
+        }
     }
 
     pub fn entries(&self) -> &[TimelineEntry] {
@@ -179,7 +194,7 @@ impl Timeline {
 
     /// The value for [`super::CallChange::timeline`].
     pub fn for_change(&self) -> Option<Box<Timeline>> {
-        (!self.dialled.is_empty() || !self.entries.is_empty()).then(|| Box::new(self.clone()))
+        (*self != Timeline::default()).then(|| Box::new(self.clone()))
     }
 
     /// Adds what another copy of this call's timeline has. The first dialled number stays.
@@ -187,6 +202,7 @@ impl Timeline {
         if self.dialled.is_empty() {
             self.dialled = truncate(&other.dialled, PARTY_NUMBER_MAX).to_owned();
         }
+        self.note_account_code(&other.account_code);
         self.is_truncated |= other.is_truncated;
         for entry in other.entries.iter().take(TIMELINE_MAX) {
             self.note(entry.after_ms, entry.decision.clone());
@@ -253,7 +269,8 @@ pub(super) fn note_progress(common: &Common, calls: &Calls, now: ClusterTime, ca
         return;
     }
     let former = calls.active.get(&call.id);
-    let (before, mut new) = (former.map(whereabouts).unwrap_or_default(), whereabouts(call));
+    let (before, mut new) =
+        (former.map(|former| whereabouts(common, former)).unwrap_or_default(), whereabouts(common, call));
     new.retain(|one| !before.contains(one));
     new.extend(newly_connected(calls, former, call));
     let after_ms = now.since_ms(call.start);
@@ -263,11 +280,11 @@ pub(super) fn note_progress(common: &Common, calls: &Calls, now: ClusterTime, ca
 }
 
 /// The queue, conference and parking slot that the call is in.
-fn whereabouts(call: &Call) -> Vec<Decision> {
+fn whereabouts(common: &Common, call: &Call) -> Vec<Decision> {
     let queue = call.queued.as_ref().map(|queued| Decision::at(DecisionKind::Queue, &queued.queue));
     let room = call.participant.as_ref().map(|one| Decision::at(DecisionKind::Conference, &one.room));
     let parked = |(slot, by): (&str, &str)| Decision {
-        name: slot.to_owned(),
+        name: CodeTable::of(common, call.tenant).stored_slot_code(slot),
         ..Decision::by(DecisionKind::Parked, by)
     };
     [queue, room, call.program.parking().map(parked)].into_iter().flatten().collect()

@@ -46,7 +46,10 @@ impl Mention<'_> {
             let reference = Reference { kind, key: key.to_owned() };
             state.has(tenant, &reference).then_some(Target::Own(reference))
         };
-        let feature_code = || self.number.starts_with('*').then_some(Target::Other);
+        let is_code = |of: TenantId| CodeTable::of(state, of).find(self.number).is_some();
+        // The provider has the default table. One of its codes that the tenant has changed leads nowhere.
+        let is_other_code = || self.number.starts_with('*') && !is_code(TenantId::PROVIDER);
+        let feature_code = || (is_code(tenant) || is_other_code()).then_some(Target::Other);
         let found = own(Kind::Extension, self.number).or_else(feature_code);
         if found.is_some() || self.expected == Expected::Extension {
             return found.unwrap_or(Target::Nowhere);

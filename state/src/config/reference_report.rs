@@ -15,6 +15,7 @@ use crate::emergency::setup;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
+use crate::tenants::feature_codes;
 
 /// How the stored refusals begin that name only some of the references to a resource.
 const INCOMPLETE: [&str; 3] = ["is referred to by ", "is the reseller of ", "is that of reseller "];
@@ -76,6 +77,10 @@ impl<'a> ReferenceReport<'a> {
             }
         }
         for (tenant, _) in numbered.union(&renumbered).filter_map(|name| self.state.tenant_by_name(name)) {
+            let known = feature_codes::warnings(before, tenant);
+            warnings.extend(
+                feature_codes::warnings(self.state, tenant).into_iter().filter(|one| !known.contains(one)),
+            );
             let known = setup::clashes(before, tenant);
             warnings
                 .extend(setup::clashes(self.state, tenant).into_iter().filter(|one| !known.contains(one)));
@@ -87,7 +92,8 @@ impl<'a> ReferenceReport<'a> {
     /// A warning for each number in the tenant's resources that leads nowhere.
     pub fn dangling(self, tenant: TenantId) -> Vec<String> {
         let all = self.mentions_in(tenant).into_iter();
-        all.filter_map(|mention| self.warning(self.state, tenant, &mention)).collect()
+        let nowhere = all.filter_map(|mention| self.warning(self.state, tenant, &mention));
+        nowhere.chain(feature_codes::warnings(self.state, tenant)).collect()
     }
 
     fn of_put(self, before: &State, owner: &str, resource: &AnyResource) -> Vec<String> {

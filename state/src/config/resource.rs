@@ -71,10 +71,14 @@ pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsRate};
 pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
 pub use crate::stir::StirShaken;
 pub use crate::streams::token::StreamToken;
+pub use crate::tenants::blocklist::{blocking_entry, caller_matches};
 pub use crate::tenants::brand::Brand;
 pub use crate::tenants::calendar::Calendar;
 pub use crate::tenants::device::{Device, Secret};
 pub use crate::tenants::extension::{ANONYMOUS, DigestRestriction, Digests, Extension, PlainPassword};
+pub use crate::tenants::feature_codes::{
+    CallOptions, CodePreset, CodeTable, DIGIT_CODE_MAX, Feature, FeatureCodes, STORED_SLOT_PREFIX,
+};
 pub use crate::tenants::forwarding::{Forward, VOICEMAIL};
 pub use crate::tenants::key_layout::KeyLayout;
 pub use crate::tenants::pbx::Pbx;

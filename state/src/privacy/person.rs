@@ -19,8 +19,8 @@ const PSTN_DIGITS_MIN: usize = 7;
 /// The digits of a national number in the North American plan, which people write without any prefix.
 const NANP_DIGITS: usize = 10;
 
-/// The feature codes that a number follows, besides that of a speed dial.
-const CODES: [&str; 10] = ["**", "*0", "*3", "*42", "*43", "*44", "*47", "*48", "*80", "*99"];
+/// The default feature codes that a number follows, besides that of a speed dial.
+const CODES: [&str; 12] = ["**", "*0", "*3", "*42", "*43", "*44", "*47", "*48", "*67", "*80", "*98", "*99"];
 
 /// Everything by which a record is recognised as the person's. It is fixed when the erasure starts.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -45,6 +45,9 @@ pub struct Person {
     /// Whether a feature code with the number, such as `*99101`, names the person too.
     #[n(9, since = 5)]
     pub includes_feature_codes: bool,
+    /// The tenant's own codes that a number follows, if it has changed any.
+    #[n(120, since = 5)]
+    pub codes: Vec<String>,
 }
 
 impl Person {
@@ -60,6 +63,7 @@ impl Person {
         is_number(text)
             || words.any(|word| word.len() >= PSTN_DIGITS_MIN && is_number(word))
             || (self.includes_feature_codes && number_in_code(text).is_some_and(is_number))
+            || self.codes.iter().any(|code| text.strip_prefix(code.as_str()).is_some_and(is_number))
     }
 }
 
@@ -94,6 +98,7 @@ impl State {
         };
         let mut person = Person { tenant, tenant_name: config.name.clone(), numbers, ..Person::default() };
         person.includes_feature_codes = self.apply_version >= FEATURE_CODES_SINCE;
+        person.codes = config.feature_codes.as_ref().map(|codes| codes.before_numbers()).unwrap_or_default();
         person.emails = self.users_of(&person).map(|user| user.email.clone()).collect();
         person.contacts = self.contacts_of(&person).map(|contact| contact.id.clone()).collect();
         self.trash.identify(&mut person);

@@ -7,6 +7,7 @@ use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::feature_codes::{self, FeatureCodes};
 use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
 use crate::bounds::{HOST_MAX, NAME_MAX, excerpt};
@@ -92,6 +93,22 @@ pub struct Tenant {
     #[n(14, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub default_location: Option<String>,
+    /// Feature codes. The preset of the codes that users dial, and single codes that differ from it. If omitted, an
+    /// existing tenant keeps its codes; an empty object restores the default.
+    #[n(120, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub feature_codes: Option<Box<FeatureCodes>>,
+    /// Blocklist. Up to 1,000 external callers whose calls are rejected before any routing. Each is a number, the
+    /// beginning of numbers and a `*`, or `anonymous`. If omitted, an existing tenant keeps its list.
+    /// Example: `["+44870*","anonymous"]`.
+    #[n(121, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub blocklist: Option<Vec<String>>,
+    /// Caller IDs. The DIDs that users can present for one call, by a key of one or two digits. If omitted, an existing
+    /// tenant keeps them. Example: `{"1":"+442079460100"}`.
+    #[n(122, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller_ids: Option<BTreeMap<String, String>>,
     /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
     /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
     /// restores the defaults. Example: `{"voicemail":80000}`.
@@ -216,6 +233,9 @@ impl Default for Tenant {
             speech: None,
             main_number: None,
             default_location: None,
+            feature_codes: None,
+            blocklist: None,
+            caller_ids: None,
             shares: None,
         }
     }
@@ -293,6 +313,8 @@ impl Resource for Tenant {
             ValidationError::new("brand", why.prefixed(&format!("{field} ")))
         })?;
         self.account.as_deref().map_or(Ok(()), AccountSettings::check)?;
+        feature_codes::check(self)?;
+        self.blocklist.as_deref().map_or(Ok(()), super::blocklist::check)?;
         self.dial_rules.as_ref().map_or(Ok(()), DialRules::check)
     }
 
@@ -311,6 +333,12 @@ impl Resource for Tenant {
         complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));
         self.shares =
             self.shares.take().or_else(|| former?.shares.clone()).filter(|shares| !shares.is_empty());
+        let codes = self.feature_codes.take().or_else(|| former?.feature_codes.clone());
+        self.feature_codes = codes.filter(|codes| **codes != FeatureCodes::default());
+        self.caller_ids =
+            self.caller_ids.take().or_else(|| former?.caller_ids.clone()).filter(|dids| !dids.is_empty());
+        self.blocklist = self.blocklist.take().or_else(|| former?.blocklist.clone());
+        self.change_blocklist(&[], &[]);
         self.language = self.language.or(former.and_then(|former| former.language));
         let former_speech = former.and_then(|former| former.speech.as_deref());
         self.speech = crate::config::SpeechSettings::completed(self.speech.take(), former_speech);
@@ -349,7 +377,8 @@ impl Resource for Tenant {
         self.account.as_deref().into_iter().flat_map(AccountSettings::refers_to).chain(service).collect()
     }
 
-    fn check_against_state(&self, state: &State, _: crate::ids::TenantId) -> Result<(), ValidationError> {
+    fn check_against_state(&self, state: &State, own: crate::ids::TenantId) -> Result<(), ValidationError> {
+        feature_codes::check_against_state(self, state, own)?;
         self.account.as_deref().map_or(Ok(()), |terms| terms.check_against_state(state, &self.currency))?;
         let former = state.tenant_by_name(&self.name);
         if let Some((id, former)) = former.filter(|(_, former)| former.currency != self.currency) {

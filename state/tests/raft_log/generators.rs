@@ -141,6 +141,9 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             speech: None,
             main_number: None,
             default_location: None,
+            feature_codes: None,
+            blocklist: None,
+            caller_ids: None,
             shares: None,
         })
     });

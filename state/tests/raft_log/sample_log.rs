@@ -73,6 +73,9 @@ fn tenant(name: &str) -> Tenant {
         speech: None,
         main_number: None,
         default_location: None,
+        feature_codes: None,
+        blocklist: None,
+        caller_ids: None,
         shares: None,
     }
 }
@@ -259,6 +262,7 @@ fn salvaged() -> Cdr {
         carrier_cost: None,
         endpoints: Vec::new(),
         summary: None,
+        account_code: String::new(),
         verification: None,
     }
 }

@@ -75,7 +75,8 @@ fn commands() -> Vec<Command> {
         put::<Tenant>(
             "acme",
             json!({"name": "acme", "domain": "acme.example", "currency": "GBP", "main_number": "+441134960700",
-                "default_location": "leeds"}),
+                "default_location": "leeds", "feature_codes": {"preset": "3cx", "codes": {"monitor": ""}},
+                "blocklist": ["+44870*"], "caller_ids": {"1": "+441134960700"}}),
         ),
         put::<Extension>(
             "acme",

@@ -211,6 +211,7 @@ impl Call {
             charge: outside().and_then(|trunk_line| trunk_line.charge.clone()),
             carriers: Vec::new(),
         };
+        let account_code = outside().map(|trunk_line| trunk_line.account_code.clone()).unwrap_or_default();
         let inbound =
             setup.trunk_line.as_ref().filter(|trunk_line| trunk_line.charge.is_some()).map(|trunk_line| {
                 let to = Party { number: trunk_line.called.clone(), name: String::new() };
@@ -243,6 +244,7 @@ impl Call {
         };
         let mut legs = Legs::new(info, settings, caller, callees, setup.spare_ends);
         legs.timeline = Timeline::of_dialled(&did.unwrap_or_default());
+        legs.timeline.note_account_code(&account_code);
         let flow = setup.position.map(|position| FlowRunner::at(position, caller_identity, setup.domain));
         let dialling = Dialling::new(max_forwards, setup.originate_to);
         Ok(Call::of_parts(legs, Attempts::new(attempt, inbound), dialling, flow.unwrap_or_default()))

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
+use tandem_sip::uri::Uri;
 use tandem_state as state;
 use tandem_state::config::ScheduledCall;
 use tandem_state::{
@@ -134,7 +135,7 @@ fn answered_call(
     let legs = callers.into_iter().chain(others);
     let flow_position = match record.is_in_flow() && link.is_none() {
         true => {
-            let position = supervisors_target(record, &ringing_legs)
+            let position = supervisors_target(ctx, record, &ringing_legs)
                 .or_else(|| links::consulted_phone(record, &ringing_legs))
                 .or_else(|| flow_position(ctx, record))?;
             Some((position, ctx.view.tenant(record.tenant)?.domain.clone()))
@@ -149,8 +150,15 @@ fn answered_call(
 }
 
 /// A supervisor who takes a call over is at a step with its own number. The phone that it was joining rings instead.
-fn supervisors_target(record: &state::Call, ringing_legs: &[&LegRecord]) -> Option<FlowPosition> {
-    let is_supervisor = matches!(feature_codes::parse(&record.to.number), Some(FeatureCode::Monitor(_)));
+fn supervisors_target(
+    ctx: &NodeContext<'_>,
+    record: &state::Call,
+    ringing_legs: &[&LegRecord],
+) -> Option<FlowPosition> {
+    let is_supervisor = matches!(
+        feature_codes::parse(ctx.view, record.tenant, &record.to.number),
+        Some(FeatureCode::Monitor(_))
+    );
     let is_own_step = record.program.path.last().is_some_and(|step| step.id == record.from.number);
     let is_joining = is_supervisor && is_own_step && record.program.payer.is_none();
     let phone = ringing_legs.iter().find(|leg| is_joining && !linked_calls::is_loopback_flow(&leg.flow))?;
@@ -262,7 +270,16 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
     };
     let is_private = caller_id::requests_privacy(&invite);
     let (own, request) = (Some(&record.from), Some((&invite, &caller.flow)));
+    // The record has only the number, and a withheld call must stay withheld.
+    let dialled = Uri::parse(invite.request_uri()).ok().and_then(|uri| uri.number()).unwrap_or_default();
+    let (options, _) = feature_codes::with_options(
+        ctx.view,
+        record.tenant,
+        &record.from.number,
+        routing::without_hash(&dialled),
+    );
     let calling = caller_id::Caller {
+        options,
         own,
         is_private,
         invite: request,

@@ -2,13 +2,58 @@
 //! dials, hot desking, wake-up calls, and agent login and pause. Also the BLF state of these codes.
 
 use tandem_callflow::{ForwardCondition, Setting};
+use tandem_state::config::conditional::ConditionalChanges;
 use tandem_state::config::{ANONYMOUS, ConfigChange, Extension, Forward, Number, ScheduledCall, VOICEMAIL};
 use tandem_state::{Absence, Command, State, TenantId};
 
+use crate::call::FlowPosition;
 use crate::context::NodeContext;
 use crate::features::scheduled_call;
 use crate::routing;
 use crate::routing::feature_codes::{self, FeatureCode};
+
+/// A setting that one code turns on and another off.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Switch {
+    DoNotDisturb,
+    CallWaiting,
+    /// Being logged in to the queues.
+    Queues,
+}
+
+impl Switch {
+    fn toggle(self) -> Setting {
+        match self {
+            Switch::DoNotDisturb => Setting::DoNotDisturb,
+            Switch::CallWaiting => Setting::CallWaiting,
+            Switch::Queues => Setting::LogIn,
+        }
+    }
+
+    fn is_on(self, state: &State, tenant: TenantId, number: &str) -> Option<bool> {
+        // The BLF keys of the other two are lit while they are off.
+        Some(is_lit(state, tenant, number, self.toggle())? == (self == Switch::DoNotDisturb))
+    }
+
+    /// The flow that toggles the setting, or only confirms it if it is as wanted.
+    pub(crate) fn flow(
+        self,
+        state: &State,
+        tenant: TenantId,
+        number: &str,
+        on: bool,
+    ) -> Option<FlowPosition> {
+        let may_set = self != Switch::Queues || state.is_agent(tenant, number);
+        if !may_set || self.is_on(state, tenant, number) != Some(on) {
+            return FlowPosition::change_setting(self.toggle());
+        }
+        FlowPosition::announcement(match (self, on) {
+            (Switch::Queues, true) => "agent-on",
+            (Switch::Queues, false) => "agent-off",
+            _ => on_off_prompt(on),
+        })
+    }
+}
 
 /// The built-in prompt that confirms the new value, and the command that changes the setting. `None` if the caller may
 /// not make this change.
@@ -55,6 +100,7 @@ pub(crate) fn set(
                 put_extension(state, tenant, Extension { guest, ..known.clone() })?,
             ))
         }
+        Setting::BlockLastCaller => block_last_caller(state, tenant, number),
         Setting::WakeUp(time) => wake_up(known, tenant, number, time),
         Setting::Forward { to, .. } if !is_valid_destination(state, tenant, to) => None,
         Setting::Forward { when, to } => {
@@ -77,13 +123,20 @@ pub(crate) fn set(
 
 /// Whether a BLF key with this feature code is lit on an extension's phones. `None` if the code has no BLF state.
 pub(crate) fn blf_state(state: &State, tenant: TenantId, number: &str, code: &str) -> Option<bool> {
-    let own = state.extension(tenant, number)?;
-    let setting = match feature_codes::parse(code)? {
+    state.extension(tenant, number)?;
+    let setting = match feature_codes::parse(state, tenant, code)? {
+        FeatureCode::Set(Setting::BlockLastCaller) => return None,
+        FeatureCode::Switch(switch, on) => return Some(switch.is_on(state, tenant, number)? == on),
         FeatureCode::Set(setting) => setting,
         FeatureCode::HotDesk(guest) => Setting::Sit(guest.to_owned()),
         FeatureCode::Park(slot) => return Some(feature_codes::parked_call(state, tenant, slot).is_some()),
         _ => return None,
     };
+    is_lit(state, tenant, number, setting)
+}
+
+fn is_lit(state: &State, tenant: TenantId, number: &str, setting: Setting) -> Option<bool> {
+    let own = state.extension(tenant, number)?;
     let is = |now: &str, named: &str| !now.is_empty() && (named.is_empty() || now == named);
     let absence =
         || state.queues.agents().get(&(tenant, number.to_owned())).and_then(|agent| agent.absence.as_ref());
@@ -97,6 +150,7 @@ pub(crate) fn blf_state(state: &State, tenant: TenantId, number: &str, code: &st
         Setting::Anonymous => own.refuses(ANONYMOUS),
         Setting::Refuse(caller) => own.refuses(&caller),
         Setting::CallWaiting => own.one_call,
+        Setting::BlockLastCaller => false,
         Setting::WakeUp(_) => state.find::<ScheduledCall>(tenant, &wake_up_id(number)).is_some(),
         Setting::Sit(guest) => is(&own.guest, &guest),
         Setting::SpeedDial { key, to } => own.speed_dials.get(&key).is_some_and(|now| is(now, &to)),
@@ -125,6 +179,21 @@ fn toggle_blocked_caller(
     let is_on = now.refuses.len() == before;
     now.refuses.extend(is_on.then(|| caller.to_owned()));
     Some((on_off_prompt(is_on), put_extension(state, tenant, now)?))
+}
+
+/// Puts the extension's last caller on the tenant's blocklist, unless that is a colleague. The change is conditional, so
+/// that a node that lags cannot undo a change of the tenant's other settings.
+fn block_last_caller(state: &State, tenant: TenantId, number: &str) -> Option<(&'static str, Command)> {
+    let Some(caller) = state.calls.last_caller(tenant, number).filter(|caller| caller.starts_with('+'))
+    else {
+        return Some(("no-call", Command::Configure { changes: Vec::new() }));
+    };
+    let mut config = state.tenant(tenant)?.clone();
+    config.change_blocklist(&[caller.to_owned()], &[]);
+    Some((
+        on_off_prompt(true),
+        ConditionalChanges::on_all_puts(state, vec![ConfigChange::put(config.name.clone(), config)]),
+    ))
 }
 
 fn wake_up_id(number: &str) -> String {

@@ -21,7 +21,6 @@ use tandem_state::{
     Binding, Call, Flow, LegDirection, LegId, LegRecord, NodeId, Party, Role, State, TenantId,
 };
 
-use crate::call::FlowPosition;
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
@@ -60,6 +59,7 @@ impl BusyExtensions {
         });
         affected
             .chain(changed_feature_codes(&before, now))
+            .chain(changed_code_tables(&before, now))
             .chain(changed_reachability(&before, now))
             .chain(changed_parking_slots(&before, now))
             .chain(orphaned_subscriptions(&before, now))
@@ -195,10 +195,25 @@ fn changed_feature_codes(before: &State, now: &State) -> Vec<(TenantId, String)>
     affected.collect()
 }
 
+/// The subscriptions to feature codes in the tenants whose table of codes has changed.
+fn changed_code_tables(before: &State, now: &State) -> Vec<(TenantId, String)> {
+    let tenants = before.config().tenants.diff(&now.config().tenants).filter_map(|item| match item {
+        DiffItem::Update { old: (_, old), new: (row, new) } if old.feature_codes != new.feature_codes => {
+            Some(row.0)
+        }
+        _ => None,
+    });
+    let affected = tenants.flat_map(|tenant| {
+        let subscriptions = now.all_of::<Subscription>(tenant).filter(|one| !one.code.is_empty());
+        subscriptions.map(move |one| (tenant, one.id.clone()))
+    });
+    affected.collect()
+}
+
 /// The subscriptions to parking slots that have become occupied or free.
 fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)> {
     fn slot(call: &Call) -> Option<(TenantId, &str)> {
-        Some((call.tenant, FlowPosition::parking_slot(&call.program)?))
+        Some((call.tenant, feature_codes::slot_of(call)?))
     }
     let changed = before.calls.active().diff(now.calls.active()).flat_map(|item| match item {
         DiffItem::Add(_, call) | DiffItem::Remove(_, call) => [slot(call), None],
@@ -208,7 +223,8 @@ fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)>
     let subscriptions = changed.flatten().flat_map(|(tenant, slot)| {
         let rows =
             now.config().watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
-        rows.filter(move |(_, subscription)| subscription.code == slot).map(|(row, _)| row.clone())
+        rows.filter(move |(_, one)| feature_codes::dialled_slot(now, tenant, &one.code) == Some(slot))
+            .map(|(row, _)| row.clone())
     });
     subscriptions.collect()
 }
@@ -306,13 +322,14 @@ pub fn build_notify(
         view.extension(tenant, &subscription.of).is_some_and(|extension| extension.is_dnd(view.time, ""));
     let (event, kind, body) = match subscription.package {
         EventPackage::Dialog => {
-            let is_lit = settings::blf_state(view, tenant, &subscription.of, &subscription.code);
+            // A code that the tenant has changed since the SUBSCRIBE is unlit.
+            let is_lit = settings::blf_state(view, tenant, &subscription.of, &subscription.code)
+                .or((!subscription.code.is_empty()).then_some(false));
             let blf_fields =
                 is_lit.map_or((subscription.of.as_str(), is_dnd), |is_lit| (&subscription.code, is_lit));
             let legs = busy.legs(view, &extension_key).filter(|_| is_lit.is_none());
-            let parked = feature_codes::parse(&subscription.code)
-                .filter(|_| is_lit == Some(true))
-                .and_then(|_| feature_codes::parked_call(view, tenant, &subscription.code));
+            let parked = feature_codes::dialled_slot(view, tenant, &subscription.code)
+                .and_then(|slot| feature_codes::parked_call(view, tenant, slot));
             let dialogs = match parked {
                 Some(call) => bodies::parked_dialog(view, domain, call),
                 None => legs.map(|leg| bodies::dialog(view, domain, leg)).collect(),

@@ -64,12 +64,12 @@ impl RequestHandler {
     }
 }
 
-/// The dialled number, or the number for which a speed dial stands.
+/// The dialled number, without options, or the number for which a speed dial stands.
 fn called_number(ctx: &NodeContext<'_>, user: &User, invite: &Message) -> String {
     let dialled = Uri::parse(invite.request_uri()).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let dialled = routing::without_hash(dialled.as_deref().unwrap_or_default());
     let by = ctx.view.effective_extension(user.tenant, &user.party.number);
-    feature_codes::speed_dial(ctx.view, user.tenant, by, dialled).unwrap_or(dialled).to_owned()
+    feature_codes::with_options(ctx.view, user.tenant, by, dialled).1.to_owned()
 }
 
 fn refused_call(ctx: &NodeContext<'_>, user: User, number: String) -> RefusedCall {

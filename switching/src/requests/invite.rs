@@ -10,7 +10,7 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::bounds::EXTENSION_CALLS;
 use tandem_state::calls::Diversion;
-use tandem_state::config::{Extension, Trunk};
+use tandem_state::config::{CodeTable, Extension, Trunk, blocking_entry};
 use tandem_state::emergency::EmergencyCall;
 use tandem_state::{
     Call as CallRecord, CallDirection, CallId, Cause, InteractionId, LegId, Party, RefusedCall, State,
@@ -202,16 +202,20 @@ impl RequestHandler {
             dialled = Dialled { number: number.into(), host: &domain };
         }
         // The hot-desking code acts on the phone's own extension, not on its guest.
-        let is_hot_desk_code = matches!(feature_codes::parse(&dialled.number), Some(FeatureCode::HotDesk(_)));
+        let is_hot_desk_code = matches!(
+            feature_codes::parse(ctx.view, user.tenant, &dialled.number),
+            Some(FeatureCode::HotDesk(_))
+        );
         let by = ctx.view.effective_extension(user.tenant, &user.party.number);
-        if let Some(number) = feature_codes::speed_dial(ctx.view, user.tenant, by, &dialled.number) {
+        let number = feature_codes::expand(ctx.view, user.tenant, by, &dialled.number);
+        if number != dialled.number {
             dialled.number = number.to_owned().into();
         }
         // An emergency call comes from where the phone is, whoever is logged in.
         let is_phones_own = is_hot_desk_code || ctx.view.is_emergency(user.tenant, &dialled.number);
         let user = if is_phones_own { user } else { hot_desk_user(ctx.view, user) };
         if let Some(code @ (FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull)) =
-            feature_codes::parse(&dialled.number)
+            feature_codes::parse(ctx.view, user.tenant, &dialled.number)
         {
             return self.on_pickup_code(ctx, code, user, request.clone());
         }
@@ -236,7 +240,8 @@ impl RequestHandler {
             (None, FeatureCode::Park(slot))
                 if linked_calls::bridged_legs(ctx.view, user.tenant, by).next().is_some() =>
             {
-                let to = Party { number: slot.to_owned(), name: "Parking".to_owned() };
+                let number = CodeTable::of(ctx.view, user.tenant).slot_code(slot).unwrap_or_default();
+                let to = Party { number, name: "Parking".to_owned() };
                 self.accept_call(ctx, user, Route::to_flow(to, FlowPosition::free_slot()), request, None);
             }
             _ => self.answer(request, Answer::of(404)),
@@ -319,7 +324,8 @@ impl RequestHandler {
         let reported = diversion::reported(&request.message, trunk);
         let history = diversion::on_arrival(ctx.view, user.tenant, &did, &user.party.number, reported);
         let is_full = trunk.is_some_and(|trunk| ctx.view.trunks.free_channels(trunk) == Some(0));
-        let refused = is_full.then_some(Cause::LimitReached);
+        let is_blocked = blocking_entry(ctx.view, user.tenant, &user.party.number).is_some();
+        let refused = is_blocked.then_some(Cause::CallerBlocked).or(is_full.then_some(Cause::LimitReached));
         // The emergency service must get through, whatever the tenant's limits and credit are.
         let callback = routing::emergency::callback(ctx.view, user.tenant, &called);
         let is_excused = |cause: &Cause| callback.is_some() && *cause != Cause::NodeShutdown;
@@ -369,9 +375,11 @@ impl RequestHandler {
         Request { message: invite, flow, .. }: &Request,
     ) -> Result<Route, (Party, Cause)> {
         // The CDR spells a number the same way whether or not the call is refused.
-        let outside = || routing::external_number(ctx.view, user.tenant, &dialled.number);
+        let (options, called) =
+            feature_codes::with_options(ctx.view, user.tenant, &user.party.number, &dialled.number);
+        let outside = || routing::external_number(ctx.view, user.tenant, called);
         let to = |cause| {
-            let number = outside().unwrap_or_else(|| dialled.number.to_string());
+            let number = outside().unwrap_or_else(|| called.to_owned());
             (Party { number, name: String::new() }, cause)
         };
         let own = ctx.view.extension(user.tenant, &user.party.number);
@@ -402,6 +410,7 @@ impl RequestHandler {
             is_private,
             asserted_number: asserted_number.as_deref().or(forwarded.did.as_deref()),
             is_pin_verified: true,
+            options,
             invite: Some((invite, flow)),
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
@@ -409,7 +418,7 @@ impl RequestHandler {
         let is_free = route.direction != CallDirection::Outbound || is_emergency;
         let Some(own) = own.filter(|own| own.asks_pin && !is_free) else { return Ok(route) };
         // Tandem answers and collects the PIN before it dials out.
-        let to = Party { number: dialled.number.to_string(), name: "PIN".to_owned() };
+        let to = Party { number: called.to_owned(), name: "PIN".to_owned() };
         Ok(Route::to_flow(to, FlowPosition::pin_protected(&own.number, own.pin(), &dialled.number)))
     }
 

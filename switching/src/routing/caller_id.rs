@@ -20,7 +20,7 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::{Uri, escape_user};
 use tandem_state::Party;
 use tandem_state::calls::Diversion;
-use tandem_state::config::{Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
+use tandem_state::config::{CallOptions, Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
 
 use super::diversion;
 use super::numbering_plan::NumberingPlan;
@@ -73,6 +73,8 @@ pub(crate) struct Caller<'a> {
     pub(crate) is_pin_verified: bool,
     /// The caller's own INVITE and its flow, if the call is routed for that request.
     pub(crate) invite: Option<(&'a Message, &'a tandem_state::Flow)>,
+    /// What the user has dialled around the number.
+    pub(crate) options: CallOptions<'a>,
     /// Oldest first.
     pub(crate) diversions: &'a [Diversion],
 }

@@ -19,7 +19,7 @@ pub(crate) fn is_tenant_host(state: &State, tenant: TenantId, host: &str) -> boo
 /// Strips a trailing `#` from a number.
 pub(crate) fn without_hash(dialled: &str) -> &str {
     let number = dialled.strip_suffix('#').unwrap_or(dialled);
-    let is_number = number.len() > 1 && number.bytes().all(|b| b.is_ascii_digit() || b == b'+');
+    let is_number = number.len() > 1 && number.bytes().all(|b| b.is_ascii_digit() || b == b'+' || b == b'*');
     if is_number { number } else { dialled }
 }
 

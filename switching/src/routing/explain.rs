@@ -5,7 +5,7 @@ use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::origin::CallOrigin;
 use tandem_state::commerce::Standing;
-use tandem_state::config::{Rate, Tenant, Trunk};
+use tandem_state::config::{CallOptions, CodeTable, Rate, Tenant, Trunk, blocking_entry};
 use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
@@ -50,14 +50,24 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
     // A hot-desk guest's emergency call is that of the phone.
     let (phone, guest) = (from, ctx.view.effective_extension(tenant, from));
-    let from = if ctx.view.is_emergency(tenant, dialled) { phone } else { guest };
+    let (options, called) = feature_codes::with_options(ctx.view, tenant, guest, dialled);
+    let from = if ctx.view.is_emergency(tenant, called) { phone } else { guest };
     if phone != from {
         steps.push(("guest", format!("{from} is hot desking at {phone}, so {from} is the caller")));
     }
-    let dialled = feature_codes::speed_dial(ctx.view, tenant, from, dialled).unwrap_or(dialled);
+    let code = CodeTable::of(ctx.view, tenant).find(dialled);
+    steps.extend(
+        code.map(|(feature, _)| ("feature", format!("{dialled} has the code of `{}`", feature.name()))),
+    );
+    let (with_options, dialled) = (dialled, called);
     let extension = ctx.view.extension(tenant, from);
     let name = extension.map_or_else(String::new, |extension| extension.name.clone());
     let party = Party { number: from.to_owned(), name };
+    if let Some(entry) = blocking_entry(ctx.view, tenant, from).filter(|_| extension.is_none()) {
+        steps.push(("blocklist", format!("the entry {entry} blocks calls from {from}")));
+        let status = refusal::response_for(Cause::CallerBlocked).status;
+        return Explanation { steps, outcome: Outcome::Refused(Cause::CallerBlocked, status) };
+    }
     if extension.is_none() {
         steps.push(("caller", format!("{from} is not an extension of this tenant")));
         return Explanation { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
@@ -89,8 +99,7 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         }
         Some(number) => {
             steps.push(("number", format!("{dialled} is the external number {number}")));
-            let presented = tandem_state::numbers::caller_id::presented(ctx.view, tenant, from);
-            steps.push(("caller_id", presented.unwrap_or("none: the tenant has no DID").to_owned()));
+            explain_options(ctx, &mut steps, tenant, from, options);
             explain_rating(ctx, &mut steps, tenant, from, &number);
             explain_trunks(ctx, &mut steps, tenant, from, &number);
         }
@@ -109,13 +118,32 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     }
     let caller = Caller { own: Some(&party), is_pin_verified: true, ..Caller::default() };
     let has_capacity = is_emergency || (made < limit && !is_locked);
-    let routed = if has_capacity { decide(ctx, tenant, caller, dialled) } else { Err(Cause::LimitReached) };
+    let routed =
+        if has_capacity { decide(ctx, tenant, caller, with_options) } else { Err(Cause::LimitReached) };
     let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
     let outcome = match routed {
         Ok(route) => outcome_of_route(ctx, tenant, &mut steps, &party, &route),
         Err(cause) => Outcome::Refused(cause, refusal::response_for_direction(direction, cause).status),
     };
     Explanation { steps, outcome }
+}
+
+/// The caller ID and the account code of an outbound call.
+fn explain_options(
+    ctx: &NodeContext<'_>,
+    steps: &mut Vec<(&'static str, String)>,
+    tenant: TenantId,
+    from: &str,
+    options: CallOptions<'_>,
+) {
+    let presented = match options.caller_id {
+        Some(key) => trunks::chosen_caller_id(ctx.view, tenant, key).unwrap_or("none: no DID has that key"),
+        None => tandem_state::numbers::caller_id::presented(ctx.view, tenant, from)
+            .unwrap_or("none: the tenant has no DID"),
+    };
+    let withheld = if options.is_withheld { ", withheld from the callee" } else { "" };
+    steps.push(("caller_id", format!("{presented}{withheld}")));
+    steps.extend(options.account_code.map(|code| ("account_code", code.to_owned())));
 }
 
 /// The number and address of an emergency call from the extension's phone that has registered last.

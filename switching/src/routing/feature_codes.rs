@@ -1,21 +1,28 @@
-//! Feature codes (star codes): parses them, and finds the call for pickup, unparking and call pull.
+//! Feature codes (star codes): parses them by the tenant's table, and finds the call for pickup, unparking and call
+//! pull.
 
 use tandem_callflow::{ForwardCondition, Setting};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
-use tandem_state::config::{Extension, VOICEMAIL};
+use tandem_state::config::{
+    CallOptions, CodeTable, DIGIT_CODE_MAX, Extension, Feature, STORED_SLOT_PREFIX, VOICEMAIL,
+};
 use tandem_state::{Call, Cause, LegDirection, LegId, LegRecord, Party, State, TenantId};
 
 use crate::call::FlowPosition;
 use crate::features::linked_calls;
+use crate::features::settings::Switch;
 use crate::requests::authentication::claimed_account;
 use crate::routing::{NoRoute, Route};
 
+/// The examples have the default codes.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum FeatureCode<'a> {
     /// `*97`: play the extension's voicemail.
     Voicemail,
+    /// `*98290`: log in to the mailbox 290. `*98` asks for the mailbox.
+    MailboxLogin(&'a str),
     /// `*99102`: leave a voicemail for 102, whose phones do not ring.
     LeaveVoicemail(&'a str),
     /// `*8`: group pickup. `**102`: directed pickup of 102.
@@ -31,88 +38,103 @@ pub(crate) enum FeatureCode<'a> {
     /// - `*45`, `*46`: pause in queues; log out of or in to queues.
     /// - `*48`: anonymous call rejection. `*49`: call waiting.
     /// - `*60730`: wake-up call at 07:30. `*6` cancels it.
+    /// - `*60`: block the last caller, for the whole tenant.
     Set(Setting),
+    /// Turns a setting on or off. Only other presets have such codes.
+    Switch(Switch, bool),
+    /// `*64`: log out of or in to ring groups. The digits that follow it, if any.
+    RingGroup(&'a str),
+    /// `*411`: dial by name.
+    Directory,
+    /// `*69`, if there is no call to return.
+    CallReturn,
     /// `*0101`: hot desking, which logs 101 in at this phone. `*0` logs out.
     HotDesk(&'a str),
     /// `*3101`: a supervisor monitors the call of 101.
     Monitor(&'a str),
-    /// `*51`: a parking slot. A transfer to it parks the call, and dialling it retrieves the call.
+    /// `*51`: parking slot 1. A transfer to it parks the call, and dialling it retrieves the call.
     Park(&'a str),
 }
 
-pub(crate) fn parse(dialled: &str) -> Option<FeatureCode<'_>> {
-    let is_number = |text: &&str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
-    match dialled {
-        "*97" => Some(FeatureCode::Voicemail),
-        "*0" => Some(FeatureCode::HotDesk("")),
-        "*8" => Some(FeatureCode::PickUp(None)),
-        "*40" => Some(FeatureCode::CallPull),
-        "*41" => Some(FeatureCode::Set(Setting::DoNotDisturb)),
-        "*45" => Some(FeatureCode::Set(Setting::Pause)),
-        "*46" => Some(FeatureCode::Set(Setting::LogIn)),
-        "*48" => Some(FeatureCode::Set(Setting::Anonymous)),
-        "*49" => Some(FeatureCode::Set(Setting::CallWaiting)),
-        "*6" => Some(FeatureCode::Set(Setting::WakeUp(String::new()))),
-        _ => {
-            let other =
-                dialled.strip_prefix("**").filter(is_number).map(|number| FeatureCode::PickUp(Some(number)));
-            let intercom = || dialled.strip_prefix("*80").filter(is_number).map(FeatureCode::Intercom);
-            let hot_desk = || dialled.strip_prefix("*0").filter(is_number).map(FeatureCode::HotDesk);
-            let monitor = || dialled.strip_prefix("*3").filter(is_number).map(FeatureCode::Monitor);
-            let slot = || dialled.strip_prefix("*5").filter(is_number).filter(|slot| slot.len() <= 2);
-            let voicemail = || dialled.strip_prefix("*99").filter(is_number).map(FeatureCode::LeaveVoicemail);
-            other
-                .or_else(voicemail)
-                .or_else(intercom)
-                .or_else(hot_desk)
-                .or_else(monitor)
-                .or_else(|| slot().map(|_| FeatureCode::Park(dialled)))
-                .or_else(|| {
-                    forward(dialled)
-                        .or_else(|| wake_up(dialled))
-                        .or_else(|| block_or_speed_dial(dialled))
-                        .map(FeatureCode::Set)
-                })
-        }
-    }
-}
-
-/// `*60730` sets a wake-up call for 07:30.
-fn wake_up(dialled: &str) -> Option<Setting> {
-    let time = dialled.strip_prefix("*6").filter(|time| time.bytes().all(|b| b.is_ascii_digit()))?;
-    let (hours, minutes) = time.split_at_checked(2).filter(|(_, minutes)| minutes.len() == 2)?;
-    (hours < "24" && minutes < "60").then(|| Setting::WakeUp(format!("{hours}:{minutes}")))
-}
-
-/// `*48102` blocks or unblocks the caller 102. `*71*102` sets speed dial 1 to 102, and `*71*` deletes it.
-fn block_or_speed_dial(dialled: &str) -> Option<Setting> {
-    let is_number = |text: &str| text.bytes().all(|b| b.is_ascii_digit() || b == b'+');
-    if let Some(number) = dialled.strip_prefix("*48") {
-        return is_number(number).then(|| Setting::Refuse(number.to_owned()));
-    }
-    let (key, to) = dialled.strip_prefix("*7")?.split_once('*')?;
-    (is_number(key) && is_number(to)).then(|| Setting::SpeedDial { key: key.to_owned(), to: to.to_owned() })
-}
-
-/// Parses the call forwarding codes.
-fn forward(dialled: &str) -> Option<Setting> {
-    let (code, to) = dialled.split_at_checked(3)?;
-    let when = match code {
-        "*42" => ForwardCondition::Always,
-        "*43" => ForwardCondition::Busy,
-        "*44" => ForwardCondition::NoAnswer,
-        "*47" => ForwardCondition::Unreachable,
-        _ => return None,
+/// The meaning of the keys in the tenant's table. A speed dial and the options of a call are no codes here: see
+/// [`expand`] and [`with_options`].
+pub(crate) fn parse<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Option<FeatureCode<'a>> {
+    use ForwardCondition::{Always, Busy, NoAnswer, Unreachable};
+    let table = CodeTable::of(state, tenant);
+    let (feature, rest) = table.find(dialled)?;
+    let forward = |when: ForwardCondition| {
+        let to = if table.code(Feature::Voicemail) == Some(rest) { VOICEMAIL } else { rest };
+        (!to.contains('*')).then(|| FeatureCode::Set(Setting::Forward { when, to: to.to_owned() }))
     };
-    let is_number = to.bytes().all(|b| b.is_ascii_digit() || b == b'+');
-    let to = if to == "*97" { VOICEMAIL } else { to };
-    (is_number || to == VOICEMAIL).then(|| Setting::Forward { when, to: to.to_owned() })
+    Some(match feature {
+        Feature::Voicemail => FeatureCode::Voicemail,
+        Feature::MailboxLogin => FeatureCode::MailboxLogin(rest),
+        Feature::LeaveVoicemail => FeatureCode::LeaveVoicemail(rest),
+        Feature::GroupPickup => FeatureCode::PickUp(None),
+        Feature::Pickup => FeatureCode::PickUp(Some(rest)),
+        Feature::Park | Feature::Unpark => FeatureCode::Park(rest),
+        Feature::CallPull => FeatureCode::CallPull,
+        Feature::Intercom => FeatureCode::Intercom(rest),
+        Feature::Monitor => FeatureCode::Monitor(rest),
+        Feature::Directory => FeatureCode::Directory,
+        Feature::RingGroup => FeatureCode::RingGroup(rest),
+        Feature::HotDesk | Feature::HotDeskLogout => FeatureCode::HotDesk(rest),
+        Feature::CallReturn => FeatureCode::CallReturn,
+        Feature::BlockLastCaller => FeatureCode::Set(Setting::BlockLastCaller),
+        Feature::Dnd => FeatureCode::Set(Setting::DoNotDisturb),
+        Feature::DndOn => FeatureCode::Switch(Switch::DoNotDisturb, true),
+        Feature::DndOff => FeatureCode::Switch(Switch::DoNotDisturb, false),
+        Feature::CallWaiting => FeatureCode::Set(Setting::CallWaiting),
+        Feature::CallWaitingOn => FeatureCode::Switch(Switch::CallWaiting, true),
+        Feature::CallWaitingOff => FeatureCode::Switch(Switch::CallWaiting, false),
+        Feature::QueuePause => FeatureCode::Set(Setting::Pause),
+        Feature::QueueToggle => FeatureCode::Set(Setting::LogIn),
+        Feature::QueueLogin => FeatureCode::Switch(Switch::Queues, true),
+        Feature::QueueLogout => FeatureCode::Switch(Switch::Queues, false),
+        Feature::ForwardAlways | Feature::ForwardAlwaysOff => forward(Always)?,
+        Feature::ForwardBusy | Feature::ForwardBusyOff => forward(Busy)?,
+        Feature::ForwardNoAnswer | Feature::ForwardNoAnswerOff => forward(NoAnswer)?,
+        Feature::ForwardUnreachable => forward(Unreachable)?,
+        Feature::Reject if rest.is_empty() => FeatureCode::Set(Setting::Anonymous),
+        Feature::Reject => FeatureCode::Set(Setting::Refuse(rest.to_owned())),
+        Feature::WakeUp => {
+            let time = rest.split_at_checked(2).map(|(hours, minutes)| format!("{hours}:{minutes}"));
+            FeatureCode::Set(Setting::WakeUp(time.unwrap_or_default()))
+        }
+        Feature::SpeedDial => {
+            let (key, to) = rest.split_once('*')?;
+            FeatureCode::Set(Setting::SpeedDial { key: key.to_owned(), to: to.to_owned() })
+        }
+        Feature::Withhold | Feature::CallerId | Feature::AccountCode => return None,
+    })
 }
 
-/// Expands a speed dial of the extension `by`: `*71` is speed dial 1.
-pub(crate) fn speed_dial<'a>(state: &'a State, tenant: TenantId, by: &str, dialled: &str) -> Option<&'a str> {
-    let key = dialled.strip_prefix("*7")?;
-    Some(state.extension(tenant, by)?.speed_dials.get(key)?)
+/// The options that the extension `by` has dialled, and what it calls: for a speed dial or a call return, the number
+/// that it stands for. An emergency call has no options.
+pub(crate) fn with_options<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    by: &str,
+    dialled: &'a str,
+) -> (CallOptions<'a>, &'a str) {
+    let table = CodeTable::of(state, tenant);
+    let (options, called) = table.call_options(dialled);
+    let number = match table.find(called) {
+        Some((Feature::SpeedDial, key)) => {
+            state.extension(tenant, by).and_then(|own| own.speed_dials.get(key)).map(String::as_str)
+        }
+        Some((Feature::CallReturn, _)) => state.calls.last_caller(tenant, by),
+        _ => None,
+    };
+    let number = number.unwrap_or(called);
+    let is_plain = options == CallOptions::default() || state.is_emergency(tenant, number);
+    (if is_plain { CallOptions::default() } else { options }, number)
+}
+
+/// Like [`with_options`], but a call that has options stays as it was dialled. So the result shows each emergency call.
+pub(crate) fn expand<'a>(state: &'a State, tenant: TenantId, by: &str, dialled: &'a str) -> &'a str {
+    let (options, number) = with_options(state, tenant, by, dialled);
+    if options == CallOptions::default() { number } else { dialled }
 }
 
 /// The call that a feature code picks up.
@@ -152,12 +174,7 @@ pub(crate) fn find_pickup<'a>(
         FeatureCode::CallPull => linked_calls::bridged_legs(state, tenant, by)
             .max_by_key(|(_, leg)| (!leg.held, leg.answered))
             .map(|(call, leg)| PickupTarget { call, replaces_leg: Some(leg.id) }),
-        FeatureCode::Voicemail
-        | FeatureCode::LeaveVoicemail(_)
-        | FeatureCode::Set(_)
-        | FeatureCode::Monitor(_)
-        | FeatureCode::Intercom(_)
-        | FeatureCode::HotDesk(_) => None,
+        _ => None,
     }
 }
 
@@ -167,10 +184,22 @@ pub(crate) fn is_ringing(leg: &LegRecord) -> bool {
     is_phone && leg.direction == LegDirection::Out && leg.answered.is_none()
 }
 
+/// The digits of the slot in which the call is parked.
+pub(crate) fn slot_of(call: &Call) -> Option<&str> {
+    FlowPosition::parking_slot(&call.program)?.strip_prefix(STORED_SLOT_PREFIX)
+}
+
+/// The digits of the parking slot that the keys dial.
+pub(crate) fn dialled_slot<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Option<&'a str> {
+    match parse(state, tenant, dialled)? {
+        FeatureCode::Park(slot) => Some(slot),
+        _ => None,
+    }
+}
+
 /// The call that is parked in this slot.
 pub(crate) fn parked_call<'a>(state: &'a State, tenant: TenantId, slot: &str) -> Option<&'a Call> {
-    let is_there =
-        |call: &&Call| call.tenant == tenant && FlowPosition::parking_slot(&call.program) == Some(slot);
+    let is_there = |call: &&Call| call.tenant == tenant && slot_of(call) == Some(slot);
     state.calls.active().values().find(is_there)
 }
 
@@ -182,58 +211,26 @@ pub(crate) fn pickup_call_of<'a>(
     invite: &Message,
 ) -> Option<&'a Call> {
     let uri = Uri::parse(invite.request_uri()).ok()?;
-    let dialled = uri.number().filter(|number| number.starts_with('*'))?;
+    let dialled = uri.number().filter(|number| number.starts_with('*') || number.len() <= DIGIT_CODE_MAX)?;
     let claimed = || {
         invite.header(Header::Authorization).or_else(|| invite.header(Header::ProxyAuthorization))?;
         claimed_account(state, invite)
     };
     let pbx = super::pbx::caller(state, flow).map(|user| (user.tenant, user.party.number));
     let (tenant, by) = pbx.or_else(claimed)?;
-    Some(find_pickup(state, tenant, &by, parse(&dialled)?)?.call)
+    Some(find_pickup(state, tenant, &by, parse(state, tenant, &dialled)?)?.call)
 }
 
 /// The route for a call that `by` transfers to a parking slot. Busy if the slot is occupied.
 pub(crate) fn park(state: &State, tenant: TenantId, by: &Party, slot: &str) -> Result<Route, NoRoute> {
-    let to = Party { number: slot.to_owned(), name: "Parked".to_owned() };
+    let stored = format!("{STORED_SLOT_PREFIX}{slot}");
+    let to =
+        Party { number: CodeTable::of(state, tenant).stored_slot_code(&stored), name: "Parked".to_owned() };
     if parked_call(state, tenant, slot).is_some() {
         return Err(NoRoute { to, cause: Cause::Busy });
     }
-    Ok(Route::to_flow(to, FlowPosition::parked(slot, &by.number)))
+    Ok(Route::to_flow(to, FlowPosition::parked(&stored, &by.number)))
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_feature_code_is_distinguished_from_a_number() {
-        assert_eq!(parse("*97"), Some(FeatureCode::Voicemail));
-        assert_eq!(parse("*99102"), Some(FeatureCode::LeaveVoicemail("102")));
-        assert_eq!(parse("*8"), Some(FeatureCode::PickUp(None)));
-        assert_eq!(parse("*45"), Some(FeatureCode::Set(Setting::Pause)));
-        assert_eq!(
-            [parse("*0101"), parse("*0")],
-            [Some(FeatureCode::HotDesk("101")), Some(FeatureCode::HotDesk(""))]
-        );
-        assert_eq!(
-            [parse("*40"), parse("*80102")],
-            [Some(FeatureCode::CallPull), Some(FeatureCode::Intercom("102"))]
-        );
-        let forward = |to: &str| {
-            Some(FeatureCode::Set(Setting::Forward { when: ForwardCondition::Busy, to: to.into() }))
-        };
-        assert_eq!(
-            [parse("*43102"), parse("*43"), parse("*43*97")],
-            [forward("102"), forward(""), forward("voicemail")]
-        );
-        let wake_up = |at: &str| Some(FeatureCode::Set(Setting::WakeUp(at.into())));
-        assert_eq!([parse("*60730"), parse("*6")], [wake_up("07:30"), wake_up("")]);
-        assert_eq!([parse("*62400"), parse("*6073"), parse("*61260")], [None, None, None]);
-        assert_eq!(parse("**102"), Some(FeatureCode::PickUp(Some("102"))));
-        assert_eq!(parse("*51"), Some(FeatureCode::Park("*51")));
-        assert_eq!(parse("*512"), Some(FeatureCode::Park("*512")));
-        for other in ["101", "*", "**", "**x", "*5", "*5123", "*9", "*80", "*71", "8", "+44"] {
-            assert_eq!(parse(other), None, "{other}");
-        }
-    }
-}
+mod tests;

@@ -1,7 +1,7 @@
 //! The transfer targets that name a queue, a call flow, a conference room or a mailbox, which need not have a number.
 
 use tandem_state::calls::{FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{Conference, Queue};
+use tandem_state::config::{CodeTable, Conference, Feature, Queue};
 use tandem_state::{Cause, Party, State, TenantId};
 
 use super::targets::Destination;
@@ -18,7 +18,8 @@ pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Optio
         _ => return None,
     };
     // The number of a mailbox is its feature code, so that its attempt is not taken for the extension's.
-    let number = if prefix == VOICEMAIL_TARGET { format!("*99{name}") } else { name.to_owned() };
+    let code = CodeTable::of(view, tenant).code(Feature::LeaveVoicemail).unwrap_or(VOICEMAIL_TARGET);
+    let number = if prefix == VOICEMAIL_TARGET { format!("{code}{name}") } else { name.to_owned() };
     let to = Party { number, name: String::new() };
     Some(match position.map(|position| position.within_plans(view, tenant)) {
         Some(Some(position)) => Destination::new(to, Vec::new(), Some(position)),

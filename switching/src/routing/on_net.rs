@@ -30,6 +30,8 @@ pub(crate) fn target(ctx: &NodeContext<'_>, to: &Party, caller: Caller<'_>) -> O
     presented.diversion =
         routing::diversion::between_tenants(caller.diversions, &sent_by).or(presented.diversion.take());
     presented.history = None;
-    let trunk_line = TrunkLine { caller_id: presented, called: contact.clone(), ..TrunkLine::empty() };
+    let account_code = caller.options.account_code.unwrap_or_default().to_owned();
+    let trunk_line =
+        TrunkLine { caller_id: presented, called: contact.clone(), account_code, ..TrunkLine::empty() };
     Some(Target { trunk_line: Some(Arc::new(trunk_line)), ..Target::new(flow, sent_by, contact) })
 }

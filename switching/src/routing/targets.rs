@@ -7,12 +7,12 @@ use std::sync::Arc;
 use tandem_callflow::{Forwarding, Span};
 use tandem_media::plan::EndId;
 use tandem_state::calls::{DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason};
-use tandem_state::config::{Extension, NumberTarget, VOICEMAIL};
+use tandem_state::config::{CodeTable, Extension, NumberTarget, VOICEMAIL};
 use tandem_state::{Cause, Party, TenantId};
 
 use super::caller_id::Caller;
 use super::dial_plan::own_number;
-use super::feature_codes::{self, FeatureCode};
+use super::feature_codes;
 use super::handling::{self, Approach, Forward, Handling, Path};
 use super::{Target, consultation, diversion, e164, external_number, is_tenant_host, trunks};
 use crate::call::{FlowPosition, ResolveRequest, ResolvedTarget, SetupTarget};
@@ -159,7 +159,7 @@ impl Resolver<'_> {
     /// Resolves a number that `from` dials for a call with this history.
     fn resolve_for(&self, from: &Party, number: &str, diversions: &[Diversion]) -> Destination {
         let (view, tenant) = (self.ctx.view, self.tenant);
-        let number = feature_codes::speed_dial(view, tenant, &from.number, number).unwrap_or(number);
+        let number = feature_codes::expand(view, tenant, &from.number, number);
         if let Some(extension) = view.extension(tenant, number) {
             return self.resolve_extension(from, extension, diversions);
         }
@@ -293,8 +293,7 @@ impl Resolver<'_> {
         let (view, tenant, request) = (self.ctx.view, self.tenant, self.request);
         let unknown = || Party { number: number.to_owned(), name: String::new() };
         // These feature codes act on the caller's own extension, so another party must not send the caller to them.
-        let is_setting =
-            matches!(feature_codes::parse(number), Some(FeatureCode::Set(_) | FeatureCode::HotDesk(_)));
+        let is_setting = CodeTable::of(view, tenant).is_personal(number);
         if is_setting && request.original_caller.as_ref().is_none_or(|caller| caller.number != from.number) {
             return Destination::failed(unknown(), Cause::Forbidden);
         }
@@ -310,13 +309,16 @@ impl Resolver<'_> {
             own: Some(from),
             original: original.filter(|_| !request.is_private),
             is_pin_verified: request.is_pin_verified && is_requester,
+            // The call behind a PIN is the caller's own.
+            is_private: request.is_private && request.is_pin_verified && is_requester,
             diversions,
             ..Caller::default()
         };
+        let (_, called) = feature_codes::with_options(view, tenant, &from.number, number);
         match trunks::route_for_caller(self.ctx, tenant, caller, number) {
             Ok(route) => Destination::new(route.to, route.targets, route.position),
             Err(refused)
-                if external_number(view, tenant, number).is_some() || refused.cause == Cause::Busy =>
+                if external_number(view, tenant, called).is_some() || refused.cause == Cause::Busy =>
             {
                 Destination::failed(refused.to, refused.cause)
             }

@@ -22,7 +22,7 @@ use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::bounds::truncate;
 use tandem_state::commerce::Standing;
-use tandem_state::config::{Login, Network, Proxy, Trunk};
+use tandem_state::config::{CallOptions, Login, Network, Number, Proxy, Trunk};
 use tandem_state::{
     CallDirection, CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport,
 };
@@ -32,7 +32,7 @@ use crate::endpoint::dialog::DialogId;
 use crate::endpoint::nat::DEFAULT_PORT;
 use crate::endpoint::transport::to_sip;
 use crate::routing::caller_id::{self, Caller};
-use crate::routing::feature_codes::{self, FeatureCode};
+use crate::routing::feature_codes;
 use crate::routing::handling::Approach;
 use crate::routing::numbering_plan::NumberingPlan;
 use crate::routing::rating::{FORWARDED_ORIGIN_MAX, RatedCall};
@@ -64,6 +64,8 @@ pub struct TrunkLine {
     pub(crate) rated_from: String,
     /// The first digits of a forwarded caller's number, if the carrier gets that number.
     pub(crate) forwarded_origin: String,
+    /// The account code that the user has dialled, for the CDR.
+    pub(crate) account_code: String,
     /// The allowed codecs; empty allows all.
     pub(crate) codecs: Vec<String>,
     /// Custom headers for the trunk's calls.
@@ -122,7 +124,15 @@ pub(crate) fn route_for_caller(
 ) -> Result<Route, NoRoute> {
     let placeholder = Party::default();
     let from = caller.own.unwrap_or(&placeholder);
-    if let Some(FeatureCode::Park(slot)) = feature_codes::parse(dialled) {
+    let (options, dialled) = feature_codes::with_options(ctx.view, tenant, &from.number, dialled);
+    let has_options = options != CallOptions::default();
+    // Otherwise an option would hide a code from those who check where a caller is sent.
+    if has_options && feature_codes::parse(ctx.view, tenant, dialled).is_some() {
+        let to = Party { number: dialled.to_owned(), name: String::new() };
+        return Err(NoRoute { to, cause: Cause::UnknownNumber });
+    }
+    let caller = if has_options { Caller { options, ..caller } } else { caller };
+    if let Some(slot) = feature_codes::dialled_slot(ctx.view, tenant, dialled) {
         return feature_codes::park(ctx.view, tenant, from, slot);
     }
     match routing::external_number(ctx.view, tenant, dialled) {
@@ -163,9 +173,18 @@ fn route_outbound(
         let name = own.map_or_else(String::new, |own| own.name.clone());
         Party { number: number.to_owned(), name }
     };
-    let own =
-        caller.asserted_number.map(asserted_caller).or_else(|| outbound_caller_id(ctx.view, tenant, own?));
-    let caller = Caller { own: own.as_ref(), ..caller };
+    let chosen = match caller.options.caller_id.map(|key| chosen_caller_id(ctx.view, tenant, key)) {
+        Some(None) => return Err(NoRoute { to, cause: Cause::Forbidden }),
+        chosen => chosen.flatten(),
+    };
+    let own = chosen
+        .or(caller.asserted_number)
+        .map(asserted_caller)
+        .or_else(|| outbound_caller_id(ctx.view, tenant, own?));
+    let is_private = caller.is_private || caller.options.is_withheld;
+    // A chosen caller ID also replaces the number of a transferred caller.
+    let original = caller.original.filter(|_| chosen.is_none());
+    let caller = Caller { own: own.as_ref(), original, is_private, ..caller };
     if ctx.view.commerce.standing(&ctx.view.common, tenant) != Standing::Active {
         return Err(NoRoute { to, cause: Cause::AccountSuspended });
     }
@@ -215,6 +234,12 @@ fn route_outbound(
     Ok(Route { direction: CallDirection::Outbound, to, targets: vec![target], position: None })
 }
 
+/// The DID with this key in the tenant's `caller_ids`, while the tenant has it.
+pub(super) fn chosen_caller_id<'a>(view: &'a State, tenant: TenantId, key: &str) -> Option<&'a str> {
+    let did = view.tenant(tenant)?.caller_ids.as_ref()?.get(key)?;
+    Some(view.find::<Number>(tenant, did)?.number.as_str())
+}
+
 fn own_number(caller: Caller<'_>) -> &str {
     caller.own.map_or("", |own| own.number.as_str())
 }
@@ -261,6 +286,7 @@ pub(super) fn targets(
             carrier_rate: carrier_rate.cloned().map(Box::new),
             rated_from: own_number(caller).to_owned(),
             forwarded_origin: truncate(forwarded, FORWARDED_ORIGIN_MAX).to_owned(),
+            account_code: caller.options.account_code.unwrap_or_default().to_owned(),
             stir: stir.clone(),
             ..trunk_line(trunk)
         });
@@ -411,6 +437,7 @@ impl TrunkLine {
             carrier_rate: None,
             rated_from: String::new(),
             forwarded_origin: String::new(),
+            account_code: String::new(),
             codecs: Vec::new(),
             headers: BTreeMap::new(),
             networks: Vec::new(),

@@ -44,6 +44,9 @@ pub(crate) struct CdrConditions {
     to: Option<String>,
     /// Only calls that this trunk carried, or was the last to be tried for.
     trunk: Option<String>,
+    /// Only calls with this account code.
+    #[param(example = "4711")]
+    account_code: Option<String>,
     /// `answered` or `not_answered`.
     status: Option<String>,
     /// Only calls with this hangup cause, such as `busy`.
@@ -76,6 +79,7 @@ impl CdrConditions {
             from: given(&self.from),
             to: given(&self.to),
             trunk: given(&self.trunk),
+            account_code: given(&self.account_code),
             fault: given(&self.fault).map(fault_code).transpose()?,
             cause: given(&self.cause).map(|name| variant("cause", name)).transpose()?,
             is_answered: given(&self.status).map(is_answered).transpose()?,

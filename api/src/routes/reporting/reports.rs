@@ -43,12 +43,14 @@ enum GroupBy {
     Day,
     Hour,
     Destination,
+    AccountCode,
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReportQuery {
-    /// The grouping of the rows. Days and hours without calls have no row. The default is `day`.
+    /// The grouping of the rows. Days and hours without calls have no row. The default is `day`. A report by
+    /// `account_code` has only the calls with such a code, and reads every CDR of its period.
     #[param(inline)]
     by: Option<GroupBy>,
     /// Only calls that started at or after this time (RFC 3339). The default is the first call.
@@ -147,7 +149,7 @@ async fn report(
             }
             is_selected
         };
-        let traffic = match direction.is_some() || carried_by.is_some() {
+        let traffic = match direction.is_some() || carried_by.is_some() || by == GroupBy::AccountCode {
             true => archive.selected_traffic(tenants.as_deref(), by.dimension(), &periods, &select)?,
             false => {
                 archive.corrected_traffic(tenants.as_deref(), by.dimension(), &periods, &stale, &correct)?
@@ -156,7 +158,7 @@ async fn report(
         let name = |label: &String, name: String| match by {
             GroupBy::Day | GroupBy::Hour => label.clone(),
             GroupBy::Tenant => name.parse().map_or(name, |id| view.tenant_name(TenantId(id))),
-            GroupBy::Trunk | GroupBy::Destination => name,
+            GroupBy::Trunk | GroupBy::Destination | GroupBy::AccountCode => name,
         };
         let rows = labels.iter().zip(traffic).flat_map(|(label, traffic)| {
             let named = traffic
@@ -182,6 +184,7 @@ impl GroupBy {
             GroupBy::Trunk => Dimension::Trunk,
             GroupBy::Tenant => Dimension::Tenant,
             GroupBy::Destination => Dimension::Destination,
+            GroupBy::AccountCode => Dimension::AccountCode,
             GroupBy::Day | GroupBy::Hour => Dimension::Total,
         }
     }

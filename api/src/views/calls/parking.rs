@@ -1,6 +1,7 @@
 //! The JSON type of a parked call.
 
 use serde::{Deserialize, Serialize};
+use tandem_state::config::CodeTable;
 use tandem_state::{Call, State};
 use utoipa::ToSchema;
 
@@ -28,10 +29,11 @@ impl ParkedCallView {
     /// `None` if the call is not parked.
     pub(crate) fn of(state: &State, call: &Call) -> Option<ParkedCallView> {
         let (slot, parked_by) = call.program.parking()?;
+        let slot = CodeTable::of(state, call.tenant).stored_slot_code(slot);
         let party = state.calls.party_in_flow(call);
         let parked = call.attempts.values().rev().find(|attempt| attempt.to.number == slot);
         Some(ParkedCallView {
-            slot: slot.to_owned(),
+            slot,
             call: call.id.to_string(),
             number: party.number.clone(),
             name: party.name.clone(),

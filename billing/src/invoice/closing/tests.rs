@@ -173,6 +173,7 @@ impl Provider {
             carrier_cost: None,
             endpoints: Vec::new(),
             summary: None,
+            account_code: String::new(),
             verification: None,
         };
         self.run(Command::Salvage { cdr: Box::new(cdr) });

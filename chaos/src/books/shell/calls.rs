@@ -157,6 +157,7 @@ impl Shell {
             carrier_cost: None,
             endpoints: Vec::new(),
             summary: None,
+            account_code: String::new(),
             verification: None,
         };
         self.commit(Command::Salvage { cdr: Box::new(cdr) })?;

@@ -68,6 +68,9 @@ impl Workload for Machines {
             speech: None,
             main_number: None,
             default_location: None,
+            feature_codes: None,
+            blocklist: None,
+            caller_ids: None,
             shares: None,
         });
         let extension = |n: u64| Extension {

@@ -21,6 +21,7 @@ pub struct CdrFilter {
     pub from: Option<String>,
     pub to: Option<String>,
     pub trunk: Option<String>,
+    pub account_code: Option<String>,
     pub cause: Option<Cause>,
     /// The code of a media fault, or [`CdrFilter::ANY_FAULT`].
     pub fault: Option<String>,
@@ -63,6 +64,7 @@ impl CdrFilter {
             && is(&self.to, &to)
             && self.endpoint.matches(cdr)
             && self.trunk.as_ref().is_none_or(|trunk| *trunk == cdr.trunk)
+            && self.account_code.as_ref().is_none_or(|code| *code == cdr.account_code)
             && self.cause.is_none_or(|cause| cause == cdr.cause)
             && self.fault.as_deref().is_none_or(|code| {
                 cdr.faults.iter().any(|fault| code == Self::ANY_FAULT || code == fault.finding.code())

@@ -6,6 +6,7 @@ import { useGet, useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { type Column, DataTable, Page, Picker, type TableFilter, setUrlParams, useUrlState } from "../../kit";
 import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "../../kit";
+import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Party, StartTime } from "../display";
 import { PeriodFilter, useRecordQuery } from "../records/RecordFilters";
 import { type Interaction, Result } from "./display";
@@ -47,6 +48,7 @@ const COLUMNS: Column<Interaction>[] = [
     cell: (call) => (call.talk_s ? formatDuration(call.talk_s) : undefined),
   },
   { header: t("Cost"), align: "right", secondary: true, cell: (call) => formatMoney(call.cost, call.currency) },
+  { header: "", cell: (call) => <BlockButton call={call} size="compact-xs" /> },
 ];
 
 const CSV_FIELDS = [

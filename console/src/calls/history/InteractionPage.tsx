@@ -5,6 +5,7 @@ import { type Schemas, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { type Column, DescriptionList, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
 import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tenantPath } from "../../kit";
+import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Recordings } from "../call/CallRecordings";
 import { type Cdr, Outcome, Party, partyText } from "../display";
 import { OutcomeBadge, callbackText } from "./display";
@@ -54,6 +55,7 @@ function Decisions({ call }: { call: Detail }) {
 
 function Details({ call }: { call: Detail }) {
   const { answered_by: answeredBy, mailbox, callback } = call;
+  const accountCode = call.cdrs.find((cdr) => cdr.account_code)?.account_code;
   const calledBack = callback ? `${callbackText(call)}, ${formatDateTime(callback.at)}` : callbackText(call);
   return (
     <Section title={t("Details")}>
@@ -64,6 +66,7 @@ function Details({ call }: { call: Detail }) {
           !!answeredBy && { label: t("Answered by"), value: partyText(answeredBy, call.answered_by_name) },
           !!mailbox && { label: t("Mailbox"), value: mailbox },
           !!calledBack && { label: t("Callback"), value: calledBack },
+          !!accountCode && { label: t("Account code"), value: accountCode },
           { label: t("Talk time"), value: call.talk_s ? formatDuration(call.talk_s) : undefined },
           { label: t("Cost"), value: formatMoney(call.cost, call.currency) },
           { label: t("Interaction ID"), value: <Code style={{ overflowWrap: "anywhere" }}>{call.id}</Code> },
@@ -87,6 +90,7 @@ export default function InteractionPage() {
       }
       breadcrumbs={[{ label: t("Call history"), href: tenantPath(tenant, "history") }]}
       badge={call && <OutcomeBadge call={call} />}
+      actions={call && <BlockButton call={call} />}
     >
       <Loaded query={query}>
         {(loaded) => (

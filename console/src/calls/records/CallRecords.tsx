@@ -32,7 +32,10 @@ const NO_MATCHES = {
   icon: SearchX,
   title: t("No calls match these filters"),
   action: (
-    <Button variant="default" onClick={() => setUrlParams({ period: null, number: null, trunk: null })}>
+    <Button
+      variant="default"
+      onClick={() => setUrlParams({ period: null, number: null, trunk: null, account_code: null })}
+    >
       {t("Clear filters")}
     </Button>
   ),

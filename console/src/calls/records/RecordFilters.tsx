@@ -1,4 +1,4 @@
-// The filters of the call records that the table does not have itself: period, number and trunk.
+// The filters of the call records that the table does not have itself: period, number, trunk and account code.
 
 import { Select, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
@@ -13,8 +13,10 @@ export function useRecordQuery() {
   const [[period], [first], [last]] = [useUrlState("period"), useUrlState("first"), useUrlState("last")];
   const [trunk] = useUrlState("trunk");
   const [number] = useDebouncedValue(useUrlState("number")[0].trim(), 250);
+  const [code] = useDebouncedValue(useUrlState("account_code")[0].trim(), 250);
   const now = new Date(useNow(60_000));
-  return { ...boundsOf(period, now, first, last), number: number || undefined, trunk: trunk || undefined };
+  const only = { number: number || undefined, trunk: trunk || undefined, account_code: code || undefined };
+  return { ...boundsOf(period, now, first, last), ...only };
 }
 
 function DateInput({ name, label }: { name: string; label: string }) {
@@ -41,6 +43,21 @@ function NumberFilter() {
       inputWrapperOrder={["input", "description"]}
       value={number}
       onChange={(event) => setNumber(event.currentTarget.value)}
+    />
+  );
+}
+
+function AccountCodeFilter() {
+  const [code, setCode] = useUrlState("account_code");
+  if (!useScope()) return null;
+  return (
+    <TextInput
+      w={140}
+      inputMode="numeric"
+      aria-label={t("Account code")}
+      placeholder={t("Account code")}
+      value={code}
+      onChange={(event) => setCode(event.currentTarget.value)}
     />
   );
 }
@@ -72,6 +89,7 @@ export function RecordFilters() {
     <>
       <PeriodFilter />
       <NumberFilter />
+      <AccountCodeFilter />
       {may("GET /v1/trunks") && (
         <Picker kind="trunk" {...trunkInput} value={trunk} onChange={(next) => setTrunk(next ?? null)} />
       )}

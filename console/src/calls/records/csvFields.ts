@@ -1,7 +1,7 @@
 // The fields of the call records' two exports.
 
 const CALL = ["direction", "from", "from_name", "to", "to_name", "status", "cause", "sip_code"];
-const CHARGE = ["billed_s", "cost", "currency"];
+const CHARGE = ["billed_s", "cost", "currency", "account_code"];
 const CARRIER = ["trunk", "carrier_cost", "carrier_currency"];
 const CARRIER_DETAILS = ["carriers", "carrier_prefix", "carrier_per_minute", "carrier_billed_s", "sip_call_id"];
 const TIMING = ["answer", "end", "duration_s", "pdd_ms"];

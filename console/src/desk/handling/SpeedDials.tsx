@@ -3,6 +3,7 @@ import { Plus, Trash2 } from "lucide-react";
 import type { ReactElement } from "react";
 import { t } from "../../i18n";
 import { type FormErrors, Section, TextField, useField } from "../../kit";
+import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import type { Values } from "./save";
 
 type Rows = Values["speed_dials"];
@@ -23,6 +24,7 @@ function firstFreeKey(rows: Rows): string {
 
 export function SpeedDials(): ReactElement {
   const { value: rows = [], onChange } = useField<Rows>("speed_dials");
+  const code = useFeatureCodes().of("speed_dial");
   const add = (
     <Button
       size="xs"
@@ -34,7 +36,11 @@ export function SpeedDials(): ReactElement {
     </Button>
   );
   return (
-    <Section title={t("Speed dials")} description={t("Dial *7 and the key, such as *71 for key 1.")} actions={add}>
+    <Section
+      title={t("Speed dials")}
+      description={code && t("Dial {code} and the key, such as {code}1 for key 1.", { code })}
+      actions={add}
+    >
       {rows.map((row, index) => (
         <Group key={index} gap="xs" align="flex-start" wrap="nowrap">
           <TextField name={`speed_dials.${index}.key`} label={t("Key")} inputMode="numeric" required w={90} />

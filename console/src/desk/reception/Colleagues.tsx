@@ -5,6 +5,7 @@ import { type ReactElement, useState } from "react";
 import { type Schemas, useAll, useGet } from "../../api";
 import { t } from "../../i18n";
 import { EmptyState, Loaded, Section, type Tone, formatNumber, useUrlState } from "../../kit";
+import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import classes from "../desk.module.css";
 import { useTenantPhone } from "../useTenantPhone";
 import { Tile } from "./Tile";
@@ -15,8 +16,6 @@ type Extension = Schemas["Extension"];
 const BLF_POLL_MS = 1_000;
 const PAGE_SIZE = 60;
 const LIMIT_MAX = 1_000;
-const PICKUP_CODE = "**";
-const VOICEMAIL_CODE = "*99";
 
 /** `talks` is true on a call, false while ringing, and undefined when idle. */
 function statusOf(extension: Extension, talks?: boolean): { label: string; tone: Tone } {
@@ -31,6 +30,8 @@ function Colleague(props: { tenant: string; extension: Extension; talks?: boolea
   const { tenant, extension, talks } = props;
   const { number = "", name } = extension;
   const phone = useTenantPhone(tenant);
+  const codes = useFeatureCodes(tenant);
+  const [pickup, voicemail] = [codes.of("pickup"), codes.of("leave_voicemail")];
   const tile = {
     title: name || t("Extension {number}", { number }),
     subtitle: number,
@@ -44,9 +45,11 @@ function Colleague(props: { tenant: string; extension: Extension; talks?: boolea
         <Button size="xs" px={8} variant="light" onClick={() => phone.transfer(number)}>
           {t("Transfer")}
         </Button>
-        <Button size="xs" px={8} variant="default" onClick={() => phone.transfer(VOICEMAIL_CODE + number)}>
-          {t("To voicemail")}
-        </Button>
+        {voicemail && (
+          <Button size="xs" px={8} variant="default" onClick={() => phone.transfer(voicemail + number)}>
+            {t("To voicemail")}
+          </Button>
+        )}
       </Tile>
     );
   }
@@ -56,8 +59,8 @@ function Colleague(props: { tenant: string; extension: Extension; talks?: boolea
       <Button size="xs" variant="default" disabled={isBusy} onClick={() => phone.dial(number)}>
         {t("Call|verb")}
       </Button>
-      {talks === false && !isBusy && (
-        <Button size="xs" variant="light" onClick={() => phone.dial(PICKUP_CODE + number)}>
+      {pickup && talks === false && !isBusy && (
+        <Button size="xs" variant="light" onClick={() => phone.dial(pickup + number)}>
           {t("Pick up")}
         </Button>
       )}

@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import { type RowOf, useAll } from "../../api";
 import { t } from "../../i18n";
 import { ErrorAlert, Section } from "../../kit";
+import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import { Timer } from "../../phone/Timer";
 import classes from "../desk.module.css";
 import { useTenantPhone } from "../useTenantPhone";
@@ -12,7 +13,7 @@ type ParkedCall = RowOf<"/v1/tenants/{tenant}/parking">;
 
 const POLL_MS = 1_000;
 /** These slots are always shown. Any other slot appears while a call is parked there. */
-const USUAL_SLOTS = ["*51", "*52", "*53"];
+const USUAL_SLOTS = ["1", "2", "3"];
 
 function Slot({ tenant, slot, parked }: { tenant: string; slot: string; parked?: ParkedCall }): ReactElement {
   const phone = useTenantPhone(tenant);
@@ -48,10 +49,12 @@ function Slot({ tenant, slot, parked }: { tenant: string; slot: string; parked?:
 export function Parking({ tenant }: { tenant: string }): ReactElement {
   const { data, error } = useAll("/v1/tenants/{tenant}/parking", { path: { tenant }, every: POLL_MS });
   const parked = new Map(data?.map((call) => [call.slot, call]));
-  const slots = [...new Set([...USUAL_SLOTS, ...parked.keys()])];
+  const codes = useFeatureCodes(tenant);
+  const slots = [...new Set([...USUAL_SLOTS.flatMap((slot) => codes.slot(slot) ?? []), ...parked.keys()])];
   // One free slot is always on offer.
   for (let next = 1; next < 100 && slots.every((slot) => parked.has(slot)); next += 1) {
-    if (!slots.includes(`*5${next}`)) slots.push(`*5${next}`);
+    const slot = codes.slot(String(next));
+    if (slot && !slots.includes(slot)) slots.push(slot);
   }
   return (
     <Section title={t("Parking")} description={t("Any phone retrieves a parked call by dialling its slot.")}>

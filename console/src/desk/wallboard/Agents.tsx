@@ -4,9 +4,9 @@ import type { ReactElement } from "react";
 import { type Schemas, api, useSession } from "../../api";
 import { t } from "../../i18n";
 import { SimpleTable, StatusBadge, type Tone, formatDuration, formatPercent, humanize, useAction } from "../../kit";
+import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import { Timer } from "../../phone/Timer";
 import { useTenantPhone } from "../useTenantPhone";
-import { MONITOR_CODE } from "./monitoring";
 
 type Agent = Schemas["AgentView"];
 
@@ -61,7 +61,8 @@ function Actions({ tenant, agent: { extension, state } }: { tenant: string; agen
       {label}
     </Button>
   );
-  const canMonitor = phone && role !== "user" && state === "talking" && extension !== phone.extension;
+  const code = useFeatureCodes(tenant).of("monitor");
+  const canMonitor = phone && code && role !== "user" && state === "talking" && extension !== phone.extension;
   return (
     <Group gap={6} justify="flex-end">
       {canMonitor && (
@@ -70,7 +71,7 @@ function Actions({ tenant, agent: { extension, state } }: { tenant: string; agen
           variant="light"
           leftSection={<Headphones size={14} />}
           disabled={phone.phase !== "ready"}
-          onClick={() => phone.dial(MONITOR_CODE + extension)}
+          onClick={() => phone.dial(code + extension)}
         >
           {t("Monitor")}
         </Button>

@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, Section } from "../../kit";
+import { useFeatureCodes } from "../../pbx/codes/useFeatureCodes";
 import { partyLabel } from "../../phone";
 import { useTenantPhone } from "../useTenantPhone";
 import { MODES, TAKE_OVER_KEY, monitoringOf } from "./monitoring";
@@ -16,7 +17,7 @@ export function MonitorBar({
   agents: Schemas["AgentView"][];
 }): ReactElement | null {
   const phone = useTenantPhone(tenant);
-  const monitoring = monitoringOf(phone?.call);
+  const monitoring = monitoringOf(phone?.call, useFeatureCodes(tenant).of("monitor"));
   if (!phone || !monitoring) return null;
   const name = agents.find(({ extension }) => extension === monitoring.agent)?.name ?? "";
   const agent = partyLabel({ name, number: monitoring.agent });

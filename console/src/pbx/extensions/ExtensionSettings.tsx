@@ -15,6 +15,7 @@ import {
   useForm,
 } from "../../kit";
 import { formatPhone } from "../../kit";
+import { useFeatureCodes } from "../codes/useFeatureCodes";
 import { DtmfTonesSwitch } from "../DtmfTonesSwitch";
 import { toNumber } from "../names";
 import { isDid } from "../routing/destination";
@@ -91,6 +92,7 @@ function Advanced() {
 
 export function ExtensionSettings({ extension }: { extension: Extension }) {
   const path = { tenant: useTenant(), key: extension.number ?? "" };
+  const code = useFeatureCodes().of("group_pickup");
   const form = useForm({
     initial: extension,
     draft: `extensions/${path.tenant}/${path.key}`,
@@ -111,7 +113,7 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
             <TextField
               name="group"
               label={t("Pickup group")}
-              description={t("Members answer each other's calls with *8.")}
+              description={code && t("Members answer each other's calls with {code}.", { code })}
               placeholder={t("None")}
             />
           </FieldRow>

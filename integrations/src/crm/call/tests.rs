@@ -51,6 +51,7 @@ fn cdr(from: &str, to: &str, answer_s: Option<u64>, cause: Cause) -> Cdr {
         carrier_cost: None,
         endpoints: Vec::new(),
         summary: None,
+        account_code: String::new(),
         verification: None,
     }
 }

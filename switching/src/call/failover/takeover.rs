@@ -336,9 +336,13 @@ pub fn call_of_invite<'a>(view: &'a State, request: &Message) -> Option<&'a stat
 /// Finds the replicated call and leg that this INVITE to a pickup code, or with `Replaces`, has made. Such an INVITE
 /// is not replicated.
 pub(crate) fn leg_of_pickup<'a>(view: &'a State, invite: &Message) -> Option<(&'a state::Call, LegId)> {
-    let is_code = Uri::parse(invite.request_uri()).ok()?.number()?.starts_with('*');
-    let is_pickup = is_code || invite.header(tandem_sip::header::Header::Replaces).is_some();
-    let call = view.calls.calls_by_sip_call_id(invite.call_id()).next().filter(|_| is_pickup)?;
+    let call = view.calls.calls_by_sip_call_id(invite.call_id()).next()?;
+    let dialled = Uri::parse(invite.request_uri()).ok()?.number()?;
+    let is_code = dialled.starts_with('*')
+        || crate::routing::feature_codes::dialled_slot(view, call.tenant, &dialled).is_some();
+    if !is_code && invite.header(tandem_sip::header::Header::Replaces).is_none() {
+        return None;
+    }
     let is_own = |leg: &&LegRecord| {
         let tag = NameAddr::parse(&leg.dialog.remote).ok().and_then(|remote| remote.tag());
         leg.direction == LegDirection::In

@@ -19,7 +19,6 @@ use crate::call::{Call, Phase};
 use crate::features::Request;
 use crate::features::linked_calls::BehindLinks;
 use crate::machine::Now;
-use crate::routing::feature_codes::{self, FeatureCode};
 
 /// The state of call control that is not replicated.
 #[derive(Debug, Clone, Default)]
@@ -100,13 +99,7 @@ impl Call {
             require(!self.is_unsettled(), ControlRefusal::Unsettled)?;
         }
         match (&order.action, parties().next()) {
-            (ControlAction::Transfer { to, .. } | ControlAction::AttendedTransfer { to, .. }, _) => {
-                // The transferee may be its own payer, and routing would then take the code as dialled by it.
-                let is_setting =
-                    matches!(feature_codes::parse(to), Some(FeatureCode::Set(_) | FeatureCode::HotDesk(_)));
-                require(!is_setting, ControlRefusal::SettingCode)?;
-                self.check_move()
-            }
+            (ControlAction::Transfer { .. } | ControlAction::AttendedTransfer { .. }, _) => self.check_move(),
             (ControlAction::ToMobile(_), Some(leg)) => {
                 require(!leg.control.is_mobile(), ControlRefusal::AtMobile)?;
                 self.check_handover()

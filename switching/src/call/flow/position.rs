@@ -236,6 +236,11 @@ impl FlowPosition {
         FlowPosition::built_in(SET, SET, setting.into())
     }
 
+    /// A flow that answers a feature code with a prompt, and changes nothing.
+    pub(crate) fn announcement(prompt: &str) -> Option<FlowPosition> {
+        FlowPosition::built_in(SET, SET, Play { prompt: prompt.to_owned().into() }.into())
+    }
+
     /// The extension whose call forwarding flow the call is in.
     pub(crate) fn forwarding_extension(program: &state::Program) -> Option<&str> {
         let step = program.path.last().filter(|_| program.flow == FORWARDED)?;

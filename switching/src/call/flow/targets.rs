@@ -292,6 +292,7 @@ impl Call {
             let end = phones.is_empty().then_some(AttemptEnd { at: now.cluster, cause });
             let (start, answer, quality) = (now.cluster, None, None);
             let line = phones.first().and_then(|phone| phone.target.trunk_line.as_ref());
+            line.into_iter().for_each(|line| self.legs.timeline.note_account_code(&line.account_code));
             // In an originated call, the party that Tandem called is responsible for the onward call.
             let is_called = self.legs.caller.direction == LegDirection::Out;
             let maker = || {

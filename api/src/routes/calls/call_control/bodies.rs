@@ -6,7 +6,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tandem_callflow::reason;
 use tandem_state::calls::{DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{Callflow, Conference, Extension, Number, Queue, ResourceTable};
+use tandem_state::config::{Callflow, CodeTable, Conference, Extension, Number, Queue, ResourceTable};
 use tandem_state::{State, TenantId, e164};
 use utoipa::ToSchema;
 
@@ -165,7 +165,7 @@ pub(super) fn dialled(view: &State, tenant: TenantId, field: &str, number: &str)
     if !(1..=NUMBER_MAX).contains(&keys.len()) || !keys.chars().all(is_key) {
         return Err(Problem::invalid(field, "give a number without spaces, such as 102 or +442079460000"));
     }
-    if view.is_emergency(tenant, number) {
+    if view.is_emergency(tenant, CodeTable::of(view, tenant).call_options(number).1) {
         return Err(Problem::invalid(field, "an emergency number can be dialled only from a phone"));
     }
     if !is_routable(view, tenant, number) {
@@ -179,7 +179,8 @@ pub(super) fn dialled(view: &State, tenant: TenantId, field: &str, number: &str)
 /// Whether routing can know the number. Only the call can tell whether a feature code or a PSTN number exists.
 fn is_routable(view: &State, tenant: TenantId, number: &str) -> bool {
     let rules = view.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
-    number.starts_with('*')
+    number.contains('*')
+        || CodeTable::of(view, tenant).find(number).is_some()
         || view.extension(tenant, number).is_some()
         || view.find::<Number>(tenant, number).is_some()
         || e164(rules, number).is_some()

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use axum::http::StatusCode;
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
+use tandem_state::config::CodeTable;
 use tandem_state::{Call, LegRecord, State, TenantId};
 use tokio::time::Instant;
 
@@ -73,6 +74,12 @@ impl ControlledCall {
     }
 
     async fn send(&self, api: &Api, order: &ControlOrder) -> Result<(), Problem> {
+        // The transferee may be its own payer, and routing would then take the code as dialled by it.
+        if let ControlAction::Transfer { to, .. } | ControlAction::AttendedTransfer { to, .. } = &order.action
+            && CodeTable::of(self.view(), self.tenant()).is_personal(to)
+        {
+            return Err(problem_of(ControlError::Refused(ControlRefusal::SettingCode)));
+        }
         let until = Instant::now() + SETTLE_WAIT;
         loop {
             match api.switch.control(self.call.id, order.clone()).await {

@@ -55,7 +55,7 @@ structs! {
     Cdr {
         id, interaction, call, attempt, tenant, direction, from, to, start, answer, end, duration_s, billed_s, cost,
         currency, cause, trunk, node, epoch, quality; verification, charge, carriers, carrier_cost,
-        faults, endpoints, summary
+        faults, endpoints, summary, account_code
     }
     Party { number, name }
     Quality {
@@ -79,7 +79,7 @@ structs! {
     Tenant {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
         display_name,
-        main_number, default_location, shares
+        main_number, default_location, feature_codes, blocklist, caller_ids, shares
     }
     Limits {
         calls, calls_per_second, registrations; storage_mb, sms_per_day, mails_per_day, speech_per_day, customers_calls,

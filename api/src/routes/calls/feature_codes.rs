@@ -1,0 +1,108 @@
+//! A tenant's feature codes and the caller IDs that they select, which its administrators can change.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use tandem_billing::cdr::variant_name;
+use tandem_state::config::{CodePreset, FeatureCodes, Resource, Tenant};
+use utoipa::ToSchema;
+
+use crate::change::JsonRequest;
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::Shared;
+use crate::routes::resources::edit;
+use crate::session::Session;
+use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(get), Access::USER, BodyLimit::None, ListKind::No);
+    table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+}
+
+/// A tenant's feature codes and caller IDs, in place of the former ones.
+#[derive(Debug, Default, Deserialize, ToSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct FeatureCodeSettings {
+    /// Preset. The product whose codes the tenant uses. Example: `"freepbx"`.
+    preset: CodePreset,
+    /// Changed codes. Codes by the name of their feature, in place of the preset's. An empty code is switched off.
+    /// Example: `{"voicemail":"*86"}`.
+    codes: BTreeMap<String, String>,
+    /// Caller IDs. The DIDs that users can present for one call, by a key of one or two digits.
+    /// Example: `{"1":"+442079460100"}`.
+    caller_ids: BTreeMap<String, String>,
+}
+
+/// A tenant's feature codes and caller IDs.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct FeatureCodesView {
+    /// Preset. The product whose codes the tenant uses. Example: `"freepbx"`.
+    preset: CodePreset,
+    /// Changed codes. Codes by the name of their feature, in place of the preset's. An empty code is switched off.
+    /// Example: `{"voicemail":"*86"}`.
+    codes: BTreeMap<String, String>,
+    /// Active codes. What users dial, by the name of the feature. Example: `{"voicemail":"*86","dnd":"*76"}`.
+    active: BTreeMap<String, String>,
+    /// Presets. The codes of each preset. Example: `{"freepbx":{"dnd":"*76"}}`.
+    presets: BTreeMap<String, BTreeMap<String, String>>,
+    /// Caller IDs. The DIDs that users can present for one call, by their key. Example: `{"1":"+442079460100"}`.
+    caller_ids: BTreeMap<String, String>,
+}
+
+impl FeatureCodesView {
+    fn of(tenant: &Tenant) -> FeatureCodesView {
+        let config = tenant.feature_codes.as_deref().cloned().unwrap_or_default();
+        let of_preset =
+            |preset| (variant_name(preset), FeatureCodes { preset, codes: BTreeMap::new() }.by_name());
+        FeatureCodesView {
+            preset: config.preset,
+            active: config.by_name(),
+            codes: config.codes,
+            presets: CodePreset::ALL.into_iter().map(of_preset).collect(),
+            caller_ids: tenant.caller_ids.clone().unwrap_or_default(),
+        }
+    }
+}
+
+/// Get the feature codes
+///
+/// Returns what the tenant's users dial for each feature. Every user of the tenant may read this.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/feature-codes", tag = "config",
+    params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = FeatureCodesView)))]
+async fn get(
+    session: Session,
+    Path(tenant): Path<String>,
+) -> Result<JsonResponse<FeatureCodesView>, Problem> {
+    let (_, config) = session.tenant(&tenant)?;
+    Ok(session.respond(FeatureCodesView::of(config)))
+}
+
+/// Set the feature codes
+///
+/// Replaces the tenant's `feature_codes` and `caller_ids`. Its administrators may do so. The request is refused if a
+/// code collides with another code, an emergency number or an internal number.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/feature-codes", tag = "config", params(("tenant" = String, Path)),
+    request_body = FeatureCodeSettings, responses((status = 200, body = FeatureCodesView)))]
+async fn put(
+    api: Shared,
+    Path(tenant): Path<String>,
+    JsonRequest { session, key, body }: JsonRequest<FeatureCodeSettings>,
+) -> Result<Warned<JsonResponse<FeatureCodesView>>, Problem> {
+    let FeatureCodeSettings { preset, codes, caller_ids } = body;
+    let codes = Some(FeatureCodes { preset, codes }).filter(|codes| *codes != FeatureCodes::default());
+    let caller_ids = Some(caller_ids).filter(|dids| !dids.is_empty());
+    let change = |session: &Session| -> Result<Tenant, Problem> {
+        let (id, former) = session.tenant(&tenant)?;
+        let (feature_codes, caller_ids) = (codes.clone().map(Box::new), caller_ids.clone());
+        let config = Tenant { feature_codes, caller_ids, ..former.clone() };
+        config.check()?;
+        config.check_against_state(&session.view, id)?;
+        Ok(config)
+    };
+    let done = edit(&api, session, key, &tenant, change).await?;
+    Ok(done.map(|(position, config)| JsonResponse::ok(position, FeatureCodesView::of(&config))))
+}

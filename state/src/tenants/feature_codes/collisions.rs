@@ -1,0 +1,149 @@
+//! Checks a table of feature codes: the form of each code, and that no keys have two meanings.
+
+use tandem_callflow::reason;
+
+use super::presets::{Feature, ROWS, Row, SAMPLES, Takes, is_digits};
+use super::{CodeTable, DIGIT_CODE_MAX, FeatureCodes};
+use crate::bounds::excerpt;
+use crate::config::{Common, Number, Tenant, ValidationError};
+use crate::emergency::numbers;
+use crate::ids::TenantId;
+
+/// The most keys of a code with a star.
+const CODE_MAX: usize = 8;
+/// The most collisions that a refusal names.
+const NAMED_MAX: usize = 5;
+
+fn is_well_formed(row: &Row, code: &str) -> bool {
+    match code.strip_prefix('*') {
+        Some("") => row.feature == Feature::LeaveVoicemail,
+        Some(rest) => code.len() <= CODE_MAX && rest.bytes().all(|b| b.is_ascii_digit() || b == b'*'),
+        None if row.takes == Takes::Slot => is_digits(code, DIGIT_CODE_MAX - 1),
+        None => {
+            code.is_empty()
+                || (row.takes == Takes::Nothing && code.len() > 1 && is_digits(code, DIGIT_CODE_MAX))
+        }
+    }
+}
+
+/// Whether a code claims the keys. A star alone yields to every other code, and a code that an extension follows yields
+/// to those that are one digit longer.
+fn claims((row, code): (&Row, &str), keys: &str) -> bool {
+    let yields = |rest: &str| code == "*" || (row.takes.is_extension() && rest.len() == 1);
+    keys.strip_prefix(code).is_some_and(|rest| row.takes.fits(code, rest) && !yields(rest))
+}
+
+impl FeatureCodes {
+    pub(super) fn feature_at(&self, keys: &str) -> Option<Feature> {
+        self.active().find(|entry| claims(*entry, keys)).map(|(row, _)| row.feature)
+    }
+
+    fn collisions(&self) -> Vec<String> {
+        let entries: Vec<(&Row, &str)> = self.active().collect();
+        let takes_from = |one: (&Row, &str), (row, code): (&Row, &str)| {
+            let mut uses =
+                SAMPLES.iter().filter(|rest| code.starts_with(one.1) && row.takes.fits(code, rest));
+            uses.any(|rest| claims(one, &format!("{code}{rest}")))
+        };
+        let mut found = Vec::new();
+        for (at, one) in entries.iter().enumerate() {
+            let others = entries.iter().skip(at + 1);
+            for other in others.filter(|other| takes_from(*one, **other) || takes_from(**other, *one)) {
+                found
+                    .push(format!("{} ({}) collides with {} ({})", one.0.name, one.1, other.0.name, other.1));
+            }
+        }
+        found
+    }
+
+    /// The numbers that the codes without a star stand for, each with its feature's name.
+    fn numbers(&self) -> Vec<(&'static str, String)> {
+        let mut numbers = Vec::new();
+        for (row, code) in self.active().filter(|(_, code)| !code.starts_with('*')) {
+            match row.takes {
+                Takes::Slot => numbers.extend((0..=9).map(|slot| (row.name, format!("{code}{slot}")))),
+                _ => numbers.push((row.name, code.to_owned())),
+            }
+        }
+        numbers
+    }
+
+    fn internal_collisions(&self, common: &Common, tenant: TenantId) -> Vec<String> {
+        let table = CodeTable::of(common, tenant);
+        let taken = self.numbers().into_iter().filter(|(_, number)| table.is_internal(number));
+        taken
+            .map(|(name, number)| format!("{name} collides with the extension or internal number {number}"))
+            .collect()
+    }
+}
+
+fn refuse(mut collisions: Vec<String>) -> Result<(), ValidationError> {
+    collisions.truncate(NAMED_MAX);
+    if collisions.is_empty() {
+        return Ok(());
+    }
+    let why = reason!(Duplicate, "are ambiguous: {}; change or switch off a code", collisions.join(", "));
+    Err(ValidationError::new("feature_codes", why))
+}
+
+/// Checks the tenant's `feature_codes` and `caller_ids` by themselves.
+pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
+    for (key, did) in tenant.caller_ids.iter().flatten() {
+        if !is_digits(key, 2) {
+            let why = reason!(BadFormat, "has the key {}, which is not one or two digits", excerpt(key));
+            return Err(ValidationError::new("caller_ids", why));
+        }
+        crate::config::check_e164("caller_ids", did)?;
+    }
+    let Some(config) = tenant.feature_codes.as_deref() else { return Ok(()) };
+    for (name, code) in &config.codes {
+        let why = match ROWS.iter().find(|row| row.name == name.as_str()) {
+            Some(row) if is_well_formed(row, code) => continue,
+            Some(_) => reason!(
+                BadFormat,
+                "cannot have {} for {name}: a code is '*' and up to 7 digits and stars, or a few digits if no number \
+                 follows it",
+                excerpt(code)
+            ),
+            None => reason!(UnknownReference, "name {}, which is not a feature", excerpt(name)),
+        };
+        return Err(ValidationError::new("feature_codes", why));
+    }
+    // People dial 9 or 0 before an emergency number, from habit.
+    let is_emergency = |number: &str| {
+        let mut all = tenant.dial_rules.iter().flat_map(numbers::of_rules);
+        all.any(|known| known == number || number.strip_prefix(['9', '0']) == Some(known))
+    };
+    let mut collisions = config.collisions();
+    for (name, number) in config.numbers().into_iter().filter(|(_, number)| is_emergency(number)) {
+        collisions.push(format!("{name} collides with the emergency number {number}"));
+    }
+    refuse(collisions)
+}
+
+/// Checks a changed table against the tenant's numbering plan. An unchanged one passes, because a later extension must
+/// not keep the tenant's other settings from changing.
+pub(crate) fn check_against_state(
+    wanted: &Tenant,
+    common: &Common,
+    tenant: TenantId,
+) -> Result<(), ValidationError> {
+    if common.tenant(tenant).is_none_or(|former| former.feature_codes == wanted.feature_codes) {
+        return Ok(());
+    }
+    let config = wanted.feature_codes.as_deref().unwrap_or(&super::DEFAULT_CODES);
+    refuse(config.internal_collisions(common, tenant))
+}
+
+/// The codes that an internal number hides, and the caller IDs that the tenant does not have.
+pub(crate) fn warnings(common: &Common, tenant: TenantId) -> Vec<String> {
+    let Some(config) = common.tenant(tenant) else { return Vec::new() };
+    let name = &config.name;
+    let hidden = CodeTable::of(common, tenant).config.internal_collisions(common, tenant).into_iter();
+    let hidden = hidden.map(|text| format!("tenant {name}: the feature code {text}, which takes precedence"));
+    let lost =
+        config.caller_ids.iter().flatten().filter(|(_, did)| common.find::<Number>(tenant, did).is_none());
+    let lost =
+        lost.map(|(key, did)| format!("tenant {name}: caller_ids.{key} names {did}, which is not its DID"));
+    hidden.chain(lost).collect()
+}
