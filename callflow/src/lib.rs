@@ -30,5 +30,6 @@ pub use step::{
     MonitorMode, MonitorTarget, Play, QueueDecision, QueueStatus, QueueStep, QueueStepState, ResourceRef,
     Setting, Step, StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
 };
+pub use step::{DialStepState, RingCursor, RingTurn, TurnRequest, WantedTurn};
 pub use step::{Stream, StreamFormat, StreamTracks, StreamUpdate};
 pub use variables::Variables;

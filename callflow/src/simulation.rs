@@ -8,6 +8,7 @@ use jiff::civil::DateTime;
 use crate::graph::Progress;
 use crate::prompt::Prompt;
 use crate::step::{Action, AdmissionResult, Event, MailboxAction, QueueDecision, Step, WebhookReply};
+use crate::step::{RingTurn, TurnRequest, WantedTurn};
 
 /// The script of a simulated call.
 #[derive(Clone, Copy)]
@@ -18,6 +19,8 @@ pub struct SimulatedCaller<'a> {
     pub keys: &'a str,
     /// The outcome of dialling these numbers, such as `busy`, or `None` if one of them answers.
     pub unanswered: &'a dyn Fn(&[String]) -> Option<&'static str>,
+    /// The members of a ring group that ring next.
+    pub ring_group: &'a dyn Fn(&TurnRequest) -> RingTurn,
     /// The outcome that webhooks return. `None` uses the first outcome in the step's `then` other than `failed`.
     pub webhook_outcome: Option<&'a str>,
 }
@@ -65,7 +68,10 @@ pub fn simulate(
                 (step, next) = (entered, None);
                 continue;
             }
-            let dialled = if let Action::Dial { to, .. } = &action { to.clone() } else { Vec::new() };
+            let dialled = match &action {
+                Action::Dial { to, .. } if named_target(to).is_none() => to.clone(),
+                _ => Vec::new(),
+            };
             let (what, then) = simulate_action(action, caller, steps.get(&step));
             transcript.extend(what.map(|text| TranscriptLine { step: step.clone(), text, dialled }));
             next = match (then, next) {
@@ -116,7 +122,21 @@ fn simulate_action(
             (Some("the caller hears a voicemail message".to_owned()), event(Event::Played))
         }
         Action::SetTimer(_) => (None, Some(Next::AwaitInput)),
+        Action::RequestTurn(request) => {
+            let is_first = request.cursor.passed == 0 && request.wanted == WantedTurn::Next;
+            let what = is_first.then(|| format!("the call reaches the ring group {}", request.group));
+            (what, event(Event::RingTurn(Box::new((caller.ring_group)(&request)))))
+        }
+        Action::NoteMembers { logged_out, .. } => {
+            ((!logged_out.is_empty()).then(|| format!("logged out: {}", logged_out.join(", "))), None)
+        }
+        Action::Overflow { group, .. } => {
+            (Some(format!("no member answers, so the ring group {group} overflows")), None)
+        }
         Action::Dial { to, .. } => {
+            if let Some(target) = named_target(&to) {
+                return (Some(format!("the call continues in {target}")), Some(Next::End));
+            }
             let ring = format!("{} {}", to.join(", "), if to.len() == 1 { "rings" } else { "ring" });
             match (caller.unanswered)(&to) {
                 Some(why) => (Some(ring), event(Event::Unanswered(why))),
@@ -186,6 +206,7 @@ fn simulate_action(
         }
         Action::End(outcome) => (Some(format!("ends with {outcome}, and the call ends")), Some(Next::End)),
         Action::StopPlayback
+        | Action::StopRinging
         | Action::StopRecording
         | Action::Mailbox(MailboxAction::MarkHeard | MailboxAction::Delete)
         | Action::Checkpoint
@@ -200,6 +221,20 @@ fn simulate_action(
         | Action::SetVariable(..)
         | Action::Enter { .. } => (None, None),
     }
+}
+
+/// Describes a target such as `queue:support`, at which no phone rings. `None` for numbers.
+fn named_target(to: &[String]) -> Option<String> {
+    let (kind, name) = to.first()?.split_once(':')?;
+    let noun = match kind {
+        "flow" => "call flow",
+        "queue" => "queue",
+        "ring_group" => "ring group",
+        "room" => "conference",
+        "voicemail" => "mailbox",
+        _ => return None,
+    };
+    Some(format!("the {noun} {name}"))
 }
 
 fn names(prompts: &[Prompt]) -> String {
@@ -228,6 +263,7 @@ mod tests {
             at: date(2026, 12, 24).at(10, 30, 0, 0),
             keys,
             unanswered: &|_| None,
+            ring_group: &|_| RingTurn::default(),
             webhook_outcome: None,
         }
     }

@@ -34,7 +34,8 @@ use crate::prompt::Prompt;
 use crate::speech::{Sentence, Text, Utterance};
 
 pub use collect::Collect;
-pub use dial::{Dial, Forwarding};
+pub use dial::group::{RingCursor, RingTurn, TurnRequest, WantedTurn};
+pub use dial::{Dial, Forwarding, StepState as DialStepState};
 pub use fax::{Fax, StepState as FaxStepState};
 pub use follow::Follow;
 pub use hangup::Hangup;
@@ -115,6 +116,7 @@ pub enum ResourceRef<'a> {
     Extension(&'a str),
     Prompt(&'a Prompt),
     Queue(&'a str),
+    RingGroup(&'a str),
     Conference(&'a str),
     StreamToken(&'a str),
 }
@@ -140,6 +142,8 @@ pub enum Event {
     LocalTime(DateTime),
     /// Answers [`Action::SendWebhook`].
     WebhookReply(WebhookReply),
+    /// Answers [`Action::RequestTurn`].
+    RingTurn(Box<RingTurn>),
     /// Answers [`Action::QueryQueue`].
     QueueStatus(QueueStatus),
     /// The queue has offered the caller to agents, or has ended the wait.
@@ -182,6 +186,20 @@ pub enum Action {
         is_screened: bool,
         /// The caller hears ringback. If false, the current playback continues.
         plays_ringback: bool,
+    },
+    /// Ends the ring time of the current [`Action::Dial`] now.
+    StopRinging,
+    /// Requests [`Event::RingTurn`]. Must be the last action in the list.
+    RequestTurn(TurnRequest),
+    /// Names the members of a ring group who must press 1 to accept the call, and those who are not rung.
+    NoteMembers {
+        confirming: Vec<String>,
+        logged_out: Vec<String>,
+    },
+    /// No member of the group has answered, and the next [`Action::Dial`] goes to its overflow.
+    Overflow {
+        group: String,
+        to: String,
     },
     /// Records the caller's name, for call screening or a conference announcement.
     RecordName,
@@ -509,6 +527,12 @@ impl Step {
             | StepSettings::Supervise(_)
             | StepSettings::Fax(_) => Forwarding::Group,
         }
+    }
+
+    /// The call flow to which this step transfers by name. It need not exist.
+    pub fn flow_target(&self) -> Option<&String> {
+        let StepSettings::Transfer(transfer) = &self.settings else { return None };
+        Some(&transfer.flow)
     }
 
     /// The steps that can follow without any time passing.

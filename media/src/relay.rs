@@ -41,7 +41,7 @@ pub use evidence::{BadSeconds, Drift, Evidence, Expected, Path, Unconfirmed};
 use payloads::{PayloadMap, Payloads};
 
 /// Maximum number of ends in a session.
-pub const ENDS_MAX: usize = 64;
+pub const ENDS_MAX: usize = 128;
 
 /// One session's relay.
 #[derive(Debug)]

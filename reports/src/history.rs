@@ -214,7 +214,8 @@ impl<'a> History<'a> {
     fn is_service(&self, cdrs: &[Cdr]) -> bool {
         let is_for_person = |cdr: &Cdr| {
             let is_unreached = self.is_extension(cdr) && cdr.to.number != cdr.from.number && !has_callee(cdr);
-            let waits = |kind| matches!(kind, DecisionKind::Queue | DecisionKind::Mailbox);
+            let waits =
+                |kind| matches!(kind, DecisionKind::Queue | DecisionKind::RingGroup | DecisionKind::Mailbox);
             is_unreached || decisions(cdr).any(|(_, decision)| waits(decision.kind))
         };
         cdrs.iter().all(|cdr| cdr.answer.is_some() && !is_for_person(cdr))

@@ -137,6 +137,7 @@ impl State {
                 self.distribute_calls(step, *tenant);
                 Ok(crate::outcome::Reply::Done)
             }
+            Command::RingGroup(tenant, action) => self.ring_groups.apply(&self.common, *tenant, action),
             Command::LiftBan { address } => self.registrations.lift_ban(step, *address),
             Command::PostEntry { tenant, entry } => self.post_manual_entry(step, *tenant, entry, None),
             Command::LiftBlock { tenant, number } => {

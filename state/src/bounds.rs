@@ -120,6 +120,16 @@ pub const BINDING_KEPT_MS: u64 = 30 * 24 * 3600 * 1000;
 pub const LEGS_MAX: usize = 32;
 /// Attempts of one call, and so the highest attempt number.
 pub const ATTEMPTS_MAX: u32 = 64;
+/// Legs of one call from state machine version 5 on, in which it may ring a ring group.
+pub const GROUP_LEGS_MAX: usize = 256;
+/// Attempts of such a call.
+pub const GROUP_ATTEMPTS_MAX: u32 = 512;
+
+/// The most legs and attempts of one call in this state machine version.
+pub(crate) fn call_limits(apply_version: u16) -> (usize, u32) {
+    if apply_version >= 5 { (GROUP_LEGS_MAX, GROUP_ATTEMPTS_MAX) } else { (LEGS_MAX, ATTEMPTS_MAX) }
+}
+
 /// Carriers per attempt whose results are recorded.
 pub const CARRIERS_MAX: usize = 10;
 /// Steps on a program's path.

@@ -12,6 +12,7 @@ pub(crate) mod event_parties;
 pub(crate) mod failover;
 mod index;
 pub(crate) mod invite;
+pub(crate) mod label;
 mod last_callers;
 pub(crate) mod leg;
 pub(crate) mod lifecycle;
@@ -45,11 +46,12 @@ pub use call::{
 pub use cause_response::{CauseResponse, response_for, response_for_direction};
 pub use control::{ControlEvent, ControlEventKind, LegControl, MoveKind, MoveOutcome, PartyMove, Playback};
 pub use control_order::{
-    ControlAction, ControlOrder, ControlRefusal, DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET,
-    VOICEMAIL_TARGET,
+    ControlAction, ControlOrder, ControlRefusal, DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET,
+    RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET,
 };
 pub use dtmf::DtmfFallback;
 pub use invite::Invite;
+pub use label::CallLabel;
 pub use leg::{DialogRecord, LegDirection, LegRecord, MediaRecord};
 pub use links::Conversation;
 pub use monitor::MonitorSession;

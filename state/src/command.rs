@@ -473,6 +473,9 @@ pub enum Command {
         #[n(1)]
         tenant: TenantId,
     },
+    /// Logs a member of a tenant's ring groups in or out, or rotates a group.
+    #[n(110, since = 5)]
+    RingGroup(#[n(1)] TenantId, #[n(2)] crate::ring_groups::RingGroupAction),
 }
 
 impl From<Action> for Command {

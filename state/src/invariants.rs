@@ -213,10 +213,11 @@ fn tables_are_bounded(
     ensure(9, registrations.failures().len() <= AUTH_FAILURES_MAX, || "failed authentications".to_owned())?;
     ensure(9, clients <= KEYS_MAX, || "idempotency keys".to_owned())?;
     ensure(9, *nodes.node_keys() <= NODE_KEYS_MAX, || "idempotency keys of nodes".to_owned())?;
+    let (legs_max, attempts_max) = call_limits(common.apply_version);
     for (id, call) in calls.active().iter() {
         let attempts =
-            call.attempts.values().all(|one| (1..=ATTEMPTS_MAX).contains(&one.number) || one.is_stream());
-        ensure(9, attempts && call.legs.len() <= LEGS_MAX, || format!("call {id}"))?;
+            call.attempts.values().all(|one| (1..=attempts_max).contains(&one.number) || one.is_stream());
+        ensure(9, attempts && call.legs.len() <= legs_max, || format!("call {id}"))?;
     }
     Ok(())
 }
@@ -246,7 +247,7 @@ fn queue_positions_and_offers_are_unique(calls: &Calls, queues: &Queues) -> Chec
     let (mut positions, mut offers) = (BTreeSet::new(), BTreeSet::new());
     for call in calls.active().values() {
         let Some(queued) = &call.queued else { continue };
-        let is_known = queued.position <= queues.last_position() && positions.insert(queued.position);
+        let is_known = queues.has_assigned(queued.position) && positions.insert(queued.position);
         ensure(12, is_known, || format!("queue position {} of call {}", queued.position, call.id))?;
         let QueueStage::Offered(to) = &queued.stage else { continue };
         let is_ok = to.iter().all(|one| offers.insert((call.tenant, one)));

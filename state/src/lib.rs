@@ -74,6 +74,7 @@ pub mod push;
 pub mod queues;
 pub mod recordings;
 pub mod registrations;
+pub mod ring_groups;
 pub mod shares;
 pub mod sms;
 pub mod snapshot;

@@ -15,6 +15,7 @@ use crate::config::{Common, Kind, ScheduledCall};
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use tandem_callflow::QueueStep;
 use tandem_encoding::Record;
 
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
@@ -22,6 +23,8 @@ pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, St
 /// The state machine version from which blocklists and rejected offers affect distribution, a dropped call does not
 /// count as answered, and an agent's time counts for as long as the agent is in a queue.
 const CORRECTED_SINCE: u16 = 5;
+/// A caller's position has the order of arrival in this many low bits, and the priority above them.
+const ARRIVAL_BITS: u32 = 56;
 
 subject_tables! {
     /// The replicated tables of queues.
@@ -40,7 +43,7 @@ subject_tables! {
             offers: OrdMap<(TenantId, String), CallId>,
         }
         head {
-            /// The last position assigned in any queue. Positions are never reused.
+            /// The number of callers that have joined any queue. Positions are never reused.
             last_position: u64,
         }
     }
@@ -77,6 +80,18 @@ impl Common {
 }
 
 impl Queues {
+    /// The position of the caller who joins a queue next with this priority.
+    pub fn next_position(&self, common: &Common, priority: u32) -> u64 {
+        let rank = QueueStep::PRIORITY_MAX.saturating_sub(priority);
+        let rank = if common.apply_version >= CORRECTED_SINCE { u64::from(rank) } else { 0 };
+        (rank << ARRIVAL_BITS) | self.last_position.saturating_add(1)
+    }
+
+    /// Whether a caller has been given this position.
+    pub(crate) fn has_assigned(&self, position: u64) -> bool {
+        position % (1 << ARRIVAL_BITS) <= self.last_position
+    }
+
     /// The place in line, from 1, of the caller with this position, or of one who joins next. Pending callbacks count.
     pub fn place_in_line(
         &self,

@@ -60,6 +60,7 @@ subjects! {
     numbers: crate::numbers::Numbers,
     emergency: crate::emergency::Emergency,
     queues: crate::queues::Queues,
+    ring_groups: crate::ring_groups::RingGroups,
     conferences: crate::conferences::Conferences,
     recordings: crate::recordings::Recordings,
     billing: crate::billing::Billing,

@@ -278,6 +278,9 @@ impl Call {
             Input::BotTransfer(_) | Input::FlowEvent(tandem_callflow::Event::Stream(_)) => {
                 self.on_bot_input(now, input)
             }
+            // A member has answered while the next ones were looked up.
+            Input::FlowEvent(tandem_callflow::Event::RingTurn(_))
+                if !matches!(self.legs.phase, Phase::Dialling { .. } | Phase::InFlow { .. }) => {}
             Input::FlowEvent(event) => self.run_step(now, event),
             Input::ConferenceHost { at } => {
                 self.flow.set_conference_node(Some(at).filter(|at| *at != self.legs.info.node))

@@ -6,6 +6,7 @@ pub(crate) mod monitoring;
 pub(crate) mod queue;
 pub mod recording;
 mod request;
+mod ring_group;
 pub mod scheduled_call;
 pub(crate) mod settings;
 pub mod spool;

@@ -10,6 +10,7 @@ pub(crate) mod emergency;
 pub mod explain;
 pub(crate) mod feature_codes;
 pub(crate) mod handling;
+pub(crate) mod label;
 mod named_targets;
 mod numbering_plan;
 pub(crate) mod on_net;
@@ -32,7 +33,7 @@ pub use targets::resolve_targets;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_state::config::NumberTarget;
+use tandem_state::config::{NumberTarget, RingGroup};
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
 use crate::call::FlowPosition;
@@ -218,7 +219,10 @@ fn find_route(
         }
         Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, call, to),
         Some(FeatureCode::MailboxLogin(_)) => None,
-        Some(FeatureCode::RingGroup(_)) => None,
+        Some(FeatureCode::RingGroup(number)) => {
+            let setting = tandem_callflow::Setting::RingGroups(number.to_owned());
+            Some(("Ring groups", FlowPosition::change_setting(setting)))
+        }
         Some(FeatureCode::Directory) => None,
         Some(FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull) | None => None,
     };
@@ -247,6 +251,11 @@ fn find_route(
                 to,
                 if is_conference { FlowPosition::conference(name) } else { FlowPosition::queue(name) },
             );
+        }
+        Some((number, NumberTarget::RingGroup(name))) => {
+            let title = state.find::<RingGroup>(tenant, name).map(RingGroup::title).unwrap_or_default();
+            let to = Party { number: number.number.clone(), name: title.to_owned() };
+            return served(to, FlowPosition::ring_group(name));
         }
         Some((_, NumberTarget::Extension(extension))) => extension,
         None => dialled,

@@ -114,6 +114,7 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::IdempotencyKeys => (Some(100), Fill::Traffic(traffic::idempotency_keys)),
         Share::Flows => (None, put("flows/f#", json!({"start": "bye", "steps": {"bye": {"hangup": {}}}}))),
         Share::Queues => (None, put("queues/q#", json!({}))),
+        Share::RingGroups => (None, put("ring-groups/g#", json!({}))),
         Share::Rooms => (None, put("rooms/r#", json!({}))),
         Share::Locations => (None, put("locations/l#", json!({"callback": DID, "address": address}))),
         Share::ChatGroups => (None, put("chat-groups/g#", json!({"members": ["101"]}))),

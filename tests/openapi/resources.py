@@ -81,6 +81,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_extensions_key", (tenant, "101"), extension),
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
+        ("tenants_tenant_ring_groups_key", (tenant, "front"), example("RingGroup", "name overflow")),
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
         ("tenants_tenant_stream_tokens_key", (tenant, "bot"), example("StreamToken", "name")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),

@@ -80,10 +80,13 @@ const TIMES: [(&str, &[&str]); 2] = [
 
 /// Each field of the open version whose example is a phone number, by what happens if that number does not exist.
 const NUMBERS: [(&str, &[&str]); 3] = [
-    ("`refers_to` returns it, so it exists", &[]),
+    (
+        "`refers_to` returns it, so it exists",
+        &["RingGroupMember.to", "RingOverflow.Extension", "RingOverflow.Mailbox"],
+    ),
     (
         "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
-        &["Location.callback", "Tenant.main_number"],
+        &["Location.callback", "RingOverflow.Number", "Tenant.main_number"],
     ),
     (
         "no call looks it up",

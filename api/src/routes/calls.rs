@@ -12,6 +12,7 @@ mod feature_codes;
 pub(crate) mod flow_simulation;
 pub(crate) mod parking;
 pub(crate) mod queue_statistics;
+mod ring_groups;
 pub(crate) mod scheduled_calls;
 pub(crate) mod streams;
 
@@ -44,6 +45,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(hangup_any), Access::OPERATOR, BodyLimit::None, ListKind::No);
     table.route(handler!(hangup), Access::USER, BodyLimit::None, ListKind::No);
     agents::add_to(table);
+    ring_groups::add_to(table);
     blocklist::add_to(table);
     call_control::add_to(table);
     call_handling::add_to(table);

@@ -181,6 +181,7 @@ fn destination(target: &NumberTarget) -> String {
         NumberTarget::Extension(number) => format!("To extension {number}"),
         NumberTarget::Flow(name) => format!("To call flow {name}"),
         NumberTarget::Queue(name) => format!("To queue {name}"),
+        NumberTarget::RingGroup(name) => format!("To ring group {name}"),
         NumberTarget::Room(name) => format!("To conference {name}"),
     }
 }

@@ -1,4 +1,6 @@
-//! The `dial` step: rings extensions in parallel (ring group), in sequence (hunt group) or staggered.
+//! The `dial` step: rings a ring group, or a list of extensions in parallel, in sequence or staggered.
+
+pub(super) mod group;
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
@@ -9,8 +11,8 @@ use crate::duration::Span;
 use crate::graph::Then;
 use crate::{Reason, reason};
 
-/// Rings up to ten extensions: all together (ring group), one after another (hunt group), or staggered. The first
-/// extension to answer gets the call, and the call flow ends.
+/// Rings a ring group, or up to ten extensions: all together, one after another, or staggered. The first to answer gets
+/// the call, and the call flow ends.
 ///
 /// An extension's forwards for `always`, `busy` and `unreachable` ring their target in its place. In a group, a forward
 /// to voicemail or to another call flow is not followed. A step with one extension and no `then` is like a direct call.
@@ -22,7 +24,7 @@ use crate::{Reason, reason};
 /// - `busy`: an extension was busy.
 /// - `unreachable`: no extension could be reached, for example because none is registered.
 ///
-/// An outcome without a next step uses that of `no_answer`.
+/// An outcome without a next step uses that of `no_answer`. Without either, a ring group's `overflow` applies.
 ///
 /// Example: `{"to": ["101", "102"], "ring": "20s"}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
@@ -31,6 +33,7 @@ pub struct Dial {
     /// Extensions. The numbers of 1 to 10 extensions, in the order in which they start to ring.
     /// Example: `["101", "102"]`.
     #[n(1)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
     pub to: Vec<String>,
     /// Ring time. From 1s to 10m; 60s if omitted. With `in_turn` it applies to each extension, and with `delay` it
     /// counts from when the last one starts to ring. Example: `"20s"`.
@@ -52,6 +55,10 @@ pub struct Dial {
     #[n(5, since = 3)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub ignore_forwarding: bool,
+    /// Ring group. The name of the ring group to ring, in place of all other settings. Example: `"front"`.
+    #[n(110, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub ring_group: String,
 }
 
 /// How far a step follows the call forwarding of the extensions that it rings.
@@ -79,6 +86,26 @@ pub struct StepState {
     was_busy: bool,
     #[n(4)]
     was_declined: bool,
+    #[n(110, since = 5)]
+    group: Option<group::GroupProgress>,
+}
+
+impl StepState {
+    fn note_failure(&mut self, outcome: &str) {
+        self.was_unanswered |= outcome == "no_answer";
+        self.was_busy |= outcome == "busy";
+        self.was_declined |= outcome == "declined";
+    }
+
+    /// The step's outcome if nobody else answers.
+    fn outcome(&self) -> &'static str {
+        match self {
+            StepState { was_unanswered: true, .. } => "no_answer",
+            StepState { was_declined: true, .. } => "declined",
+            StepState { was_busy: true, .. } => "busy",
+            _ => "unreachable",
+        }
+    }
 }
 
 /// The most targets of one step.
@@ -112,6 +139,11 @@ impl Kind for Dial {
     const OUTCOMES: &'static str = "busy, declined, no_answer, unreachable";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
+        if !self.ring_group.is_empty() {
+            let is_alone = *self == Dial { ring_group: self.ring_group.clone(), ..Dial::default() };
+            let why = || reason!(NotApplicable, "`ring_group` cannot be combined with other settings");
+            return if is_alone { Ok(()) } else { Err(why()) };
+        }
         check(self.to.len(), self.ring)?;
         if self.in_turn && self.delay.is_some() {
             return Err(reason!(
@@ -137,10 +169,14 @@ impl Kind for Dial {
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {
-        self.to.iter().map(|number| ResourceRef::Extension(number)).collect()
+        let group = (!self.ring_group.is_empty()).then_some(ResourceRef::RingGroup(&self.ring_group));
+        self.to.iter().map(|number| ResourceRef::Extension(number)).chain(group).collect()
     }
 
-    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+    fn handle_event(&self, state: &mut StepState, event: Event, then: &Then) -> Vec<Action> {
+        if !self.ring_group.is_empty() {
+            return group::handle_event(&self.ring_group, state, event, then);
+        }
         let begun = usize::try_from(state.dialled).unwrap_or(usize::MAX);
         match event {
             // After a takeover nothing rings, so the current extensions are dialled again.
@@ -151,19 +187,11 @@ impl Kind for Dial {
                 self.ring(state, begun, begun + 1)
             }
             Event::Unanswered(outcome) => {
-                state.was_unanswered |= outcome == "no_answer";
-                state.was_busy |= outcome == "busy";
-                state.was_declined |= outcome == "declined";
+                state.note_failure(outcome);
                 if begun < self.to.len() {
                     return self.ring(state, begun, begun + 1);
                 }
-                let outcome = match state {
-                    StepState { was_unanswered: true, .. } => "no_answer",
-                    StepState { was_declined: true, .. } => "declined",
-                    StepState { was_busy: true, .. } => "busy",
-                    _ => "unreachable",
-                };
-                vec![Action::End(outcome.to_owned())]
+                vec![Action::End(state.outcome().to_owned())]
             }
             _ => Vec::new(),
         }
@@ -240,6 +268,8 @@ mod tests {
         let then = Then::new();
         assert_eq!(dial().check(&then), Ok(()));
         assert!(Dial::default().check(&then).is_err());
+        assert_eq!(Dial { ring_group: "front".into(), ..Dial::default() }.check(&then), Ok(()));
+        assert!(Dial { ring_group: "front".into(), ..dial() }.check(&then).is_err());
         assert!(Dial { ring: Some(Span(10)), ..dial() }.check(&then).is_err());
         assert!(Dial { in_turn: true, delay: Some(Span::seconds(5)), ..dial() }.check(&then).is_err());
         assert!(Dial { delay: Some(Span(1)), ..dial() }.check(&then).is_err());

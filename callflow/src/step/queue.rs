@@ -23,11 +23,14 @@ pub struct QueueStep {
     /// The minimum level of that skill.
     #[n(3)]
     pub level: u32,
+    /// The caller goes ahead of those with a lower one.
+    #[n(110, since = 5)]
+    pub priority: u32,
 }
 
 /// Puts the caller in a queue (ACD). The value is the queue's name, or an object that also requires a skill of the
-/// agent (skills-based routing). Callers are served in order of arrival, whichever call flow they came from. The call
-/// flow ends when an agent answers.
+/// agent (skills-based routing) or gives the caller a priority. Callers of one priority are served in order of arrival,
+/// whichever call flow they came from. The call flow ends when an agent answers.
 ///
 /// Outcomes:
 ///
@@ -50,6 +53,15 @@ enum QueueStepJson {
         /// Skill level. The agent's minimum level in that skill; 0 if omitted. Example: `3`.
         #[serde(default)]
         level: u32,
+        /// Priority. From 0 to 9; 0 if omitted. The caller goes ahead of those with a lower one. Example: `5`.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        priority: Option<u32>,
+    },
+    Prioritised {
+        /// Queue. The name of the queue. Example: `"support"`.
+        name: String,
+        /// Priority. From 0 to 9. The caller goes ahead of those with a lower one. Example: `5`.
+        priority: u32,
     },
 }
 
@@ -57,17 +69,22 @@ impl From<QueueStepJson> for QueueStep {
     fn from(json: QueueStepJson) -> QueueStep {
         match json {
             QueueStepJson::Name(queue) => QueueStep::in_queue(&queue),
-            QueueStepJson::Skilled { name, skill, level } => QueueStep { queue: name, skill, level },
+            QueueStepJson::Skilled { name, skill, level, priority } => {
+                QueueStep { queue: name, skill, level, priority: priority.unwrap_or_default() }
+            }
+            QueueStepJson::Prioritised { name, priority } => {
+                QueueStep { priority, ..QueueStep::in_queue(&name) }
+            }
         }
     }
 }
 
 impl From<QueueStep> for QueueStepJson {
-    fn from(QueueStep { queue, skill, level }: QueueStep) -> QueueStepJson {
-        if skill.is_empty() {
-            QueueStepJson::Name(queue)
-        } else {
-            QueueStepJson::Skilled { name: queue, skill, level }
+    fn from(QueueStep { queue: name, skill, level, priority }: QueueStep) -> QueueStepJson {
+        match (skill.is_empty(), (priority > 0).then_some(priority)) {
+            (true, None) => QueueStepJson::Name(name),
+            (true, Some(priority)) => QueueStepJson::Prioritised { name, priority },
+            (false, priority) => QueueStepJson::Skilled { name, skill, level, priority },
         }
     }
 }
@@ -85,6 +102,9 @@ impl ToSchema for QueueStep {
 }
 
 impl QueueStep {
+    /// The highest priority of a caller or a queue.
+    pub const PRIORITY_MAX: u32 = 9;
+
     /// Waits for any agent, without a required skill.
     pub fn in_queue(queue: &str) -> QueueStep {
         QueueStep { queue: queue.to_owned(), ..QueueStep::default() }
@@ -147,6 +167,8 @@ pub struct StepState {
     /// The caller hangs up and keeps the position for a callback.
     #[n(8)]
     pub wants_callback: bool,
+    #[n(110, since = 5)]
+    pub priority: u32,
 }
 
 impl StepState {
@@ -185,6 +207,9 @@ impl Kind for QueueStep {
     const OUTCOMES: &'static str = "timeout, full, called_back, or a key";
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
+        if self.priority > QueueStep::PRIORITY_MAX {
+            return Err(reason!(OutOfRange, "`priority` must be 0 to {}", QueueStep::PRIORITY_MAX));
+        }
         if self.queue.is_empty() { Err(reason!(Required, "no queue is named")) } else { Ok(()) }
     }
 
@@ -210,7 +235,7 @@ impl Kind for QueueStep {
             Event::Started => {
                 (state.queue, state.is_ringing, state.playback) =
                     (self.queue.clone(), false, Playback::Nothing);
-                (state.skill, state.level) = (self.skill.clone(), self.level);
+                (state.skill, state.level, state.priority) = (self.skill.clone(), self.level, self.priority);
                 query()
             }
             Event::QueueStatus(QueueStatus {

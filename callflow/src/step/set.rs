@@ -64,6 +64,10 @@ pub enum Setting {
     #[n(8)]
     #[serde(skip)]
     Sit(#[n(1)] String),
+    /// Logs the extension out of or into the ring group with this internal number, or all its groups if that is empty.
+    #[n(110, since = 5)]
+    #[serde(skip)]
+    RingGroups(#[n(1)] String),
     /// Blocks or unblocks calls from this number. Example: `"+447700900123"`.
     #[n(9)]
     Refuse(#[n(1)] String),

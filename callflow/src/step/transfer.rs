@@ -8,7 +8,7 @@ use super::{Action, Dial, Event, Kind};
 use crate::graph::Then;
 use crate::{Reason, reason};
 
-/// Transfers the caller to a number: an extension, the number of another call flow, or a PSTN number. The call flow
+/// Transfers the caller to an extension, an internal number, a PSTN number or another call flow. The call flow
 /// ends when the transfer succeeds.
 ///
 /// Outcomes:
@@ -24,11 +24,18 @@ use crate::{Reason, reason};
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Transfer {
-    /// Destination. The number as an extension would dial it: up to 20 digits or `*`, optionally after a `+`. Required.
-    /// Example: `"+442079460000"`.
+    /// Destination. The number as an extension would dial it: up to 20 digits or `*`, optionally after a `+`.
+    /// Required without `flow`. Example: `"+442079460000"`.
     #[n(1)]
+    #[serde(skip_serializing_if = "String::is_empty")]
     pub to: String,
+    /// Call flow. The name of the call flow in which the caller continues, in place of `to`. Example: `"front-desk"`.
+    #[n(110, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub flow: String,
 }
+
+const FLOW_NAME_MAX: usize = 63;
 
 impl Kind for Transfer {
     type StepState = ();
@@ -36,7 +43,12 @@ impl Kind for Transfer {
     const OUTCOMES: &'static str = Dial::OUTCOMES;
 
     fn check(&self, _: &Then) -> Result<(), Reason> {
-        if is_number(&self.to) {
+        if !self.flow.is_empty() && (!self.to.is_empty() || self.flow.len() > FLOW_NAME_MAX) {
+            Err(reason!(
+                NotApplicable,
+                "`flow` must be the name of a call flow, and cannot be combined with `to`"
+            ))
+        } else if !self.flow.is_empty() || is_number(&self.to) {
             Ok(())
         } else {
             Err(reason!(
@@ -63,12 +75,9 @@ impl Kind for Transfer {
     fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
             Event::Started => {
-                vec![Action::Dial {
-                    to: vec![self.to.clone()],
-                    ring: None,
-                    is_screened: false,
-                    plays_ringback: true,
-                }]
+                let target =
+                    if self.flow.is_empty() { self.to.clone() } else { format!("flow:{}", self.flow) };
+                vec![Action::Dial { to: vec![target], ring: None, is_screened: false, plays_ringback: true }]
             }
             Event::Unanswered(outcome) => vec![Action::End(outcome.to_owned())],
             _ => Vec::new(),
@@ -88,14 +97,14 @@ mod tests {
 
     #[test]
     fn the_step_transfers_to_a_number() {
-        let (to, then) = (Transfer { to: "+442079460000".into() }, Then::new());
+        let (to, then) = (Transfer { to: "+442079460000".into(), flow: String::new() }, Then::new());
         assert_eq!(to.check(&then), Ok(()));
         let dial =
             Action::Dial { to: vec![to.to.clone()], ring: None, is_screened: false, plays_ringback: true };
         assert_eq!(to.handle_event(&mut (), Event::Started, &then), [dial]);
         assert_eq!(to.handle_event(&mut (), Event::Unanswered("busy"), &then), [Action::End("busy".into())]);
         for invalid in ["", "+", "sales", "101 102", "0".repeat(21).as_str()] {
-            assert!(Transfer { to: invalid.into() }.check(&then).is_err(), "{invalid}");
+            assert!(Transfer { to: invalid.into(), flow: String::new() }.check(&then).is_err(), "{invalid}");
         }
     }
 }

@@ -54,6 +54,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::ServeSip { .. } => "ServePhones",
         Command::ReportAuthFailures { .. } => "Refused",
         Command::OfferCalls { .. } => "OfferCalls",
+        Command::RingGroup(..) => "RingGroup",
         Command::LiftBan { .. } => "LiftBan",
         Command::Time(_) => "Time",
         Command::Emergency(_) => "Emergency",

@@ -87,6 +87,7 @@ impl Resource for Callflow {
                 Some(Reference { kind: Kind::Extension, key: number.to_owned() })
             }
             ResourceRef::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
+            ResourceRef::RingGroup(name) => Some(Reference { kind: Kind::RingGroup, key: name.to_owned() }),
             ResourceRef::StreamToken(name) => {
                 Some(Reference { kind: Kind::StreamToken, key: name.to_owned() })
             }

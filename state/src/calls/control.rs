@@ -44,6 +44,9 @@ pub struct LegControl {
     /// The extensions that have forwarded their call to this leg, and count as on a call while it is up.
     #[n(8, since = 5)]
     pub forwarders: Vec<String>,
+    /// The name prefix and the distinctive ring with which the tenant's phones present this party.
+    #[n(110, since = 5)]
+    pub label: Option<Box<super::CallLabel>>,
 }
 
 /// A prompt that is played to a party.
@@ -158,6 +161,7 @@ impl LegControl {
         self.forwarders
             .iter()
             .try_for_each(|one| check_len("leg.control.forwarders", one, PARTY_NUMBER_MAX))?;
+        self.label.iter().try_for_each(|label| label.check())?;
         self.playback.iter().try_for_each(|one| check_len("leg.control.playback", &one.prompt, URI_MAX))?;
         self.last_move.iter().try_for_each(|one| check_len("leg.control.last_move", &one.to, URI_MAX))
     }

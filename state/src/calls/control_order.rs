@@ -8,6 +8,7 @@ use crate::ids::LegId;
 /// The prefixes by which a transfer target names a resource instead of a number.
 pub const QUEUE_TARGET: &str = "queue:";
 pub const FLOW_TARGET: &str = "flow:";
+pub const RING_GROUP_TARGET: &str = "ring_group:";
 pub const ROOM_TARGET: &str = "room:";
 pub const VOICEMAIL_TARGET: &str = "voicemail:";
 

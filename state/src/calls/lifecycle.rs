@@ -161,7 +161,8 @@ impl State {
         change: &CallChange,
     ) -> Outcome {
         let former = self.calls.owned_call(step, id, epoch)?;
-        check::attempts(&change.attempts)?;
+        let (legs_max, attempts_max) = crate::bounds::call_limits(state.apply_version);
+        check::attempts(&change.attempts, attempts_max)?;
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
         ignore_unconfirmed_answer(self.apply_version, &mut call);
@@ -209,7 +210,7 @@ pub(crate) fn validate_change(
 ) -> Result<ChangedCall, Refusal> {
     check::attempts(&change.attempts)?;
     let (former, mut call) = (call, call.clone());
-    let mut legs = Vec::with_capacity(change.legs.len().min(LEGS_MAX));
+    let mut legs = Vec::with_capacity(change.legs.len().min(legs_max));
     for leg in &change.legs {
         check::leg(leg, call.id)?;
         if state.calls.legs.get(&leg.id).is_some_and(|known| known.call != call.id) {
@@ -222,8 +223,8 @@ pub(crate) fn validate_change(
     legs.retain(|leg| !change.legs_removed.contains(&leg.id));
     let removed_legs: Vec<LegId> =
         change.legs_removed.iter().copied().filter(|id| call.legs.remove(id)).collect();
-    if call.legs.len() > LEGS_MAX {
-        let limit = u32::try_from(LEGS_MAX).unwrap_or(u32::MAX);
+    if call.legs.len() > legs_max {
+        let limit = u32::try_from(legs_max).unwrap_or(u32::MAX);
         return Err(Refusal::LimitReached { name: "legs of one call".to_owned(), limit });
     }
     if let Some(bridge) = &change.bridge {

@@ -100,6 +100,9 @@ pub enum ScheduledTarget {
     /// Sends this document, a PDF among the tenant's objects, as a fax. Example: `"offer"`.
     #[n(6)]
     Fax(#[n(1)] String),
+    /// Rings this ring group. Example: `"front"`.
+    #[n(110, since = 5)]
+    RingGroup(#[n(1)] String),
 }
 
 /// A queue callback: the caller has hung up, and keeps a position in the queue.
@@ -207,6 +210,7 @@ impl Resource for ScheduledCall {
         let to = match &self.to {
             ScheduledTarget::Flow(flow) => Some((Kind::Callflow, flow.clone())),
             ScheduledTarget::Queue(queue) => Some((Kind::Queue, queue.clone())),
+            ScheduledTarget::RingGroup(group) => Some((Kind::RingGroup, group.clone())),
             ScheduledTarget::Room(room) => Some((Kind::Conference, room.clone())),
             ScheduledTarget::Fax(document) => Some((Kind::Object, document.clone())),
             ScheduledTarget::WakeUp | ScheduledTarget::Number(_) => None,

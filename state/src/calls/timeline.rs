@@ -67,6 +67,9 @@ pub enum DecisionKind {
     /// The caller asked the queue `name` for a callback.
     #[n(15)]
     Callback,
+    /// The call rang the ring group `name`. With the `result` `overflow`, nobody has answered and it went on to `to`.
+    #[n(110)]
+    RingGroup,
 }
 
 /// One decision. It holds only names from the configuration and the numbers of parties: never a PIN, collected digits

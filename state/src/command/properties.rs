@@ -58,6 +58,7 @@ impl Command {
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
             | Command::OfferCalls { .. }
+            | Command::RingGroup(..)
             | Command::Moderate { .. }
             | Command::SetRecording { .. }
             | Command::Privacy(_)
@@ -111,6 +112,7 @@ impl Command {
             | Command::Rerate { .. }
             | Command::SetAgentStatus { .. }
             | Command::OfferCalls { .. }
+            | Command::RingGroup(..)
             | Command::Moderate { .. }
             | Command::Privacy(_)
             | Command::Trash(_)

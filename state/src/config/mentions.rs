@@ -13,6 +13,8 @@ pub(super) enum Expected {
     /// Anything that an extension can dial.
     Destination,
     Extension,
+    /// The name of a resource that may refer back to the holder, so that neither could be created first.
+    Named(Kind),
     /// Any number, because the field only presents it or compares callers with it.
     Identity,
 }
@@ -49,6 +51,9 @@ impl Mention<'_> {
         let is_code = |of: TenantId| CodeTable::of(state, of).find(self.number).is_some();
         // The provider has the default table. One of its codes that the tenant has changed leads nowhere.
         let is_other_code = || self.number.starts_with('*') && !is_code(TenantId::PROVIDER);
+        if let Expected::Named(kind) = self.expected {
+            return own(kind, self.number).unwrap_or(Target::Nowhere);
+        }
         let feature_code = || (is_code(tenant) || is_other_code()).then_some(Target::Other);
         let found = own(Kind::Extension, self.number).or_else(feature_code);
         if found.is_some() || self.expected == Expected::Extension {
@@ -85,6 +90,7 @@ with_mentions! {
     Extension of_extension,
     Conference of_conference,
     Callflow of_callflow,
+    RingGroup of_ring_group,
     Device of_device,
     ScheduledCall of_scheduled_call,
 }
@@ -139,6 +145,22 @@ fn of_callflow(flow: &Callflow) -> Vec<Mention<'_>> {
     for (name, step) in &flow.steps {
         let expected = if step.kind() == "supervise" { Expected::Extension } else { Expected::Destination };
         fields.add(&format!("steps.{name}"), expected, step.numbers());
+        fields.add(&format!("steps.{name}"), Expected::Named(Kind::Callflow), step.flow_target());
+    }
+    fields.found
+}
+
+fn of_ring_group(group: &RingGroup) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(group);
+    let external = group.members.iter().filter(|member| member.is_external());
+    fields.add("members", Expected::Destination, external.map(|member| &member.to));
+    match &group.overflow {
+        Some(RingOverflow::Flow(name)) => fields.add("overflow", Expected::Named(Kind::Callflow), [name]),
+        Some(RingOverflow::RingGroup(name)) => {
+            fields.add("overflow", Expected::Named(Kind::RingGroup), [name])
+        }
+        Some(RingOverflow::Number(number)) => fields.add("overflow", Expected::Destination, [number]),
+        _ => {}
     }
     fields.found
 }

@@ -70,7 +70,7 @@ impl<'a> ReferenceReport<'a> {
                         tenant,
                         &Reference { kind: *kind, key: key.clone() },
                     ));
-                    if matches!(kind, Kind::Extension | Kind::Number) {
+                    if matches!(kind, Kind::Extension | Kind::Number | Kind::Callflow | Kind::RingGroup) {
                         renumbered.insert(tenant.clone());
                     }
                 }
@@ -119,6 +119,9 @@ impl<'a> ReferenceReport<'a> {
         let fault = match (mention.target(before, tenant), mention.target(self.state, tenant)) {
             (Target::Own(gone), Target::Other | Target::Nowhere) if !self.state.has(tenant, &gone) => {
                 format!("{} {}, which this change deletes", gone.kind.noun(), gone.key)
+            }
+            (_, Target::Nowhere) if matches!(mention.expected, Expected::Named(_)) => {
+                format!("{number}, which does not exist")
             }
             (_, Target::Nowhere) if mention.expected == Expected::Extension => {
                 format!("{number}, which is not an extension")

@@ -66,6 +66,7 @@ pub use crate::push::{PushKeys, PushKind, PushService};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
 pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
 pub use crate::registrations::subscription::{EventPackage, Subscription};
+pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
 pub use crate::shares::DefaultShare;
 pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsRate};
 pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
@@ -106,6 +107,7 @@ macro_rules! for_each_tenant_resource {
             3 extensions Extension since 1,
             23 queues Queue since 1,
             24 rooms Conference since 1,
+            62 ring_groups RingGroup since 5,
             50 stream_tokens StreamToken since 4,
             7 flows Callflow since 1,
             4 numbers Number since 1,

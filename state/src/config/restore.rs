@@ -72,7 +72,12 @@ pub(crate) fn restore_partly(
         // A tenant's rows have returned, also those that belong to such a resource.
         let has_rows = matches!(
             kind,
-            Kind::User | Kind::IdentityProvider | Kind::Extension | Kind::Queue | Kind::ChatGroup
+            Kind::User
+                | Kind::IdentityProvider
+                | Kind::Extension
+                | Kind::Queue
+                | Kind::RingGroup
+                | Kind::ChatGroup
         );
         if entry.kind == Kind::Tenant && has_rows {
             follow_resource(

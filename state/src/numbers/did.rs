@@ -10,6 +10,7 @@ use crate::config::{
     Kind, LiveField, PostalAddress, ProductKind, Reference, Resource, ResourceEnv, ValidationError,
     check_e164,
 };
+use crate::emergency::location::complete_name;
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -21,7 +22,7 @@ pub struct Number {
     /// internal number of 1 to 15 digits, which must differ from the tenant's extensions. Example: `"+442079460100"`.
     #[n(1)]
     pub number: String,
-    /// Destination. The extension, call flow, queue or conference room that receives the number's calls.
+    /// Destination. The extension, ring group, call flow, queue or conference room that receives the number's calls.
     #[n(2)]
     pub to: NumberTarget,
     /// Product. The product whose monthly fee the tenant pays for this DID. An order sets it, and only an operator can
@@ -40,6 +41,16 @@ pub struct Number {
     #[n(5, since = 4)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sms: Option<NumberSms>,
+    /// Caller name prefix. Up to 32 characters that phones show before the caller's name. If omitted, an existing number
+    /// keeps its prefix; an empty string removes it. Example: `"Main: "`.
+    #[n(110, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller_name_prefix: Option<String>,
+    /// Distinctive ring. The `Alert-Info` by which phones select a ring tone: a word, or a whole value that starts with
+    /// `<`. If omitted, an existing number keeps its value; an empty string removes it. Example: `"Bellcore-dr2"`.
+    #[n(111, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alert_info: Option<String>,
 }
 
 /// The SMS service of a DID. Programs use it with an API token, and the listed extensions in the chat and on their
@@ -80,6 +91,10 @@ pub enum NumberTarget {
     /// The name of a conference room. Example: `"board"`.
     #[n(4, since = 2)]
     Room(#[n(1)] String),
+    /// The name of a ring group. Example: `"front"`.
+    #[n(110, since = 5)]
+    #[serde(rename = "ring_group")]
+    RingGroup(#[n(1)] String),
 }
 
 /// An empty destination, which validation rejects.
@@ -121,6 +136,7 @@ impl Resource for Number {
                 reason!(BadList, "has more than {SMS_EXTENSIONS_MAX} extensions"),
             ));
         }
+        crate::calls::label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())?;
         self.emergency_address.as_ref().map_or(Ok(()), |address| address.check("emergency_address"))?;
         if self.to == NumberTarget::default() {
             Err(ValidationError::new("to", reason!(Required, "is missing")))
@@ -144,6 +160,7 @@ impl Resource for Number {
             NumberTarget::Flow(flow) => (Kind::Callflow, flow),
             NumberTarget::Queue(queue) => (Kind::Queue, queue),
             NumberTarget::Room(room) => (Kind::Conference, room),
+            NumberTarget::RingGroup(group) => (Kind::RingGroup, group),
         };
         let product = Reference::unless_empty(Kind::Product, self.product.as_deref().unwrap_or_default());
         let target = Reference { kind, key: key.clone() };
@@ -168,6 +185,11 @@ impl Resource for Number {
         let address = self.emergency_address.take().or_else(|| former?.emergency_address.clone());
         self.product = product.filter(|name| !name.is_empty());
         self.emergency_address = address.filter(|address| *address != PostalAddress::default());
+        complete_name(
+            &mut self.caller_name_prefix,
+            former.and_then(|former| former.caller_name_prefix.as_ref()),
+        );
+        complete_name(&mut self.alert_info, former.and_then(|former| former.alert_info.as_ref()));
         self.sms = self.sms.take().or_else(|| former?.sms.clone()).filter(|sms| sms.enabled);
         if let Some(sms) = &mut self.sms {
             sms.extensions.sort();

@@ -4,6 +4,8 @@
 //! none is lost or left behind. Offers are made in Raft log order, so all nodes agree on them and no agent is offered
 //! two callers. The call's owner then rings the agents that the offer names.
 
+use std::cmp::Reverse;
+
 use tandem_callflow::{QueueStepState, StepState, reason};
 
 use super::CORRECTED_SINCE;
@@ -95,10 +97,14 @@ impl State {
         }
     }
 
-    /// Offers waiting callers to idle agents, longest wait first.
+    /// Offers waiting callers to idle agents: by the queue's priority, and then by the caller's position.
     pub(crate) fn distribute_calls(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         self.place_callbacks(step, tenant);
-        for (_, name) in self.queues.queues_with_callers(tenant) {
+        let mut queues = self.queues.queues_with_callers(tenant);
+        queues.sort_by_key(|(_, name)| {
+            Reverse(self.find::<Queue>(tenant, name).and_then(|queue| queue.priority))
+        });
+        for (_, name) in queues {
             while let Some((mut call, to, ring_ms)) = next_offer(self, tenant, &name)
                 && let Some(queued) = &mut call.queued
             {
@@ -204,17 +210,18 @@ impl Queues {
         calls: &Calls,
         step: &mut ApplyStep<'_>,
         call: &mut Call,
-        QueueStepState { queue, unanswered_offers, .. }: QueueStepState,
+        QueueStepState { queue, unanswered_offers, priority, .. }: QueueStepState,
     ) {
         if let Some(queued) = calls.take_callback(common, step.now, call, &queue) {
             self.emit_queue_event(step, call, &queued, QueueEventKind::CallbackAnswered);
             call.queued = Some(queued);
             return;
         }
+        let position = self.next_position(common, priority);
         self.last_position = self.last_position.saturating_add(1);
         let queued = Queued {
             queue,
-            position: self.last_position,
+            position,
             since: step.now,
             // A step that is resumed, as after a failed transfer, ignores an offer with a lower number.
             unanswered_offers: if common.apply_version >= RESUME_SINCE { unanswered_offers } else { 0 },

@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use tandem_callflow::{Prompt, Span, reason};
+use tandem_callflow::{Prompt, QueueStep, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::calls::Party;
 use crate::config::{Kind, LiveField, Reference, Resource, ResourceEnv, ValidationError, check_name};
+use crate::emergency::location::complete_name;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
@@ -86,6 +87,21 @@ pub struct Queue {
     #[n(13)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub calls_back: bool,
+    /// Caller name prefix. Up to 32 characters that phones show before the caller's name. If omitted, an existing queue
+    /// keeps its prefix; an empty string removes it. Example: `"Support: "`.
+    #[n(110, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub caller_name_prefix: Option<String>,
+    /// Distinctive ring. The `Alert-Info` by which phones select a ring tone: a word, or a whole value that starts with
+    /// `<`. If omitted, an existing queue keeps its value; an empty string removes it. Example: `"Bellcore-dr2"`.
+    #[n(111, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alert_info: Option<String>,
+    /// Priority. From 0 to 9. An agent of several queues gets the callers of the highest first. If omitted, an existing
+    /// queue keeps its priority, and a new one has 0. Example: `5`.
+    #[n(112, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub priority: Option<u32>,
 }
 
 /// How a queue selects among its available agents.
@@ -205,6 +221,9 @@ impl Default for Queue {
             record: false,
             tells_agents: false,
             calls_back: false,
+            caller_name_prefix: None,
+            alert_info: None,
+            priority: None,
         }
     }
 }
@@ -247,6 +266,12 @@ impl Resource for Queue {
         _: &str,
         _: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
+        complete_name(
+            &mut self.caller_name_prefix,
+            former.and_then(|former| former.caller_name_prefix.as_ref()),
+        );
+        complete_name(&mut self.alert_info, former.and_then(|former| former.alert_info.as_ref()));
+        self.priority = self.priority.or_else(|| former?.priority).filter(|priority| *priority > 0);
         crate::names::complete(
             &mut self.display_name,
             former.and_then(|former| former.display_name.as_ref()),
@@ -271,6 +296,11 @@ impl Resource for Queue {
         within("answer_within", self.answer_within, 1, 3_600)?;
         if let Some(announce) = self.announce {
             within("announce", announce, 10, 3_600)?;
+        }
+        crate::calls::label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())?;
+        if self.priority.is_some_and(|priority| priority > QueueStep::PRIORITY_MAX) {
+            let why = reason!(OutOfRange, "must be 0 to {}", QueueStep::PRIORITY_MAX);
+            return Err(ValidationError::new("priority", why));
         }
         if self.agents.len() > AGENTS_MAX {
             return Err(ValidationError::new("agents", reason!(BadList, "are more than {AGENTS_MAX}")));

@@ -66,6 +66,7 @@ shares! {
     IdempotencyKeys "idempotency_keys" 10_000 1_000 (Some(100_000)) 10_000 false "Idempotency keys",
     Flows "flows" 10_000 100 (None) 0 false "Call flows",
     Queues "queues" 10_000 50 (None) 0 false "Queues",
+    RingGroups "ring_groups" 10_000 50 (None) 0 false "Ring groups",
     Rooms "rooms" 50_000 50 (None) 0 false "Conference rooms",
     Locations "locations" 1_000 20 (None) 0 true "Emergency locations",
     ChatGroups "chat_groups" 5_000 50 (Some(50_000)) 0 false "Chat groups",

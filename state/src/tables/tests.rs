@@ -108,6 +108,8 @@ fn fill_phones(state: &mut State) {
     state.queues.edit().agents.insert((ID, "101".into()), Default::default());
     state.queues.edit().statistics.insert((ID, ZERO, StatsSubject::Agent("101".into())), Default::default());
     state.calls.edit().last_callers.insert((ID, "101".into()), "102".into());
+    state.ring_groups.edit().logouts.insert((ID, "101".into()), BTreeSet::from(["a".to_owned()]));
+    state.ring_groups.edit().rotations.insert((ID, "a".into()), 1);
     state.recordings.edit().daily_ms.insert((ID, 1), 1);
 }
 

@@ -72,6 +72,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::RedirectService
         | Kind::ResalePrice
         | Kind::Retention
+        | Kind::RingGroup
         | Kind::SignupPage
         | Kind::SmsGateway
         | Kind::SpeechService
@@ -87,9 +88,10 @@ fn kept(kind: Kind) -> Kept {
 
 /// The tables whose rows return with a tenant: its account and unpaid invoices, queue agents and statistics, recorded
 /// minutes, orders, port orders, gateways' IDs, standing, links of single sign-on, conversations, today's SMS parts,
-/// and a reseller's bank transfers. No derived table depends on them. A test lists the tenant's other tables, so a new
+/// a reseller's bank transfers, and the logins and rotations of ring groups.
+/// No derived table depends on them. A test lists the tenant's other tables, so a new
 /// one must be in one of the lists.
-pub(crate) const KEPT_TABLES: [u64; 14] = [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50];
+pub(crate) const KEPT_TABLES: [u64; 16] = [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50, 57, 58];
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of

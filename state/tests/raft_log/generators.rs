@@ -511,6 +511,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::Rerate { .. }
         | Command::SetAgentStatus { .. }
         | Command::OfferCalls { .. }
+        | Command::RingGroup(..)
         | Command::Moderate { .. }
         | Command::SetRecording { .. }
         | Command::OpenPeriods { .. }

@@ -312,6 +312,23 @@ fn names() -> Vec<Command> {
     ]
 }
 
+fn ring_groups() -> Vec<Command> {
+    use tandem_state::ring_groups::RingGroupAction::{Rotate, SetLogin};
+    let members = json!([{"to": "101", "ring": "10s"}, {"to": "+447700900123", "confirm": true}]);
+    let group = json!({"name": "front", "strategy": "rotating", "members": members, "timeout": "1m",
+        "overflow": {"mailbox": "101"}, "caller_name_prefix": "Front: ", "alert_info": "Bellcore-dr2"});
+    let logout = SetLogin { groups: vec!["front".into()], member: "101".into(), is_logged_in: false };
+    vec![
+        put::<tandem_state::config::RingGroup>("acme", group),
+        put::<Number>(
+            "acme",
+            json!({"number": "640", "to": {"ring_group": "front"}, "caller_name_prefix": "A: "}),
+        ),
+        Command::RingGroup(TenantId(1), logout),
+        Command::RingGroup(TenantId(1), Rotate { group: "front".into(), to: 1 }),
+    ]
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -327,6 +344,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(tasks())
         .chain(timelines())
         .chain(sources())
+        .chain(ring_groups())
         .chain(ledger())
         .chain(names())
         .zip(7..)

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use tandem_state::bounds::{ATTEMPTS_MAX, GROUP_ATTEMPTS_MAX};
 use tandem_state::{Attempt, AttemptEnd, Cause, ClusterTime, LegDirection, LegId, Party};
 
 use super::charging::Credit;
@@ -26,12 +27,15 @@ pub(super) struct Attempts {
     pub(super) credit: Credit,
     /// The number of an attempt whose phone has redirected the call.
     redirected: Option<u32>,
+    /// The highest attempt number.
+    max: u32,
 }
 
 impl Attempts {
     pub(super) fn new(current: Attempt, inbound: Option<Box<Attempt>>) -> Attempts {
         Attempts {
             redirected: None,
+            max: ATTEMPTS_MAX,
             current: current.into(),
             others: Vec::new(),
             inbound,
@@ -225,6 +229,16 @@ impl Attempts {
         self.all().map(|attempt| attempt.number).max().unwrap_or(0) + 1
     }
 
+    /// Whether another party can be dialled. One attempt is left for a later local answer.
+    pub(super) fn has_room(&self) -> bool {
+        self.next_number() < self.max
+    }
+
+    /// Raises the limit for a ring group. Where there are groups, the replicated state accepts that many attempts.
+    pub(super) fn allow_group(&mut self) {
+        self.max = GROUP_ATTEMPTS_MAX;
+    }
+
     /// Restores the attempts of a call that was still ringing, and ends those whose legs the lost node had. A mobile
     /// may have answered without confirming.
     pub(super) fn restore_ringing(
@@ -247,6 +261,9 @@ impl Attempts {
     pub(super) fn restore(&mut self, mut restored: BTreeMap<u32, Attempt>, is_in_flow: bool) {
         // The state machine keeps the attempts of streams by itself.
         restored.retain(|_, attempt| !attempt.is_stream());
+        if restored.keys().any(|number| *number > ATTEMPTS_MAX) {
+            self.allow_group();
+        }
         self.inbound =
             restored.extract_if(.., |_, one| one.is_inbound_charge()).next().map(|(_, one)| Box::new(one));
         let is_up = |attempt: &&Attempt| attempt.answer.is_some() && attempt.end.is_none();

@@ -76,6 +76,8 @@ struct FlowState {
     clips: u32,
     /// The targets of the current dial need answer confirmation.
     needs_confirmation: bool,
+    /// The members of the current ring group that need it.
+    confirming: Vec<String>,
     /// The caller hears ringback during the dial. Otherwise the previous audio continues.
     plays_ringback: bool,
     /// The step has set a ring time for the current dial.
@@ -157,6 +159,7 @@ impl FlowState {
             clip: None,
             clips: 0,
             needs_confirmation: false,
+            confirming: Vec::new(),
             plays_ringback: true,
             has_ring_time: false,
             pending_queue_event: None,
@@ -342,7 +345,18 @@ impl FlowRunner {
                 running.recording = Some(name_recording_id(legs.info.id));
                 legs.emit(Effect::RecordName);
             }
-            Action::QueryQueue(name) => legs.emit(Request::QueueStatus(name)),
+            Action::QueryQueue(name) => {
+                let priority = running.position.current_queue().map_or(0, |(_, priority)| priority);
+                legs.emit(Request::QueueStatus(name, priority));
+            }
+            Action::RequestTurn(wanted) => {
+                // A group in which nobody is logged in ends without any dial.
+                running.cause.get_or_insert(Cause::NotRegistered);
+                legs.emit(Request::RingTurn(wanted));
+            }
+            Action::NoteMembers { confirming, .. } => running.confirming.extend(confirming),
+            Action::Overflow { .. } => (running.wake_ms, running.confirming) = (None, Vec::new()),
+            Action::StopRinging => legs.end_ring_time(now),
             Action::ChangeSetting(setting) => {
                 legs.emit(Request::ChangeSetting { setting, extension: legs.caller_extension() })
             }
@@ -389,6 +403,7 @@ impl FlowRunner {
                 (running.wake_ms, running.participant, running.t38_policy, running.needs_checkpoint) =
                     (None, None, None, true);
                 running.pending_dial = None;
+                running.confirming.clear();
                 legs.caller.withdraw_t38();
             }
             // These have already been turned into other actions.

@@ -211,6 +211,14 @@ impl Legs {
         self.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
     }
 
+    /// Lets the ring time expire now, or when the callees that have answered have had their time to confirm.
+    pub(in crate::call) fn end_ring_time(&mut self, now: Now) {
+        let confirming = self.callees.iter().filter_map(Leg::confirmation_deadline_ms).max();
+        if let Phase::Dialling { ring_until_ms, .. } = &mut self.phase {
+            *ring_until_ms = confirming.unwrap_or(now.steady_ms);
+        }
+    }
+
     /// Drops the legs that have ended, and returns their media ends for reuse.
     pub(in crate::call) fn free_ends(&mut self) -> Vec<(EndId, SocketAddr)> {
         let is_done = |leg: &mut Leg| leg.is_over() && leg.pending_bye.is_none();

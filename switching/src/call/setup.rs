@@ -77,6 +77,8 @@ pub struct Setup {
     pub spare_ends: Vec<(EndId, SocketAddr)>,
     /// The call flow that the call enters instead of dialling `targets`.
     pub position: Option<FlowPosition>,
+    /// The caller's name prefix and distinctive ring.
+    pub label: Option<Box<tandem_state::calls::CallLabel>>,
     pub settings: Settings,
     /// An emergency number was dialled.
     pub is_emergency: bool,
@@ -285,6 +287,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     let sent_by = setup.sent_by.clone();
     let mut leg = leg(setup.leg, LegDirection::In, setup.from.clone(), flow, sent_by, dialog, media);
     leg.trunk_line = setup.trunk_line.clone();
+    leg.control.label.clone_from(&setup.label);
     leg.set_teams(setup.teams.clone());
     leg.is_private = caller_id::requests_privacy(&setup.invite);
     leg.connected.read_allow(&setup.invite);

@@ -10,6 +10,7 @@ mod dispatch;
 pub(super) mod endpoint;
 pub(super) mod fork;
 pub(super) mod info;
+mod label;
 pub(super) mod messages;
 pub(super) mod prack;
 pub(super) mod push;

@@ -358,6 +358,7 @@ fn resume_ringing(
         media: *towards_caller,
         targets,
         spare_ends,
+        label: caller.control().label,
         position: flow_position,
         settings,
         is_emergency,

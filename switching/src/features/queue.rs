@@ -16,6 +16,7 @@ pub(crate) fn queue_status(
     (tenant, call): (TenantId, CallId),
     parties: &(Party, Party),
     queue: &str,
+    priority: u32,
 ) -> Option<QueueStatus> {
     let state = ctx.view;
     let settings = state.find::<Queue>(tenant, queue)?;
@@ -27,7 +28,9 @@ pub(crate) fn queue_status(
         .filter(|own| own.queue == queue);
     // A caller with a pending callback is about to resume its position.
     let kept = own.or_else(|| pending_callback(state, (tenant, call), &parties.0, queue));
-    let position = state.queues.place_in_line(&state.common, tenant, queue, kept.map(|kept| kept.position));
+    let position =
+        kept.map_or_else(|| state.queues.next_position(&state.common, priority), |kept| kept.position);
+    let position = state.queues.place_in_line(&state.common, tenant, queue, Some(position));
     Some(QueueStatus {
         music: settings.music.clone(),
         announce: settings.announce,

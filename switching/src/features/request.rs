@@ -16,8 +16,10 @@ pub enum Request {
     ListVoicemail(String),
     /// Marks a voicemail as heard, or deletes it.
     UpdateVoicemail { id: String, is_deleted: bool },
-    /// Looks up the caller's position in this queue; answered with [`Input::QueueStatus`].
-    QueueStatus(String),
+    /// Looks up the caller's position in this queue, at this priority; answered with [`Input::QueueStatus`].
+    QueueStatus(String, u32),
+    /// Looks up the members of a ring group that ring next; answered with [`Event::RingTurn`].
+    RingTurn(tandem_callflow::TurnRequest),
     /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::SettingChanged`].
     ChangeSetting { setting: Setting, extension: Option<String> },
     /// Asks for admission with the PIN that the caller has entered, if any; answered with [`Event::Admission`].
@@ -63,9 +65,14 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
         Request::UpdateVoicemail { id, is_deleted } => {
             propose(voicemail::update_command(view, tenant, &id, is_deleted))
         }
-        Request::QueueStatus(name) => {
-            answer(Input::QueueStatus(queue::queue_status(ctx, (tenant, id), &call.parties(), &name)))
-        }
+        Request::RingTurn(wanted) => super::ring_group::next_turn(view, tenant, &wanted),
+        Request::QueueStatus(name, priority) => answer(Input::QueueStatus(queue::queue_status(
+            ctx,
+            (tenant, id),
+            &call.parties(),
+            &name,
+            priority,
+        ))),
         Request::ChangeSetting { setting, extension } => change_setting(ctx, call, &setting, extension),
         Request::JoinConference { conference, pin, extension } => {
             let caller = (tenant, id, extension.as_deref());

@@ -71,6 +71,7 @@ fn name(scheduled: &ScheduledCall) -> String {
         ScheduledTarget::Number(name)
         | ScheduledTarget::Flow(name)
         | ScheduledTarget::Queue(name)
+        | ScheduledTarget::RingGroup(name)
         | ScheduledTarget::Room(name) => name.clone(),
     }
 }
@@ -97,6 +98,7 @@ fn flow_position(
             FlowPosition::first(state.callflow(tenant, flow)?, &config.timezone)
         }
         (ScheduledTarget::Queue(queue), _) => FlowPosition::queue(queue),
+        (ScheduledTarget::RingGroup(group), _) => FlowPosition::ring_group(group),
         (ScheduledTarget::Room(room), _) => FlowPosition::conference(room),
         (ScheduledTarget::Fax(document), _) => FlowPosition::fax(document),
     }

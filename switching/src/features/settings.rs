@@ -101,6 +101,7 @@ pub(crate) fn set(
             ))
         }
         Setting::BlockLastCaller => block_last_caller(state, tenant, number),
+        Setting::RingGroups(group) => super::ring_group::toggle_login(state, tenant, number, group),
         Setting::WakeUp(time) => wake_up(known, tenant, number, time),
         Setting::Forward { to, .. } if !is_valid_destination(state, tenant, to) => None,
         Setting::Forward { when, to } => {
@@ -128,6 +129,7 @@ pub(crate) fn blf_state(state: &State, tenant: TenantId, number: &str, code: &st
         FeatureCode::Set(Setting::BlockLastCaller) => return None,
         FeatureCode::Switch(switch, on) => return Some(switch.is_on(state, tenant, number)? == on),
         FeatureCode::Set(setting) => setting,
+        FeatureCode::RingGroup(group) => Setting::RingGroups(group.to_owned()),
         FeatureCode::HotDesk(guest) => Setting::Sit(guest.to_owned()),
         FeatureCode::Park(slot) => return Some(feature_codes::parked_call(state, tenant, slot).is_some()),
         _ => return None,
@@ -152,6 +154,7 @@ fn is_lit(state: &State, tenant: TenantId, number: &str, setting: Setting) -> Op
         Setting::CallWaiting => own.one_call,
         Setting::BlockLastCaller => false,
         Setting::WakeUp(_) => state.find::<ScheduledCall>(tenant, &wake_up_id(number)).is_some(),
+        Setting::RingGroups(group) => super::ring_group::is_logged_out(state, tenant, number, &group),
         Setting::Sit(guest) => is(&own.guest, &guest),
         Setting::SpeedDial { key, to } => own.speed_dials.get(&key).is_some_and(|now| is(now, &to)),
     })

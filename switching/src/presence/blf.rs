@@ -182,9 +182,11 @@ fn changed_feature_codes(before: &State, now: &State) -> Vec<(TenantId, String)>
     let extensions =
         before.config().extensions.diff(&now.config().extensions).map(|item| row(item).0.clone());
     let agents = before.queues.agents().diff(now.queues.agents()).map(|item| row(item).0.clone());
+    let members =
+        before.ring_groups.logouts().diff(now.ring_groups.logouts()).map(|item| row(item).0.clone());
     let woken = before.config().appointments.diff(&now.config().appointments).map(row);
     let woken = woken.map(|((tenant, _), one)| (*tenant, one.calls.clone()));
-    let affected = extensions.chain(agents).chain(woken).flat_map(|extension_key| {
+    let affected = extensions.chain(agents).chain(members).chain(woken).flat_map(|extension_key| {
         let is_lit = |state, subscription: &Subscription| {
             settings::blf_state(state, extension_key.0, &extension_key.1, &subscription.code)
         };

@@ -563,6 +563,9 @@ impl RequestHandler {
         }
         let pbx = ctx.view.extension(user.tenant, &user.party.number).and_then(|own| own.pbx.as_deref());
         let has_channel_limit = originate.is_none() && pbx.is_some_and(|pbx| pbx.channels.is_some());
+        let label = originate.is_none().then(|| {
+            routing::label::of_call(ctx.view, user.tenant, &route.to, trunk_line.as_deref(), &request.message)
+        });
         let setup = Setup {
             takes_tones: routing::takes_tones(ctx.view, user.tenant, &user.party.number, &request.flow),
             wants_srtp: trunk_line.is_none()
@@ -587,6 +590,7 @@ impl RequestHandler {
             targets,
             spare_ends,
             position: route.position,
+            label: label.flatten(),
             settings: self.config.settings.clone(),
             is_emergency,
             replicates_invite: true,

@@ -6,7 +6,7 @@ mod geolocation;
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use tandem_callflow::ResourceRef;
+use tandem_callflow::{ResourceRef, RingCursor, RingTurn, TurnRequest, WantedTurn};
 use tandem_sip::message::Message;
 use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget, Queue, Trunk};
 use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers};
@@ -180,6 +180,7 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
     match &view.find::<Number>(tenant, did)?.to {
         NumberTarget::Extension(_) => to.push(did.to_owned()),
         NumberTarget::Flow(name) => to.extend(first_in_flow(view, tenant, name).unwrap_or_default()),
+        NumberTarget::RingGroup(name) => to.extend(first_members(view, tenant, name)),
         NumberTarget::Queue(name) => to.extend(available_agents(view, tenant, name)),
         NumberTarget::Room(_) => {}
     }
@@ -190,15 +191,25 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
 fn first_in_flow(view: &State, tenant: TenantId, name: &str) -> Option<Vec<String>> {
     let flow = view.callflow(tenant, name)?;
     let position = FlowPosition::first(Arc::clone(&flow), &view.tenant(tenant)?.timezone)?;
-    let transcript = position.dry_run(Now { cluster: view.time, ..Now::default() }, &|_| None);
+    let transcript =
+        position.dry_run(Now { cluster: view.time, ..Now::default() }, &|_| None, &|_| RingTurn::default());
     let mut steps = transcript.iter().filter_map(|line| flow.steps.get(&line.step));
     let step = steps.find(|step| ["dial", "queue"].contains(&step.kind()))?;
     let people = step.references().into_iter().flat_map(|named| match named {
         ResourceRef::Extension(number) if view.extension(tenant, number).is_some() => vec![number.to_owned()],
+        ResourceRef::RingGroup(group) => first_members(view, tenant, group),
         ResourceRef::Queue(queue) => available_agents(view, tenant, queue),
         _ => Vec::new(),
     });
     Some(people.collect())
+}
+
+/// The extensions that a ring group rings first.
+fn first_members(view: &State, tenant: TenantId, group: &str) -> Vec<String> {
+    let request =
+        TurnRequest { group: group.to_owned(), cursor: RingCursor::default(), wanted: WantedTurn::Next };
+    let members = view.ring_groups.next_turn(view, tenant, &request).to.into_iter();
+    members.filter(|number| view.extension(tenant, number).is_some()).take(AGENTS_MAX).collect()
 }
 
 /// The available agents of the lowest tier that has any.

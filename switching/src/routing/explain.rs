@@ -1,6 +1,7 @@
 //! `tandem explain`: a dry run of routing and rating. It makes the real decision without placing the call, and lists
 //! the facts that the decision is based on.
 
+use tandem_callflow::TurnRequest;
 use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::origin::CallOrigin;
@@ -257,7 +258,7 @@ fn outcome_of_route(
     }
     // A queue step lists no targets.
     let forwarded = |number: &str| {
-        let (to, forwarding) = (vec![number.to_owned()], position.forwarding_for(number));
+        let (to, forwarding) = (vec![number.to_owned()], position.forwarding_in(ctx.view, tenant, number));
         let flow = position.name().to_owned();
         let request =
             ResolveRequest { from: from.clone(), to, forwarding, flow, ..ResolveRequest::default() };
@@ -265,7 +266,8 @@ fn outcome_of_route(
     };
     let rings = |number: &String| forwarded(number).map_or_else(|| is_reachable(number), |(_, rings)| rings);
     let unanswered = |to: &[String]| (!to.is_empty() && !to.iter().any(rings)).then_some("unreachable");
-    for one in position.dry_run(ctx.now, &unanswered).into_iter().take(FLOW_STEPS_MAX) {
+    let ring_group = |request: &TurnRequest| ctx.view.ring_groups.next_turn(ctx.view, tenant, request);
+    for one in position.dry_run(ctx.now, &unanswered, &ring_group).into_iter().take(FLOW_STEPS_MAX) {
         steps.push(("flow", format!("{}: {}", one.step, one.text)));
         let forwards = one.dialled.iter().filter_map(|number| Some((number, forwarded(number)?.0)));
         steps.extend(forwards.map(|(number, to)| ("forward", format!("{number} forwards the call to {to}"))));

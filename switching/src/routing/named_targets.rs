@@ -1,7 +1,7 @@
-//! The transfer targets that name a queue, a call flow, a conference room or a mailbox, which need not have a number.
+//! The transfer targets that name a ring group, queue, call flow, conference room or mailbox instead of a number.
 
-use tandem_state::calls::{FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{CodeTable, Conference, Feature, Queue};
+use tandem_state::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
+use tandem_state::config::{CodeTable, Conference, Feature, Queue, RingGroup};
 use tandem_state::{Cause, Party, State, TenantId};
 
 use super::targets::Destination;
@@ -12,6 +12,9 @@ pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Optio
     let (prefix, name) = target.split_at_checked(target.find(':')? + 1)?;
     let position = match prefix {
         QUEUE_TARGET => view.find::<Queue>(tenant, name).and_then(|_| FlowPosition::queue(name)),
+        RING_GROUP_TARGET => {
+            view.find::<RingGroup>(tenant, name).and_then(|_| FlowPosition::ring_group(name))
+        }
         ROOM_TARGET => view.find::<Conference>(tenant, name).and_then(|_| FlowPosition::conference(name)),
         VOICEMAIL_TARGET => view.extension(tenant, name).and_then(|_| FlowPosition::voicemail(name)),
         FLOW_TARGET => flow(view, tenant, name),

@@ -20,6 +20,8 @@ use crate::context::NodeContext;
 
 /// The maximum number of phones that a call flow rings at once, across all extensions.
 const RESOLVED_MAX: usize = 20;
+/// The same for a ring group. A call's media session has a few more ends.
+const GROUP_RESOLVED_MAX: usize = 120;
 
 /// The destination of a number, before its targets have legs.
 pub(super) struct Destination {
@@ -53,16 +55,22 @@ pub fn resolve_targets(
         Some(destination) => vec![destination],
         None => resolver.resolve_all(),
     };
-    let mut left = RESOLVED_MAX;
+    let label = super::label::of_request(ctx.view, tenant, request);
+    let is_group = request.ring_group.is_some();
+    let mut left =
+        if is_group { GROUP_RESOLVED_MAX.saturating_sub(request.ringing.len()) } else { RESOLVED_MAX };
+    // Each member of a group keeps room for its first phone.
+    let mut reserved = destinations.iter().filter(|one| is_group && !one.targets.is_empty()).count();
     let allocate = |Destination { resolved, targets }| {
+        reserved = reserved.saturating_sub(usize::from(!targets.is_empty()));
         let targets = targets.into_iter().filter_map(|target| super::teams::connect(ctx, target));
-        let allocated = targets.take(left).map_while(|target| {
+        let allocated = targets.take(left.saturating_sub(reserved).max(1).min(left)).map_while(|target| {
             let (end, media) = open()?;
             Some(SetupTarget { leg: ctx.generate_leg_id(), end, media, target })
         });
         let phones: Vec<SetupTarget> = allocated.collect();
         left -= phones.len();
-        ResolvedTarget { phones, ..resolved }
+        ResolvedTarget { phones, label: label.clone(), ..resolved }
     };
     destinations.into_iter().map(allocate).collect()
 }
@@ -115,7 +123,11 @@ impl Resolver<'_> {
         if !is_tenant_host(view, tenant, &request.host) && !view.is_emergency(tenant, number) {
             return Destination::failed(unknown(), Cause::UnknownNumber);
         }
-        let named = super::named_targets::destination(view, tenant, number);
+        let mut named = super::named_targets::destination(view, tenant, number);
+        if let Some(Destination { resolved, .. }) = &mut named {
+            resolved.position =
+                resolved.position.take().map(|position| position.following(&request.diversions));
+        }
         if let Some(destination) = named.or_else(|| super::emergency::called_back(self.ctx, tenant, number)) {
             return destination;
         }

@@ -100,6 +100,7 @@ pub(crate) async fn run(
             at,
             keys,
             unanswered: &|to| unanswered.filter(|_| destination(to).is_none()),
+            ring_group: &|request| session.view.ring_groups.next_turn(&session.view, id, request),
             webhook_outcome,
         },
     );
@@ -122,6 +123,7 @@ fn destination(view: &State, id: TenantId, tenant: &Tenant, dialled: &[String]) 
     let (noun, name) = match &own.to {
         NumberTarget::Flow(name) => ("call flow", name),
         NumberTarget::Queue(name) => ("queue", name),
+        NumberTarget::RingGroup(name) => ("ring group", name),
         NumberTarget::Room(name) => ("conference", name),
         NumberTarget::Extension(_) => return None,
     };

@@ -142,6 +142,9 @@ pub(crate) fn check_destination(
         NumberTarget::Extension(key) => ("extension", key, state.find::<Extension>(tenant, key).is_some()),
         NumberTarget::Flow(key) => ("call flow", key, state.find::<Callflow>(tenant, key).is_some()),
         NumberTarget::Queue(key) => ("queue", key, state.find::<Queue>(tenant, key).is_some()),
+        NumberTarget::RingGroup(key) => {
+            ("ring group", key, state.find::<tandem_state::config::RingGroup>(tenant, key).is_some())
+        }
         NumberTarget::Room(key) => ("conference room", key, state.find::<Conference>(tenant, key).is_some()),
     };
     let key = tandem_state::bounds::truncate(key, 64);

@@ -38,6 +38,7 @@ served! {
     Number: read Supervisor, write TenantAdmin, body JSON;
     Queue: read Supervisor, write TenantAdmin, body JSON;
     ResalePrice: read Reseller, write Reseller, body JSON;
+    RingGroup: read Supervisor, write TenantAdmin, body JSON;
     StreamToken: read TenantAdmin, write TenantAdmin, body JSON;
     User: read TenantAdmin, write TenantAdmin, body JSON;
     Webhook: read TenantAdmin, write TenantAdmin, body JSON;

@@ -131,8 +131,8 @@ pub struct LegView {
 pub struct MoveView {
     /// Kind. `transfer` or `handover`. Example: `"transfer"`.
     pub kind: String,
-    /// Target. The number that a transfer dials, or a name after `queue:`, `flow:`, `room:` or `voicemail:`. `null` for
-    /// a handover. Example: `"queue:support"`.
+    /// Target. The number that a transfer dials, or a name after `ring_group:`, `queue:`, `flow:`, `room:` or
+    /// `voicemail:`. `null` for a handover. Example: `"queue:support"`.
     pub target: Option<String>,
     /// State. `ringing`, `done` or `failed`. Example: `"failed"`.
     pub state: String,

@@ -18,9 +18,9 @@ pub struct TimelineEntryView {
     pub at: String,
     /// Kind. `dialled`, `flow`, `schedule`, `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
     /// `attempt`, `carrier`, `connected`, `consulted`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`.
-    /// Later releases may add kinds. Example: `"menu"`.
+    /// A ring group has `ring_group`. Later releases may add kinds. Example: `"menu"`.
     pub kind: String,
-    /// Name. The call flow, step, queue, conference, parking slot or trunk. Example: `"main-menu"`.
+    /// Name. The call flow, step, ring group, queue, conference, parking slot or trunk. Example: `"main-menu"`.
     pub name: Option<String>,
     /// Party. The number of the party that acted, was connected, or whose settings decided. Example: `"101"`.
     pub party: Option<String>,

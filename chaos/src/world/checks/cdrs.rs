@@ -67,6 +67,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::ServeSip { .. }
             | Command::ReportAuthFailures { .. }
             | Command::OfferCalls { .. }
+            | Command::RingGroup(..)
             | Command::LiftBan { .. }
             | Command::Time(_)
             | Command::Emergency(_)

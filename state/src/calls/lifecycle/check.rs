@@ -40,11 +40,11 @@ pub(super) fn trail(trail: &Trail) -> Result<(), Refusal> {
     trail.origin.iter().try_for_each(program)
 }
 
-pub(super) fn attempts(attempts: &[Attempt]) -> Result<(), Refusal> {
-    if attempts.iter().all(|attempt| (1..=ATTEMPTS_MAX).contains(&attempt.number)) {
+pub(super) fn attempts(attempts: &[Attempt], max: u32) -> Result<(), Refusal> {
+    if attempts.iter().all(|attempt| (1..=max).contains(&attempt.number)) {
         return Ok(());
     }
-    Err(invalid("change.attempts", reason!(BadList, "are numbered from 1 to {ATTEMPTS_MAX}")))
+    Err(invalid("change.attempts", reason!(BadList, "are numbered from 1 to {max}")))
 }
 
 pub(super) fn leg(leg: &LegRecord, call: CallId) -> Result<(), Refusal> {

@@ -181,7 +181,13 @@ pub(super) fn deliver_items(
                     (Some(line.product.clone()), line.emergency_address.clone());
                 ConfigChange::put(
                     name,
-                    Number { number: line.number.clone(), to, product, emergency_address, sms: None },
+                    Number {
+                        number: line.number.clone(),
+                        to,
+                        product,
+                        emergency_address,
+                        ..Number::default()
+                    },
                 )
             }
             ItemKind::Hardware => ConfigChange::put(name, line.devices.first().cloned().unwrap_or_default()),

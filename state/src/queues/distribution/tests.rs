@@ -485,3 +485,23 @@ fn the_time_of_an_agent_without_any_offer_counts_from_the_upgrade() {
     run.at(25_000, Command::Tick);
     assert_eq!(run.agent_stats("101").available_ms, 15_000);
 }
+
+#[test]
+fn the_queues_priority_comes_first_and_then_the_callers() {
+    let mut run = Run::of(queue(&["101"]));
+    run.0.apply_version = 5;
+    let urgent = Queue { name: "urgent".into(), priority: Some(1), ..queue(&["101"]) };
+    run.at(2_000, configure(vec![ConfigChange::put("acme", urgent)]));
+    let status = |absence| Command::SetAgentStatus { tenant: ACME, number: "101".into(), absence };
+    run.at(2_000, status(Some(Absence::LoggedOut)));
+    for (id, name, priority) in [(11, "support", 0), (12, "support", 9), (13, "urgent", 0)] {
+        let (mut command, mut step_state) = (caller(id), QueueStepState::after_offers(name, 0));
+        step_state.priority = priority;
+        if let Command::CreateCall { call, .. } = &mut command {
+            call.program.path[0].kind = StepKind::Named(StepState::QueueStep(step_state));
+        }
+        run.at(2_000, command);
+    }
+    assert_eq!(run.at(2_000, status(None)), ["13 offered to 101"]);
+    assert_eq!(run.at(2_000, end_call(13, CallChange::default())), ["13 abandoned", "12 offered to 101"]);
+}

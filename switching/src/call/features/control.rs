@@ -7,7 +7,6 @@ mod codec_change;
 mod plan;
 
 use tandem_sip::sdp::own;
-use tandem_state::bounds::ATTEMPTS_MAX;
 use tandem_state::calls::{
     ControlAction, ControlOrder, ControlRefusal, LegControl, MoveKind, MoveOutcome, PartyMove, Playback,
 };
@@ -115,7 +114,7 @@ impl Call {
     fn check_move(&self) -> Result<(), ControlRefusal> {
         require(!self.transfers.is_active() && !self.mobility.is_active(), ControlRefusal::MoveInProgress)?;
         require(!self.is_unsettled(), ControlRefusal::Unsettled)?;
-        require(self.attempts.next_number() < ATTEMPTS_MAX, ControlRefusal::TooManyAttempts)
+        require(self.attempts.has_room(), ControlRefusal::TooManyAttempts)
     }
 
     fn check_handover(&self) -> Result<(), ControlRefusal> {

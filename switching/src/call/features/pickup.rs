@@ -294,6 +294,7 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     leg.set_takes_tones(takes_tones);
     leg.is_private = caller_id::requests_privacy(&invite);
     leg.connected.read_allow(&invite);
+    leg.read_label(&invite);
     leg.read_user_agent(&invite);
     leg.wants_srtp = wants_srtp;
     leg.enable_srtp_if_offered(&settings.secret);

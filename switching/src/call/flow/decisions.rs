@@ -32,6 +32,7 @@ impl FlowPosition {
             decisions.extend(self.diverter().map(forward));
             decisions.push(Decision::by(DecisionKind::Mailbox, extension));
         }
+        decisions.extend(actions.iter().flat_map(in_ring_group));
         if let StepState::QueueStep(queued) = self.progress.step_state()
             && queued.wants_callback
         {
@@ -47,6 +48,23 @@ impl FlowPosition {
             ResourceRef::Extension(number) => Some(number),
             _ => None,
         })
+    }
+}
+
+/// A call's arrival at a ring group, the members that it passes over, and its overflow.
+fn in_ring_group(action: &Action) -> Vec<Decision> {
+    match action {
+        Action::RequestTurn(request) if request.cursor.passed == 0 => {
+            vec![Decision::at(DecisionKind::RingGroup, &request.group)]
+        }
+        Action::NoteMembers { logged_out, .. } => logged_out
+            .iter()
+            .map(|member| Decision::by(DecisionKind::Skipped, member).with_result("logged_out"))
+            .collect(),
+        Action::Overflow { group, to } => {
+            vec![Decision::at(DecisionKind::RingGroup, group).with_target(to).with_result("overflow")]
+        }
+        _ => Vec::new(),
     }
 }
 

@@ -2,6 +2,7 @@
 //! voicemail, PIN checks, hot desking, fax, and scheduled calls.
 
 mod forwarding;
+mod ring_group;
 
 use std::sync::Arc;
 
@@ -18,6 +19,7 @@ use tandem_state::calls::Diversion;
 use tandem_state::config::{Callflow, Pbx};
 use tandem_state::{ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, State, StepKind, TenantId};
 
+use self::ring_group::RING_GROUP;
 use crate::machine::Now;
 
 /// A call flow and a call's position in it.
@@ -177,7 +179,7 @@ impl FlowPosition {
     pub(crate) fn callback(queue: &str, skill: &str, level: u32) -> Option<FlowPosition> {
         let waits = format!("{queue}/{skill}/{level}");
         let prompt_id = format!("accept/{waits}");
-        let wait = QueueStep { queue: queue.to_owned(), skill: skill.to_owned(), level };
+        let wait = QueueStep { queue: queue.to_owned(), skill: skill.to_owned(), level, priority: 0 };
         let mut menu = Step::from(Menu { prompt: "call-back-accept".to_owned().into(), ..Menu::default() });
         menu.then = [("1".to_owned(), waits.clone())].into();
         let steps = [(prompt_id.clone(), menu), (waits, wait.into())].into();
@@ -380,8 +382,8 @@ impl FlowPosition {
     /// caller who reached it.
     pub(crate) fn for_transferee(self) -> Option<FlowPosition> {
         let name = self.name();
-        let is_open =
-            !name.starts_with('(') || [FORWARDED, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
+        let is_open = !name.starts_with('(')
+            || [FORWARDED, RING_GROUP, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
         let progress = Progress::at(&self.flow.steps, self.progress.step(), None).filter(|_| is_open)?;
         Some(FlowPosition { progress, recordings_done: 0, ..self })
     }
@@ -400,7 +402,8 @@ impl FlowPosition {
     pub(in crate::call) fn step_forwarding(&self) -> Forwarding {
         // A parked caller stays parked if the recall is not answered.
         let step = self.flow.steps.get(self.progress.step()).filter(|_| self.flow.name != PARKED);
-        step.map(Step::forwarding).unwrap_or_default()
+        let of_group = self.dial_state().and_then(|state| state.group_forwarding());
+        of_group.or(step.map(Step::forwarding)).unwrap_or_default()
     }
 
     /// How far the steps that ring this extension follow its call forwarding.
@@ -472,6 +475,9 @@ impl FlowPosition {
         if program.flow == QUEUE {
             return FlowPosition::queue(&step.id).map(|position| position.at_step_of(program));
         }
+        if program.flow == RING_GROUP {
+            return FlowPosition::ring_group(&step.id).map(|position| position.at_step_of(program));
+        }
         if program.flow == MONITOR {
             return FlowPosition::monitor(&step.id).map(|position| position.at_step_of(program));
         }
@@ -502,9 +508,15 @@ impl FlowPosition {
         &self,
         now: Now,
         unanswered: &dyn Fn(&[String]) -> Option<&'static str>,
+        ring_group: &dyn Fn(&tandem_callflow::TurnRequest) -> tandem_callflow::RingTurn,
     ) -> Vec<TranscriptLine> {
-        let caller =
-            SimulatedCaller { at: self.local_time(now), keys: "", unanswered, webhook_outcome: None };
+        let caller = SimulatedCaller {
+            at: self.local_time(now),
+            keys: "",
+            unanswered,
+            ring_group,
+            webhook_outcome: None,
+        };
         simulate(self.progress.step(), &self.flow.steps, &caller)
     }
 

@@ -5,8 +5,7 @@ use std::net::SocketAddr;
 
 use tandem_callflow::{Event, Forwarding};
 use tandem_media::plan::EndId;
-use tandem_state::bounds::ATTEMPTS_MAX;
-use tandem_state::calls::{Decision, Diversion, DiversionReason};
+use tandem_state::calls::{CallLabel, Decision, Diversion, DiversionReason};
 use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
 
 use super::RINGBACK;
@@ -47,6 +46,10 @@ pub struct ResolveRequest {
     pub flow: String,
     /// The step that dials is a queue.
     pub is_at_queue: bool,
+    /// The queue that dials.
+    pub queue: Option<String>,
+    /// The ring group that dials.
+    pub ring_group: Option<String>,
     /// The parties that are already ringing.
     pub ringing: Vec<String>,
     /// The caller has entered the PIN that outbound calls require.
@@ -84,6 +87,8 @@ pub struct ResolvedTarget {
     pub decisions: Vec<Decision>,
     /// Set if this is the target of a consultation call that has reached no person yet.
     pub consultation: Option<Consultation>,
+    /// The label that the caller gets from the dialled number, or from the group or queue that dials.
+    pub label: Option<Box<CallLabel>>,
 }
 
 /// The state of a consultation call when its user completes the transfer early.
@@ -109,6 +114,7 @@ impl ResolvedTarget {
             diversions,
             decisions,
             consultation: None,
+            label: None,
         }
     }
 }
@@ -143,6 +149,10 @@ impl FlowRunner {
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
             is_at_queue: running.is_some_and(|running| running.position.is_at_queue()),
+            queue: running
+                .and_then(|running| running.position.current_queue())
+                .map(|(name, _)| name.to_owned()),
+            ring_group: running.and_then(|running| running.position.current_group()).map(str::to_owned),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
             ..ResolveRequest::default()
         }
@@ -263,7 +273,16 @@ impl Call {
         for decision in resolved.iter().flat_map(|target| &target.decisions) {
             self.legs.note(now, decision.clone());
         }
-        if let [ResolvedTarget { to, position: Some(position), forwarded_by, .. }] = &resolved[..] {
+        if let Some(label) = resolved.first().and_then(|target| target.label.as_deref()) {
+            self.legs.caller.follow_label(label);
+        }
+        if running.position.current_group().is_some() {
+            self.attempts.allow_group();
+        }
+        // A member's number that leads to a call flow must not take the group's call.
+        if let [ResolvedTarget { to, position: Some(position), forwarded_by, .. }] = &resolved[..]
+            && !running.position.rings_members()
+        {
             // If a tenant's flow is ringing other targets too, they keep ringing.
             let is_alone = running.position.only_dials();
             if is_alone || !self.legs.callees.iter().any(Leg::is_open_attempt) {
@@ -279,11 +298,13 @@ impl Call {
         let may_confirm = || self.legs.caller.media.remote.is_none() || self.legs.supports_caller_codec();
         let has_forwards = resolved.iter().any(|target| target.forwarded_by.is_some());
         let confirms_forwards = has_forwards && is_contested && may_confirm();
+        let confirms_members = !running.confirming.is_empty() && may_confirm();
         for ResolvedTarget { to, phones, position, cause, forwarded_by, diversions, .. } in resolved {
             let is_confirmed = confirms_forwards && forwarded_by.is_some();
+            let member = &forwarded_by.as_ref().unwrap_or(&to).number;
+            let must_confirm = confirms_members && running.confirming.contains(member);
             let number = self.attempts.next_number();
-            // Leave one attempt for a later local answer.
-            if number >= ATTEMPTS_MAX {
+            if !self.attempts.has_room() {
                 break;
             }
             if phones.is_empty() {
@@ -308,7 +329,7 @@ impl Call {
             for phone in phones {
                 let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
                 leg.use_epoch_blocks(self.legs.info.epoch);
-                let is_confirmed = is_confirmed && leg.trunk_line.is_some();
+                let is_confirmed = must_confirm || (is_confirmed && leg.trunk_line.is_some());
                 leg.control.forwarders = forwarders(&running.position, &diversions, &leg);
                 if is_confirmed || running.needs_confirmation || self.dialling.is_originating() {
                     // The leg is first connected to Tandem, so it is offered Tandem's codecs.

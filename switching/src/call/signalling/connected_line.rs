@@ -29,12 +29,18 @@ pub(in crate::call) struct ConnectedLine {
     allows_update: Option<bool>,
     /// The party that has answered behind a link, until the leg has won the call.
     answered_by: Option<Box<Party>>,
+    /// The other party's name prefix and distinctive ring.
+    pub(super) label: Option<Box<tandem_state::calls::CallLabel>>,
 }
 
 impl ConnectedLine {
     /// The state of a phone that got this identity in `From`.
     pub(in crate::call) fn showing(identity: Identity) -> ConnectedLine {
         ConnectedLine { identity: Some(identity), ..ConnectedLine::default() }
+    }
+
+    pub(super) fn identity(&self) -> Option<&Identity> {
+        self.identity.as_ref()
     }
 
     /// Notes the methods that the phone allows.
@@ -94,7 +100,7 @@ impl Leg {
     /// The value of `P-Asserted-Identity` for a response or a target refresh.
     pub(in crate::call) fn connected_identity(&self) -> Option<String> {
         let identity = self.connected.identity.as_ref().filter(|_| self.is_told_connected_line())?;
-        Some(name_addr(&identity.name, &identity.uri, None))
+        Some(name_addr(&self.labelled_name(identity), &identity.uri, None))
     }
 
     /// Whether the phone needs no word about `peer`. This builds no identity, and is false in doubt.
@@ -104,7 +110,7 @@ impl Leg {
         !self.is_told_connected_line() || (is_shown && !peer.is_private && !self.connected.is_due)
     }
 
-    fn is_told_connected_line(&self) -> bool {
+    pub(super) fn is_told_connected_line(&self) -> bool {
         self.trunk_line.is_none() && !self.is_teams() && (!self.is_link() || self.is_transfer_link())
     }
 
@@ -138,7 +144,15 @@ impl Legs {
     /// Assumes after a takeover that each phone shows its peer. The re-INVITEs repeat the identity anyway.
     pub(in crate::call) fn restore_connected_lines(&mut self, attempts: &Attempts) {
         for (id, identity) in self.connected_identities(attempts, false) {
+            self.show_peers_label(id);
             self.leg_mut(id).into_iter().for_each(|leg| leg.connected.identity = Some(identity.clone()));
+        }
+    }
+
+    fn show_peers_label(&mut self, id: LegId) {
+        let label = self.peer_of(id).and_then(|peer| self.find_leg(peer)?.control.label.clone());
+        if let Some(leg) = self.leg_mut(id) {
+            leg.connected.label = label;
         }
     }
 
@@ -185,6 +199,7 @@ impl Call {
             return;
         }
         for (id, identity) in self.legs.connected_identities(&self.attempts, self.transfers.is_active()) {
+            self.legs.show_peers_label(id);
             let Some(leg) = self.legs.leg_mut(id) else { continue };
             if !leg.connected.shows(&identity) {
                 // A pending 200 carries the identity. A linked call takes it only from a request.

@@ -169,7 +169,12 @@ impl Dialling {
         index: usize,
     ) -> bool {
         let offer = legs.caller.offer_for_targets();
-        let expires_s = u32::try_from(legs.settings.ring_ms.div_ceil(1_000)).unwrap_or(u32::MAX);
+        // A step may ring for longer than a direct call.
+        let left_ms = match legs.phase {
+            Phase::Dialling { ring_until_ms, .. } => ring_until_ms.saturating_sub(now.steady_ms),
+            _ => 0,
+        };
+        let expires_s = u32::try_from(legs.settings.ring_ms.max(left_ms).div_ceil(1_000)).unwrap_or(u32::MAX);
         if let Some((offer, id)) = offer.as_deref().zip(legs.callees.get(index).map(|leg| leg.id)) {
             legs.assign_extra_streams(legs.caller.id, offer);
             legs.assign_extra_streams(id, offer);
@@ -180,6 +185,7 @@ impl Dialling {
             legs.callees.get(index).is_some_and(may_use_none) && legs.supports_caller_codec();
         let Some(leg) = legs.callees.get_mut(index) else { return false };
         leg.show_verification(legs.caller.verification());
+        leg.present_label(legs.caller.control.label.clone().filter(|_| !leg.control.is_handover_target));
         leg.offers_own_codecs |= needs_own_codecs || (leg.is_teams() && offer.is_none());
         leg.init_webrtc(&legs.settings);
         match leg.wants_srtp && leg.media.webrtc.is_none() {

@@ -160,7 +160,7 @@ impl Leg {
             );
         let more = self.trunk_line.iter().flat_map(|line| &line.headers);
         let request = more.fold(request, |request, (name, value)| request.header(name.as_str(), value));
-        let request = self.with_verification(request);
+        let request = self.with_label(self.with_verification(request));
         match self.trunk_line.as_ref().and_then(|line| line.location()) {
             Some(location) => location.add_to(request, sdp_body.map(crypto::to_wire).as_deref()).build().ok(),
             None => with_sdp(request, sdp_body).build().ok(),

@@ -299,6 +299,7 @@ impl Harness {
             },
         };
         Setup {
+            label: None,
             id: CallId(1),
             interaction: InteractionId(1),
             tenant: TenantId(1),

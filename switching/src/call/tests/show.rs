@@ -220,7 +220,8 @@ fn feature(request: &Request) -> String {
         Request::ListVoicemail(of) => format!("look for messages of {of}"),
         Request::UpdateVoicemail { id, is_deleted: true } => format!("message {id} is deleted"),
         Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
-        Request::QueueStatus(name) => format!("look up the position in queue {name}"),
+        Request::RingTurn(wanted) => format!("ask the ring group {} for a turn", wanted.group),
+        Request::QueueStatus(name, _) => format!("look up the position in queue {name}"),
         Request::ChangeSetting { setting, .. } => format!("change the setting {setting:?}"),
         Request::JoinConference { conference, pin, .. } => {
             format!("ask for admission to {conference} with PIN {pin:?}")

@@ -98,6 +98,7 @@ pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> 
         NumberTarget::Extension(_)
         | NumberTarget::Flow(_)
         | NumberTarget::Queue(_)
+        | NumberTarget::RingGroup(_)
         | NumberTarget::Room(_) => &number.number,
     };
     let (domain, mut party) = (view.tenant(tenant)?.domain.clone(), caller_of(trunk, invite));

@@ -5,8 +5,12 @@ use axum::extract::{FromRequest, Request};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use tandem_callflow::reason;
-use tandem_state::calls::{DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{Callflow, CodeTable, Conference, Extension, Number, Queue, ResourceTable};
+use tandem_state::calls::{
+    DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET,
+};
+use tandem_state::config::{
+    Callflow, CodeTable, Conference, Extension, Number, Queue, ResourceTable, RingGroup,
+};
 use tandem_state::{State, TenantId, e164};
 use utoipa::ToSchema;
 
@@ -70,13 +74,15 @@ pub(super) struct DtmfBody {
     pub(super) party: Option<String>,
 }
 
-/// A transfer. Give exactly one of `to`, `queue`, `flow`, `room`, `voicemail` and `consultation`.
+/// A transfer. Give exactly one of `to`, `ring_group`, `queue`, `flow`, `room`, `voicemail` and `consultation`.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = CallTransferRequest)]
 pub(super) struct TransferBody {
     /// Number. An extension, or a number as an extension would dial it. Example: `"103"`.
     pub(super) to: Option<String>,
+    /// Ring group. The name of a ring group. Example: `"front"`.
+    pub(super) ring_group: Option<String>,
     /// Queue. The name of a queue. Example: `"support"`.
     pub(super) queue: Option<String>,
     /// Call flow. The name of a call flow. Example: `"main-menu"`.
@@ -121,12 +127,13 @@ impl DtmfBody {
     }
 }
 
-const ONE_TARGET: &str = "give exactly one of `to`, `queue`, `flow`, `room`, `voicemail` and `consultation`";
+const ONE_TARGET: &str =
+    "give exactly one of `to`, `ring_group`, `queue`, `flow`, `room`, `voicemail` and `consultation`";
 
 impl TransferBody {
     /// The consultation call's ID, if the transfer is an attended one.
     pub(super) fn consultation(&self) -> Result<Option<&str>, Problem> {
-        let blind = [&self.to, &self.queue, &self.flow, &self.room, &self.voicemail];
+        let blind = [&self.to, &self.ring_group, &self.queue, &self.flow, &self.room, &self.voicemail];
         if self.consultation.is_some() && blind.iter().any(|target| target.is_some()) {
             return Err(Problem::invalid("to", ONE_TARGET));
         }
@@ -137,6 +144,7 @@ impl TransferBody {
     pub(super) fn target(&self, view: &State, tenant: TenantId) -> Result<String, Problem> {
         let given = [
             self.to.as_deref().map(|number| dialled(view, tenant, "to", number)),
+            named::<RingGroup>(view, tenant, ("ring_group", RING_GROUP_TARGET), self.ring_group.as_deref()),
             named::<Queue>(view, tenant, ("queue", QUEUE_TARGET), self.queue.as_deref()),
             named::<Callflow>(view, tenant, ("flow", FLOW_TARGET), self.flow.as_deref()),
             named::<Conference>(view, tenant, ("room", ROOM_TARGET), self.room.as_deref()),

@@ -7,7 +7,8 @@ use serde::Deserialize;
 use tandem_callflow::reason;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{
-    Callflow, Conference, ConfigChange, Queue, ResourceEnv, ScheduledCall, ScheduledTarget, UserRole,
+    Callflow, Conference, ConfigChange, Queue, ResourceEnv, RingGroup, ScheduledCall, ScheduledTarget,
+    UserRole,
 };
 use tandem_state::{Command, InteractionId, State, TenantId};
 use utoipa::ToSchema;
@@ -31,7 +32,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(originate), Access::USER, BodyLimit::JSON, ListKind::No);
 }
 
-/// A call to originate. Give exactly one of `to`, `queue`, `flow` and `room`.
+/// A call to originate. Give exactly one of `to`, `ring_group`, `queue`, `flow` and `room`.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = OriginateRequest)]
@@ -40,6 +41,8 @@ pub(super) struct OriginateBody {
     from: String,
     /// Number. The extension or number that the first party is connected to on answer. Example: `"+442079460000"`.
     to: Option<String>,
+    /// Ring group. The ring group that the first party is connected to on answer. Example: `"front"`.
+    ring_group: Option<String>,
     /// Queue. The queue that the first party joins on answer. Example: `"support"`.
     queue: Option<String>,
     /// Call flow. The call flow that the first party enters on answer. Example: `"main-menu"`.
@@ -138,6 +141,10 @@ impl OriginateBody {
         let given = [
             as_target(self.to.as_deref().map(|to| dialled(view, tenant, "to", to)), ScheduledTarget::Number),
             as_target(
+                named::<RingGroup>(view, tenant, ("ring_group", ""), self.ring_group.as_deref()),
+                ScheduledTarget::RingGroup,
+            ),
+            as_target(
                 named::<Queue>(view, tenant, ("queue", ""), self.queue.as_deref()),
                 ScheduledTarget::Queue,
             ),
@@ -150,6 +157,6 @@ impl OriginateBody {
                 ScheduledTarget::Room,
             ),
         ];
-        only_one(given, "give exactly one of `to`, `queue`, `flow` and `room`")
+        only_one(given, "give exactly one of `to`, `ring_group`, `queue`, `flow` and `room`")
     }
 }

@@ -77,6 +77,7 @@ impl SimulatedCall {
             targets,
             spare_ends: Vec::new(),
             position: None,
+            label: None,
             settings: Settings {
                 ring_ms: 1_500,
                 duration_max_ms: 3_000,

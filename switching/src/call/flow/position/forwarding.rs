@@ -95,7 +95,8 @@ impl FlowPosition {
 
     /// Whether somebody else can take the call later, if the `dialled` targets of the current step do not.
     pub(in crate::call) fn has_later_takers(&self, dialled: usize) -> bool {
-        if self.is_at_queue() || self.flow.name == PARKED {
+        let has_later_members = self.dial_state().is_some_and(|state| state.has_later_members());
+        if has_later_members || self.is_at_queue() || self.flow.name == PARKED {
             return true;
         }
         let Some(step) = self.flow.steps.get(self.progress.step()).filter(|_| !self.is_built_in()) else {
