@@ -1,0 +1,62 @@
+//! Tests a tenant's feature codes, its blocklist, and the searches and reports by account code.
+
+use crate::node::Node;
+use crate::node::cdrs::cdr;
+use serde_json::json;
+use tandem_state::Cdr;
+
+const CODES: &str = "/v1/tenants/acme/feature-codes";
+const BLOCKLIST: &str = "/v1/tenants/acme/blocklist";
+
+#[tokio::test]
+async fn an_administrator_changes_the_codes_and_apply_names_collisions() {
+    let node = Node::with_tenants().await;
+    let admin = node.tenant_token("acme").await;
+    assert_eq!(node.get(CODES).await.body["active"]["park"], "*5");
+    let saved = node.send("PUT", CODES, &admin, json!({"preset": "freepbx", "codes": {"monitor": ""}})).await;
+    assert_eq!(saved.body["active"]["park"], "7", "{}", saved.text);
+    assert!(saved.body["active"].get("monitor").is_none());
+    let taken = node.send("PUT", CODES, &admin, json!({"codes": {"directory": "101"}})).await;
+    assert!(taken.text.contains("directory collides with the extension or internal number 101"), "{}", taken.text);
+
+    let apply = async |acme| node.send("POST", "/v1/config", &node.operator, json!({"tenants": [acme]})).await;
+    let twice = apply(json!({"name": "acme", "feature_codes": {"codes": {"dnd_on": "*78"}}})).await;
+    assert!(twice.text.contains("speed_dial (*7) collides with dnd_on (*78)"), "{}", twice.text);
+    let hiding = apply(json!({"name": "acme", "extensions": [{"number": "71", "password": "very-secret"}]})).await;
+    assert!(hiding.text.contains("park collides with the extension or internal number 71"), "{}", hiding.text);
+    assert_eq!(node.get(CODES).await.body["preset"], "freepbx", "a file without the key keeps the table");
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn the_blocklist_takes_national_numbers_and_is_named_in_an_erasures_preview() {
+    let node = Node::with_tenants().await;
+    let admin = node.tenant_token("acme").await;
+    let rules = json!({"country": "44", "national": "0"});
+    node.apply(json!({"tenants": [{"name": "acme", "dial_rules": rules, "blocklist": ["0870*", "anonymous"]}]})).await;
+    let change = json!({"add": ["020 7946 0999"], "remove": ["anonymous"]});
+    let changed = node.send("POST", BLOCKLIST, &admin, change).await;
+    assert_eq!(changed.body, json!({"callers": ["+442079460999", "+44870*"]}));
+    let refused = node.send("POST", BLOCKLIST, &admin, json!({"add": ["+441", "spam"]})).await;
+    assert!(refused.text.contains("cannot have spam"), "{}", refused.text);
+    assert_eq!(node.get(BLOCKLIST).await.body, changed.body);
+    let preview = node.get("/v1/tenants/acme/personal-data?number=02079460999").await;
+    assert_eq!(preview.body["configured_in"], json!(["tenant acme"]), "{}", preview.text);
+    node.stop().await;
+}
+
+#[tokio::test]
+async fn calls_are_listed_exported_and_summed_by_account_code() {
+    let node = Node::with_tenants().await;
+    let tenants = [node.tenant_id("acme")];
+    let coded = (0..).zip(["4711", "", "4711", "12"]);
+    node.archive(coded.map(|(nth, code)| Cdr { account_code: code.to_owned(), ..cdr(nth, &tenants) })).await;
+    let listed = node.get("/v1/tenants/acme/cdrs?account_code=4711").await;
+    assert_eq!(listed.column("account_code"), ["4711", "4711"]);
+    let file = node.get("/v1/tenants/acme/cdrs?account_code=12&format=csv&columns=account_code").await;
+    assert!(file.text.contains("account_code\r\n12\r\n"), "{}", file.text);
+    let report = node.get("/v1/tenants/acme/reports/traffic?by=account_code").await;
+    assert_eq!(report.column("key"), ["12", "4711"], "{}", report.text);
+    assert_eq!(report.body["items"][1]["attempts"], 2);
+    node.stop().await;
+}
