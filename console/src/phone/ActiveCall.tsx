@@ -4,6 +4,7 @@ import { type ReactElement, useState } from "react";
 import { monitoringOf } from "../desk/wallboard/monitoring";
 import { t } from "../i18n";
 import { formatPhone } from "../kit/format";
+import { useFeatureCodes } from "../pbx/codes/useFeatureCodes";
 import { startCallDrag } from "./drag";
 import { Keypad } from "./Keypad";
 import { MoveToMobile } from "./MoveToMobile";
@@ -16,7 +17,7 @@ import { TransferForm } from "./TransferForm";
 
 function Party({ call, isDraggable }: { call: CallState; isDraggable: boolean }): ReactElement {
   const { number, answeredAt } = call;
-  const agent = monitoringOf(call)?.agent;
+  const agent = monitoringOf(call, useFeatureCodes().of("monitor"))?.agent;
   const name = agent ? t("Monitoring {agent}", { agent }) : call.name;
   const hasName = name !== "" && name !== number;
   return (
@@ -95,6 +96,7 @@ function Controls({ call, canTransfer }: { call: CallState; canTransfer: boolean
 
 /** A call that rings or is connected. During an attended transfer, the controls act on the consultation call. */
 export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call: CallState }): ReactElement {
+  const isMonitoring = monitoringOf(call, useFeatureCodes().of("monitor")) !== undefined;
   const active = consultation ?? call;
   const isRinging = active.phase === "ringing";
   const isConnected = active.phase === "connected";
@@ -135,7 +137,7 @@ export function ActiveCall({ call, consultation, audioGap }: PhoneState & { call
         </Group>
       )}
       {/* A monitored agent who has no call sends no audio, which is no fault. */}
-      {audioGap && !monitoringOf(call) && (
+      {audioGap && !isMonitoring && (
         <Text size="xs" c="dimmed" ta="center">
           {t("Last audio gap: {ms} ms", { ms: audioGap.ms })}
         </Text>

@@ -1,5 +1,5 @@
 import { useGet, useSession } from "../../api";
-import { useParam } from "../../kit";
+import { useParam } from "../../kit/hooks";
 
 export const FEATURE_CODES = "/v1/tenants/{tenant}/feature-codes";
 
