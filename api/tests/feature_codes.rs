@@ -2,7 +2,7 @@
 
 use crate::node::Node;
 use crate::node::cdrs::cdr;
-use serde_json::json;
+use serde_json::{Value, json};
 use tandem_state::Cdr;
 
 const CODES: &str = "/v1/tenants/acme/feature-codes";
@@ -19,7 +19,7 @@ async fn an_administrator_changes_the_codes_and_apply_names_collisions() {
     let taken = node.send("PUT", CODES, &admin, json!({"codes": {"directory": "101"}})).await;
     assert!(taken.text.contains("directory collides with the extension or internal number 101"), "{}", taken.text);
 
-    let apply = async |acme| node.send("POST", "/v1/config", &node.operator, json!({"tenants": [acme]})).await;
+    let apply = async |acme: Value| node.send("POST", "/v1/config", &node.operator, json!({"tenants": [acme]})).await;
     let twice = apply(json!({"name": "acme", "feature_codes": {"codes": {"dnd_on": "*78"}}})).await;
     assert!(twice.text.contains("speed_dial (*7) collides with dnd_on (*78)"), "{}", twice.text);
     let hiding = apply(json!({"name": "acme", "extensions": [{"number": "71", "password": "very-secret"}]})).await;

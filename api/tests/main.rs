@@ -10,6 +10,7 @@ mod commerce;
 mod conditional;
 mod crm;
 mod events;
+mod feature_codes;
 mod guards;
 mod history;
 mod http;

@@ -111,7 +111,8 @@ fn a_parking_slot_and_its_blf_follow_the_table() {
     let mut inc = answer_next_call(&mut ann);
     carrier.expect(&mut out, 200);
     ann.await_ack(&inc);
-    ann.refer(&mut inc, "71");
+    ann.refer(&mut inc, "<sip:71@acme.example>");
+    ann.await_refer_notify("SIP/2.0 200 ");
     ben.await_notify("<state>confirmed</state>");
     assert_eq!(demo.items(2, "/v1/tenants/acme/parking")[0]["slot"], "71");
     let mut retrieved = ben.call("71");

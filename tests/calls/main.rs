@@ -18,6 +18,7 @@ mod edge;
 mod emergency;
 mod faulty_carriers;
 mod faxes;
+mod feature_codes;
 mod feeds;
 mod flows;
 mod follow_me;

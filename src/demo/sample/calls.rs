@@ -72,6 +72,9 @@ impl<'a> CallMaker<'a> {
         cdr.cause = cause;
         if is_outbound {
             self.route(&mut cdr, status);
+            // A third of the calls are for one of three clients.
+            let client = ["4711", "4712", "5003"].get(usize::try_from(cdr.call.0 % 9).unwrap_or_default());
+            cdr.account_code = client.map(ToString::to_string).unwrap_or_default();
         }
         let ring_s = match cdr.cause {
             Cause::NormalClearing | Cause::Cancelled => self.random.between(4, 18),

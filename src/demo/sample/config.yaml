@@ -81,6 +81,8 @@ tenants:
   - name: acme
     dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     recording: {at_once: 10, minutes_monthly: 1000, keep: 90d}
+    blocklist: ["+44870*", "+441632960999"]
+    caller_ids: {"1": "+442079460600", "2": "+442079460602"}
     account:
       balance: "100.00"
       rate_deck: retail-sample
@@ -139,6 +141,7 @@ tenants:
 
   - name: city-cabs-sample
     domain: city-cabs.example
+    feature_codes: {preset: freepbx}
     timezone: Europe/London
     currency: GBP
     dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}

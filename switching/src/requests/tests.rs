@@ -148,6 +148,8 @@ fn an_emergency_call_is_accepted_without_a_quorum() {
     let mut harness = Harness::with_a_carrier();
     harness.node.has_quorum = false;
     assert_eq!(status(&harness.calls("555")), Some(503));
+    let withheld = harness.calls("*67999").pop();
+    assert!(matches!(withheld, Some(Output::Begin(new)) if new.route.to.number == "999"));
     let Some(Output::Begin(new)) = harness.calls("999").pop() else { panic!("a call") };
     let media: Vec<std::net::SocketAddr> =
         (0..new.ends()).map(|_| "192.0.2.1:4000".parse().unwrap()).collect();

@@ -6,7 +6,7 @@ use serde_json::Value;
 use tandem_cluster::archive::{Archive, ArchiveError};
 use tandem_state::State;
 use tandem_state::archive::Stream;
-use tandem_state::config::{Callflow, Extension, Number, ResourceTable};
+use tandem_state::config::{Callflow, Extension, Number, ResourceTable, Tenant};
 use tandem_state::privacy::Person;
 
 use super::{PersonQuery, person, scan_permit};
@@ -58,7 +58,7 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
     let numbers = extensions.iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
     let faxes = held.messages.iter().filter(|message| message.pages > 0).count();
     let configured =
-        [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person)];
+        [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person), naming::<Tenant>(view, person)];
     PersonalDataView {
         number: person.number().to_owned(),
         is_extension: held.extension.is_some(),
