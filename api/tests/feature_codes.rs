@@ -17,13 +17,23 @@ async fn an_administrator_changes_the_codes_and_apply_names_collisions() {
     assert_eq!(saved.body["active"]["park"], "7", "{}", saved.text);
     assert!(saved.body["active"].get("monitor").is_none());
     let taken = node.send("PUT", CODES, &admin, json!({"codes": {"directory": "101"}})).await;
-    assert!(taken.text.contains("directory collides with the extension or internal number 101"), "{}", taken.text);
+    assert!(
+        taken.text.contains("directory collides with the extension or internal number 101"),
+        "{}",
+        taken.text
+    );
 
-    let apply = async |acme: Value| node.send("POST", "/v1/config", &node.operator, json!({"tenants": [acme]})).await;
+    let apply =
+        async |acme: Value| node.send("POST", "/v1/config", &node.operator, json!({"tenants": [acme]})).await;
     let twice = apply(json!({"name": "acme", "feature_codes": {"codes": {"dnd_on": "*78"}}})).await;
     assert!(twice.text.contains("speed_dial (*7) collides with dnd_on (*78)"), "{}", twice.text);
-    let hiding = apply(json!({"name": "acme", "extensions": [{"number": "71", "password": "very-secret"}]})).await;
-    assert!(hiding.text.contains("park collides with the extension or internal number 71"), "{}", hiding.text);
+    let hiding =
+        apply(json!({"name": "acme", "extensions": [{"number": "71", "password": "very-secret"}]})).await;
+    assert!(
+        hiding.text.contains("park collides with the extension or internal number 71"),
+        "{}",
+        hiding.text
+    );
     assert_eq!(node.get(CODES).await.body["preset"], "freepbx", "a file without the key keeps the table");
     node.stop().await;
 }
@@ -33,7 +43,10 @@ async fn the_blocklist_takes_national_numbers_and_is_named_in_an_erasures_previe
     let node = Node::with_tenants().await;
     let admin = node.tenant_token("acme").await;
     let rules = json!({"country": "44", "national": "0"});
-    node.apply(json!({"tenants": [{"name": "acme", "dial_rules": rules, "blocklist": ["0870*", "anonymous"]}]})).await;
+    node.apply(
+        json!({"tenants": [{"name": "acme", "dial_rules": rules, "blocklist": ["0870*", "anonymous"]}]}),
+    )
+    .await;
     let change = json!({"add": ["020 7946 0999"], "remove": ["anonymous"]});
     let changed = node.send("POST", BLOCKLIST, &admin, change).await;
     assert_eq!(changed.body, json!({"callers": ["+442079460999", "+44870*"]}));

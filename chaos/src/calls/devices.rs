@@ -116,7 +116,7 @@ impl Devices {
         device.wire.now_ms = now_ms;
         let mut digits = String::new();
         match action {
-            Action::Dial { to, .. } => device.dial(&to.dialled()),
+            Action::Dial { to, .. } => device.dial_target(*to),
             Action::Retrieve { .. } => device.dial(&Target::Slot.dialled()),
             Action::PickUp { of, .. } => device.dial(&format!("**{of}")),
             Action::GroupPickUp { .. } => device.dial("*8"),

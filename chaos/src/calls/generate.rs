@@ -29,6 +29,14 @@ impl Generator {
         for _ in 0..generator.random.between(4, 22) {
             generator.add_settings();
         }
+        if generator.random.chance(400) {
+            generator.add(Setting::AccountCodes { tenant: focus });
+        }
+        let of = Party::Pstn(3);
+        let is_unused = generator.setup.0.iter().all(|setting| !setting.written().contains(&of.written()));
+        if is_unused && generator.random.chance(150) {
+            generator.add(Setting::Blocked { of });
+        }
         generator
     }
 

@@ -96,6 +96,10 @@ lines! {
         "ring-all" RingAll { queue: Number },
         /// The target of the menu's key 1.
         "menu-key" MenuKey { menu: Number, to: Target },
+        /// The tenant's phones and PBXs dial an account code before each PSTN number.
+        "account-codes" AccountCodes { tenant: Tenant },
+        /// The caller is on both tenants' blocklists, and nobody calls it.
+        "blocked" Blocked { of: Party },
         "limit" Limit { tenant: Tenant, calls: u16 },
         /// The carrier's trunk has `shows: caller`.
         "shows-caller" ShowsCaller { carrier: u16 },

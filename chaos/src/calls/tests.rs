@@ -110,7 +110,8 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         // The mailbox's menu, intercom, speed dials and a conference's own keys.
         "*97" | "*80" | "*7" | "*5" | "*6" => None,
         // These route like a dialled number, or connect no second party.
-        "*98" | "*411" | "*64" | "*69" | "*60" | "*67" | "*65" | "*63" => None,
+        "*98" | "*411" | "*64" | "*69" | "*60" | "*67" | "*65" => None,
+        "*63" => Some("account-codes"),
         // These change settings, which a scenario has from its start.
         "*41" | "*42" | "*43" | "*44" | "*45" | "*46" | "*47" | "*48" | "*49" | "*0" => None,
         _ => panic!("the generator does not know the feature code {code}"),

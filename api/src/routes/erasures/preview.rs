@@ -57,8 +57,12 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
     let of_contacts = held.contacts.iter().flat_map(|contact| &contact.numbers).map(|one| &one.number);
     let numbers = extensions.iter().flat_map(|own| [&own.mobile, &own.teams_number]).chain(of_contacts);
     let faxes = held.messages.iter().filter(|message| message.pages > 0).count();
-    let configured =
-        [naming::<Extension>(view, person), naming::<Callflow>(view, person), naming::<Number>(view, person), naming::<Tenant>(view, person)];
+    let configured = [
+        naming::<Extension>(view, person),
+        naming::<Callflow>(view, person),
+        naming::<Number>(view, person),
+        naming::<Tenant>(view, person),
+    ];
     PersonalDataView {
         number: person.number().to_owned(),
         is_extension: held.extension.is_some(),

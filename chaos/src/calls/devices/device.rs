@@ -46,6 +46,7 @@ pub(super) struct Device {
     abilities: Abilities,
     pub(super) dtmf: Dtmf,
     offers_late: bool,
+    dials_account_code: bool,
     takes_replaces: bool,
     reflex: Reflex,
     next_port: u16,
@@ -96,6 +97,9 @@ impl Device {
             },
             dtmf,
             offers_late: setup.has(&Setting::LateOffer { of }),
+            dials_account_code: of
+                .extension()
+                .is_some_and(|own| setup.has(&Setting::AccountCodes { tenant: tenant_of(own) })),
             takes_replaces: !setup.has(&Setting::NoReplaces { of }),
             reflex: reflex.unwrap_or(Reflex::Ring),
             next_port: 10_000 + 1_000 * nth,
@@ -139,6 +143,12 @@ impl Device {
     pub(super) fn dial(&mut self, number: &str) {
         let line = self.invite(&self.party.number(), number, Content::default());
         self.lines.push(line);
+    }
+
+    pub(super) fn dial_target(&mut self, to: Target) {
+        let has_code = self.dials_account_code && matches!(to, Target::Outside(_));
+        self.dial(&format!("{}{}", if has_code { "*634711*" } else { "" }, to.dialled()));
+        self.lines.last_mut().into_iter().for_each(|line| line.shows = to.dialled());
     }
 
     fn invite(&mut self, from: &str, to: &str, content: Content) -> Line {

@@ -160,7 +160,8 @@ impl Model {
     pub(in crate::calls) fn allows(&self, action: &Action) -> bool {
         let knows = |tenant: Tenant, to: Target| match to {
             Target::Internal(number) | Target::Voicemail(number) => tenant_of(number) == tenant,
-            Target::Did(_) | Target::Outside(_) => true,
+            Target::Did(_) => true,
+            Target::Outside(of) => !self.setup.has(&Setting::Blocked { of }),
             Target::Slot => false,
         };
         let can_dial = |by: Party, to: Target| match by.extension() {
@@ -318,7 +319,13 @@ impl Model {
         };
         let mut call = self.new_call(tenant_of(number), caller);
         call.features.add(action.keyword());
-        if self.admit(&mut call) {
+        if matches!(action, Action::Dial { to: Target::Outside(_), .. }) {
+            call.features.add_any(&self.setup, &[Setting::AccountCodes { tenant: call.tenant }]);
+        }
+        if matches!(*action, Action::Dial { by, .. } if self.setup.has(&Setting::Blocked { of: by })) {
+            call.features.add("blocked");
+            self.end(&mut call, Failure::Unreachable);
+        } else if self.admit(&mut call) {
             match *action {
                 Action::Dial { to, .. } => self.dial(&mut call, to),
                 Action::ApiOriginate { from, to } => self.originate(&mut call, from, to),

@@ -29,6 +29,7 @@ impl Setup {
     fn tenant(&self, network: &Network, tenant: Tenant) -> Value {
         let each =
             |kind, entry: &dyn Fn(Number) -> Value| numbers(tenant, kind).map(entry).collect::<Vec<_>>();
+        let blocked = Party::all().into_iter().filter(|of| self.has(&Setting::Blocked { of: *of }));
         let extension = |number| self.extension(network, number);
         let room = |of| json!({"name": name(of), "record": self.has(&Setting::Record { of })});
         json!({
@@ -39,6 +40,7 @@ impl Setup {
             "limits": {"calls": self.limit(tenant)},
             "account": {"balance": "100.00", "rate_deck": "retail"},
             "recording": {},
+            "blocklist": blocked.map(Party::number).collect::<Vec<_>>(),
             "extensions": ([each(Kind::Extension, &extension), each(Kind::Pbx, &extension)].concat()),
             "users": [{
                 "email": format!("supervisor@{}", domain_of(tenant)),
