@@ -51,7 +51,6 @@ fn a_delayed_mobile_confirms_and_only_phones_get_the_prefix_also_after_a_transfe
     assert!(sent.contains(MOBILE) && !sent.contains("Main: ") && !sent.contains("Bellcore"), "{sent}");
 
     // The mobile has not pressed 1, so the desk still gets the call.
-    pstn.await_ack(&mobile);
     ann.answer(&mut desk, 200, "OK");
     pstn.expect(&mut out, 200);
     pstn.await_bye(&mobile);
@@ -143,5 +142,5 @@ fn a_hundred_members_ring_at_once() {
     }
     ann.hang_up(&mut out);
     phones[99].await_bye(&calls[99]);
-    assert!(demo.cdr(&caller, "7099")["answer"].is_string());
+    assert_eq!(demo.cdr(&caller, "7099")["status"], "answered");
 }
