@@ -32,6 +32,7 @@ mod reconciliation;
 mod references;
 mod reports;
 mod resellers;
+mod ring_groups;
 mod search;
 mod signup;
 mod skipped;

@@ -15,7 +15,10 @@ async fn office() -> Node {
     let members = json!([{"to": "101"}, {"to": "102"}]);
     for (path, body) in [
         ("extensions/102", json!({"password": "very-secret"})),
-        ("ring-groups/front", json!({"strategy": "in_turn", "members": members, "overflow": {"mailbox": "101"}})),
+        (
+            "ring-groups/front",
+            json!({"strategy": "in_turn", "members": members, "overflow": {"mailbox": "101"}}),
+        ),
     ] {
         let reply = put(&node, path, body).await;
         assert_eq!(reply.status, 200, "{}", reply.text);
@@ -55,7 +58,11 @@ async fn a_number_keeps_its_group_and_an_omitted_prefix() {
     let to = json!({"ring_group": "front"});
     put(&node, "numbers/640", json!({"to": to, "caller_name_prefix": "Main: ", "alert_info": "dr2"})).await;
     let kept = put(&node, "numbers/640", json!({"to": to, "alert_info": ""})).await;
-    assert_eq!((&kept.body["caller_name_prefix"], &kept.body["alert_info"]), (&json!("Main: "), &Value::Null));
-    let removal = node.request("DELETE", &format!("{ACME}/ring-groups/front"), &node.operator, None, &[]).await;
+    assert_eq!(
+        (&kept.body["caller_name_prefix"], &kept.body["alert_info"]),
+        (&json!("Main: "), &Value::Null)
+    );
+    let removal =
+        node.request("DELETE", &format!("{ACME}/ring-groups/front"), &node.operator, None, &[]).await;
     assert!(removal.status >= 400 && removal.text.contains("number 640"), "{}", removal.text);
 }

@@ -42,6 +42,7 @@ mod provisioning;
 mod queues;
 mod reachability;
 mod recordings;
+mod ring_groups;
 mod scheduled_calls;
 mod sipp;
 mod softphones;

@@ -15,7 +15,8 @@ fn config(mut group: Value) -> Value {
     (group["name"], group["caller_name_prefix"]) = ("front".into(), "Front: ".into());
     group["alert_info"] = "Bellcore-dr2".into();
     let to = json!({"ring_group": "front"});
-    let numbers = json!([{"number": "640", "to": to}, {"number": DID, "to": to, "caller_name_prefix": "Main: "}]);
+    let numbers =
+        json!([{"number": "640", "to": to}, {"number": DID, "to": to, "caller_name_prefix": "Main: "}]);
     json!({"tenants": [{"name": "acme", "ring_groups": [group], "numbers": numbers}]})
 }
 
@@ -64,7 +65,9 @@ fn a_group_rotates_skips_who_has_logged_out_and_overflows() {
     let demo = Demo::start();
     let ([a, b, c], [mut ann, mut ben, mut carla]) = office(&demo);
     let members = json!([{"to": b.number}, {"to": c.number}]);
-    demo.apply(&config(json!({"strategy": "rotating", "members": members, "overflow": {"mailbox": b.number}})));
+    demo.apply(&config(
+        json!({"strategy": "rotating", "members": members, "overflow": {"mailbox": b.number}}),
+    ));
     for member in [&mut ben, &mut carla] {
         let mut out = ann.call("640");
         let inc = answer_next_call(member);
@@ -81,7 +84,8 @@ fn a_group_rotates_skips_who_has_logged_out_and_overflows() {
     ben.await_notify("<state>confirmed</state>");
     ben.await_bye(&code);
     demo.await_applied();
-    let explained = demo.json(1, &["explain", "call", "--tenant", "acme", "--from", &a.number, "--to", "640"]);
+    let explained =
+        demo.json(1, &["explain", "call", "--tenant", "acme", "--from", &a.number, "--to", "640"]);
     assert!(explained.to_string().contains(&format!("logged out: {}", b.number)), "{explained}");
 
     let mut out = ann.call("640");
@@ -125,9 +129,11 @@ fn a_member_rings_again_with_the_prefix_after_the_calls_node_is_killed() {
 fn a_hundred_members_ring_at_once() {
     let demo = Demo::start();
     let caller = demo.account();
-    let member = |n: u32| Account { number: n.to_string(), password: format!("plum-kettle-{n}"), ..caller.clone() };
+    let member =
+        |n: u32| Account { number: n.to_string(), password: format!("plum-kettle-{n}"), ..caller.clone() };
     let accounts: Vec<Account> = (7_000..7_100).map(member).collect();
-    let mut file = config(json!({"members": Vec::from_iter(accounts.iter().map(|one| json!({"to": one.number})))}));
+    let mut file =
+        config(json!({"members": Vec::from_iter(accounts.iter().map(|one| json!({"to": one.number})))}));
     let extensions = accounts.iter().map(|one| json!({"number": one.number, "password": one.password}));
     file["tenants"][0]["extensions"] = extensions.collect();
     demo.apply(&file);

@@ -128,6 +128,7 @@ def examples(api: Api) -> None:
     for name, path, _ in created:
         api.call(f"get_{name}", *path)
         assert api.items(f"get_{name.rsplit('_', 1)[0]}", *path[:-1]), name
+    api.call("put_tenants_tenant_ring_groups_key_members_member", "example", "front", "101", body={"logged_in": False})
     settings = api.call("put_tenants_tenant_emergency", "example", body={"default_location": "leeds"})
     assert settings["default_location"] == "leeds"
     api.call("put_tenants_tenant_emergency", "example", body={"default_location": ""})

@@ -112,6 +112,12 @@ tenants:
       - {name: support, agents: ["105", "106", {extension: "107", tier: 1}], announce: 60s, record: true}
     rooms:
       - {name: board, moderators: ["101"]}
+    ring_groups:
+      - name: sales
+        display_name: Sales
+        members: [{to: "108"}, {to: "109"}, {to: "110", delay: 5s}]
+        overflow: {mailbox: "108"}
+        caller_name_prefix: "Sales: "
     flows:
       - name: main-menu
         start: hours
@@ -125,17 +131,12 @@ tenants:
           support: {queue: support, then: {timeout: voicemail, full: voicemail}}
           reception: {dial: {to: ["101", "102"], ring: 20s}, then: {busy: voicemail, no_answer: voicemail}}
           voicemail: {voicemail: {of: "103"}}
-      - name: sales
-        start: ring
-        steps:
-          ring: {dial: {to: ["108", "109", "110"], ring: 20s}, then: {no_answer: voicemail}}
-          voicemail: {voicemail: {of: "108"}}
     numbers:
       - {number: "+442079460600", to: {flow: main-menu}}
       - {number: "+442079460601", to: {queue: support}}
-      - {number: "+442079460602", to: {flow: sales}}
+      - {number: "+442079460602", to: {ring_group: sales}}
       - {number: "+442079460603", to: {extension: "103"}}
-      - {number: "610", to: {flow: sales}}
+      - {number: "610", to: {ring_group: sales}}
       - {number: "620", to: {queue: support}}
       - {number: "630", to: {room: board}}
 

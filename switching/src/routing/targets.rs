@@ -267,7 +267,8 @@ impl Resolver<'_> {
             _ if reason != DiversionReason::Unconditional => own,
             // The extension forwards to the call flow that is ringing it, as for follow-me, or an agent to a queue.
             Some(Destination { resolved: ResolvedTarget { position: Some(flow), .. }, .. })
-                if flow.name() == self.request.flow || (self.request.is_at_queue && flow.is_queue()) =>
+                if flow.returns_to(&self.request.flow, self.request.ring_group.as_deref())
+                    || (self.request.is_at_queue && flow.is_queue()) =>
             {
                 return None;
             }

@@ -230,3 +230,19 @@ fn a_number_in_a_foreign_domain_is_not_a_local_extension() {
         [["101: UnknownNumber"], ["101: UnknownNumber"]]
     );
 }
+
+#[test]
+fn a_member_who_forwards_to_the_own_ring_group_rings_only_for_that_one() {
+    use tandem_state::config::{Number, RingGroup};
+    let mut state = office(&[("101", json!({"forward": {"always": "640"}}))]).at_version(5);
+    let group = RingGroup { name: "front".into(), ..RingGroup::default() };
+    let number =
+        Number { number: "640".into(), to: NumberTarget::RingGroup("front".into()), ..Number::default() };
+    let changes = vec![ConfigChange::put("acme", group), ConfigChange::put("acme", number)];
+    apply(&mut state, 1_000, Command::Configure { changes });
+    let from = |group: &str| {
+        let (flow, ring_group) = ("(ring group)".to_owned(), Some(group.to_owned()));
+        resolved(&state, &ResolveRequest { flow, ring_group, ..request(&["101"], Forwarding::Group) })
+    };
+    assert_eq!([from("front"), from("sales")], [["101"], ["101: Busy"]]);
+}

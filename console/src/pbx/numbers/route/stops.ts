@@ -52,6 +52,21 @@ const WORDINGS: Wording[] = [
     ([queue]) => t("The caller waits in the queue {queue}.", { queue }),
     KINDS.queue,
   ],
+  [
+    /^the call reaches the ring group (\S+)$/,
+    ([name]) => t("The call reaches the group {name}.", { name }),
+    KINDS.dial,
+  ],
+  [
+    /^logged out: (.+)$/,
+    ([members = ""], name) => t("Logged out: {members}.", { members: members.split(", ").map(name).join(", ") }),
+  ],
+  [/^no member answers, /, () => t("No member answers.")],
+  [
+    /^the call continues in the mailbox (\S+)$/,
+    ([mailbox = ""], name) => t("The caller can leave a message for {mailbox}.", { mailbox: name(mailbox) }),
+  ],
+  [/^the call continues in the .+ (\S+)$/, ([name]) => t("The call continues in {name}.", { name })],
   [/^the caller joins the conference$/, () => t("The caller joins the conference."), KINDS.room],
   [/^the caller hears (.+?)(?: in a loop)?$/, ([audio]) => t("The caller hears {audio}.", { audio })],
   [/^the local time is \w+ (\S+)$/, ([time]) => t("The local time is {time}.", { time })],

@@ -28,6 +28,11 @@ impl FlowPosition {
         })
     }
 
+    /// Whether this position leads back to the call flow `flow`, or to the ring group that its step rings.
+    pub(crate) fn returns_to(&self, flow: &str, group: Option<&str>) -> bool {
+        if self.name() == RING_GROUP { self.current_group() == group } else { self.name() == flow }
+    }
+
     /// How far this flow's steps and ring groups follow the call forwarding of this extension.
     pub(crate) fn forwarding_in(&self, state: &State, tenant: TenantId, number: &str) -> Forwarding {
         let mut groups =
