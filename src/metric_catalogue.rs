@@ -783,7 +783,7 @@ const ACTORS: &[Metric] = &[
          `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, \
-         `invoices`, `mail`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
+         `invoices`, `mail`, `night-modes`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
          `number-suppliers`, `payments`, `port-outs`, `redeliveries`, `redirect-services` or `sms`; \
          `result` is `ok` or `error`.",
     )

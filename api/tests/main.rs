@@ -13,6 +13,7 @@ mod events;
 mod feature_codes;
 mod guards;
 mod history;
+mod hours;
 mod http;
 mod idempotency;
 mod imports;

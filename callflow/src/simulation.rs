@@ -9,6 +9,7 @@ use crate::graph::Progress;
 use crate::prompt::Prompt;
 use crate::step::{Action, AdmissionResult, Event, MailboxAction, QueueDecision, Step, WebhookReply};
 use crate::step::{RingTurn, TurnRequest, WantedTurn};
+use crate::{Fact, Lookup};
 
 /// The script of a simulated call.
 #[derive(Clone, Copy)]
@@ -23,6 +24,8 @@ pub struct SimulatedCaller<'a> {
     pub ring_group: &'a dyn Fn(&TurnRequest) -> RingTurn,
     /// The outcome that webhooks return. `None` uses the first outcome in the step's `then` other than `failed`.
     pub webhook_outcome: Option<&'a str>,
+    /// Answers the questions about night modes, holidays and the caller's number.
+    pub look_up: &'a dyn Fn(&Lookup) -> Fact,
 }
 
 /// One line of the simulation's transcript.
@@ -156,6 +159,10 @@ fn simulate_action(
             Some(format!("the local time is {}", caller.at.strftime("%a %H:%M"))),
             event(Event::LocalTime(caller.at)),
         ),
+        Action::LookUp(lookup) => {
+            let fact = (caller.look_up)(&lookup);
+            (Some(fact.describe()), event(Event::Fact(fact)))
+        }
         Action::SendWebhook(request) => {
             let returns = step.map(Step::sets_variables).unwrap_or_default();
             let values = returns.iter().map(|name| ((*name).to_owned(), "1".to_owned())).collect();
@@ -265,6 +272,7 @@ mod tests {
             unanswered: &|_| None,
             ring_group: &|_| RingTurn::default(),
             webhook_outcome: None,
+            look_up: &Lookup::default_fact,
         }
     }
 

@@ -1,5 +1,6 @@
 //! The interface of call-flow steps ([`Kind`], [`Event`], [`Action`]), and the table of all kinds of step.
 
+mod caller;
 mod collect;
 mod dial;
 mod fax;
@@ -7,8 +8,10 @@ mod follow;
 mod hangup;
 mod hold;
 mod http;
+mod lookup;
 mod mailbox;
 mod menu;
+mod night_mode;
 mod play;
 mod queue;
 mod room;
@@ -33,6 +36,7 @@ use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech::{Sentence, Text, Utterance};
 
+pub use caller::CallerStep;
 pub use collect::Collect;
 pub use dial::group::{RingCursor, RingTurn, TurnRequest, WantedTurn};
 pub use dial::{Dial, Forwarding, StepState as DialStepState};
@@ -41,8 +45,10 @@ pub use follow::Follow;
 pub use hangup::Hangup;
 pub use hold::Hold;
 pub use http::{Http, WebhookReply, WebhookRequest};
+pub use lookup::{Fact, Lookup};
 pub use mailbox::Mailbox;
 pub use menu::Menu;
+pub use night_mode::NightModeStep;
 pub use play::Play;
 pub use queue::{QueueDecision, QueueStatus, QueueStep, StepState as QueueStepState};
 pub use room::{
@@ -119,6 +125,8 @@ pub enum ResourceRef<'a> {
     RingGroup(&'a str),
     Conference(&'a str),
     StreamToken(&'a str),
+    NightMode(&'a str),
+    HolidayList(&'a str),
 }
 
 /// An input to a step.
@@ -140,6 +148,8 @@ pub enum Event {
     Unanswered(&'static str),
     /// Answers [`Action::GetLocalTime`] with the time in the tenant's time zone.
     LocalTime(DateTime),
+    /// Answers [`Action::LookUp`].
+    Fact(Fact),
     /// Answers [`Action::SendWebhook`].
     WebhookReply(WebhookReply),
     /// Answers [`Action::RequestTurn`].
@@ -212,6 +222,8 @@ pub enum Action {
     Mailbox(MailboxAction),
     /// Requests [`Event::LocalTime`]. Must be the last action in the list.
     GetLocalTime,
+    /// Requests [`Event::Fact`]. Must be the last action in the list.
+    LookUp(Lookup),
     /// Requests [`Event::QueueStatus`] for the caller in this queue. Must be the last action in the list.
     QueryQueue(String),
     /// Changes a setting of the caller's extension. [`Event::SettingChanged`] follows. Must be the last action in the
@@ -312,6 +324,8 @@ macro_rules! for_each_kind {
             17 supervise Supervise since 1,
             18 fax Fax since 1,
             19 stream Stream since 4,
+            140 night_mode NightModeStep since 5,
+            141 caller CallerStep since 5,
         }
     };
 }
@@ -516,6 +530,8 @@ impl Step {
             | StepSettings::Hangup(_)
             | StepSettings::Mailbox(_)
             | StepSettings::Schedule(_)
+            | StepSettings::NightModeStep(_)
+            | StepSettings::CallerStep(_)
             | StepSettings::Collect(_)
             | StepSettings::Say(_)
             | StepSettings::Http(_)

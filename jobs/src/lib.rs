@@ -19,6 +19,7 @@ mod emergency;
 mod invoice_backfill;
 mod invoices;
 mod mail;
+mod night_modes;
 mod notices;
 mod object_stores;
 mod outbox;
@@ -93,6 +94,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, invoice_backfill::Backfilling::new(cluster)),
         Service::of(cluster, periods::Periods(cluster.clone())),
+        Service::of(cluster, night_modes::NightModeEnds(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),
         Service::of(cluster, Outbox::new(egress, Commerce(suppliers::Numbers::default()))),
         Service::of(cluster, Outbox::new(egress, Commerce(payments::Payments::default()))),

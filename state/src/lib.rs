@@ -19,6 +19,7 @@
 //! - [`calls`]: active calls, legs, attempts, CDRs, failover, monitoring and scheduled calls
 //! - [`emergency`]: emergency numbers, locations, and the calls of the last hour
 //! - [`callflows`]: call flows (IVR) and their prompts
+//! - [`hours`]: night modes, holiday lists and public holidays
 //! - [`queues`]: call queues (ACD), agents and statistics
 //! - [`conferences`]: conference rooms and participants
 //! - [`recordings`]: call recording
@@ -56,6 +57,7 @@ pub mod event;
 #[cfg(test)]
 mod fixture;
 pub mod hep;
+pub mod hours;
 pub mod identity;
 pub mod ids;
 pub mod invariants;

@@ -3,6 +3,7 @@
 pub(crate) mod conference;
 pub mod linked_calls;
 pub(crate) mod monitoring;
+pub(crate) mod night_mode;
 pub(crate) mod queue;
 pub mod recording;
 mod request;

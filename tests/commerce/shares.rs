@@ -117,6 +117,8 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::RingGroups => (None, put("ring-groups/g#", json!({}))),
         Share::Rooms => (None, put("rooms/r#", json!({}))),
         Share::Locations => (None, put("locations/l#", json!({"callback": DID, "address": address}))),
+        Share::NightModes => (None, put("night-modes/n#", json!({}))),
+        Share::HolidayLists => (None, put("holiday-lists/h#", json!({}))),
         Share::ChatGroups => (None, put("chat-groups/g#", json!({"members": ["101"]}))),
         Share::StreamTokens => (None, put("stream-tokens/s#", json!({"secret": secret}))),
         Share::Prices => (Some(2), by_operator("prices/p#", json!({"kind": "product"}))),

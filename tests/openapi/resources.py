@@ -84,6 +84,8 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_ring_groups_key", (tenant, "front"), example("RingGroup", "name overflow")),
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),
         ("tenants_tenant_stream_tokens_key", (tenant, "bot"), example("StreamToken", "name")),
+        ("tenants_tenant_night_modes_key", (tenant, "main"), example("NightMode", "name extensions until")),
+        ("tenants_tenant_holiday_lists_key", (tenant, "england"), example("HolidayList", "name")),
         ("tenants_tenant_flows_key", (tenant, "front-desk"), flow),
         ("tenants_tenant_numbers_key", (tenant, "+441134960100"), did),
         ("tenants_tenant_locations_key", (tenant, "leeds"), location),
@@ -136,6 +138,9 @@ def examples(api: Api) -> None:
     assert codes["active"]["withhold"] == "*5"
     blocked = api.call("post_tenants_tenant_blocklist", "example", body={"add": ["+44871*"]})
     assert "+44871*" in blocked["callers"]
+    assert not api.call("put_tenants_tenant_night_modes_key_state", "example", "main", body={"active": False})["active"]
+    assert api.call("get_public_holidays")["countries"]
+    assert api.call("get_public_holidays_country", "GB")["holidays"]
     configuration(api)
     for name, path, _ in reversed(created):
         api.call(f"delete_{name}", *path)

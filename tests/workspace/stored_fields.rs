@@ -63,6 +63,7 @@ const TIMES: [(&str, &[&str]); 2] = [
             "Freeze.since",
             "Months.from",
             "Months.until",
+            "NightMode.until",
             "RateTable.backdated_until",
             "PlanStart.at",
             "Shipment.shipped",
@@ -82,7 +83,7 @@ const TIMES: [(&str, &[&str]); 2] = [
 const NUMBERS: [(&str, &[&str]); 3] = [
     (
         "`refers_to` returns it, so it exists",
-        &["RingGroupMember.to", "RingOverflow.Extension", "RingOverflow.Mailbox"],
+        &["NightMode.extensions", "RingGroupMember.to", "RingOverflow.Extension", "RingOverflow.Mailbox"],
     ),
     (
         "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",

@@ -10,6 +10,7 @@ pub(crate) mod conferences;
 pub(crate) mod explain;
 mod feature_codes;
 pub(crate) mod flow_simulation;
+pub(crate) mod hours;
 pub(crate) mod parking;
 pub(crate) mod queue_statistics;
 mod ring_groups;
@@ -53,6 +54,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     explain::add_to(table);
     feature_codes::add_to(table);
     flow_simulation::add_to(table);
+    hours::add_to(table);
     parking::add_to(table);
     queue_statistics::add_to(table);
     scheduled_calls::add_to(table);

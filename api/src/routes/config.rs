@@ -78,7 +78,7 @@ pub(crate) struct WarningsView {
 /// List references that lead nowhere
 ///
 /// Checks the numbers in the tenant's forwards, speed dials, BLF keys, call flows, dial-out lists and scheduled calls,
-/// and its settings for emergency calls.
+/// its settings for emergency calls, and whether the public holidays of its holiday lists run out.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/warnings", tag = "config",
     params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = WarningsView)))]
 pub(crate) async fn dangling(
@@ -88,6 +88,7 @@ pub(crate) async fn dangling(
     let (id, _) = session.tenant(&tenant)?;
     let mut warnings = report(&session, &session.view).dangling(id);
     warnings.extend(setup::warnings(&session.view, id));
+    warnings.extend(tandem_state::hours::warnings(&session.view, id));
     Ok(session.respond(WarningsView { warnings }))
 }
 

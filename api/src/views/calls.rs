@@ -2,5 +2,6 @@
 
 pub(super) mod call;
 pub(super) mod explain;
+pub(crate) mod hours;
 pub(super) mod parking;
 pub(crate) mod stream;

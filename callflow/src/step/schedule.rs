@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Action, Event, Kind};
+use super::{Action, Event, Fact, Kind, Lookup, ResourceRef};
 use crate::graph::Then;
 use crate::{Reason, reason};
 
@@ -38,6 +38,11 @@ pub struct Schedule {
     #[n(2)]
     #[schema(value_type = Vec<String>)]
     pub holidays: Vec<Holiday>,
+    /// Holiday lists. Up to 10 of the tenant's `holiday_lists`, whose days count as holidays too. Only in a call flow.
+    /// Example: `["england"]`.
+    #[n(140, since = 5)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub holiday_lists: Vec<String>,
 }
 
 /// A time range on a range of weekdays. If `to` is before `from`, the range ends on the next day.
@@ -75,6 +80,7 @@ const DAY_MINUTES: u32 = 24 * 60;
 
 /// The most entries in `open`, and in `holidays`.
 const ENTRIES_MAX: usize = 100;
+const LISTS_MAX: usize = 10;
 
 impl Kind for Schedule {
     type StepState = ();
@@ -84,6 +90,9 @@ impl Kind for Schedule {
     fn check(&self, _: &Then) -> Result<(), Reason> {
         if self.open.is_empty() {
             return Err(reason!(Required, "`open` has no hours, such as \"Mon-Fri 09:00-17:30\""));
+        }
+        if self.holiday_lists.len() > LISTS_MAX {
+            return Err(reason!(BadList, "has more than {LISTS_MAX} holiday lists"));
         }
         let longest = self.open.len().max(self.holidays.len());
         if longest > ENTRIES_MAX {
@@ -101,10 +110,20 @@ impl Kind for Schedule {
         true
     }
 
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        self.holiday_lists.iter().map(|name| ResourceRef::HolidayList(name.as_str())).collect()
+    }
+
     fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {
             Event::Started => vec![Action::GetLocalTime],
-            Event::LocalTime(now) => vec![Action::End(self.outcome_at(now).to_owned())],
+            Event::LocalTime(at) if !self.holiday_lists.is_empty() => {
+                vec![Action::LookUp(Lookup::Holidays { lists: self.holiday_lists.clone(), at })]
+            }
+            Event::LocalTime(now) => vec![Action::End(self.outcome_at(now, &[]).to_owned())],
+            Event::Fact(Fact::Holidays { at, days }) => {
+                vec![Action::End(self.outcome_at(at, &days).to_owned())]
+            }
             _ => Vec::new(),
         }
     }
@@ -113,7 +132,7 @@ impl Kind for Schedule {
 impl Schedule {
     /// Whether a local time is within the opening hours.
     pub fn is_open_at(&self, now: DateTime) -> bool {
-        self.outcome_at(now) == "open"
+        self.outcome_at(now, &[]) == "open"
     }
 
     /// The instants strictly between `from` and `until` at which the schedule opens (true) or closes (false). Takes DST
@@ -148,14 +167,17 @@ impl Schedule {
         after.filter_map(transition).collect()
     }
 
-    fn outcome_at(&self, now: DateTime) -> &'static str {
+    /// `listed` has the holidays of the schedule's lists.
+    fn outcome_at(&self, now: DateTime, listed: &[(Date, String)]) -> &'static str {
+        let is_holiday =
+            |day: Date| self.is_holiday(day) || listed.iter().any(|(holiday, _)| *holiday == day);
         let (today, minute) = (now.date(), minute_of(now));
         // Yesterday's hours can extend past midnight.
         let opened = [(Some(today), minute), (today.yesterday().ok(), minute + DAY_MINUTES)];
         let mut opened = opened.into_iter().filter_map(|(day, minute)| Some((day?, minute)));
-        if opened.any(|(day, minute)| self.is_open(day, minute)) {
+        if opened.any(|(day, minute)| !is_holiday(day) && self.is_open(day, minute)) {
             "open"
-        } else if self.is_holiday(today) {
+        } else if is_holiday(today) {
             "holiday"
         } else {
             "closed"
@@ -164,7 +186,7 @@ impl Schedule {
 
     /// Whether hours that start on `day` include `minute`, counted from that day's midnight.
     fn is_open(&self, day: Date, minute: u32) -> bool {
-        !self.is_holiday(day) && self.open.iter().any(|opening| opening.contains(weekday(day), minute))
+        self.open.iter().any(|opening| opening.contains(weekday(day), minute))
     }
 
     fn is_holiday(&self, day: Date) -> bool {
@@ -346,6 +368,28 @@ mod tests {
             assert_eq!(at(&shop, now), outcome, "{now}");
         }
         assert_eq!(Schedule::fallback_outcome("holiday"), Some("closed"));
+    }
+
+    #[test]
+    fn a_day_of_a_holiday_list_counts_like_a_holiday_of_the_schedule() {
+        let lists = vec!["uk".to_owned()];
+        let bar = Schedule { holiday_lists: lists.clone(), ..schedule(&["Mon-Sun 20:00-02:00"], &[]) };
+        let take = |event| bar.handle_event(&mut (), event, &Then::new());
+        for (now, outcome) in
+            [("2026-12-25T01:00", "open"), ("2026-12-25T21:00", "holiday"), ("2026-12-26T01:00", "closed")]
+        {
+            let at: DateTime = now.parse().unwrap();
+            assert_eq!(
+                take(Event::LocalTime(at)),
+                [Action::LookUp(Lookup::Holidays { lists: lists.clone(), at })]
+            );
+            let days = vec![(jiff::civil::date(2026, 12, 25), "Christmas Day".to_owned())];
+            assert_eq!(
+                take(Event::Fact(Fact::Holidays { at, days })),
+                [Action::End(outcome.into())],
+                "{now}"
+            );
+        }
     }
 
     #[test]

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Action, Event, Kind};
+use super::{Action, Event, Kind, ResourceRef};
 use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::speech;
@@ -20,6 +20,7 @@ use crate::speech;
 /// - `{"wake_up": "07:30"}`: schedules one wake-up call. An empty time cancels it.
 /// - `{"refuse": "+442079460000"}`: blocks or unblocks a caller.
 /// - `{"speed_dial": {"key": "1", "to": "102"}}`: sets a speed dial. An empty `to` deletes it.
+/// - `{"night_mode": "main"}`: toggles a night mode of the tenant.
 ///
 /// Outcomes:
 ///
@@ -85,6 +86,9 @@ pub enum Setting {
     #[n(120, since = 5)]
     #[serde(skip)]
     BlockLastCaller,
+    /// Toggles this night mode, if it allows the extension. Example: `"main"`.
+    #[n(140, since = 5)]
+    NightMode(#[n(1)] String),
 }
 
 /// The condition for call forwarding:
@@ -115,6 +119,13 @@ impl Kind for Setting {
     type StepState = ();
 
     const OUTCOMES: &'static str = "done, failed";
+
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        match self {
+            Setting::NightMode(name) => vec![ResourceRef::NightMode(name)],
+            _ => Vec::new(),
+        }
+    }
 
     fn handle_event(&self, (): &mut (), event: Event, _: &Then) -> Vec<Action> {
         match event {

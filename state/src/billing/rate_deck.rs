@@ -163,6 +163,9 @@ impl Resource for RateDeck {
                 reason!(Required, "has no hours, such as \"Mon-Fri 08:00-18:00\""),
             ));
         }
+        if self.peak.as_ref().is_some_and(|peak| !peak.holiday_lists.is_empty()) {
+            return Err(ValidationError::new("peak", reason!(NotApplicable, "cannot have `holiday_lists`")));
+        }
         let allowed_range = Money(0)..=Money(1_000_000_000);
         if self.markup.as_ref().is_some_and(|markup| !allowed_range.contains(&markup.percent)) {
             return Err(ValidationError::new(

@@ -88,6 +88,10 @@ impl Resource for Callflow {
             }
             ResourceRef::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),
             ResourceRef::RingGroup(name) => Some(Reference { kind: Kind::RingGroup, key: name.to_owned() }),
+            ResourceRef::NightMode(name) => Some(Reference { kind: Kind::NightMode, key: name.to_owned() }),
+            ResourceRef::HolidayList(name) => {
+                Some(Reference { kind: Kind::HolidayList, key: name.to_owned() })
+            }
             ResourceRef::StreamToken(name) => {
                 Some(Reference { kind: Kind::StreamToken, key: name.to_owned() })
             }

@@ -67,6 +67,12 @@ pub enum DecisionKind {
     /// The caller asked the queue `name` for a callback.
     #[n(15)]
     Callback,
+    /// The step `name` found its night mode `active` or `inactive`, which is the `result`.
+    #[n(140, since = 5)]
+    NightMode,
+    /// The step `name` routed by the caller's number. `result` is the caller's group, or `other`.
+    #[n(141, since = 5)]
+    Caller,
     /// The call rang the ring group `name`. With the `result` `overflow`, nobody has answered and it went on to `to`.
     #[n(110)]
     RingGroup,

@@ -102,6 +102,9 @@ impl<'a> ReferenceReport<'a> {
             _ => owner,
         };
         let Some((tenant, _)) = self.state.tenant_by_name(name) else { return Vec::new() };
+        if let AnyResource::HolidayList(list) = resource {
+            return Vec::from_iter(list.warning(self.state, tenant));
+        }
         let written = mentions::of_resource(resource).into_iter();
         written.filter_map(|mention| self.warning(before, tenant, &mention)).collect()
     }

@@ -49,6 +49,8 @@ pub use crate::config::credentials::Login;
 pub use crate::crm::{Contact, Crm, CrmTemplate};
 pub use crate::emergency::location::Location;
 pub use crate::hep::{HepCollector, HepTransport};
+pub use crate::hours::holiday_list::{ClosedDays, HolidayList};
+pub use crate::hours::night_mode::NightMode;
 pub use crate::identity::IdentityProvider;
 pub use crate::messaging::chat::ChatGroup;
 pub use crate::messaging::instant_message::InstantMessage;
@@ -109,6 +111,8 @@ macro_rules! for_each_tenant_resource {
             24 rooms Conference since 1,
             62 ring_groups RingGroup since 5,
             50 stream_tokens StreamToken since 4,
+            67 night_modes NightMode since 5,
+            68 holiday_lists HolidayList since 5,
             7 flows Callflow since 1,
             4 numbers Number since 1,
             5 devices Device since 1,

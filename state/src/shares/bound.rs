@@ -27,6 +27,8 @@ pub const fn of_resource(kind: Kind) -> Bound {
         Kind::RingGroup => Bound::Share(Share::RingGroups),
         Kind::Conference => Bound::Share(Share::Rooms),
         Kind::Location => Bound::Share(Share::Locations),
+        Kind::NightMode => Bound::Share(Share::NightModes),
+        Kind::HolidayList => Bound::Share(Share::HolidayLists),
         Kind::ChatGroup => Bound::Share(Share::ChatGroups),
         Kind::StreamToken => Bound::Share(Share::StreamTokens),
         Kind::ResalePrice => Bound::Share(Share::Prices),

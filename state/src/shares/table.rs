@@ -69,6 +69,8 @@ shares! {
     RingGroups "ring_groups" 10_000 50 (None) 0 false "Ring groups",
     Rooms "rooms" 50_000 50 (None) 0 false "Conference rooms",
     Locations "locations" 1_000 20 (None) 0 true "Emergency locations",
+    NightModes "night_modes" 1_000 20 (None) 0 false "Night modes",
+    HolidayLists "holiday_lists" 200 10 (None) 0 false "Holiday lists",
     ChatGroups "chat_groups" 5_000 50 (Some(50_000)) 0 false "Chat groups",
     StreamTokens "stream_tokens" 1_000 20 (Some(100_000)) 0 false "Tokens for audio streams",
     Prices "prices" 20_000 100 (None) 0 false "A reseller's prices",

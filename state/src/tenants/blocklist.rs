@@ -31,7 +31,7 @@ pub fn blocking_entry<'a>(state: &'a State, tenant: TenantId, caller: &str) -> O
 }
 
 /// The stored form of an entry as people write it.
-fn normalized(rules: Option<&DialRules>, written: &str) -> String {
+pub(crate) fn normalized(rules: Option<&DialRules>, written: &str) -> String {
     let mut plain = written.to_ascii_lowercase().replace("(0)", "");
     plain.retain(|c| !c.is_whitespace() && !"-./()".contains(c));
     let Some(start) = plain.strip_suffix('*') else { return e164(rules, &plain).unwrap_or(plain) };

@@ -51,6 +51,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::Extension
         | Kind::Handset
         | Kind::HepCollector
+        | Kind::HolidayList
         | Kind::IdentityProvider
         | Kind::InnerNetwork
         | Kind::Invoice
@@ -58,6 +59,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::Location
         | Kind::MailRelay
         | Kind::MicrosoftApp
+        | Kind::NightMode
         | Kind::Number
         | Kind::NumberRange
         | Kind::NumberSupplier

@@ -552,6 +552,9 @@ impl Trunk {
         if self.hours.as_ref().is_some_and(|hours| hours.open.is_empty()) {
             return Err(ValidationError::new("hours", reason!(Required, "have no `open`")));
         }
+        if self.hours.as_ref().is_some_and(|hours| !hours.holiday_lists.is_empty()) {
+            return Err(ValidationError::new("hours", reason!(NotApplicable, "cannot have `holiday_lists`")));
+        }
         match self.srtp && self.proxies().any(|proxy| proxy.transport != Some(Transport::Tls)) {
             true => Err(ValidationError::new(
                 "srtp",

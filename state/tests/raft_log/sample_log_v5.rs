@@ -329,6 +329,28 @@ fn ring_groups() -> Vec<Command> {
     ]
 }
 
+fn hours() -> Vec<Command> {
+    use tandem_state::config::{HolidayList, NightMode};
+
+    let mode = json!({"name": "main", "display_name": "Close early", "code": "*281", "auto_off": "07:00",
+        "active": true, "until": "2027-01-04T07:00:00Z"});
+    let list = json!({"name": "uk", "country": "GB", "region": "ENG", "except": ["Good Friday"],
+        "days": [{"name": "Winter break", "date": "12-24", "until": "01-02"}]});
+    let steps = json!({
+        "who": {"caller": {"groups": {"staff": ["1*"]}}, "then": {"staff": "toggle", "other": "night"}},
+        "toggle": {"set": {"night_mode": "main"}},
+        "night": {"night_mode": {"name": "main"}, "then": {"inactive": "hours"}},
+        "hours": {"schedule": {"open": ["Mon-Fri 09:00-17:00"], "holiday_lists": ["uk"]}},
+    });
+    vec![
+        put::<Tenant>("hours", json!({"name": "hours", "domain": "hours.example"})),
+        put::<NightMode>("hours", mode),
+        put::<NightMode>("hours", json!({"name": "main", "code": "*282", "auto_off": "07:00"})),
+        put::<HolidayList>("hours", list),
+        put::<Callflow>("hours", json!({"name": "main", "start": "who", "steps": steps})),
+    ]
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -347,6 +369,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(ring_groups())
         .chain(ledger())
         .chain(names())
+        .chain(hours())
         .zip(7..)
         .map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));

@@ -48,8 +48,10 @@ pub(super) struct FlowRunner {
     left_queue: Option<Box<agent_drop::LeftQueue>>,
     /// The number of [`Effect::ResolveTargets`] that have no result yet.
     resolving: u8,
-    /// The first step after a transfer is starting.
+    /// The first step after a transfer is starting, or a step that only routes the call there.
     follows_transfer: bool,
+    /// The current step waits for the answer to [`Action::LookUp`].
+    awaits_fact: bool,
 }
 
 /// The call's part in a step's action.
@@ -345,6 +347,17 @@ impl FlowRunner {
                 running.recording = Some(name_recording_id(legs.info.id));
                 legs.emit(Effect::RecordName);
             }
+            Action::LookUp(lookup) => {
+                self.awaits_fact = true;
+                // A withheld number stays so, although the carrier may have asserted it.
+                let caller = if legs.caller.is_private {
+                    state::config::ANONYMOUS
+                } else {
+                    legs.caller.party.number.as_str()
+                };
+                let caller = caller.to_owned();
+                legs.emit(Request::LookUp { lookup, caller });
+            }
             Action::QueryQueue(name) => {
                 let priority = running.position.current_queue().map_or(0, |(_, priority)| priority);
                 legs.emit(Request::QueueStatus(name, priority));
@@ -484,6 +497,7 @@ impl Call {
     pub(super) fn run_step(&mut self, now: Now, event: Event) {
         let Some(running) = &mut self.flow.running else { return };
         let before = running.media_state();
+        self.flow.awaits_fact &= !matches!(event, Event::Fact(_) | Event::Started);
         running.event = Some(event);
         while let Some((running, event)) = self.flow.running.as_mut().and_then(|running| {
             let event = running.event.take()?;
@@ -508,6 +522,7 @@ impl Call {
             self.set_media();
         }
         self.checkpoint_progress();
+        self.flow.follows_transfer &= self.flow.awaits_fact;
     }
 
     fn perform_action(&mut self, now: Now, action: Action) {
@@ -577,7 +592,8 @@ impl Call {
         let can_checkpoint = self.legs.creation == Creation::Created
             && matches!(self.legs.phase, Phase::InFlow { .. } | Phase::Dialling { .. });
         // A transferor whom the flow rings again must not be idle in between, or a queue would ring too.
-        let is_between_legs = self.flow.is_resolving() && self.flow.follows_transfer;
+        let is_between_legs =
+            (self.flow.is_resolving() || self.flow.awaits_fact) && self.flow.follows_transfer;
         if can_checkpoint
             && !is_between_legs
             && self.flow.running.as_ref().is_some_and(|running| running.needs_checkpoint)

@@ -1,9 +1,10 @@
 //! The requests that a call's features make of the replicated state. The actors, the simulator and the transcripts all
 //! answer them with [`handle`], so a new request needs no change in any of them.
 
-use tandem_callflow::{ConferenceCommand, Event, Setting};
+use tandem_callflow::{ConferenceCommand, Event, Lookup, Setting};
 use tandem_state::Command;
 use tandem_state::calls::{ControlAction, ControlOrder};
+use tandem_state::hours::Circumstances;
 
 use super::{conference, linked_calls, monitoring, queue, settings, voicemail};
 use crate::call::{Call, Input};
@@ -20,6 +21,8 @@ pub enum Request {
     QueueStatus(String, u32),
     /// Looks up the members of a ring group that ring next; answered with [`Event::RingTurn`].
     RingTurn(tandem_callflow::TurnRequest),
+    /// Asks about a night mode, holidays or the caller's number; answered with [`Event::Fact`].
+    LookUp { lookup: Lookup, caller: String },
     /// Changes forwarding, DND or another setting by a feature code; answered with [`Event::SettingChanged`].
     ChangeSetting { setting: Setting, extension: Option<String> },
     /// Asks for admission with the PIN that the caller has entered, if any; answered with [`Event::Admission`].
@@ -73,6 +76,10 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
             &name,
             priority,
         ))),
+        Request::LookUp { lookup, caller } => {
+            let call = Circumstances { state: view, tenant, now: ctx.now.cluster, caller: &caller };
+            answer(Input::FlowEvent(Event::Fact(call.look_up(&lookup))))
+        }
         Request::ChangeSetting { setting, extension } => change_setting(ctx, call, &setting, extension),
         Request::JoinConference { conference, pin, extension } => {
             let caller = (tenant, id, extension.as_deref());

@@ -8,6 +8,7 @@ use tandem_state::{Absence, Command, State, TenantId};
 
 use crate::call::FlowPosition;
 use crate::context::NodeContext;
+use crate::features::night_mode;
 use crate::features::scheduled_call;
 use crate::routing;
 use crate::routing::feature_codes::{self, FeatureCode};
@@ -102,6 +103,10 @@ pub(crate) fn set(
         }
         Setting::BlockLastCaller => block_last_caller(state, tenant, number),
         Setting::RingGroups(group) => super::ring_group::toggle_login(state, tenant, number, group),
+        Setting::NightMode(name) => {
+            let (is_active, command) = night_mode::toggle(known, tenant, number, name)?;
+            Some((on_off_prompt(is_active), command))
+        }
         Setting::WakeUp(time) => wake_up(known, tenant, number, time),
         Setting::Forward { to, .. } if !is_valid_destination(state, tenant, to) => None,
         Setting::Forward { when, to } => {
@@ -155,6 +160,7 @@ fn is_lit(state: &State, tenant: TenantId, number: &str, setting: Setting) -> Op
         Setting::BlockLastCaller => false,
         Setting::WakeUp(_) => state.find::<ScheduledCall>(tenant, &wake_up_id(number)).is_some(),
         Setting::RingGroups(group) => super::ring_group::is_logged_out(state, tenant, number, &group),
+        Setting::NightMode(name) => night_mode::is_lit(state, tenant, &name),
         Setting::Sit(guest) => is(&own.guest, &guest),
         Setting::SpeedDial { key, to } => own.speed_dials.get(&key).is_some_and(|now| is(now, &to)),
     })

@@ -59,6 +59,7 @@ impl BusyExtensions {
         });
         affected
             .chain(changed_feature_codes(&before, now))
+            .chain(crate::features::night_mode::changed_subscriptions(&before, now))
             .chain(changed_code_tables(&before, now))
             .chain(changed_reachability(&before, now))
             .chain(changed_parking_slots(&before, now))

@@ -191,8 +191,13 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
 fn first_in_flow(view: &State, tenant: TenantId, name: &str) -> Option<Vec<String>> {
     let flow = view.callflow(tenant, name)?;
     let position = FlowPosition::first(Arc::clone(&flow), &view.tenant(tenant)?.timezone)?;
-    let transcript =
-        position.dry_run(Now { cluster: view.time, ..Now::default() }, &|_| None, &|_| RingTurn::default());
+    let call = tandem_state::hours::Circumstances { state: view, tenant, now: view.time, caller: "" };
+    let transcript = position.dry_run(
+        Now { cluster: view.time, ..Now::default() },
+        &|_| None,
+        &|_| RingTurn::default(),
+        &|lookup| call.look_up(lookup),
+    );
     let mut steps = transcript.iter().filter_map(|line| flow.steps.get(&line.step));
     let step = steps.find(|step| ["dial", "queue"].contains(&step.kind()))?;
     let people = step.references().into_iter().flat_map(|named| match named {

@@ -8,6 +8,7 @@ use tandem_state::billing::origin::CallOrigin;
 use tandem_state::commerce::Standing;
 use tandem_state::config::{CallOptions, CodeTable, Rate, Tenant, Trunk, blocking_entry};
 use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
+use tandem_state::hours::Circumstances;
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
 use super::targets;
@@ -267,7 +268,9 @@ fn outcome_of_route(
     let rings = |number: &String| forwarded(number).map_or_else(|| is_reachable(number), |(_, rings)| rings);
     let unanswered = |to: &[String]| (!to.is_empty() && !to.iter().any(rings)).then_some("unreachable");
     let ring_group = |request: &TurnRequest| ctx.view.ring_groups.next_turn(ctx.view, tenant, request);
-    for one in position.dry_run(ctx.now, &unanswered, &ring_group).into_iter().take(FLOW_STEPS_MAX) {
+    let call = Circumstances { state: ctx.view, tenant, now: ctx.now.cluster, caller: &from.number };
+    let transcript = position.dry_run(ctx.now, &unanswered, &ring_group, &|lookup| call.look_up(lookup));
+    for one in transcript.into_iter().take(FLOW_STEPS_MAX) {
         steps.push(("flow", format!("{}: {}", one.step, one.text)));
         let forwards = one.dialled.iter().filter_map(|number| Some((number, forwarded(number)?.0)));
         steps.extend(forwards.map(|(number, to)| ("forward", format!("{number} forwards the call to {to}"))));

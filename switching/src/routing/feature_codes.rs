@@ -6,7 +6,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{
-    CallOptions, CodeTable, DIGIT_CODE_MAX, Extension, Feature, STORED_SLOT_PREFIX, VOICEMAIL,
+    CallOptions, CodeTable, DIGIT_CODE_MAX, Extension, Feature, NightMode, STORED_SLOT_PREFIX, VOICEMAIL,
 };
 use tandem_state::{Call, Cause, LegDirection, LegId, LegRecord, Party, State, TenantId};
 
@@ -39,6 +39,7 @@ pub(crate) enum FeatureCode<'a> {
     /// - `*48`: anonymous call rejection. `*49`: call waiting.
     /// - `*60730`: wake-up call at 07:30. `*6` cancels it.
     /// - `*60`: block the last caller, for the whole tenant.
+    /// - A night mode's own code toggles that night mode.
     Set(Setting),
     /// Turns a setting on or off. Only other presets have such codes.
     Switch(Switch, bool),
@@ -60,6 +61,9 @@ pub(crate) enum FeatureCode<'a> {
 /// [`expand`] and [`with_options`].
 pub(crate) fn parse<'a>(state: &State, tenant: TenantId, dialled: &'a str) -> Option<FeatureCode<'a>> {
     use ForwardCondition::{Always, Busy, NoAnswer, Unreachable};
+    if let Some(mode) = NightMode::with_code(state, tenant, dialled) {
+        return Some(FeatureCode::Set(Setting::NightMode(mode.name.clone())));
+    }
     let table = CodeTable::of(state, tenant);
     let (feature, rest) = table.find(dialled)?;
     let forward = |when: ForwardCondition| {

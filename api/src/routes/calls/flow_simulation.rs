@@ -5,6 +5,7 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 use tandem_state::config::{Callflow, ConfigChange, Number, NumberTarget, Resource, Tenant};
+use tandem_state::hours::{Circumstances, Fact, Lookup};
 use tandem_state::simulation::{SimulatedCaller, TranscriptLine, simulate};
 use tandem_state::{State, TenantId, e164};
 use utoipa::ToSchema;
@@ -40,6 +41,11 @@ pub(crate) struct SimulationBody {
     /// Webhook outcome. The outcome that `http` steps receive; no request is sent. If omitted, each step's first
     /// outcome other than `failed`. `failed` and `hangup` also apply to `stream` steps. Example: `"done"`.
     server: Option<String>,
+    /// Caller. The caller's number, for `caller` steps. If omitted, it is withheld. Example: `"+447700900123"`.
+    #[serde(default)]
+    from: String,
+    /// Night mode. Whether the night modes are on. If omitted, each has its present state, unless it ends before `at`.
+    night_mode: Option<bool>,
 }
 
 /// Why a simulated call is not answered: `busy`, `no_answer` (the ring time expires) or `unreachable` (no phone can be
@@ -93,6 +99,14 @@ pub(crate) async fn run(
     });
     let (keys, webhook_outcome) = (body.keys.as_str(), body.server.as_deref());
     let destination = |dialled: &[String]| destination(&session.view, id, tenant, dialled);
+    let instant =
+        TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC).to_timestamp(at).unwrap_or_default();
+    let now = tandem_state::ClusterTime(u64::try_from(instant.as_millisecond()).unwrap_or_default());
+    let call = Circumstances { state: &session.view, tenant: id, now, caller: &body.from };
+    let look_up = |lookup: &Lookup| match (lookup, body.night_mode) {
+        (Lookup::NightMode(_), Some(is_active)) => Fact::NightMode { is_active },
+        _ => call.look_up(lookup),
+    };
     let transcript = simulate(
         &flow.start,
         &flow.steps,
@@ -102,6 +116,7 @@ pub(crate) async fn run(
             unanswered: &|to| unanswered.filter(|_| destination(to).is_none()),
             ring_group: &|request| session.view.ring_groups.next_turn(&session.view, id, request),
             webhook_outcome,
+            look_up: &look_up,
         },
     );
     let steps = transcript

@@ -82,6 +82,7 @@ pub(crate) async fn doctor(api: Shared, session: Session) -> Result<JsonResponse
         Err(why) => Finding::bad("phones", Level::Warning, why, ""),
     });
     findings.extend(crate::routes::phones::phone_failover::finding(&session).await);
+    findings.extend(crate::routes::calls::hours::finding(&session.view));
     let report = DoctorView::of(&session.view, api.cluster.node_id(), findings);
     Ok(session.respond(report))
 }

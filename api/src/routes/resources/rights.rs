@@ -32,9 +32,11 @@ served! {
     Crm: read TenantAdmin, write TenantAdmin, body JSON;
     Device: read TenantAdmin, write TenantAdmin, body JSON;
     Extension: read User, write TenantAdmin, body JSON;
+    HolidayList: read Supervisor, write TenantAdmin, body JSON;
     IdentityProvider: read TenantAdmin, write TenantAdmin, body JSON;
     Location: read TenantAdmin, write TenantAdmin, body JSON;
     MicrosoftApp: read TenantAdmin, write TenantAdmin, body JSON;
+    NightMode: read User, write TenantAdmin, body JSON;
     Number: read Supervisor, write TenantAdmin, body JSON;
     Queue: read Supervisor, write TenantAdmin, body JSON;
     ResalePrice: read Reseller, write Reseller, body JSON;

@@ -16,7 +16,8 @@ pub struct TimelineEntryView {
     /// Time. When it happened, in UTC. A `carrier` entry has the time of its attempt.
     #[schema(format = DateTime)]
     pub at: String,
-    /// Kind. `dialled`, `flow`, `schedule`, `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
+    /// Kind. `dialled`, `flow`, `schedule`, `night_mode`, `caller`,
+    /// `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
     /// `attempt`, `carrier`, `connected`, `consulted`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`.
     /// A ring group has `ring_group`. Later releases may add kinds. Example: `"menu"`.
     pub kind: String,

@@ -73,6 +73,8 @@ fn in_ring_group(action: &Action) -> Vec<Decision> {
 fn exit(name: &str, step: &Step, outcome: &str) -> Option<Decision> {
     let kind = match step.kind() {
         "schedule" => DecisionKind::Schedule,
+        "night_mode" => DecisionKind::NightMode,
+        "caller" => return Some(Decision::at(DecisionKind::Caller, name).with_result(outcome)),
         "menu" => DecisionKind::Menu,
         _ if step.then.len() > 1 => DecisionKind::Step,
         _ => return None,

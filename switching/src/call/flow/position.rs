@@ -509,6 +509,7 @@ impl FlowPosition {
         now: Now,
         unanswered: &dyn Fn(&[String]) -> Option<&'static str>,
         ring_group: &dyn Fn(&tandem_callflow::TurnRequest) -> tandem_callflow::RingTurn,
+        look_up: &dyn Fn(&tandem_callflow::Lookup) -> tandem_callflow::Fact,
     ) -> Vec<TranscriptLine> {
         let caller = SimulatedCaller {
             at: self.local_time(now),
@@ -516,6 +517,7 @@ impl FlowPosition {
             unanswered,
             ring_group,
             webhook_outcome: None,
+            look_up,
         };
         simulate(self.progress.step(), &self.flow.steps, &caller)
     }

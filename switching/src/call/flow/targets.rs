@@ -395,7 +395,7 @@ impl Call {
             self.complete_transfer(now);
         }
         self.run_step(now, Event::Started);
-        self.flow.follows_transfer = false;
+        self.flow.follows_transfer &= self.flow.awaits_fact;
     }
 
     /// No target answered: a plain call ends, and a call flow continues.

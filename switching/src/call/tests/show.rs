@@ -222,6 +222,7 @@ fn feature(request: &Request) -> String {
         Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
         Request::RingTurn(wanted) => format!("ask the ring group {} for a turn", wanted.group),
         Request::QueueStatus(name, _) => format!("look up the position in queue {name}"),
+        Request::LookUp { lookup, caller } => format!("look up {lookup:?} for {caller}"),
         Request::ChangeSetting { setting, .. } => format!("change the setting {setting:?}"),
         Request::JoinConference { conference, pin, .. } => {
             format!("ask for admission to {conference} with PIN {pin:?}")

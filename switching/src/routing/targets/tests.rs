@@ -169,7 +169,15 @@ fn an_emergency_callback_rings_the_caller_beside_the_people_behind_a_queue_or_a_
         apply(&mut state, 1_000, Command::Emergency(Box::new(call)));
 
         let position = crate::routing::emergency::callback(&state, tenant, DID).unwrap();
-        let to = position.dry_run(Default::default(), &|_| None, &|_| Default::default()).remove(0).dialled;
+        let to = position
+            .dry_run(
+                Default::default(),
+                &|_| None,
+                &|_| Default::default(),
+                &tandem_callflow::Lookup::default_fact,
+            )
+            .remove(0)
+            .dialled;
         assert_eq!(resolved(&state, &ResolveRequest { to, ..request(&[], Forwarding::Group) }), expected);
     }
 }

@@ -1,0 +1,56 @@
+//! The questions that routing steps ask about the tenant and the caller. They are answered when a call reaches the step,
+//! so a caller who has waited meets a night mode that was switched on meanwhile.
+
+use jiff::civil::{Date, DateTime};
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Lookup {
+    /// Answered with [`Fact::NightMode`].
+    NightMode(String),
+    /// The holidays of these lists on the day of `at` and on the day before. Answered with [`Fact::Holidays`].
+    Holidays { lists: Vec<String>, at: DateTime },
+    /// Compares the caller with patterns, each with its group. Answered with [`Fact::Caller`].
+    Caller(Vec<(String, String)>),
+}
+
+/// The answer to a [`Lookup`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Fact {
+    NightMode {
+        is_active: bool,
+    },
+    /// Each holiday has its date and its name.
+    Holidays {
+        at: DateTime,
+        days: Vec<(Date, String)>,
+    },
+    /// The pattern that matches best, and its group.
+    Caller(Option<(String, String)>),
+}
+
+impl Lookup {
+    /// The answer for a tenant without night modes and holiday lists, and a caller who matches nothing.
+    pub fn default_fact(&self) -> Fact {
+        match self {
+            Lookup::NightMode(_) => Fact::NightMode { is_active: false },
+            Lookup::Holidays { at, .. } => Fact::Holidays { at: *at, days: Vec::new() },
+            Lookup::Caller(_) => Fact::Caller(None),
+        }
+    }
+}
+
+impl Fact {
+    /// The line in a simulation's transcript.
+    pub(crate) fn describe(&self) -> String {
+        match self {
+            Fact::NightMode { is_active: true } => "the night mode is on".to_owned(),
+            Fact::NightMode { is_active: false } => "the night mode is off".to_owned(),
+            Fact::Holidays { at, days } => match days.iter().find(|(day, _)| *day == at.date()) {
+                Some((day, name)) => format!("{day} is a holiday: {name}"),
+                None => format!("{} is in no holiday list", at.date()),
+            },
+            Fact::Caller(Some((pattern, _))) => format!("the caller matches {pattern}"),
+            Fact::Caller(None) => "the caller matches no pattern".to_owned(),
+        }
+    }
+}
