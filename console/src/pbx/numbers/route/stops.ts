@@ -38,7 +38,7 @@ const PBX = { label: "PBX", icon: Server };
 
 const WORDINGS: Wording[] = [
   [
-    /^(.+) rings?(?:, and the call is answered)?$/,
+    /^(\S+(?:, \S+)*) rings?(?:, and the call is answered)?$/,
     ([numbers = ""], name) => t("Rings {phones}.", { phones: numbers.split(", ").map(name).join(", ") }),
     KINDS.dial,
   ],
@@ -67,6 +67,16 @@ const WORDINGS: Wording[] = [
     ([mailbox = ""], name) => t("The caller can leave a message for {mailbox}.", { mailbox: name(mailbox) }),
   ],
   [/^the call continues in the .+ (\S+)$/, ([name]) => t("The call continues in {name}.", { name })],
+  [
+    /^the call reaches the ring group (.+)$/,
+    ([group]) => t("The call reaches the ring group {group}.", { group }),
+    KINDS.dial,
+  ],
+  [
+    /^logged out: (.+)$/,
+    ([numbers = ""], name) => t("Logged out: {phones}.", { phones: numbers.split(", ").map(name).join(", ") }),
+  ],
+  [/^no member answers, so the ring group .+ overflows$/, () => t("No member of the ring group answers.")],
   [/^the caller joins the conference$/, () => t("The caller joins the conference."), KINDS.room],
   [/^the caller hears (.+?)(?: in a loop)?$/, ([audio]) => t("The caller hears {audio}.", { audio })],
   [/^the local time is \w+ (\S+)$/, ([time]) => t("The local time is {time}.", { time })],
