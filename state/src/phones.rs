@@ -1,11 +1,16 @@
-//! The phones in calls: their models and firmware, their own quality reports, and the deny list.
+//! The phones in calls: their models and firmware, their own quality reports, and the deny list. Also the keys and
+//! the overridden settings of provisioned phones.
 
 mod deny;
 pub(crate) mod endpoint;
+pub(crate) mod keys;
 mod model;
+mod overrides;
 mod report;
 
 pub use deny::DeniedPhone;
 pub use endpoint::{DialogKey, Endpoint, EndpointRole, POOR_MOS_X100};
+pub use keys::{KeyProfile, KeyType, PhoneKey, PlacedKeys};
 pub use model::PhoneModel;
+pub use overrides::PhoneOverride;
 pub use report::{PhoneMetrics, PhoneReport};

@@ -64,8 +64,8 @@ pub struct Subscription {
     pub source: String,
 }
 
-/// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842), or
-/// `presence` for availability (RFC 3856).
+/// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842),
+/// `presence` for availability (RFC 3856), or `features` for a phone's DND and forward keys (`as-feature-event`).
 #[derive(
     Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema,
 )]
@@ -82,6 +82,14 @@ pub enum EventPackage {
     /// Presence (RFC 3856).
     #[n(3)]
     Presence,
+    /// The extension's DND and call forwarding, which the phone also sets (`as-feature-event`).
+    #[n(130, since = 5)]
+    Features,
+}
+
+impl EventPackage {
+    /// The state machine version from which a subscription can have the package `Features`.
+    pub const FEATURES_SINCE: u16 = 5;
 }
 
 impl Resource for Subscription {

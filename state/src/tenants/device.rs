@@ -1,5 +1,6 @@
-//! Provisioned desk phones: MAC address, BLF keys, and per-device SIP credentials.
+//! Provisioned desk phones: MAC address, lines, keys, and per-device SIP credentials.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Deserializer, Serialize};
@@ -7,13 +8,15 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::bounds::NAME_MAX;
+use crate::bounds::{NAME_MAX, excerpt};
 use crate::config::{
     Common, Digests, KeyLayout, Kind, LiveField, Reference, Resource, ResourceEnv, StatField, ValidationError,
 };
 use crate::emergency::location::{Location, complete_name};
 use crate::ids::{ClusterTime, TenantId};
+use crate::phones::keys::{KeyProfile, KeyType, MODULES_MAX, PhoneKey, PlacedKeys, check_keys, night_modes};
 use crate::tables::State;
+use crate::tenants::key_layout::{module_keys, modules_of};
 
 /// A desk phone that fetches its configuration from Tandem (auto-provisioning). It is assigned to an extension, or is
 /// in stock.
@@ -25,11 +28,12 @@ pub struct Device {
     #[n(1)]
     #[serde(deserialize_with = "mac")]
     pub mac: String,
-    /// Vendor. The manufacturer, which selects the provisioning template: `yealink`, `grandstream`, `snom`, `poly` or
-    /// `cisco`. 1 to 63 lower-case letters, digits and `-`. Example: `"yealink"`.
+    /// Vendor. The manufacturer, which selects the provisioning template: `yealink`, `grandstream`, `snom`, `poly`,
+    /// `cisco` or `fanvil`, or `linphone` for the mobile app. 1 to 63 lower-case letters, digits and `-`.
+    /// Example: `"yealink"`.
     #[n(2)]
     pub vendor: String,
-    /// Model. The phone's model, which decides where the BLF keys are. 1 to 63 lower-case letters, digits and `-`.
+    /// Model. The phone's model, which decides its lines and keys. 1 to 63 lower-case letters, digits and `-`.
     /// Example: `"t54w"`.
     #[n(3)]
     pub model: String,
@@ -43,7 +47,7 @@ pub struct Device {
     #[schema(write_only)]
     pub secret: Secret,
     /// BLF keys. Up to 100 extensions, parking slots or feature codes that the phone monitors on its BLF keys, in key
-    /// order. Example: `["102","*51"]`.
+    /// order. `function_keys` has further types of keys, and labels. Example: `["102","*51"]`.
     #[n(6, since = 2)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub keys: Vec<String>,
@@ -68,11 +72,33 @@ pub struct Device {
     #[n(20, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub location: Option<String>,
+    /// Further lines. The extensions that the phone registers after `extension`, as its lines 2, 3 and so on. On a DECT
+    /// base, each line has the handset of its number. If omitted, an existing device keeps its lines.
+    /// Example: `["103"]`.
+    #[n(130, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub lines: Option<Vec<String>>,
+    /// Function keys. Up to 250 typed keys, which follow those of `key_profile` and `keys`. If omitted, an existing
+    /// device keeps them. Example: `[{"type":"speed_dial","value":"+442079460123","label":"Laboratory"}]`.
+    #[n(131, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub function_keys: Option<Vec<PhoneKey>>,
+    /// Key profile. The profile whose keys come first on the phone. If omitted, an existing device keeps its profile;
+    /// an empty string removes it. Example: `"reception"`.
+    #[n(132, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub key_profile: Option<String>,
+    /// Expansion modules. The model of each module, in the order of the chain. If omitted, an existing device keeps
+    /// them. Example: `["exp50"]`.
+    #[n(133, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub expansion_modules: Option<Vec<String>>,
 }
 
 /// How long the previous SIP password stays valid for a phone that has not fetched the new one.
 const PREVIOUS_PASSWORD_MS: u64 = 24 * 3_600_000;
 const KEYS_MAX: usize = 100;
+const LINES_MAX: usize = 16;
 /// The state machine version from which a key can hold a parking slot or another feature code.
 const CODE_KEYS_SINCE: u16 = 3;
 
@@ -91,11 +117,11 @@ impl Resource for Device {
     const SECRETS: &'static [&'static str] = &["secret"];
     const STATS: &'static [StatField] = &[StatField {
         name: "surplus_keys",
-        description: "Surplus keys. The number of entries at the end of `keys` that the model has no key for. \
+        description: "Surplus keys. The number of keys that find no room on the phone and its modules. \
             Example: `0`.",
         count: |state, tenant, mac| {
-            u32::try_from(state.find::<Device>(tenant, mac).map_or(0, Device::surplus_keys))
-                .unwrap_or(u32::MAX)
+            let surplus = state.find::<Device>(tenant, mac).map_or(0, |one| one.placed_keys(state, tenant).surplus);
+            u32::try_from(surplus).unwrap_or(u32::MAX)
         },
     }];
     const LIVE_FIELDS: &'static [LiveField] = &[LiveField {
@@ -125,6 +151,13 @@ impl Resource for Device {
         if self.keys.len() > KEYS_MAX || !self.keys.iter().all(is_number) {
             return Err(invalid_keys());
         }
+        self.check_lines()?;
+        check_keys("function_keys", self.own_keys())?;
+        let modules = self.modules();
+        if modules.len() > usize::from(MODULES_MAX) || modules.iter().any(|name| name.len() > NAME_MAX) {
+            let why = reason!(BadList, "is not a list of up to {MODULES_MAX} modules");
+            return Err(ValidationError::new("expansion_modules", why));
+        }
         if !(16..=128).contains(&self.secret.0.len()) {
             return Err(ValidationError::new(
                 "secret",
@@ -150,6 +183,7 @@ impl Resource for Device {
         edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
+        self.complete_lines_and_keys(former)?;
         // Not in `check`: a stored secret must stay valid.
         if self.secret.0.chars().any(char::is_control)
             && former.is_none_or(|former| former.secret != self.secret)
@@ -186,9 +220,13 @@ impl Resource for Device {
     }
 
     fn refers_to(&self) -> Vec<Reference> {
-        let extension =
-            self.extension.iter().map(|key| Reference { kind: Kind::Extension, key: key.clone() });
-        extension.chain(Location::reference(self.location.as_deref())).collect()
+        let lines = self.extension.iter().chain(self.further_lines());
+        lines
+            .map(|key| Reference { kind: Kind::Extension, key: key.clone() })
+            .chain(Location::reference(self.location.as_deref()))
+            .chain(Reference::unless_empty(Kind::KeyProfile, self.key_profile.as_deref().unwrap_or_default()))
+            .chain(night_modes(self.own_keys()))
+            .collect()
     }
 }
 
@@ -246,9 +284,99 @@ impl Device {
         KeyLayout::of(&self.vendor, &self.model)
     }
 
-    /// The number of BLF keys that do not fit on the phone.
-    fn surplus_keys(&self) -> usize {
-        self.keys.len().saturating_sub(self.key_layout().blf_keys())
+    /// Whether the device is the mobile app, whose MAC address is made up.
+    pub fn is_app(&self) -> bool {
+        self.vendor == "linphone"
+    }
+
+    /// The extensions of the phone's lines, in their order. A phone in stock has none.
+    pub fn all_lines(&self) -> impl Iterator<Item = &String> {
+        self.extension.iter().chain(self.further_lines().iter().filter(|_| self.extension.is_some()))
+    }
+
+    fn further_lines(&self) -> &[String] {
+        self.lines.as_deref().unwrap_or_default()
+    }
+
+    /// The entries of `function_keys`.
+    pub fn own_keys(&self) -> &[PhoneKey] {
+        self.function_keys.as_deref().unwrap_or_default()
+    }
+
+    fn modules(&self) -> &[String] {
+        self.expansion_modules.as_deref().unwrap_or_default()
+    }
+
+    /// The keys of the profile, of `keys` and of `function_keys`, each in its place.
+    pub fn placed_keys(&self, state: &State, tenant: TenantId) -> PlacedKeys {
+        let profile = self.key_profile.as_deref().and_then(|name| state.find::<KeyProfile>(tenant, name));
+        let mut keys = profile.map(|profile| profile.keys.clone()).unwrap_or_default();
+        // The console moves `keys` to `function_keys`, and an apply file may then put them back.
+        let is_typed = |number: &str| {
+            self.own_keys().iter().any(|key| key.value == number && key.kind != KeyType::Parking)
+        };
+        let plain = self.keys.iter().filter(|number| !is_typed(number.as_str()));
+        keys.extend(plain.map(|number| PhoneKey::blf(number)));
+        keys.extend_from_slice(self.own_keys());
+        let own = self.key_layout().free_keys(1 + self.further_lines().len());
+        PlacedKeys::new(&keys, &[vec![own], module_keys(&self.vendor, self.modules(), own)].concat())
+    }
+
+    fn check_lines(&self) -> Result<(), ValidationError> {
+        if self.further_lines().len() >= LINES_MAX {
+            return Err(ValidationError::new("lines", reason!(BadList, "makes more than {LINES_MAX} lines")));
+        }
+        let mut seen: BTreeSet<&String> = self.extension.iter().collect();
+        match self.further_lines().iter().find(|number| !seen.insert(*number)) {
+            Some(number) => {
+                let why = reason!(Duplicate, "has {}, which is on another line of the phone", excerpt(number));
+                Err(ValidationError::new("lines", why))
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Keeps what a client omits, and checks it against the model. `check` cannot, because the table of models grows
+    /// without a new state machine version.
+    fn complete_lines_and_keys(&mut self, former: Option<&Device>) -> Result<(), ValidationError> {
+        let none = Device::default();
+        let former = former.unwrap_or(&none);
+        complete_name(&mut self.key_profile, former.key_profile.as_ref());
+        let keys = self.function_keys.take().or_else(|| former.function_keys.clone());
+        self.function_keys = keys.filter(|keys| !keys.is_empty());
+        let modules = self.expansion_modules.take().or_else(|| former.expansion_modules.clone());
+        self.expansion_modules = modules.filter(|modules| !modules.is_empty());
+        // A list that has become empty stays, so that the template goes on clearing the phone's other accounts.
+        let lines = self.lines.take().or_else(|| former.lines.clone());
+        self.lines = lines.filter(|lines| !lines.is_empty() || former.lines.is_some());
+        if (&self.vendor, &self.model, &self.lines, &self.expansion_modules)
+            == (&former.vendor, &former.model, &former.lines, &former.expansion_modules)
+        {
+            return Ok(());
+        }
+        self.check_hardware()
+    }
+
+    fn check_hardware(&self) -> Result<(), ValidationError> {
+        let KeyLayout { lines, is_dect, .. } = self.key_layout();
+        if self.further_lines().len() >= lines {
+            let why = reason!(BadList, "needs more lines than the {lines} that this model has");
+            return Err(ValidationError::new("lines", why));
+        }
+        let known = if is_dect { Vec::new() } else { modules_of(&self.vendor) };
+        for module in self.modules() {
+            let why = match known.iter().find(|(name, _)| *name == module.as_str()) {
+                Some((_, most)) if self.modules().len() <= *most => continue,
+                Some((_, most)) => reason!(BadList, "has more modules than the {most} that a phone takes"),
+                None if known.is_empty() => reason!(NotApplicable, "cannot be provisioned for this phone"),
+                None => {
+                    let names: Vec<&str> = known.iter().map(|(name, _)| *name).collect();
+                    reason!(BadList, "has {:?}, which is not one of {}", excerpt(module), names.join(", "))
+                }
+            };
+            return Err(ValidationError::new("expansion_modules", why));
+        }
+        Ok(())
     }
 
     /// The digests with which the phone can currently authenticate.
@@ -315,9 +443,51 @@ mod tests {
     }
 
     #[test]
+    fn omitted_lines_and_keys_stay_and_empty_ones_are_removed() {
+        let given = |fields: serde_json::Value, former: Option<&Device>| {
+            let parsed: Device = serde_json::from_value(fields).unwrap();
+            let mut now = Device { vendor: "yealink".into(), model: "t54w".into(), ..parsed };
+            now.complete(former, "acme.example", &FakeEnv).unwrap();
+            now
+        };
+        let full = serde_json::json!({"lines": ["102"], "function_keys": [{"value": "103"}], "key_profile": "desk",
+            "expansion_modules": ["exp50"]});
+        let empty = serde_json::json!({"lines": [], "function_keys": [], "key_profile": "", "expansion_modules": []});
+        let first = given(full, None);
+        assert_eq!(given(serde_json::json!({}), Some(&first)), first);
+        let plain = given(empty.clone(), None);
+        assert_eq!(plain, given(serde_json::json!({}), None), "an older version can store it");
+        assert_eq!(given(empty, Some(&first)), Device { lines: Some(Vec::new()), ..plain });
+    }
+
+    #[test]
+    fn lines_and_modules_must_fit_the_model() {
+        for (model, lines, modules, field) in [
+            ("t31g", 1, vec![], None),
+            ("t31g", 2, vec![], Some("lines")),
+            ("w70b", 9, vec![], None),
+            ("w70b", 0, vec!["exp50"], Some("expansion_modules")),
+            ("t54w", 0, vec!["exp50"; 3], None),
+            ("t54w", 0, vec!["exp50"; 4], Some("expansion_modules")),
+            ("t54w", 0, vec!["d7"], Some("expansion_modules")),
+        ] {
+            let mut one = Device {
+                model: model.into(),
+                lines: Some((0..lines).map(|line| format!("20{line}")).collect()),
+                expansion_modules: Some(modules.into_iter().map(str::to_owned).collect()),
+                ..device()
+            };
+            let refused = one.complete(None, "acme.example", &FakeEnv).err();
+            assert_eq!(refused.map(|unfit| unfit.field), field, "{model} with {lines} further lines");
+        }
+    }
+
+    #[test]
     fn validation_errors_name_the_field() {
         type Edit = (&'static str, fn(&mut Device));
-        let edits: [Edit; 5] = [
+        let edits: [Edit; 7] = [
+            ("lines", |d| (d.extension, d.lines) = (Some("101".into()), Some(vec!["101".into()]))),
+            ("function_keys", |d| d.function_keys = Some(vec![PhoneKey::default()])),
             ("keys", |d| d.keys = vec!["+44".into()]),
             ("mac", |d| d.mac = "00:15:65:AA:BB:CG".into()),
             ("vendor", |d| d.vendor.clear()),

@@ -1,90 +1,152 @@
-//! The programmable keys of desk phone models.
+//! The lines, programmable keys and expansion modules of desk phone models.
 
-/// The keys of a model that can be BLF keys, without expansion modules.
+/// The lines and programmable keys of a model, without expansion modules.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KeyLayout {
-    /// The keys at the screen, on all its pages. The first one is the phone's own line.
+    /// The keys at the screen, on all its pages. The phone's own lines take the first ones.
     pub line_keys: usize,
-    /// Grandstream's multi-purpose keys beside the keypad. They are filled before the line keys.
+    /// The keys beside the keypad, or at a second screen. They are filled before the line keys.
     pub side_keys: usize,
+    /// The SIP accounts that the template can set.
+    pub lines: usize,
+    /// Whether it is a DECT base, which has a handset for each line.
+    pub is_dect: bool,
 }
 
-/// Parts of model names, with their line keys and side keys. The first row with a part that the model contains applies,
-/// so the empty part stands for all other models.
-type Models = &'static [(&'static [&'static str], usize, usize)];
+/// Parts of model names, with their line keys, side keys and lines. The first row with a part that the model contains
+/// applies, so the empty part stands for all other models.
+type Models = &'static [(&'static [&'static str], usize, usize, usize)];
+
+/// The single-cell bases, also by the names of their bundles with a handset.
+const YEALINK_DECT: Models = &[(&["w52p", "w56p"], 0, 0, 5), (&["w53p", "w60"], 0, 0, 8), (&["w7"], 0, 0, 10)];
 
 const YEALINK: Models = &[
-    (&["t30"], 0, 0),
-    (&["t31"], 2, 0),
-    (&["t33", "t34"], 12, 0),
-    (&["t41", "t42"], 15, 0),
-    (&["t27", "t43", "t53"], 21, 0),
-    (&["t44"], 24, 0),
-    (&["t46", "t54", "t58"], 27, 0),
-    (&["t48", "t57"], 29, 0),
-    (&[""], 101, 0),
+    (&["t30"], 0, 0, 1),
+    (&["t31"], 2, 0, 2),
+    (&["t33", "t34"], 12, 0, 4),
+    (&["t41"], 15, 0, 6),
+    (&["t42"], 15, 0, 12),
+    (&["t27"], 21, 0, 6),
+    (&["t43", "t53"], 21, 0, 12),
+    (&["t44"], 24, 0, 12),
+    (&["t46", "t54", "t58"], 27, 0, 16),
+    (&["t48", "t57"], 29, 0, 16),
+    (&[""], 101, 0, 16),
 ];
 
 /// Only the first seven side keys have the same parameters in all models.
 const GRANDSTREAM: Models = &[
-    (&["gxp161", "gxp1620", "gxp1625", "grp260"], 0, 0),
-    (&["grp2612", "gxp2140"], 16, 0),
-    (&["grp2613"], 24, 0),
-    (&["grp2614", "grp2616"], 16, 7),
-    (&["grp2615"], 40, 0),
-    (&["grp26"], 6, 0),
-    (&["gxp2135"], 32, 0),
-    (&["gxp2170"], 48, 0),
-    (&[""], 0, 7),
+    (&["gxp161"], 0, 0, 1),
+    (&["gxp1620", "gxp1625", "grp260"], 0, 0, 2),
+    (&["grp2612"], 16, 0, 2),
+    (&["gxp2140"], 16, 0, 4),
+    (&["grp2613"], 24, 0, 3),
+    (&["grp2614", "grp2616"], 16, 7, 4),
+    (&["grp2615"], 40, 0, 4),
+    (&["grp26"], 6, 0, 4),
+    (&["gxp2135"], 32, 0, 4),
+    (&["gxp2170"], 48, 0, 4),
+    (&[""], 0, 7, 4),
 ];
 
+/// A phone has twelve identities, and each line takes two in a cluster with several sites.
 const SNOM: Models = &[
-    (&["d785"], 24, 0),
-    (&["d335", "d735", "d862"], 32, 0),
-    (&["d865"], 40, 0),
-    (&["d385"], 48, 0),
-    (&[""], 101, 0),
+    (&["d785"], 24, 0, 6),
+    (&["d335", "d735", "d862"], 32, 0, 6),
+    (&["d865"], 40, 0, 6),
+    (&["d385"], 48, 0, 6),
+    (&[""], 101, 0, 6),
 ];
 
 const POLY: Models = &[
-    (&["vvx101", "vvx150", "vvx20"], 2, 0),
-    (&["vvx250"], 4, 0),
-    (&["vvx3"], 6, 0),
-    (&["vvx4", "vvx5"], 12, 0),
-    (&["vvx6"], 16, 0),
-    (&[""], 51, 0),
+    (&["vvx101", "vvx150", "vvx20"], 2, 0, 2),
+    (&["vvx250"], 4, 0, 4),
+    (&["vvx3"], 6, 0, 6),
+    (&["vvx4", "vvx5"], 12, 0, 12),
+    (&["vvx6"], 16, 0, 16),
+    (&[""], 51, 0, 16),
 ];
 
 const CISCO: Models = &[
-    (&["7811", "7832", "8832"], 0, 0),
-    (&["6821", "7821"], 2, 0),
-    (&["6841", "6851", "6861", "7841"], 4, 0),
-    (&["6871"], 6, 0),
-    (&["88"], 10, 0),
-    (&[""], 16, 0),
+    (&["7811", "7832", "8832"], 0, 0, 1),
+    (&["6821", "7821"], 2, 0, 2),
+    (&["6841", "6851", "6861", "7841"], 4, 0, 4),
+    (&["6871"], 6, 0, 6),
+    (&["88"], 10, 0, 10),
+    (&[""], 16, 0, 16),
 ];
+
+/// The models differ in where they have their keys, so an unknown one gets none.
+const FANVIL: Models = &[
+    (&["x4u"], 3, 30, 12),
+    (&["x5u"], 4, 30, 16),
+    (&["x6u"], 5, 60, 16),
+    (&["x210"], 10, 96, 16),
+    (&["v62"], 15, 0, 6),
+    (&["v63", "v64"], 21, 0, 12),
+    (&["v65"], 45, 0, 16),
+    (&["v66", "v67"], 116, 0, 16),
+    (&[""], 0, 0, 2),
+];
+
+/// Expansion modules by vendor and name, with their keys on all pages, and how many of them a phone takes.
+const MODULES: [(&str, &str, usize, usize); 13] = [
+    ("yealink", "exp40", 40, 6),
+    ("yealink", "exp43", 60, 3),
+    ("yealink", "exp50", 60, 3),
+    ("grandstream", "gbx20", 40, 4),
+    ("grandstream", "gxp2200ext", 40, 4),
+    ("snom", "d3", 18, 3),
+    ("snom", "d7", 18, 3),
+    ("snom", "d7c", 48, 3),
+    ("poly", "em50", 90, 1),
+    ("poly", "vvx-em", 84, 1),
+    ("cisco", "bekem", 36, 3),
+    ("cisco", "8800-a-kem", 28, 3),
+    ("cisco", "68kem", 28, 1),
+];
+
+/// A Poly phone monitors at most this many numbers, with its modules.
+const POLY_KEYS_MAX: usize = 50;
 
 impl KeyLayout {
     /// The layout of a model, such as `t54w`, `sip-t54w` or `vvx-450`. A vendor without a template has no keys.
     pub fn of(vendor: &str, model: &str) -> KeyLayout {
+        let model = model.replace('-', "");
+        let row_in =
+            |models: Models| models.iter().find(|(parts, ..)| parts.iter().any(|part| model.contains(*part)));
+        let is_dect = vendor == "yealink" && row_in(YEALINK_DECT).is_some();
         let models: Models = match vendor {
+            "yealink" if is_dect => YEALINK_DECT,
             "yealink" => YEALINK,
             "grandstream" => GRANDSTREAM,
             "snom" => SNOM,
             "poly" => POLY,
             "cisco" => CISCO,
+            "fanvil" => FANVIL,
             _ => &[],
         };
-        let model = model.replace('-', "");
-        let row = models.iter().find(|(parts, _, _)| parts.iter().any(|part| model.contains(*part)));
-        let (line_keys, side_keys) = row.map_or((0, 0), |&(_, line_keys, side_keys)| (line_keys, side_keys));
-        KeyLayout { line_keys, side_keys }
+        let (line_keys, side_keys, lines) =
+            row_in(models).map_or((0, 0, 1), |&(_, line_keys, side_keys, lines)| (line_keys, side_keys, lines));
+        KeyLayout { line_keys, side_keys, lines, is_dect }
     }
 
-    /// The number of extensions that the phone can monitor.
-    pub fn blf_keys(self) -> usize {
-        self.side_keys + self.line_keys.saturating_sub(1)
+    /// The number of keys that are free on a phone with this many lines.
+    pub fn free_keys(self, lines: usize) -> usize {
+        self.side_keys + self.line_keys.saturating_sub(lines)
     }
+}
+
+/// The number of keys of each of a phone's modules, if the phone itself has `own`.
+pub(crate) fn module_keys(vendor: &str, modules: &[String], own: usize) -> Vec<usize> {
+    let most = if vendor == "poly" { POLY_KEYS_MAX.saturating_sub(own) } else { usize::MAX };
+    let keys_of = |name: &String| MODULES.iter().find(|row| row.0 == vendor && row.1 == name).map_or(0, |row| row.2);
+    modules.iter().map(|name| keys_of(name).min(most)).collect()
+}
+
+/// The names of a vendor's modules, and how many of each a phone takes.
+pub(crate) fn modules_of(vendor: &str) -> Vec<(&'static str, usize)> {
+    MODULES.iter().filter(|row| row.0 == vendor).map(|row| (row.1, row.3)).collect()
 }
 
 #[cfg(test)]
@@ -103,9 +165,11 @@ mod tests {
             ("snom", "d785", 23),
             ("poly", "vvx-450", 11),
             ("cisco", "cp-8851-3pcc", 9),
-            ("fanvil", "x4u", 0),
+            ("fanvil", "x4u", 32),
+            ("yealink", "w70b", 0),
+            ("gigaset", "n510", 0),
         ] {
-            assert_eq!(KeyLayout::of(vendor, model).blf_keys(), blf_keys, "{vendor} {model}");
+            assert_eq!(KeyLayout::of(vendor, model).free_keys(1), blf_keys, "{vendor} {model}");
         }
     }
 }
