@@ -39,6 +39,14 @@ impl Phone {
         self.send_with_auth(&mut subscription.leg, "SUBSCRIBE", &headers, "")
     }
 
+    /// Sends the SUBSCRIBE of a DND or forward key in its `as-feature-event` dialog, and returns the final response.
+    #[track_caller]
+    pub fn press_feature_key(&mut self, subscription: &mut PhoneSubscription, xml: &str) -> Message {
+        let (contact, kind) = (self.contact(), "application/x-as-feature-event+xml");
+        let headers = [("Contact", contact.as_str()), ("Event", subscription.event), ("Content-Type", kind)];
+        self.send_with_auth(&mut subscription.leg, "SUBSCRIBE", &headers, xml)
+    }
+
     /// Sends a MESSAGE to an extension, and returns the final response.
     #[track_caller]
     pub fn send_message(&mut self, number: &str, text: &str) -> Message {
