@@ -1,13 +1,15 @@
 //! Sends a NOTIFY to a provisioned desk phone whose configuration has changed, so that the phone fetches it again. The
 //! event is `check-sync` or `resync`, depending on the vendor.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use imbl::ordmap::DiffItem;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::config::{Device, Extension, Rows, Tenant};
+use tandem_state::config::{
+    Device, Extension, KeyProfile, KeyType, NightMode, PhoneKey, PhoneOverride, Rows, Tenant,
+};
 use tandem_state::{Binding, BindingKey, State, TenantId};
 
 use crate::registrar::nat_keepalive;
@@ -21,6 +23,20 @@ pub struct PhoneSettings {
     devices: Rows<Device>,
     extensions: Rows<Extension>,
     tenants: Rows<Tenant>,
+    key_profiles: Rows<KeyProfile>,
+    night_modes: Rows<NightMode>,
+    overrides: Rows<PhoneOverride>,
+}
+
+/// What has changed for the phones of one tenant.
+#[derive(Default)]
+struct Changes<'a> {
+    affect_all: bool,
+    extensions: BTreeSet<&'a str>,
+    key_profiles: BTreeSet<&'a str>,
+    night_modes: BTreeSet<&'a str>,
+    /// Each changed override, as it was and as it is.
+    overrides: Vec<&'a PhoneOverride>,
 }
 
 /// A phone that must fetch its configuration again.
@@ -40,6 +56,9 @@ impl PhoneSettings {
             devices: config.devices.clone(),
             extensions: config.extensions.clone(),
             tenants: config.tenants.clone(),
+            key_profiles: config.key_profiles.clone(),
+            night_modes: config.night_modes.clone(),
+            overrides: config.phone_overrides.clone(),
         }
     }
 
@@ -48,32 +67,67 @@ impl PhoneSettings {
         self.devices.ptr_eq(&state.config().devices)
             && self.extensions.ptr_eq(&state.config().extensions)
             && self.tenants.ptr_eq(&state.config().tenants)
+            && self.key_profiles.ptr_eq(&state.config().key_profiles)
+            && self.night_modes.ptr_eq(&state.config().night_modes)
+            && self.overrides.ptr_eq(&state.config().phone_overrides)
     }
 
-    /// The phones whose device, labels or time zone differ in `now`.
+    /// The phones whose files differ in `now`. The provider's overrides wait for the daily fetch, or else all phones
+    /// of the cluster would fetch at once.
     pub fn outdated(&self, now: &PhoneSettings) -> BTreeSet<OutdatedPhone> {
         let mut phones = BTreeSet::new();
         for (tenant, device) in updated(&self.devices, &now.devices, is_same_device) {
             phones.extend(OutdatedPhone::of(tenant, device));
         }
-        let rezoned = updated(&self.tenants, &now.tenants, |old, new| old.timezone == new.timezone);
-        for (tenant, _) in rezoned {
-            phones.extend(self.devices_of(tenant).filter_map(|device| OutdatedPhone::of(tenant, device)));
-        }
-        let renamed = updated(&self.extensions, &now.extensions, |old, new| old.name == new.name);
-        let renamed: BTreeSet<(TenantId, &str)> =
-            renamed.into_iter().map(|(tenant, extension)| (tenant, extension.number.as_str())).collect();
-        for tenant in renamed.iter().map(|(tenant, _)| *tenant).collect::<BTreeSet<TenantId>>() {
-            let showing = self.devices_of(tenant).filter(|device| {
-                device
-                    .extension
-                    .iter()
-                    .chain(&device.keys)
-                    .any(|number| renamed.contains(&(tenant, number.as_str())))
-            });
+        for (tenant, changes) in self.changes(now) {
+            let showing = self.devices_of(tenant).filter(|device| self.is_affected(tenant, device, &changes));
             phones.extend(showing.filter_map(|device| OutdatedPhone::of(tenant, device)));
         }
         phones
+    }
+
+    fn changes<'a>(&'a self, now: &'a PhoneSettings) -> BTreeMap<TenantId, Changes<'a>> {
+        let mut all = BTreeMap::<TenantId, Changes<'a>>::new();
+        let tenants = updated(&self.tenants, &now.tenants, |old, new| {
+            (&old.timezone, &old.feature_codes) == (&new.timezone, &new.feature_codes)
+        });
+        for (tenant, _) in tenants {
+            all.entry(tenant).or_default().affect_all = true;
+        }
+        for (tenant, one) in updated(&self.extensions, &now.extensions, |old, new| old.name == new.name) {
+            all.entry(tenant).or_default().extensions.insert(&one.number);
+        }
+        for (tenant, one) in updated(&self.key_profiles, &now.key_profiles, |old, new| old.keys == new.keys) {
+            all.entry(tenant).or_default().key_profiles.insert(&one.name);
+        }
+        let night_modes = updated(&self.night_modes, &now.night_modes, |old, new| {
+            (&old.code, &old.display_name) == (&new.code, &new.display_name)
+        });
+        for (tenant, one) in night_modes {
+            all.entry(tenant).or_default().night_modes.insert(&one.name);
+        }
+        for item in self.overrides.diff(&now.overrides) {
+            let (tenant, old, new) = match item {
+                DiffItem::Add(row, one) | DiffItem::Remove(row, one) => (row.0, one, one),
+                DiffItem::Update { old: (row, old), new: (_, new) } => (row.0, old, new),
+            };
+            all.entry(tenant).or_default().overrides.extend([&**old, &**new]);
+        }
+        all
+    }
+
+    fn is_affected(&self, tenant: TenantId, device: &Device, changes: &Changes<'_>) -> bool {
+        let profile = device.key_profile.clone().and_then(|name| self.key_profiles.get(&(tenant, name)));
+        let has_new_label = |key: &PhoneKey| match key.kind {
+            KeyType::Blf | KeyType::SpeedDial => changes.extensions.contains(key.value.as_str()),
+            KeyType::NightMode => changes.night_modes.contains(key.value.as_str()),
+            KeyType::Parking | KeyType::Feature | KeyType::Blank => false,
+        };
+        changes.affect_all
+            || device.all_lines().chain(&device.keys).any(|number| changes.extensions.contains(number.as_str()))
+            || device.own_keys().iter().chain(profile.into_iter().flat_map(|one| &one.keys)).any(has_new_label)
+            || profile.is_some_and(|one| changes.key_profiles.contains(one.name.as_str()))
+            || changes.overrides.iter().any(|one| one.applies_to(device))
     }
 
     fn devices_of(&self, tenant: TenantId) -> impl Iterator<Item = &Device> {
@@ -98,12 +152,14 @@ fn updated<'a, T: PartialEq>(
 fn is_same_device(old: &Device, new: &Device) -> bool {
     (&old.secret, &old.phone, &old.extension, &old.keys, &old.model)
         == (&new.secret, &new.phone, &new.extension, &new.keys, &new.model)
+        && (&old.lines, &old.function_keys, &old.key_profile, &old.expansion_modules)
+            == (&new.lines, &new.function_keys, &new.key_profile, &new.expansion_modules)
 }
 
 impl OutdatedPhone {
-    /// `None` for a phone in stock, which cannot be registered.
+    /// `None` for a phone in stock, which cannot be registered, and for the mobile app, which knows no such NOTIFY.
     fn of(tenant: TenantId, device: &Device) -> Option<OutdatedPhone> {
-        let extension = device.extension.clone()?;
+        let extension = device.extension.clone().filter(|_| !device.is_app())?;
         Some(OutdatedPhone { tenant, extension, mac: device.mac.clone(), vendor: device.vendor.clone() })
     }
 
@@ -125,7 +181,7 @@ impl OutdatedPhone {
     fn event(&self) -> &'static str {
         match self.vendor.as_str() {
             "grandstream" | "cisco" => "resync",
-            "poly" => "check-sync",
+            "poly" | "fanvil" => "check-sync",
             _ => "check-sync;reboot=false",
         }
     }
@@ -188,6 +244,8 @@ mod tests {
             Device { extension: Some("102".into()), ..device() },
             Device { keys: Vec::new(), ..device() },
             Device { model: "t57w".into(), ..device() },
+            Device { lines: Some(vec!["102".into()]), ..device() },
+            Device { key_profile: Some("desk".into()), ..device() },
         ] {
             assert_eq!(before.outdated(&settings(changed)), phone);
         }
@@ -204,6 +262,37 @@ mod tests {
             edit(&mut rezoned.tenants, tenant, name, |config| config.timezone = "Asia/Tokyo".into());
             assert_eq!(before.outdated(&renamed).len(), expected, "{name}");
             assert_eq!(before.outdated(&rezoned).len(), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn a_profile_a_night_mode_or_an_override_outdates_the_phones_that_use_it() {
+        let mut before = settings(Device { key_profile: Some("desk".into()), keys: Vec::new(), ..device() });
+        let key = |kind: KeyType, value: &str| PhoneKey { kind, value: value.into(), ..PhoneKey::default() };
+        let keys = vec![key(KeyType::Blf, "102"), key(KeyType::NightMode, "main")];
+        for (name, keys) in [("desk", keys), ("other", Vec::new())] {
+            let row = (TenantId(1), name.to_owned());
+            let profile = KeyProfile { name: name.into(), keys, ..KeyProfile::default() };
+            before.key_profiles.insert(row, Arc::new(profile));
+        }
+        let main = NightMode { name: "main".into(), ..NightMode::default() };
+        before.night_modes.insert((TenantId(1), "main".to_owned()), Arc::new(main));
+        fn add_override(now: &mut PhoneSettings, owner: TenantId) {
+            now.overrides.insert((owner, "ntp".to_owned()), Arc::default());
+        }
+        type Edit = (usize, fn(&mut PhoneSettings));
+        let edits: [Edit; 6] = [
+            (1, |now| edit(&mut now.key_profiles, 1, "desk", |one| one.keys.clear())),
+            (0, |now| edit(&mut now.key_profiles, 1, "other", |one| one.keys.push(PhoneKey::default()))),
+            (1, |now| edit(&mut now.extensions, 1, "102", |one| one.name = "Zoe".into())),
+            (1, |now| edit(&mut now.night_modes, 1, "main", |one| one.display_name = "Closed".into())),
+            (1, |now| add_override(now, TenantId(1))),
+            (0, |now| add_override(now, TenantId::PROVIDER)),
+        ];
+        for (nth, (expected, change)) in edits.into_iter().enumerate() {
+            let mut now = before.clone();
+            change(&mut now);
+            assert_eq!(before.outdated(&now).len(), expected, "change {nth}");
         }
     }
 

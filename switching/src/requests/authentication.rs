@@ -97,12 +97,14 @@ impl<'a> Claim<'a> {
         let tenant = by_record
             .or_else(|| state.tenant_by_domain(Uri::parse(request.request_uri()).ok()?.host))
             .or_else(|| state.tenant_by_domain(credentials.as_ref()?.realm));
-        let (extension, secrets) = match (tenant, &credentials) {
-            (Some((tenant, _)), Some(credentials)) => lookup_username(state, tenant, credentials.username),
-            _ => (None, [None, None]),
-        };
         let record_tenant = by_record.map(|(tenant, _)| tenant);
         let record_number = record.and_then(|record| record.number());
+        let (extension, secrets) = match (tenant, &credentials) {
+            (Some((tenant, _)), Some(credentials)) => {
+                lookup_username(state, tenant, credentials.username, (request, record_number.as_deref()))
+            }
+            _ => (None, [None, None]),
+        };
         Claim { request, credentials, record_tenant, record_number, tenant, extension, secrets }
     }
 
@@ -248,6 +250,7 @@ fn lookup_username<'a>(
     state: &'a State,
     tenant: TenantId,
     username: &str,
+    (request, record_number): (&Message, Option<&str>),
 ) -> (Option<&'a Extension>, [Option<&'a Digests>; 2]) {
     if let Some(extension) = state.extension(tenant, username) {
         return (Some(extension), [Some(&extension.secret), None]);
@@ -255,13 +258,21 @@ fn lookup_username<'a>(
     let of = |number: &str| state.extension(tenant, number);
     if let Some(device) = state.find::<Device>(tenant, username) {
         let mut digests = device.digests(state.time);
-        return (device.extension.as_deref().and_then(of), [digests.next(), digests.next()]);
+        return (line_of(device, request, record_number).and_then(of), [digests.next(), digests.next()]);
     }
     let session = [tenant, TenantId::PROVIDER].into_iter().find_map(|owner| {
         let session = state.find::<Token>(owner, username).filter(|token| token.is_unexpired(state.time))?;
         (state.browser_phone_tenant(owner, session) == Some(tenant)).then_some(session)
     });
     (session.and_then(|session| of(&session.extension)), [session.map(|session| &session.phone), None])
+}
+
+/// The extension for which a device sends a request. All its lines have one login, so the address of record selects
+/// the line, or the Contact if the phone withholds its number. Any other request is the first line's.
+fn line_of<'a>(device: &'a Device, request: &Message, record_number: Option<&str>) -> Option<&'a str> {
+    let own = |number: &str| device.all_lines().find(|line| line.as_str() == number).map(String::as_str);
+    let by_contact = || own(&Uri::parse(request.contact()?.uri).ok()?.number()?);
+    record_number.and_then(own).or_else(by_contact).or(device.extension.as_deref())
 }
 
 /// Verifies the digest. An unknown user is checked against dummy digests, so that both cases take the same work.

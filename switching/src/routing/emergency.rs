@@ -73,7 +73,7 @@ fn phone_of_invite<'a>(
     let device = match credentials(invite) {
         Some(credentials) => {
             let device = view.find::<Device>(tenant, credentials.username);
-            device.filter(|device| device.extension.as_deref() == Some(extension)).map(|device| &device.mac)
+            device.filter(|device| device.all_lines().any(|line| line == extension)).map(|device| &device.mac)
         }
         // A replicated INVITE may lack its credentials.
         None => view
