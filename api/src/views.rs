@@ -40,7 +40,7 @@ pub use nodes::cluster::{
 };
 pub use nodes::trace::SipMessageView;
 pub use phones::ban::{AuthFailureView, BanView};
-pub use phones::phone_model::{DeviceImportView, ImportedDeviceView, PhoneModelView};
+pub use phones::phone_model::{DeviceImportView, ImportedDeviceView, PhoneConfigurationView, PhoneModelView};
 pub use phones::registration::RegistrationView;
 pub(crate) use phones::registration::bound_or_asleep;
 pub use reporting::interaction::{

@@ -345,3 +345,138 @@ async fn a_tenants_link_works_once_for_each_of_its_phones_and_for_nothing_else()
     }
     node.stop().await;
 }
+
+async fn write(node: &Node, path: &str, body: Value) {
+    let reply = node.request("PUT", path, &node.operator, Some(&body), &[]).await;
+    assert_eq!(reply.status, 200, "{path}: {}", reply.text);
+}
+
+/// Makes the device Ann's phone with Ben as its second line and these further fields, and fetches a file.
+async fn fetch_with(node: &Node, mut device: Value, name: &str) -> String {
+    (device["extension"], device["lines"], device["secret"]) = (json!("101"), json!(["102"]), json!(SECRET));
+    put(node, device).await;
+    let (status, text) = file(node, &format!("/provision/{SECRET}/{name}")).await;
+    assert_eq!(status, 200, "{name}: {text}");
+    text
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_phone_gets_its_lines_and_then_the_keys_of_its_profile_in_the_tenants_codes() {
+    let node = office().await;
+    write(&node, "/v1/tenants/acme/night-modes/main", json!({"code": "*281", "display_name": "Closed"})).await;
+    let keys = json!([{"type": "night_mode", "value": "main"}, {"type": "blank"}, {"type": "parking", "value": "1"}]);
+    write(&node, "/v1/tenants/acme/key-profiles/desk", json!({"keys": keys})).await;
+    write(&node, "/v1/tenants/acme", json!({"domain": "acme.example", "feature_codes": {"preset": "fusionpbx"}})).await;
+    let own = json!([{"type": "speed_dial", "value": "+442079460123", "label": "Laboratory"},
+        {"type": "feature", "value": "dnd", "module": 1}]);
+    let device = json!({"vendor": "yealink", "model": "t54w", "key_profile": "desk", "keys": ["102"],
+        "function_keys": own, "expansion_modules": ["exp50"]});
+    let settings = parse(&fetch_with(&node, device, "001565aabbcc.cfg").await);
+    let expected = [
+        ("account.2.user_name", "102"),
+        ("account.2.auth_name", MAC),
+        ("account.16.enable", "0"),
+        ("features.feature_key_sync.enable", "1"),
+        ("linekey.2.type", "15"),
+        ("linekey.2.line", "2"),
+        ("linekey.3.value", "*281"),
+        ("linekey.3.label", "Closed"),
+        ("linekey.4.type", "0"),
+        ("linekey.5.value", "*5901"),
+        ("linekey.6.label", BEN),
+        ("linekey.7.type", "13"),
+        ("linekey.7.label", "Laboratory"),
+        ("expansion_module.1.key.1.type", "16"),
+        ("expansion_module.1.key.1.value", "*77"),
+        ("expansion_module.1.key.60.type", "0"),
+    ];
+    assert_has(&settings, &expected);
+    for used in ["key-profiles/desk", "night-modes/main", "extensions/102"] {
+        let refused = node.request("DELETE", &format!("/v1/tenants/acme/{used}"), &node.operator, None, &[]).await;
+        assert_eq!(refused.status, 409, "{used}: {}", refused.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_vendor_gets_a_second_line_a_speed_dial_and_its_expansion_module() {
+    let node = office().await;
+    let phone = |vendor: &str, model: &str, module: &str| {
+        let keys = json!([{"type": "speed_dial", "value": "0207"}, {"value": "101", "module": 1}]);
+        let modules = Vec::from_iter(Some(module).filter(|name| !name.is_empty()));
+        json!({"vendor": vendor, "model": model, "function_keys": keys, "expansion_modules": modules})
+    };
+    let text = fetch_with(&node, phone("grandstream", "grp2615", "gbx20"), "cfg001565aabbcc.xml").await;
+    let expected = [("P404", "102"), ("P501", "0"), ("P1365", "31"), ("P1367", "0"), ("P23003", "101")];
+    assert_has(&parse(&text), &expected);
+    let text = fetch_with(&node, phone("snom", "d785", "d7"), "snomD785-001565AABBCC.htm").await;
+    let expected = [("user_name[2]", "102"), ("fkey[2]", "speed 0207"), ("fkey[24]", "blf 101|**")];
+    assert_has(&parse(&text), &expected);
+    let text = fetch_with(&node, phone("poly", "vvx450", "em50"), "001565aabbcc-settings.cfg").await;
+    let settings = parse(&text);
+    assert_has(&settings, &[("reg.2.address", "102"), ("attendant.resourceList.2.address", "101")]);
+    assert!(!settings.contains_key("attendant.resourceList.51.address"));
+    let text = fetch_with(&node, phone("cisco", "8851", "bekem"), "001565aabbcc.xml").await;
+    let expected = [
+        ("User_ID_2_", "102"),
+        ("Extended_Function_3_", "fnc=sd;ext=0207@$PROXY;nme=0207"),
+        ("Unit_1_Key_1_", "fnc=blf+sd+cp;sub=101@$PROXY;ext=101@$PROXY;nme=Ann"),
+    ];
+    assert_has(&parse(&text), &expected);
+    let settings = parse(&fetch_with(&node, phone("yealink", "w70b", ""), "001565aabbcc.cfg").await);
+    assert_has(&settings, &[("handset.2.incoming_lines", "2"), ("handset.10.dial_out_lines", "1")]);
+    assert!(!settings.contains_key("linekey.2.type"));
+    let text = fetch_with(&node, phone("fanvil", "x4u", ""), "001565aabbcc.cfg").await;
+    let text: String = text.lines().map(str::trim).collect();
+    for part in [
+        "<line index=\"2\"><EnableReg>1</EnableReg><PhoneNumber>102<",
+        "<Fkey index=\"2\"><Type>2</Type><Value>SIP2<",
+        "<internal index=\"1\"><Fkey index=\"1\"><Type>1</Type><Value>0207@1/f<",
+        "<TimeZone>4<",
+    ] {
+        assert!(text.contains(part), "{part} in {text}");
+    }
+    assert_eq!(node.get("/v1/tenants/acme/devices").await.body["items"][0]["surplus_keys"], 1);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_most_specific_override_wins_and_only_operators_see_overrides() {
+    let node = office().await;
+    let first = fetch_as(&node, "yealink", "t54w", "001565aabbcc.cfg").await;
+    for (path, scope, names) in [
+        ("/v1/phone-overrides/z", json!({}), "a b c d"),
+        ("/v1/phone-overrides/y", json!({"model": "t54"}), "b c d"),
+        ("/v1/phone-overrides/other-model", json!({"model": "t46u"}), "a e"),
+        ("/v1/tenants/acme/phone-overrides/x", json!({}), "c d"),
+        ("/v1/tenants/acme/phone-overrides/w", json!({"device": "00:15:65:AA:BB:CC"}), "d sip.trust_ctrl"),
+        ("/v1/tenants/globex/phone-overrides/other-tenant", json!({}), "a e"),
+    ] {
+        let mut body = scope;
+        let settings: BTreeMap<&str, &str> =
+            names.split(' ').map(|name| (name, path.rsplit('/').next().unwrap())).collect();
+        (body["vendor"], body["settings"]) = (json!("yealink"), json!(settings));
+        write(&node, path, body).await;
+    }
+    let settings = fetch_as(&node, "yealink", "t54w", "001565aabbcc.cfg").await;
+    assert_has(&settings, &[("a", "z"), ("b", "y"), ("c", "x"), ("d", "w"), ("sip.trust_ctrl", "w")]);
+    assert_eq!(settings.len(), first.len() + 4);
+
+    let preview = node.get(&format!("/v1/tenants/acme/devices/{MAC}/configuration")).await;
+    assert_has(&parse(preview.body["text"].as_str().unwrap()), &[("d", "w"), ("account.1.password", "********")]);
+    assert!(!preview.text.contains(SECRET), "{}", preview.text);
+
+    let admin = node.request("POST", "/v1/tokens", &node.operator, Some(&json!({"tenant": "acme"})), &[]).await;
+    let admin = admin.body["token"].as_str().unwrap();
+    assert_eq!(node.request("GET", "/v1/tenants/acme/phone-overrides", admin, None, &[]).await.status, 403);
+    let deleted = node.request("DELETE", &format!("/v1/tenants/acme/devices/{MAC}"), admin, None, &[]).await;
+    assert!(deleted.status < 300, "{}", deleted.text);
+    let own = "/v1/tenants/acme/phone-overrides/w";
+    assert_eq!(node.request("GET", own, &node.operator, None, &[]).await.status, 404);
+    let id = node.get("/v1/tenants/acme/trash").await.body["items"][0]["id"].clone();
+    let restore = format!("/v1/tenants/acme/trash/{id}/restore");
+    let restored = node.request("POST", &restore, admin, None, &[]).await;
+    assert!(restored.status < 300, "{}", restored.text);
+    assert_eq!(node.get(own).await.body["device"], MAC, "the override returns with its phone");
+    node.stop().await;
+}

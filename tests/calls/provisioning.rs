@@ -1,9 +1,12 @@
-//! Provisioning of desk phones.
+//! Provisioning of desk phones and of the mobile app, and the phones' DND and forward keys.
 
-use crate::support::SOON;
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
+use crate::support::softphone::{Make, Softphone};
+use crate::support::wan_link::WanLink;
+use crate::support::{SOON, eventually, namespace};
 use serde_json::{Value, json};
+use std::path::Path;
 use std::time::Duration;
 
 const MAC: &str = "001565aabbcc";
@@ -106,11 +109,113 @@ fn a_grandstream_from_the_office_link_registers_and_gets_resync_when_its_keys_ch
     assert!(resync.is_some(), "the phone gets resync");
 }
 
+#[test]
+fn each_line_of_a_device_registers_and_calls_as_its_own_extension() {
+    let demo = Demo::start();
+    let (ann, ben, carla) = (demo.account(), demo.account(), demo.account());
+    let secret = "a".repeat(32);
+    let device = json!({"vendor": "yealink", "model": "w70b", "extension": ann.number, "lines": [ben.number],
+        "secret": secret});
+    api_request(&demo, "PUT", &format!("/v1/tenants/{}/devices/{MAC}", ann.tenant), &device);
+    let password = fetch_password(&demo, 1, &format!("/provision/{secret}/"));
+    let line = |account: &Account| {
+        let mut phone = Phone::new(&demo, &Account { password: password.clone(), ..account.clone() }, 1);
+        phone.login = MAC.to_owned();
+        phone
+    };
+    let (mut first, mut second) = (line(&ann), line(&ben));
+    assert_eq!([first.register().status(), second.register().status()], [Some(200); 2]);
+    assert_eq!(line(&carla).register().status(), Some(403), "the device has no such line");
+
+    let mut out = second.call(&ann.number);
+    let mut ring = first.ring_incoming();
+    let from = ring.invite.get("From").unwrap_or_default().to_owned();
+    assert!(from.contains(&format!("sip:{}@", ben.number)), "{from}");
+    first.answer(&mut ring, 200, "OK");
+    second.expect(&mut out, 200);
+    second.hang_up(&mut out);
+    first.await_bye(&ring);
+}
+
+#[test]
+fn dnd_and_forward_keys_stay_in_step_with_the_server_when_their_node_fails() {
+    const DND: &str = "<SetDoNotDisturb><doNotDisturbOn>true</doNotDisturbOn></SetDoNotDisturb>";
+    let demo = Demo::start();
+    let (a, b, c) = (demo.account(), demo.account(), demo.account());
+    let (mut ann, mut ben) = (Phone::registered(&demo, &a, 1), Phone::registered(&demo, &b, 2));
+    let mut carla = Phone::registered(&demo, &c, 3);
+    let mut keys = ann.subscribe(&a.number, "as-feature-event");
+    ann.await_notify("<doNotDisturbOn>false<");
+    assert_eq!(ann.press_feature_key(&mut keys, DND).status(), Some(200));
+    ann.await_notify("<doNotDisturbOn>true<");
+    demo.await_applied();
+    let mut refused = ben.call(&a.number);
+    ben.expect(&mut refused, 486);
+
+    demo.kill(1);
+    ann.set_server(demo.sip(2));
+    let change = json!({"do_not_disturb": false, "forward": {"no_answer": "voicemail"}}).to_string();
+    let path = format!("/v1/tenants/{}/extensions/{}", a.tenant, a.number);
+    eventually(SOON, "a change at another node", || {
+        demo.request(2, "PATCH", &path, &change).ok().filter(|(code, _)| *code == 200)
+    });
+    let notify = ann.await_notify("<forwardTo>*97<");
+    assert!(notify.body.contains("<doNotDisturbOn>false<"), "{}", notify.body);
+    let forward = format!(
+        "<SetForwarding><forwardingType>forwardImmediate</forwardingType><activateForward>true</activateForward>\
+         <forwardDN>{}</forwardDN></SetForwarding>",
+        c.number
+    );
+    assert_eq!(ann.press_feature_key(&mut keys, &forward).status(), Some(200));
+    ann.await_notify(&format!("<forwardTo>{}<", c.number));
+    let mut out = ben.call(&a.number);
+    let mut ring = carla.ring_incoming();
+    carla.answer(&mut ring, 200, "OK");
+    ben.expect(&mut out, 200);
+}
+
+/// Leaves Linphone without an account, and with the URL that it would have read from the QR code.
+fn scan_qr_code(dir: &Path) {
+    let read = |name: &str| std::fs::read_to_string(dir.join(name)).expect("a file");
+    let config = read("linphonerc");
+    let (account, codecs) = config.find("[proxy_0]").zip(config.find("[audio_codec_0]")).expect("sections");
+    let config = format!("{}[misc]\nconfig-uri={}\n{}", &config[..account], read("qr-code"), &config[codecs..]);
+    std::fs::write(dir.join("linphonerc"), config).expect("Linphone's config");
+}
+
+#[test]
+fn linphone_sets_itself_up_from_the_url_of_its_qr_code() {
+    namespace::isolated(|| {
+        let demo = Demo::start();
+        let (a, b) = (demo.account(), demo.account());
+        let device = json!({"vendor": "linphone", "model": "mobile", "extension": a.number});
+        api_request(&demo, "PUT", &format!("/v1/tenants/{}/devices/02a1b2c3d4e5", a.tenant), &device);
+        let link = api_request(&demo, "POST", "/v1/tokens", &json!({"device": "02a1b2c3d4e5"}));
+        let url = link["url"].as_str().expect("a URL");
+        let site = WanLink::NAT.site(&demo);
+        std::fs::write(site.dir.join("qr-code"), url).expect("a file");
+        let app = Softphone::start_at(&demo, Make::Linphone("PCMA"), 1, site, scan_qr_code);
+        app.await_message(0, "received SIP/2.0 200", " REGISTER\r\n");
+        let again = demo.get(1, &url[url.find("/provision/").expect("a path")..]).expect("the node answers");
+        assert_eq!(again.0, 404, "the code works once");
+
+        let mut ben = Phone::registered(&demo, &b, 2);
+        demo.await_applied();
+        app.dial(&b.number);
+        let mut ring = ben.ring_incoming();
+        let from = ring.invite.get("From").unwrap_or_default().to_owned();
+        assert!(from.contains(&format!("sip:{}@", a.number)), "{from}");
+        ben.answer(&mut ring, 486, "Busy Here");
+        app.await_message(0, "received SIP/2.0 486", "");
+        app.rings_after(|| drop(ben.call(&a.number)));
+    });
+}
+
 #[cfg(feature = "faults")]
 #[test]
 fn a_new_token_works_at_once_on_a_lagging_node() {
     let demo = Demo::start();
-    let leader = crate::support::eventually(SOON, "a leader", || demo.leader(1));
+    let leader = eventually(SOON, "a leader", || demo.leader(1));
     let behind = leader % 3 + 1;
     assert_eq!(demo.fault(leader, &format!("delay n{behind} 100")), "done");
     let ann = demo.account();

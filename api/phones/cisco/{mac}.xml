@@ -1,24 +1,33 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <flat-profile>
-  <Line_Enable_1_>Yes</Line_Enable_1_>
-  <User_ID_1_>{{ number }}</User_ID_1_>
-  <Auth_ID_1_>{{ user }}</Auth_ID_1_>
-  <Password_1_>{{ password }}</Password_1_>
-  <Display_Name_1_>{{ name }}</Display_Name_1_>
+  {% for line in lines %}
+  {% set n = line.position %}
+  <Line_Enable_{{ n }}_>Yes</Line_Enable_{{ n }}_>
+  <User_ID_{{ n }}_>{{ line.number }}</User_ID_{{ n }}_>
+  <Auth_ID_{{ n }}_>{{ user }}</Auth_ID_{{ n }}_>
+  <Password_{{ n }}_>{{ password }}</Password_{{ n }}_>
+  <Display_Name_{{ n }}_>{{ line.name }}</Display_Name_{{ n }}_>
+  <Proxy_{{ n }}_>{{ domain }}</Proxy_{{ n }}_>
+  <Outbound_Proxy_{{ n }}_>{{ servers[0].address }}</Outbound_Proxy_{{ n }}_>
+  <Alternate_Proxy_{{ n }}_>{{ domain if servers[1] else "" }}</Alternate_Proxy_{{ n }}_>
+  <Alternate_Outbound_Proxy_{{ n }}_>{{ servers[1].address if servers[1] else "" }}</Alternate_Outbound_Proxy_{{ n }}_>
+  <Dual_Registration_{{ n }}_>{{ "Yes" if two_sites else "No" }}</Dual_Registration_{{ n }}_>
+  <Use_OB_Proxy_In_Dialog_{{ n }}_>Yes</Use_OB_Proxy_In_Dialog_{{ n }}_>
+  <SIP_Transport_{{ n }}_>{{ transport | upper }}</SIP_Transport_{{ n }}_>
+  <Register_{{ n }}_>Yes</Register_{{ n }}_>
+  <Register_Expires_{{ n }}_>300</Register_Expires_{{ n }}_>
+  <Dial_Plan_{{ n }}_>(x.|+x.|*x.|**x.|*x.*x.)</Dial_Plan_{{ n }}_>
+  {% if syncs_keys %}
+  <Feature_Key_Sync_{{ n }}_>Yes</Feature_Key_Sync_{{ n }}_>
+  {% endif %}
+  {% endfor %}
+  {% for n in spare_lines %}
+  <Line_Enable_{{ n }}_>No</Line_Enable_{{ n }}_>
+  {% endfor %}
   <Station_Display_Name>{{ name or number }}</Station_Display_Name>
-  <Proxy_1_>{{ domain }}</Proxy_1_>
-  <Outbound_Proxy_1_>{{ servers[0].address }}</Outbound_Proxy_1_>
-  <Alternate_Proxy_1_>{{ domain if servers[1] else "" }}</Alternate_Proxy_1_>
-  <Alternate_Outbound_Proxy_1_>{{ servers[1].address if servers[1] else "" }}</Alternate_Outbound_Proxy_1_>
-  <Dual_Registration_1_>{{ "Yes" if two_sites else "No" }}</Dual_Registration_1_>
-  <Use_OB_Proxy_In_Dialog_1_>Yes</Use_OB_Proxy_In_Dialog_1_>
-  <SIP_Transport_1_>{{ transport | upper }}</SIP_Transport_1_>
-  <Register_1_>Yes</Register_1_>
-  <Register_Expires_1_>300</Register_Expires_1_>
-  <Voice_Mail_Number>*97</Voice_Mail_Number>
-  {# Star codes go to the switch: an open dial plan, and no codes of the phone's own but the BLF pickup prefix. #}
-  <Dial_Plan_1_>(x.|+x.|*x.|**x.|*x.*x.)</Dial_Plan_1_>
-  <Call_Pickup_Code>**</Call_Pickup_Code>
+  <Voice_Mail_Number>{{ voicemail_code }}</Voice_Mail_Number>
+  {# Star codes go to the switch: the dial plans are open, and the phone has no codes but the BLF pickup prefix. #}
+  <Call_Pickup_Code>{{ pickup_code }}</Call_Pickup_Code>
   {% for code in ["Call_Return", "Blind_Transfer", "Paging", "Call_Park", "Call_Unpark", "Group_Call_Pickup",
                   "Secure_All_Call_Act", "Secure_No_Call_Act"] %}
   <{{ code }}_Code/>
@@ -34,12 +43,24 @@
   {% endfor %}
   <Server_Type>Asterisk</Server_Type>
   <Extension_1_>1</Extension_1_>
-  {% for key in line_keys %}
-  {% set label = key.label | replace(";", ",") | replace("$", "") %}
-  {% set blf = "fnc=blf+sd+cp;sub=" ~ key.number ~ "@$PROXY;ext=" ~ key.number ~ "@$PROXY;nme=" ~ label %}
-  <Extension_{{ key.position }}_>Disabled</Extension_{{ key.position }}_>
-  <Extended_Function_{{ key.position }}_>{{ blf if key.number else "" }}</Extended_Function_{{ key.position }}_>
+  {% for bank in [keys.screen, keys.module] %}
+  {% for key in bank %}
+  {% set monitor = "fnc=" ~ ("blf+sd+cp" if key.action == "blf" else "blf+sd") ~ ";sub=" ~ key.number ~ "@$PROXY" %}
+  {% set target = ";ext=" ~ key.number ~ "@$PROXY;nme=" ~ (key.label | replace(";", ",") | replace("$", "")) %}
+  {% set function = (("fnc=sd" if key.action == "dial" else monitor) ~ target) if key.number else "" %}
+  {% set n = key.position %}
+  {% if key.module %}
+  <Unit_{{ key.module }}_Key_{{ n }}_>{{ function }}</Unit_{{ key.module }}_Key_{{ n }}_>
+  {% else %}
+  <Extension_{{ n }}_>{{ n if key.action == "line" else "Disabled" }}</Extension_{{ n }}_>
+  <Extended_Function_{{ n }}_>{{ function }}</Extended_Function_{{ n }}_>
+  {% endif %}
   {% endfor %}
+  {% endfor %}
+  {% if keys.module %}
+  <Number_of_Units>{{ (keys.module | last).module }}</Number_of_Units>
+  <Attendant_Console_Call_Pickup_Code>{{ pickup_code }}</Attendant_Console_Call_Pickup_Code>
+  {% endif %}
   <Time_Zone>GMT{{ zone.offset if zone.offset_s else "" }}</Time_Zone>
   <Ignore_DHCP_Time_Offset>Yes</Ignore_DHCP_Time_Offset>
   <Daylight_Saving_Time_Enable>{{ "Yes" if zone.dst else "No" }}</Daylight_Saving_Time_Enable>

@@ -11,7 +11,7 @@
     <P34>{{ password }}</P34>
     <P3>{{ name }}</P3>
     <P32>5</P32>
-    <P33>*97</P33>
+    <P33>{{ voicemail_code }}</P33>
     {# The outbound proxy, its backup, and the transport. #}
     <P48>{{ servers[0].address }}</P48>
     <P2333>{{ servers[1].address if servers[1] else "" }}</P2333>
@@ -25,23 +25,52 @@
     {# Star codes go to the switch: no local call features, an open dial plan, and the BLF pickup prefix. #}
     <P191>0</P191>
     <P290>{ [*x]+ | \+x+ }</P290>
-    <P1347>**</P1347>
-    {# A key has a mode (-1 is none), an account, a label and a number. #}
-    {% for key in side_keys %}
-    {% set mode = 322 + key.position %}
-    {% set account = 298 + 3 * key.position %}
-    <P{{ mode }}>{{ 1 if key.number else -1 }}</P{{ mode }}>
+    <P1347>{{ pickup_code }}</P1347>
+    {# The same for the further accounts, whose parameters have regular numbers. #}
+    {% for line in lines[1:] %}
+    {% set low = 200 + 100 * line.position %}
+    {% set high = 2000 + low %}
+    {% for p, value in [[low + 1, 1], [low + 17, line.name or line.number], [low + 2, domain], [low + 4, line.number],
+                        [low + 5, user], [low + 6, password], [low + 7, line.name], [low + 12, 5],
+                        [low + 26, voicemail_code], [low + 3, servers[0].address],
+                        [high + 33, servers[1].address if servers[1] else ""],
+                        [low + 48, {"udp": 0, "tcp": 1, "tls": 2}[transport]], [low + 20, 0],
+                        [low + 59, "{ [*x]+ | \\+x+ }"], [low + 81, pickup_code]] %}
+    <P{{ p }}>{{ value }}</P{{ p }}>
+    {% endfor %}
+    {% if two_sites %}
+    <P{{ high + 97 }}>1</P{{ high + 97 }}>
+    <P{{ high + 98 }}>6</P{{ high + 98 }}>
+    <P{{ high + 99 }}>3</P{{ high + 99 }}>
+    {% endif %}
+    {% endfor %}
+    {% for position in spare_lines %}
+    <P{{ 201 + 100 * position }}>0</P{{ 201 + 100 * position }}>
+    {% endfor %}
+    {# Feature key synchronisation. #}
+    {% for line in lines if syncs_keys %}
+    <P{{ 2225 + 100 * line.position }}>1</P{{ 2225 + 100 * line.position }}>
+    {% endfor %}
+    {# A key has a mode, an account, a label and a number. Every other action is BLF, which is mode 1. #}
+    {% set modes = {"blank": -1, "dial": 0, "line": 31} %}
+    {% for bank in [keys.side, keys.module] %}
+    {% for key in bank %}
+    {% set mode = 22995 + 5 * loop.index if key.module else 322 + key.position %}
+    {% set account = mode + 1 if key.module else 298 + 3 * key.position %}
+    <P{{ mode }}>{{ modes[key.action] | default(1) }}</P{{ mode }}>
     <P{{ account }}>0</P{{ account }}>
     <P{{ account + 1 }}>{{ key.label }}</P{{ account + 1 }}>
     <P{{ account + 2 }}>{{ key.number }}</P{{ account + 2 }}>
     {% endfor %}
-    {# BLF is mode 1, but 11 on the GXP21xx keys that have a button of their own. #}
+    {% endfor %}
+    {# The GXP21xx keys that have a button of their own number their modes differently. #}
     {% set fixed_keys = 12 if "2170" in model else 8 if "2135" in model else 4 if "2140" in model else 0 %}
-    {% for key in line_keys %}
+    {% for key in keys.screen %}
     {% set mode = 1361 + 2 * key.position if key.position <= 6 else 23772 + 4 * key.position %}
     {% set label = mode + 102 if key.position <= 6 else mode + 2 %}
-    <P{{ mode }}>{{ -1 if not key.number else 11 if key.position <= fixed_keys else 1 }}</P{{ mode }}>
-    <P{{ mode + 1 }}>0</P{{ mode + 1 }}>
+    {% set fixed_mode = {"blank": -1, "dial": 10, "line": 0}[key.action] | default(11) %}
+    <P{{ mode }}>{{ fixed_mode if key.position <= fixed_keys else modes[key.action] | default(1) }}</P{{ mode }}>
+    <P{{ mode + 1 }}>{{ key.position - 1 if key.action == "line" else 0 }}</P{{ mode + 1 }}>
     <P{{ label }}>{{ key.label }}</P{{ label }}>
     <P{{ label + 1 }}>{{ key.number }}</P{{ label + 1 }}>
     {% endfor %}

@@ -1,6 +1,9 @@
 //! Auto-provisioning of desk phones: identifies and authenticates a phone, and records its fetch.
 
+mod keys;
+mod overrides;
 pub(crate) mod phone_book;
+pub(crate) mod preview;
 mod template;
 mod time_zone;
 pub(crate) mod variables;
@@ -33,6 +36,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
         ListKind::No,
     );
     phone_book::add_to(table);
+    preview::add_to(table);
 }
 
 /// Fetch a desk phone's configuration
@@ -59,10 +63,13 @@ pub(crate) async fn settings(
     let DeviceRequest { template, owner, device, one_time_token } =
         authenticate(&view, &file, &secret).map_err(refused)?;
     let variables = DeviceVariables::of(&view, owner, device).ok_or_else(|| refused("no_extension"))?;
-    let text = template.render(&variables)?;
+    let mut text = template.render(&variables)?;
     // Neither a HEAD request nor a file that only names other files uses up a link.
-    if method == Method::GET && text.contains(variables.password.as_str()) {
-        record_fetch(&api, &view, owner, device, one_time_token).await?;
+    if text.contains(variables.password.as_str()) {
+        text = overrides::apply(&view, owner, device, &text);
+        if method == Method::GET {
+            record_fetch(&api, &view, owner, device, one_time_token).await?;
+        }
     }
     metrics::counter!("tandem_provision_fetched_total", "vendor" => device.vendor.clone()).increment(1);
     Ok(respond(template, text))
@@ -110,7 +117,7 @@ fn authenticate<'a>(view: &'a State, file: &str, secret: &str) -> Result<DeviceR
         Some(link) if link.once && link.device == device.mac => Some(link),
         // Everyone in the office can read a DHCP option, so it must not reveal the password of a phone in use.
         Some(link) if link.provisioning && device.fetched.is_some() => return Err("link_used"),
-        Some(link) if link.provisioning => None,
+        Some(link) if link.provisioning && !device.is_app() => None,
         _ if is_device_secret(view, owner, device, secret) => None,
         _ => return Err("wrong_secret"),
     };

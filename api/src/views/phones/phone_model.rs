@@ -1,10 +1,19 @@
-//! JSON types for desk phone quality statistics and device imports.
+//! JSON types for desk phone quality statistics, device imports and previews.
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::Device;
 use utoipa::ToSchema;
 
 use crate::views::ImportColumnView;
+
+/// The configuration file of a phone, without its secrets.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PhoneConfigurationView {
+    /// File name. The name under which the phone requests the file. Example: `"001565aabbcc.cfg"`.
+    pub file: String,
+    /// Content. The text of the file, in the vendor's format. Example: `"account.1.enable = 1"`.
+    pub text: String,
+}
 
 /// The recent audio quality of one desk phone model.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -1,7 +1,7 @@
 //! JSON types for API tokens.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::{Token, UserRole};
+use tandem_state::config::{Device, Token, UserRole};
 use tandem_state::{NodeId, State, TenantId};
 use utoipa::ToSchema;
 
@@ -87,8 +87,11 @@ impl NewTokenView {
     ) -> NewTokenView {
         let (role, tenant) = role_and_tenant(state, owner, token);
         let node = state.nodes.records().get(&this_node).filter(|_| token.once || token.provisioning);
+        // A desk phone adds the name of its file, and the mobile app does not.
+        let app = state.find::<Device>(owner, &token.device).filter(|device| device.is_app());
+        let file = app.map(|device| format!("{}.xml", device.mac)).unwrap_or_default();
         let url = node.map(|node| match token.is_for_phones() {
-            true => node.provisioning_url(&secret),
+            true => node.provisioning_url(&secret) + &file,
             false => format!("{}/#link={secret}", node.api_url),
         });
         NewTokenView { id: token.id.clone(), role, tenant, token: secret, url }

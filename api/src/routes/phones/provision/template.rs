@@ -34,6 +34,12 @@ impl Template {
         Template::all().find(|template| template.vendor == vendor && template.name == name)
     }
 
+    /// The name under which a device requests this file. `None` if the file is not one of its own.
+    pub(super) fn file_of(self, device: &Device) -> Option<String> {
+        let is_own = self.vendor == device.vendor && self.name.contains(MAC);
+        is_own.then(|| self.name.replace(MAC, &device.mac).replace(MODEL, &device.model))
+    }
+
     /// The normalised MAC address in a requested file name, if the name has this template's form.
     pub(super) fn mac_in(self, file: &str) -> Option<String> {
         let (before, after) = self.name.split_once(MAC)?;
@@ -74,6 +80,6 @@ impl Template {
 }
 
 /// Escapes only what XML requires. minijinja would also escape the slashes of a URL, which a phone may not decode.
-fn escape_xml(text: &str) -> String {
+pub(super) fn escape_xml(text: &str) -> String {
     text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
 }

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::Serialize;
-use tandem_state::config::{Device, ResourceEnv as _};
+use tandem_state::config::{CodeTable, Device, EventPackage, Extension, Feature, ResourceEnv as _};
 use tandem_state::{NodeRecord, Role, State, TenantId, Transport};
 
+use super::keys::Keys;
 use super::time_zone::ZoneRule;
 use crate::config_edge::HostEnv;
 
@@ -40,9 +41,19 @@ pub(super) struct DeviceVariables<'a> {
     node_count: usize,
     /// The phone's permanent provisioning URL, with a trailing slash.
     url: String,
-    side_keys: Vec<BlfKey<'a>>,
-    /// The keys at the screen, from the second on.
-    line_keys: Vec<BlfKey<'a>>,
+    lines: Vec<Line<'a>>,
+    /// The device has or had several lines, so the phone's other accounts are not its user's.
+    owns_accounts: bool,
+    /// The accounts that the template switches off.
+    spare_lines: Vec<usize>,
+    /// The number of handsets that a DECT base takes, and 0 for other phones.
+    handsets: usize,
+    keys: Keys,
+    /// The tenant's codes. Each is empty if it is switched off.
+    voicemail_code: &'a str,
+    pickup_code: &'a str,
+    /// The phone may leave DND and forwarding to the server (`as-feature-event`).
+    syncs_keys: bool,
     zone: ZoneRule,
 }
 
@@ -54,13 +65,13 @@ struct Server<'a> {
     address: String,
 }
 
-/// A key of the phone. An unused one has an empty number and label, and the template clears it.
+/// A SIP account of the phone.
 #[derive(Debug, Serialize)]
-struct BlfKey<'a> {
-    /// The key's number on the phone, from 1.
+struct Line<'a> {
+    /// The account's number on the phone, from 1.
     position: usize,
     number: &'a str,
-    label: &'a str,
+    name: &'a str,
 }
 
 impl<'a> DeviceVariables<'a> {
@@ -77,7 +88,12 @@ impl<'a> DeviceVariables<'a> {
             servers.swap(1, backup);
         }
         let now = i64::try_from(view.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
-        let (side_keys, line_keys) = blf_keys(view, owner, device);
+        let extensions: Vec<&Extension> =
+            device.all_lines().filter_map(|number| view.extension(owner, number)).collect();
+        let lines = extensions.iter().enumerate();
+        let lines = lines.map(|(at, &one)| Line { position: at + 1, number: &one.number, name: &one.name });
+        let (layout, owns_accounts) = (device.key_layout(), device.lines.is_some());
+        let code = |feature: Feature| CodeTable::of(view, owner).code(feature).unwrap_or_default();
         Some(DeviceVariables {
             mac: &device.mac,
             model: &device.model,
@@ -91,8 +107,14 @@ impl<'a> DeviceVariables<'a> {
             servers: servers.into_iter().map(server).collect(),
             node_count: nodes.len(),
             url: permanent_url(view, device)?,
-            side_keys,
-            line_keys,
+            lines: lines.collect(),
+            owns_accounts,
+            spare_lines: (extensions.len() + 1..=layout.lines).filter(|_| owns_accounts).collect(),
+            handsets: if layout.is_dect { layout.lines } else { 0 },
+            keys: Keys::of(view, owner, device, &extensions),
+            voicemail_code: code(Feature::Voicemail),
+            pickup_code: code(Feature::Pickup),
+            syncs_keys: view.apply_version >= EventPackage::FEATURES_SINCE,
             zone: ZoneRule::of(&tenant.timezone, now.unwrap_or(Timestamp::UNIX_EPOCH)),
         })
     }
@@ -103,19 +125,6 @@ pub(super) fn permanent_url(view: &State, device: &Device) -> Option<String> {
     let nodes = nodes_for(view, &device.mac);
     let published = nodes.iter().find(|node| node.public_provisioning_url().is_some());
     Some(published.or(nodes.first())?.provisioning_url(&device.secret.0))
-}
-
-/// Deals the device's extensions out to the model's side keys, and then to its line keys.
-fn blf_keys<'a>(view: &'a State, owner: TenantId, device: &'a Device) -> (Vec<BlfKey<'a>>, Vec<BlfKey<'a>>) {
-    let mut numbers = device.keys.iter().map(String::as_str);
-    let mut next_key = |position: usize| {
-        let number = numbers.next().unwrap_or_default();
-        let name = view.extension(owner, number).map(|extension| extension.name.as_str());
-        BlfKey { position, number, label: name.filter(|name| !name.is_empty()).unwrap_or(number) }
-    };
-    let layout = device.key_layout();
-    let side_keys = (1..=layout.side_keys).map(&mut next_key).collect();
-    (side_keys, (2..=layout.line_keys).map(next_key).collect())
 }
 
 /// Whether the cluster spans three sites. With fewer, its quorum depends on one of them.

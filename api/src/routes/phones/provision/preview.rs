@@ -1,0 +1,49 @@
+//! Shows an operator the configuration that a phone would get, without its secrets.
+
+use tandem_state::config::{Device, Resource as _};
+
+use super::overrides;
+use super::template::Template;
+use super::variables::DeviceVariables;
+use crate::freshness::ReadConsistency;
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::session::Session;
+use crate::views::PhoneConfigurationView;
+
+const HIDDEN: &str = "********";
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(show), Access::OPERATOR, BodyLimit::None, ListKind::No);
+}
+
+/// Preview a phone's configuration
+///
+/// Returns the file that the phone gets, with all overrides. The SIP password and the provisioning secret are hidden,
+/// and the request does not count as a fetch. A phone in stock, or of a vendor without a template, gets 404.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/devices/{key}/configuration", tag = "devices",
+    params(("tenant" = String, Path),
+        ("key" = String, Path, description = "The phone's MAC address.", example = "001565aabbcc"), ReadConsistency),
+    responses((status = 200, body = PhoneConfigurationView)))]
+pub(crate) async fn show(
+    session: Session,
+    Path((tenant, key)): Path<(String, String)>,
+) -> Result<JsonResponse<PhoneConfigurationView>, Problem> {
+    let (view, (owner, _)) = (&*session.view, session.tenant(&tenant)?);
+    let stored = view.find::<Device>(owner, &Device::normalize_key(&key));
+    let mut device = stored.cloned().ok_or_else(|| Problem::not_found(format!("no device {key}")))?;
+    HIDDEN.clone_into(&mut device.secret.0);
+    let variables = DeviceVariables::of(view, owner, &device)
+        .ok_or_else(|| Problem::not_found("a phone without an extension has no configuration"))?;
+    for template in Template::all() {
+        let Some(file) = template.file_of(&device) else { continue };
+        let text = template.render(&variables)?;
+        if text.contains(variables.password.as_str()) {
+            let text = overrides::apply(view, owner, &device, &text.replace(variables.password.as_str(), HIDDEN));
+            return Ok(session.respond(PhoneConfigurationView { file, text }));
+        }
+    }
+    Err(Problem::not_found(format!("the vendor {} has no provisioning template", device.vendor)))
+}
