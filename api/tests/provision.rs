@@ -363,10 +363,16 @@ async fn fetch_with(node: &Node, mut device: Value, name: &str) -> String {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_phone_gets_its_lines_and_then_the_keys_of_its_profile_in_the_tenants_codes() {
     let node = office().await;
-    write(&node, "/v1/tenants/acme/night-modes/main", json!({"code": "*281", "display_name": "Closed"})).await;
+    write(&node, "/v1/tenants/acme/night-modes/main", json!({"code": "*281", "display_name": "Closed"}))
+        .await;
     let keys = json!([{"type": "night_mode", "value": "main"}, {"type": "blank"}, {"type": "parking", "value": "1"}]);
     write(&node, "/v1/tenants/acme/key-profiles/desk", json!({"keys": keys})).await;
-    write(&node, "/v1/tenants/acme", json!({"domain": "acme.example", "feature_codes": {"preset": "fusionpbx"}})).await;
+    write(
+        &node,
+        "/v1/tenants/acme",
+        json!({"domain": "acme.example", "feature_codes": {"preset": "fusionpbx"}}),
+    )
+    .await;
     let own = json!([{"type": "speed_dial", "value": "+442079460123", "label": "Laboratory"},
         {"type": "feature", "value": "dnd", "module": 1}]);
     let device = json!({"vendor": "yealink", "model": "t54w", "key_profile": "desk", "keys": ["102"],
@@ -392,7 +398,8 @@ async fn a_phone_gets_its_lines_and_then_the_keys_of_its_profile_in_the_tenants_
     ];
     assert_has(&settings, &expected);
     for used in ["key-profiles/desk", "night-modes/main", "extensions/102"] {
-        let refused = node.request("DELETE", &format!("/v1/tenants/acme/{used}"), &node.operator, None, &[]).await;
+        let refused =
+            node.request("DELETE", &format!("/v1/tenants/acme/{used}"), &node.operator, None, &[]).await;
         assert_eq!(refused.status, 409, "{used}: {}", refused.text);
     }
     node.stop().await;
@@ -463,10 +470,14 @@ async fn the_most_specific_override_wins_and_only_operators_see_overrides() {
     assert_eq!(settings.len(), first.len() + 4);
 
     let preview = node.get(&format!("/v1/tenants/acme/devices/{MAC}/configuration")).await;
-    assert_has(&parse(preview.body["text"].as_str().unwrap()), &[("d", "w"), ("account.1.password", "********")]);
+    assert_has(
+        &parse(preview.body["text"].as_str().unwrap()),
+        &[("d", "w"), ("account.1.password", "********")],
+    );
     assert!(!preview.text.contains(SECRET), "{}", preview.text);
 
-    let admin = node.request("POST", "/v1/tokens", &node.operator, Some(&json!({"tenant": "acme"})), &[]).await;
+    let admin =
+        node.request("POST", "/v1/tokens", &node.operator, Some(&json!({"tenant": "acme"})), &[]).await;
     let admin = admin.body["token"].as_str().unwrap();
     assert_eq!(node.request("GET", "/v1/tenants/acme/phone-overrides", admin, None, &[]).await.status, 403);
     let deleted = node.request("DELETE", &format!("/v1/tenants/acme/devices/{MAC}"), admin, None, &[]).await;

@@ -179,7 +179,8 @@ fn scan_qr_code(dir: &Path) {
     let read = |name: &str| std::fs::read_to_string(dir.join(name)).expect("a file");
     let config = read("linphonerc");
     let (account, codecs) = config.find("[proxy_0]").zip(config.find("[audio_codec_0]")).expect("sections");
-    let config = format!("{}[misc]\nconfig-uri={}\n{}", &config[..account], read("qr-code"), &config[codecs..]);
+    let config =
+        format!("{}[misc]\nconfig-uri={}\n{}", &config[..account], read("qr-code"), &config[codecs..]);
     std::fs::write(dir.join("linphonerc"), config).expect("Linphone's config");
 }
 

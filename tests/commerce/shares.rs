@@ -116,6 +116,7 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::Queues => (None, put("queues/q#", json!({}))),
         Share::RingGroups => (None, put("ring-groups/g#", json!({}))),
         Share::Rooms => (None, put("rooms/r#", json!({}))),
+        Share::KeyProfiles => (None, put("key-profiles/k#", json!({}))),
         Share::Locations => (None, put("locations/l#", json!({"callback": DID, "address": address}))),
         Share::NightModes => (None, put("night-modes/n#", json!({}))),
         Share::HolidayLists => (None, put("holiday-lists/h#", json!({}))),

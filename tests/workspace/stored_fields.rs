@@ -83,11 +83,17 @@ const TIMES: [(&str, &[&str]); 2] = [
 const NUMBERS: [(&str, &[&str]); 3] = [
     (
         "`refers_to` returns it, so it exists",
-        &["NightMode.extensions", "RingGroupMember.to", "RingOverflow.Extension", "RingOverflow.Mailbox"],
+        &[
+            "Device.lines",
+            "NightMode.extensions",
+            "RingGroupMember.to",
+            "RingOverflow.Extension",
+            "RingOverflow.Mailbox",
+        ],
     ),
     (
         "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
-        &["Location.callback", "RingOverflow.Number", "Tenant.main_number"],
+        &["Location.callback", "PhoneKey.value", "RingOverflow.Number", "Tenant.main_number"],
     ),
     (
         "no call looks it up",

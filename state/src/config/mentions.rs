@@ -92,6 +92,7 @@ with_mentions! {
     Callflow of_callflow,
     RingGroup of_ring_group,
     Device of_device,
+    KeyProfile of_key_profile,
     ScheduledCall of_scheduled_call,
 }
 
@@ -104,6 +105,12 @@ struct Fields<'a, T> {
 impl<'a, T: ResourceTable> Fields<'a, T> {
     fn of(holder: &'a T) -> Self {
         Fields { holder, found: Vec::new() }
+    }
+
+    fn add_keys(&mut self, field: &str, keys: &'a [PhoneKey]) {
+        let values = |kind: KeyType| keys.iter().filter(move |key| key.kind == kind).map(|key| &key.value);
+        self.add(field, Expected::Extension, values(KeyType::Blf));
+        self.add(field, Expected::Destination, values(KeyType::SpeedDial));
     }
 
     fn add(&mut self, field: &str, expected: Expected, numbers: impl IntoIterator<Item = &'a String>) {
@@ -168,6 +175,13 @@ fn of_ring_group(group: &RingGroup) -> Vec<Mention<'_>> {
 fn of_device(device: &Device) -> Vec<Mention<'_>> {
     let mut fields = Fields::of(device);
     fields.add("keys", Expected::Extension, &device.keys);
+    fields.add_keys("function_keys", device.own_keys());
+    fields.found
+}
+
+fn of_key_profile(profile: &KeyProfile) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(profile);
+    fields.add_keys("keys", &profile.keys);
     fields.found
 }
 

@@ -62,7 +62,7 @@ pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
 pub use crate::numbers::range::NumberRange;
 pub use crate::numbers::supplier::{NumberSupplier, SupplierKind};
 pub use crate::object_store::ObjectStore;
-pub use crate::phones::DeniedPhone;
+pub use crate::phones::{DeniedPhone, KeyProfile, KeyType, PhoneKey, PhoneOverride};
 pub use crate::privacy::retention::Retention;
 pub use crate::push::{PushKeys, PushKind, PushService};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
@@ -115,7 +115,9 @@ macro_rules! for_each_tenant_resource {
             68 holiday_lists HolidayList since 5,
             7 flows Callflow since 1,
             4 numbers Number since 1,
+            64 key_profiles KeyProfile since 5,
             5 devices Device since 1,
+            65 phone_overrides PhoneOverride since 5,
             49 chat_groups ChatGroup since 4,
             39 addons Addon since 3,
             40 prices ResalePrice since 3,
@@ -137,6 +139,7 @@ macro_rules! for_each_provider_resource {
             22 users User since 1,
             41 webhooks Webhook since 4,
             47 identity_providers IdentityProvider since 4,
+            65 phone_overrides PhoneOverride since 5,
         );
     };
     ([$($then:tt)*] $($before:tt)*) => {

@@ -123,7 +123,9 @@ impl PhoneKey {
             KeyType::Parking => (has_digits(value, 2), "needs a slot of one or two digits"),
             KeyType::NightMode => (check_name("value", value).is_ok(), "needs the name of a night mode"),
             KeyType::Feature => (FEATURES.contains(&value), "needs a feature such as `voicemail` or `dnd`"),
-            KeyType::Blank => (value.is_empty() && self.label.is_empty(), "is blank, and takes no value or label"),
+            KeyType::Blank => {
+                (value.is_empty() && self.label.is_empty(), "is blank, and takes no value or label")
+            }
         };
         if !is_valid {
             Some(fault)
@@ -222,10 +224,12 @@ mod tests {
     #[test]
     fn keys_fill_the_phone_and_then_the_room_that_modules_have_left() {
         let on = |module: u8, number: &str| PhoneKey { module: Some(module), ..PhoneKey::blf(number) };
-        let keys = [on(1, "201"), PhoneKey::blf("101"), on(3, "401"), PhoneKey::blf("102"), PhoneKey::blf("103")];
+        let keys =
+            [on(1, "201"), PhoneKey::blf("101"), on(3, "401"), PhoneKey::blf("102"), PhoneKey::blf("103")];
         let values = |sizes: &[usize]| {
             let PlacedKeys { banks, surplus } = PlacedKeys::new(&keys, sizes);
-            let values = |bank: Vec<PhoneKey>| bank.into_iter().map(|key| key.value).collect::<Vec<_>>().join(",");
+            let values =
+                |bank: Vec<PhoneKey>| bank.into_iter().map(|key| key.value).collect::<Vec<_>>().join(",");
             (banks.into_iter().map(values).collect::<Vec<_>>().join("|"), surplus)
         };
         assert_eq!(values(&[1, 2, 2]), ("101|201,102|103,".to_owned(), 1));

@@ -63,7 +63,9 @@ impl PhoneOverride {
         name.len() <= SETTING_NAME_MAX
             && match self.vendor.as_str() {
                 "yealink" | "poly" => is_word(name),
-                "linphone" => name.split_once('/').is_some_and(|(section, key)| is_word(section) && is_word(key)),
+                "linphone" => {
+                    name.split_once('/').is_some_and(|(section, key)| is_word(section) && is_word(key))
+                }
                 _ => name.split('/').all(is_element),
             }
     }
@@ -90,11 +92,15 @@ impl Resource for PhoneOverride {
         check_name("name", &self.name)?;
         check_vendor_and_model(&self.vendor, if self.model.is_empty() { "any" } else { &self.model })?;
         if self.settings.len() > SETTINGS_MAX {
-            return Err(ValidationError::new("settings", reason!(BadList, "has more than {SETTINGS_MAX} entries")));
+            return Err(ValidationError::new(
+                "settings",
+                reason!(BadList, "has more than {SETTINGS_MAX} entries"),
+            ));
         }
         for (name, value) in &self.settings {
             if !self.is_setting(name) {
-                let why = reason!(BadName, "has {:?}, which is not a name in this vendor's file", excerpt(name));
+                let why =
+                    reason!(BadName, "has {:?}, which is not a name in this vendor's file", excerpt(name));
                 return Err(ValidationError::new("settings", why));
             }
             if value.len() > VALUE_MAX || value.chars().any(char::is_control) {
@@ -137,7 +143,8 @@ mod tests {
             ("linphone", "media_encryption", "srtp", false),
         ] {
             let settings = BTreeMap::from([(name.to_owned(), value.to_owned())]);
-            let one = PhoneOverride { name: "a".into(), vendor: vendor.into(), settings, ..Default::default() };
+            let one =
+                PhoneOverride { name: "a".into(), vendor: vendor.into(), settings, ..Default::default() };
             assert_eq!(one.check().is_ok(), is_valid, "{vendor} {name}");
         }
     }

@@ -20,6 +20,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
     match kind {
         Kind::Extension => Bound::Share(Share::Extensions),
         Kind::Device => Bound::Share(Share::Devices),
+        Kind::KeyProfile => Bound::Share(Share::KeyProfiles),
         Kind::User => Bound::Share(Share::Users),
         Kind::Token => Bound::Share(Share::Tokens),
         Kind::Callflow => Bound::Share(Share::Flows),
@@ -46,6 +47,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         Kind::Number => Bound::Share(Share::Numbers),
         Kind::Mail => Bound::Follows(Share::Voicemail),
         Kind::Tenant => Bound::Follows(Share::Customers),
+        Kind::PhoneOverride => Bound::Rule("only operators add them"),
         Kind::Addon => Bound::Rule("only staff and orders add them"),
         Kind::Trunk
         | Kind::MailRelay

@@ -60,6 +60,7 @@ macro_rules! shares {
 shares! {
     Extensions "extensions" 200_000 200 (None) 0 false "Extensions",
     Devices "devices" 200_000 200 (None) 0 false "Desk phones",
+    KeyProfiles "key_profiles" 1_000 20 (None) 0 false "Key profiles of desk phones",
     Numbers "numbers" 500_000 2_000 (None) 0 false "Internal numbers and DIDs",
     Users "users" 100_000 200 (Some(500_000)) 5_000 false "Users",
     Tokens "tokens" 20_000 600 (Some(200_000)) 10_000 false "Console sessions, API tokens and one-time links",

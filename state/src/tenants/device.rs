@@ -120,7 +120,8 @@ impl Resource for Device {
         description: "Surplus keys. The number of keys that find no room on the phone and its modules. \
             Example: `0`.",
         count: |state, tenant, mac| {
-            let surplus = state.find::<Device>(tenant, mac).map_or(0, |one| one.placed_keys(state, tenant).surplus);
+            let surplus =
+                state.find::<Device>(tenant, mac).map_or(0, |one| one.placed_keys(state, tenant).surplus);
             u32::try_from(surplus).unwrap_or(u32::MAX)
         },
     }];
@@ -329,7 +330,8 @@ impl Device {
         let mut seen: BTreeSet<&String> = self.extension.iter().collect();
         match self.further_lines().iter().find(|number| !seen.insert(*number)) {
             Some(number) => {
-                let why = reason!(Duplicate, "has {}, which is on another line of the phone", excerpt(number));
+                let why =
+                    reason!(Duplicate, "has {}, which is on another line of the phone", excerpt(number));
                 Err(ValidationError::new("lines", why))
             }
             None => Ok(()),
@@ -452,7 +454,8 @@ mod tests {
         };
         let full = serde_json::json!({"lines": ["102"], "function_keys": [{"value": "103"}], "key_profile": "desk",
             "expansion_modules": ["exp50"]});
-        let empty = serde_json::json!({"lines": [], "function_keys": [], "key_profile": "", "expansion_modules": []});
+        let empty =
+            serde_json::json!({"lines": [], "function_keys": [], "key_profile": "", "expansion_modules": []});
         let first = given(full, None);
         assert_eq!(given(serde_json::json!({}), Some(&first)), first);
         let plain = given(empty.clone(), None);

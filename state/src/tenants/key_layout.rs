@@ -18,7 +18,8 @@ pub struct KeyLayout {
 type Models = &'static [(&'static [&'static str], usize, usize, usize)];
 
 /// The single-cell bases, also by the names of their bundles with a handset.
-const YEALINK_DECT: Models = &[(&["w52p", "w56p"], 0, 0, 5), (&["w53p", "w60"], 0, 0, 8), (&["w7"], 0, 0, 10)];
+const YEALINK_DECT: Models =
+    &[(&["w52p", "w56p"], 0, 0, 5), (&["w53p", "w60"], 0, 0, 8), (&["w7"], 0, 0, 10)];
 
 const YEALINK: Models = &[
     (&["t30"], 0, 0, 1),
@@ -126,8 +127,8 @@ impl KeyLayout {
             "fanvil" => FANVIL,
             _ => &[],
         };
-        let (line_keys, side_keys, lines) =
-            row_in(models).map_or((0, 0, 1), |&(_, line_keys, side_keys, lines)| (line_keys, side_keys, lines));
+        let (line_keys, side_keys, lines) = row_in(models)
+            .map_or((0, 0, 1), |&(_, line_keys, side_keys, lines)| (line_keys, side_keys, lines));
         KeyLayout { line_keys, side_keys, lines, is_dect }
     }
 
@@ -140,7 +141,8 @@ impl KeyLayout {
 /// The number of keys of each of a phone's modules, if the phone itself has `own`.
 pub(crate) fn module_keys(vendor: &str, modules: &[String], own: usize) -> Vec<usize> {
     let most = if vendor == "poly" { POLY_KEYS_MAX.saturating_sub(own) } else { usize::MAX };
-    let keys_of = |name: &String| MODULES.iter().find(|row| row.0 == vendor && row.1 == name).map_or(0, |row| row.2);
+    let keys_of =
+        |name: &String| MODULES.iter().find(|row| row.0 == vendor && row.1 == name).map_or(0, |row| row.2);
     modules.iter().map(|name| keys_of(name).min(most)).collect()
 }
 

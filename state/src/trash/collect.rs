@@ -56,6 +56,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::InnerNetwork
         | Kind::Invoice
         | Kind::Issuer
+        | Kind::KeyProfile
         | Kind::Location
         | Kind::MailRelay
         | Kind::MicrosoftApp
@@ -66,6 +67,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::Object
         | Kind::ObjectStore
         | Kind::PaymentGateway
+        | Kind::PhoneOverride
         | Kind::Plan
         | Kind::Product
         | Kind::PushService

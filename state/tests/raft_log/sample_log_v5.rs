@@ -193,6 +193,23 @@ fn sources() -> Vec<Command> {
     vec![put::<tandem_state::config::Subscription>("acme", subscription), call]
 }
 
+fn phones() -> Vec<Command> {
+    use tandem_state::config::{Device, KeyProfile, PhoneOverride, Subscription};
+    let keys = json!([{"type": "parking", "value": "1", "label": "Park", "module": 1}, {"type": "blank"}]);
+    let device = json!({"mac": "001565000005", "vendor": "yealink", "model": "t54w", "secret": "0123456789abcdef",
+        "lines": ["101"], "function_keys": keys, "key_profile": "desk", "expansion_modules": ["exp50"]});
+    let settings = json!({"name": "ntp", "vendor": "yealink", "model": "t54w", "device": "001565000005",
+        "settings": {"local_time.ntp_server1": "ntp.example"}});
+    let keys_in_step =
+        json!({"id": "w5", "by": "101", "of": "101", "until": 90_000_000, "package": "features"});
+    vec![
+        put::<KeyProfile>("acme", json!({"name": "desk", "display_name": "Desk", "keys": keys})),
+        put::<Device>("acme", device),
+        put::<PhoneOverride>("acme", settings),
+        put::<Subscription>("acme", keys_in_step),
+    ]
+}
+
 /// An operator's commands. The snapshot has the last entry, a tenant with an account, so later releases must read it.
 fn deletions() -> Vec<Command> {
     let delete = |change| Command::Configure { changes: vec![change] };
@@ -368,6 +385,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(sources())
         .chain(ring_groups())
         .chain(ledger())
+        .chain(phones())
         .chain(names())
         .chain(hours())
         .zip(7..)

@@ -108,23 +108,34 @@ pub(crate) fn set(
             Some((on_off_prompt(is_active), command))
         }
         Setting::WakeUp(time) => wake_up(known, tenant, number, time),
-        Setting::Forward { to, .. } if !is_valid_destination(state, tenant, to) => None,
         Setting::Forward { when, to } => {
-            let known = state.extension(tenant, number).filter(|known| {
-                // A forwarded call cannot ask for the PIN. And forwarding that a fraudster sets during a block would
-                // carry calls once the block is lifted.
-                let may_call = !known.asks_pin && state.billing.fraud_block(tenant, number).is_none();
-                may_call || routing::external_number(state, tenant, to).is_none()
-            })?;
-            let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
-            destination(&mut forward, *when).clone_from(to);
-            let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
-            Some((
-                on_off_prompt(!to.is_empty()),
-                put_extension(state, tenant, Extension { forward, ..known.clone() })?,
-            ))
+            let now = forwarded(state, tenant, number, *when, to)?;
+            Some((on_off_prompt(!to.is_empty()), put_extension(state, tenant, now)?))
         }
     }
+}
+
+/// The extension with this forward set, or cancelled if `to` is empty. `None` if its phones may not set that forward.
+pub(crate) fn forwarded(
+    state: &State,
+    tenant: TenantId,
+    number: &str,
+    when: ForwardCondition,
+    to: &str,
+) -> Option<Extension> {
+    if !is_valid_destination(state, tenant, to) {
+        return None;
+    }
+    let known = state.extension(tenant, number).filter(|known| {
+        // A forwarded call cannot ask for the PIN. And forwarding that a fraudster sets during a block would
+        // carry calls once the block is lifted.
+        let may_call = !known.asks_pin && state.billing.fraud_block(tenant, number).is_none();
+        may_call || routing::external_number(state, tenant, to).is_none()
+    })?;
+    let mut forward = known.forward.as_deref().cloned().unwrap_or_default();
+    to.clone_into(destination(&mut forward, when));
+    let forward = Some(Box::new(forward)).filter(|forward| !forward.is_none());
+    Some(Extension { forward, ..known.clone() })
 }
 
 /// Whether a BLF key with this feature code is lit on an extension's phones. `None` if the code has no BLF state.

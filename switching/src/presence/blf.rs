@@ -25,7 +25,7 @@ use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
 use crate::features::{linked_calls, settings};
-use crate::presence::mwi;
+use crate::presence::{feature_keys, mwi};
 use crate::routing::{self, feature_codes};
 
 /// A tenant and an extension number.
@@ -53,7 +53,9 @@ impl BusyExtensions {
             .map(|extension_key| (extension_key, true));
         let affected = busy.chain(messages).flat_map(|(extension_key, messages)| {
             let subscriptions = subscriptions_to(now, &extension_key).filter(|subscription| {
-                subscription.code.is_empty() && (subscription.package == EventPackage::Messages) == messages
+                subscription.code.is_empty()
+                    && subscription.package != EventPackage::Features
+                    && (subscription.package == EventPackage::Messages) == messages
             });
             subscriptions.map(|subscription| (extension_key.0, subscription.id.clone())).collect::<Vec<_>>()
         });
@@ -62,6 +64,7 @@ impl BusyExtensions {
             .chain(crate::features::night_mode::changed_subscriptions(&before, now))
             .chain(changed_code_tables(&before, now))
             .chain(changed_reachability(&before, now))
+            .chain(feature_keys::changed(&before, now))
             .chain(changed_parking_slots(&before, now))
             .chain(orphaned_subscriptions(&before, now))
             .collect()
@@ -272,7 +275,7 @@ fn party(state: &State, leg: &LegRecord) -> Option<ExtensionKey> {
 }
 
 /// The subscriptions to an extension.
-fn subscriptions_to<'a>(
+pub(super) fn subscriptions_to<'a>(
     state: &'a State,
     extension_key: &'a ExtensionKey,
 ) -> impl Iterator<Item = &'a Subscription> {
@@ -352,6 +355,7 @@ pub fn build_notify(
                 bodies::pidf(domain, &subscription.of, is_available && !is_dnd, is_connected),
             )
         }
+        EventPackage::Features => feature_keys::notification(view, tenant, &subscription.of)?,
         EventPackage::Messages => (
             "message-summary",
             "application/simple-message-summary",

@@ -124,8 +124,15 @@ impl PhoneSettings {
             KeyType::Parking | KeyType::Feature | KeyType::Blank => false,
         };
         changes.affect_all
-            || device.all_lines().chain(&device.keys).any(|number| changes.extensions.contains(number.as_str()))
-            || device.own_keys().iter().chain(profile.into_iter().flat_map(|one| &one.keys)).any(has_new_label)
+            || device
+                .all_lines()
+                .chain(&device.keys)
+                .any(|number| changes.extensions.contains(number.as_str()))
+            || device
+                .own_keys()
+                .iter()
+                .chain(profile.into_iter().flat_map(|one| &one.keys))
+                .any(has_new_label)
             || profile.is_some_and(|one| changes.key_profiles.contains(one.name.as_str()))
             || changes.overrides.iter().any(|one| one.applies_to(device))
     }

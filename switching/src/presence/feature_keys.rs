@@ -7,9 +7,7 @@
 use imbl::ordmap::DiffItem;
 use tandem_callflow::{ForwardCondition, Span};
 use tandem_sip::message::Message;
-use tandem_state::config::{
-    CodeTable, EventPackage, Extension, Feature, Forward, Resource as _, VOICEMAIL,
-};
+use tandem_state::config::{CodeTable, EventPackage, Extension, Feature, Forward, Resource as _, VOICEMAIL};
 use tandem_state::{State, TenantId};
 
 use crate::features::settings;
@@ -35,7 +33,11 @@ const CONDITIONS: [(&str, ForwardCondition); 3] = [
 pub(crate) enum KeyPress {
     Dnd(bool),
     /// An empty `to` cancels the forward.
-    Forward { when: ForwardCondition, to: String, rings: Option<u64> },
+    Forward {
+        when: ForwardCondition,
+        to: String,
+        rings: Option<u64>,
+    },
 }
 
 impl KeyPress {
@@ -131,9 +133,11 @@ pub(super) fn notification(
         );
         format!("--keys\r\nContent-Type: {MEDIA_TYPE}\r\nContent-Length: {}\r\n\r\n{xml}\r\n", xml.len())
     };
-    let mut body = part("DoNotDisturbEvent", &format!("<doNotDisturbOn>{}</doNotDisturbOn>", own.do_not_disturb));
+    let mut body =
+        part("DoNotDisturbEvent", &format!("<doNotDisturbOn>{}</doNotDisturbOn>", own.do_not_disturb));
     let mailbox = CodeTable::of(state, tenant).code(Feature::Voicemail).unwrap_or(VOICEMAIL).to_owned();
-    for ((kind, when), to) in CONDITIONS.into_iter().zip([&forward.always, &forward.busy, &forward.no_answer]) {
+    for ((kind, when), to) in CONDITIONS.into_iter().zip([&forward.always, &forward.busy, &forward.no_answer])
+    {
         let target = match to.as_str() {
             "" => String::new(),
             VOICEMAIL => format!("<forwardTo>{mailbox}</forwardTo>"),
@@ -144,7 +148,10 @@ pub(super) fn notification(
             _ => String::new(),
         };
         let status = format!("<forwardStatus>{}</forwardStatus>", !to.is_empty());
-        body += &part("ForwardingEvent", &format!("<forwardingType>{kind}</forwardingType>{status}{target}{rings}"));
+        body += &part(
+            "ForwardingEvent",
+            &format!("<forwardingType>{kind}</forwardingType>{status}{target}{rings}"),
+        );
     }
     Some((EVENT, "multipart/mixed;boundary=keys", body + "--keys--\r\n"))
 }
@@ -179,7 +186,9 @@ mod tests {
 
     /// Presses a key at 101. Returns whether that changed the extension.
     fn press(state: &mut State, body: &str) -> bool {
-        let Some(now) = KeyPress::parse(body).and_then(|key| key.applied(state, ACME, "101")) else { return false };
+        let Some(now) = KeyPress::parse(body).and_then(|key| key.applied(state, ACME, "101")) else {
+            return false;
+        };
         fixture::apply(state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", now)] });
         true
     }
@@ -192,7 +201,10 @@ mod tests {
     fn the_keys_set_the_own_extension_and_the_notify_has_the_full_state() {
         let mut state = acme();
         assert!(press(&mut state, DND) && !press(&mut state, DND), "DND is set, not toggled");
-        assert!(!state.extension(ACME, "102").unwrap().do_not_disturb, "the body cannot name another extension");
+        assert!(
+            !state.extension(ACME, "102").unwrap().do_not_disturb,
+            "the body cannot name another extension"
+        );
         assert!(press(&mut state, &forwarding("forwardBusy", true, "sip:102@acme.example", 9)));
         assert!(press(&mut state, &forwarding("forwardNoAns", true, "*97", 3)));
         let set = Forward { busy: "102".into(), no_answer: VOICEMAIL.into(), ..Forward::default() };
@@ -233,7 +245,11 @@ mod tests {
             until: ClusterTime(61_000),
             ..Subscription::default()
         };
-        fixture::apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", subscription)] });
+        fixture::apply(
+            &mut state,
+            1_000,
+            Command::Configure { changes: vec![ConfigChange::put("acme", subscription)] },
+        );
         busy.follow(&Arc::new(state.clone()));
         assert!(press(&mut state, &forwarding("forwardBusy", true, "102", 0)));
         assert_eq!(busy.follow(&Arc::new(state.clone())), BTreeSet::from([(ACME, "w1".to_owned())]));

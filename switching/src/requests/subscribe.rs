@@ -1,19 +1,21 @@
-//! Handles SUBSCRIBE (RFC 6665) for BLF, presence and MWI. Subscriptions are stored in the replicated state;
-//! [`crate::presence::blf`] builds their NOTIFYs.
+//! Handles SUBSCRIBE (RFC 6665) for BLF, presence, MWI and feature keys. Subscriptions are stored in the replicated
+//! state; [`crate::presence::blf`] builds their NOTIFYs.
 
 use std::collections::VecDeque;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
+use tandem_state::config::conditional::ConditionalChanges;
 use tandem_state::config::{ConfigChange, EventPackage, Subscription};
-use tandem_state::{Command, TenantId};
+use tandem_state::{Command, Refusal, TenantId};
 
 use super::{Output as HandlerOutput, RequestHandler};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
 use crate::presence::blf;
+use crate::presence::feature_keys::{self, KeyPress};
 use crate::presence::numbering::{self, Trigger};
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
@@ -29,11 +31,15 @@ const EVENT_ID_SINCE: u16 = 3;
 /// The same for its source address.
 const SOURCE_SINCE: u16 = 5;
 
+/// How often a key press is proposed again because its extension has changed meanwhile.
+const CONFLICTS_MAX: u8 = 5;
+
 /// The supported event packages.
-const PACKAGES: [(&str, EventPackage); 3] = [
+const PACKAGES: [(&str, EventPackage); 4] = [
     ("dialog", EventPackage::Dialog),
     ("message-summary", EventPackage::Messages),
     ("presence", EventPackage::Presence),
+    (feature_keys::EVENT, EventPackage::Features),
 ];
 
 /// The subscription that a SUBSCRIBE creates, refreshes or ends.
@@ -65,8 +71,11 @@ impl RequestHandler {
 
 fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<PlannedSubscription, Answer> {
     let event = request.header(Header::Event).and_then(|event| event.split(';').next()).unwrap_or_default();
-    let Some((_, package)) = PACKAGES.into_iter().find(|(name, _)| *name == event.trim()) else {
-        let known = PACKAGES.map(|(name, _)| name).join(", ");
+    let has_features = known.view.apply_version >= EventPackage::FEATURES_SINCE;
+    let offered =
+        PACKAGES.into_iter().filter(|(_, package)| has_features || *package != EventPackage::Features);
+    let Some((_, package)) = offered.clone().find(|(name, _)| *name == event.trim()) else {
+        let known = offered.map(|(name, _)| name).collect::<Vec<_>>().join(", ");
         return Err(Answer::of(489).with(Header::AllowEvents, known).stateless());
     };
     let expires_s = match request.expires().unwrap_or(EXPIRES) {
@@ -99,8 +108,8 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         |code: &String| settings::blf_state(known.view, user.tenant, &user.party.number, code).is_some();
     let code =
         meant.clone().filter(|code| package == EventPackage::Dialog && has_blf(code)).unwrap_or_default();
-    // An extension can subscribe only to its own MWI and feature codes.
-    let of = if package == EventPackage::Messages || !code.is_empty() {
+    // An extension can subscribe only to its own MWI, feature keys and feature codes.
+    let of = if matches!(package, EventPackage::Messages | EventPackage::Features) || !code.is_empty() {
         Some(user.party.number.clone())
     } else {
         meant
@@ -140,12 +149,18 @@ struct SubscribeTask {
     tenant: TenantId,
     request: Option<Request>,
     planned: PlannedSubscription,
+    /// The change that the phone's DND or forward key asks for.
+    key_press: Option<KeyPress>,
+    conflicts: u8,
     outputs: VecDeque<Output>,
 }
 
 impl SubscribeTask {
     fn new(user: &User, request: Request, planned: PlannedSubscription) -> SubscribeTask {
-        SubscribeTask { tenant: user.tenant, request: Some(request), planned, outputs: VecDeque::new() }
+        let has_keys = planned.subscription.package == EventPackage::Features && planned.expires_s > 0;
+        let key_press = KeyPress::of(&request.message).filter(|_| has_keys);
+        let (tenant, outputs) = (user.tenant, VecDeque::new());
+        SubscribeTask { tenant, request: Some(request), planned, key_press, conflicts: 0, outputs }
     }
 
     fn propose(&mut self, known: &NodeContext<'_>) {
@@ -155,7 +170,16 @@ impl SubscribeTask {
             0 => ConfigChange::remove::<Subscription>(tenant.name.clone(), &subscription.id),
             _ => ConfigChange::put(tenant.name.clone(), subscription.clone()),
         };
-        let command = Command::Configure { changes: vec![change] };
+        let mut changes = vec![change];
+        // A phone sets its three forwards in quick succession, and none may undo another.
+        let pressed = self.key_press.as_ref();
+        let command = match pressed.and_then(|key| key.applied(known.view, self.tenant, &subscription.by)) {
+            Some(extension) => {
+                changes.push(ConfigChange::put(tenant.name.clone(), extension));
+                ConditionalChanges::on_all_puts(known.view, changes)
+            }
+            None => Command::Configure { changes },
+        };
         self.outputs.push_back(Output::Propose(Box::new(command)));
     }
 
@@ -181,6 +205,10 @@ impl RequestTask for SubscribeTask {
                     Output::Notify(self.tenant, Box::new(subscription.clone()), flow, self.planned.trigger);
                 self.answer(answer);
                 self.outputs.push_back(notify);
+            }
+            Input::Proposed(Some(Err(Refusal::ResourceChanged))) if self.conflicts < CONFLICTS_MAX => {
+                self.conflicts += 1;
+                self.propose(known);
             }
             Input::Proposed(_) => self.answer(Answer::retry_later(5)),
             Input::CaughtUp(_) | Input::Phones(_) => {}
@@ -233,6 +261,7 @@ mod tests {
         for (line, headers, status) in [
             ("sip:102@acme.example", "Event: refer\r\n", 489),
             ("sip:102@acme.example", "", 489),
+            ("sip:101@acme.example", "Event: as-feature-event\r\n", 489),
             ("sip:102@acme.example", "Event: dialog\r\nExpires: 5\r\n", 423),
             ("sip:999@acme.example", "Event: dialog\r\n", 404),
             ("sip:102@globex.example", "Event: dialog\r\n", 404),

@@ -34,6 +34,7 @@ served! {
     Extension: read User, write TenantAdmin, body JSON;
     HolidayList: read Supervisor, write TenantAdmin, body JSON;
     IdentityProvider: read TenantAdmin, write TenantAdmin, body JSON;
+    KeyProfile: read TenantAdmin, write TenantAdmin, body JSON;
     Location: read TenantAdmin, write TenantAdmin, body JSON;
     MicrosoftApp: read TenantAdmin, write TenantAdmin, body JSON;
     NightMode: read User, write TenantAdmin, body JSON;
@@ -61,6 +62,7 @@ served! {
     NumberSupplier: read Operator, write Operator, body JSON;
     ObjectStore: read Operator, write Operator, body JSON;
     PaymentGateway: read Operator, write Operator, body JSON;
+    PhoneOverride: read Operator, write Operator, body JSON;
     Plan: read Reseller, write Reseller, body JSON;
     Product: read Operator, write Operator, body JSON;
     PushService: read Operator, write Operator, body JSON;

@@ -68,7 +68,8 @@ impl Keys {
         let own = banks.next().unwrap_or_default();
         let mut own = own.iter().map(resolve);
         let side = numbered(0, own.by_ref().take(layout.side_keys));
-        let lines = lines.iter().map(|one| Key { action: Action::Line, label: name_of(one), ..Key::default() });
+        let lines =
+            lines.iter().map(|one| Key { action: Action::Line, label: name_of(one), ..Key::default() });
         let screen = numbered(0, lines.chain(own).take(layout.line_keys)).into_iter().skip(1).collect();
         let modules = banks.enumerate().flat_map(|(at, bank)| numbered(at + 1, bank.iter().map(resolve)));
         Keys { side, screen, module: modules.collect() }

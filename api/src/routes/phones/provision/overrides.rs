@@ -63,7 +63,9 @@ impl File {
             "grandstream" => (format!("config/{name}"), "idx", ""),
             "snom" if name.starts_with("fkey[") => (format!("functionKeys/{name}"), "idx", " perm=\"R\""),
             "snom" => (format!("phone-settings/{name}"), "idx", " perm=\"R\""),
-            "linphone" => (format!("section[{}]", name.replace('/', "]/entry[")), "name", " overwrite=\"true\""),
+            "linphone" => {
+                (format!("section[{}]", name.replace('/', "]/entry[")), "name", " overwrite=\"true\"")
+            }
             _ => (name.to_owned(), "index", ""),
         };
         let path: Vec<Element<'_>> = path.split('/').map(|text| Element::parse(text, index)).collect();
@@ -156,7 +158,12 @@ mod tests {
                 "a[2]",
                 "<phone-settings><a idx=\"1\" perm=\"\">1</a><a idx=\"2\" perm=\"R\">NEW</a></phone-settings>",
             ),
-            ("fanvil", lines, "sip/l[2]/a", "<sip><l index=\"1\"><a>1</a></l><l index=\"2\"><a>NEW</a></l></sip>"),
+            (
+                "fanvil",
+                lines,
+                "sip/l[2]/a",
+                "<sip><l index=\"1\"><a>1</a></l><l index=\"2\"><a>NEW</a></l></sip>",
+            ),
             ("fanvil", "<sip>\n</sip>", "sip/l[3]/a", "<sip><l index=\"3\"><a>NEW</a></l></sip>"),
             ("fanvil", "<sip>\n</sip>", "sip", "<sip></sip><sip>NEW</sip>"),
             (

@@ -41,7 +41,8 @@ pub(crate) async fn show(
         let Some(file) = template.file_of(&device) else { continue };
         let text = template.render(&variables)?;
         if text.contains(variables.password.as_str()) {
-            let text = overrides::apply(view, owner, &device, &text.replace(variables.password.as_str(), HIDDEN));
+            let text =
+                overrides::apply(view, owner, &device, &text.replace(variables.password.as_str(), HIDDEN));
             return Ok(session.respond(PhoneConfigurationView { file, text }));
         }
     }
