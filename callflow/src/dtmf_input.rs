@@ -1,10 +1,11 @@
-//! DTMF input with retries, shared by the `menu`, `collect` and `room` steps.
+//! DTMF input with retries, shared by the `menu`, `directory`, `collect` and `room` steps.
 
 use tandem_encoding::Record;
 
 use crate::duration::Span;
+use crate::graph::Then;
 use crate::prompt::Prompt;
-use crate::step::Action;
+use crate::step::{Action, Event};
 use crate::variables::MaskedDigits;
 use crate::{Reason, reason};
 
@@ -19,6 +20,9 @@ pub struct DtmfInput {
     missed: u32,
     #[n(2)]
     digits: MaskedDigits,
+    /// The extension that the caller has chosen, while it rings.
+    #[n(150, since = 5)]
+    ringing: String,
 }
 
 /// Validates the settings that `menu` and `collect` share.
@@ -60,6 +64,44 @@ impl DtmfInput {
     /// Returns the digits entered so far, and clears them.
     pub(crate) fn take(&mut self) -> String {
         std::mem::take(&mut self.digits.0)
+    }
+
+    pub(crate) fn is_ringing(&self) -> bool {
+        !self.ringing.is_empty()
+    }
+
+    /// Rings the extension that the caller has chosen.
+    pub(crate) fn ring(&mut self, extension: String) -> Vec<Action> {
+        self.take();
+        self.ringing.clone_from(&extension);
+        vec![Action::Dial { to: vec![extension], ring: None, is_screened: false, plays_ringback: true }]
+    }
+
+    /// Handles an event while the chosen extension rings. `None` if none does.
+    pub(crate) fn follow_ringing(
+        &mut self,
+        event: &Event,
+        prompt: &Prompt,
+        then: &Then,
+    ) -> Option<Vec<Action>> {
+        if !self.is_ringing() {
+            return None;
+        }
+        Some(match event {
+            // After a takeover nothing rings.
+            Event::Started => self.ring(self.ringing.clone()),
+            Event::Unanswered(_) if then.contains_key("no_answer") => {
+                vec![Action::End("no_answer".to_owned())]
+            }
+            Event::Unanswered(_) => {
+                self.ringing.clear();
+                vec![
+                    Action::Checkpoint,
+                    Action::Play(vec![Prompt::built_in("not-available"), prompt.clone()]),
+                ]
+            }
+            _ => Vec::new(),
+        })
     }
 
     /// Counts a failed try. Plays `again`, or ends the step with `outcome` after the last try.

@@ -31,6 +31,7 @@ pub use step::{
     Setting, Step, StepState, Supervise, SuperviseStepState, Voicemail, WebhookReply, WebhookRequest,
 };
 pub use step::{DialStepState, RingCursor, RingTurn, TurnRequest, WantedTurn};
+pub use step::{Directory, DirectoryEntry, ExtensionSearch, SearchResult};
 pub use step::{Fact, Lookup};
 pub use step::{Stream, StreamFormat, StreamTracks, StreamUpdate};
 pub use variables::Variables;

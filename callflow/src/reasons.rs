@@ -69,6 +69,7 @@ codes! {
     Unavailable: "The product, number or service is not available.",
     NotAllowed: "The account or the user is not allowed to do this.",
     InsufficientCredit: "The account's credit or a spend limit does not cover the cost.",
+    OptedOut: "The recipient is on the tenant's SMS opt-out list.",
 }
 
 /// Makes a [`Reason`] from a [`ReasonCode`] and a format string.
@@ -202,7 +203,8 @@ mod tests {
             weak_password ambiguous_pin required not_applicable reserved unknown_reference unknown_step \
             unknown_outcome unknown_variable loop nested currency_mismatch account_unsettled \
             emergency_number not_connected empty_conference not_an_agent too_long bad_format bad_certificate \
-            duplicate mismatch in_use immutable wrong_state unavailable not_allowed insufficient_credit";
+            duplicate mismatch in_use immutable wrong_state unavailable not_allowed insufficient_credit \
+            opted_out";
         let names: Vec<_> =
             ReasonCode::ALL.iter().map(|(code, _)| serde_json::to_value(code).unwrap()).collect();
         assert_eq!(names, released.split(' ').collect::<Vec<&str>>());

@@ -8,6 +8,7 @@ use jiff::civil::DateTime;
 use crate::graph::Progress;
 use crate::prompt::Prompt;
 use crate::step::{Action, AdmissionResult, Event, MailboxAction, QueueDecision, Step, WebhookReply};
+use crate::step::{ExtensionSearch, SearchResult};
 use crate::step::{RingTurn, TurnRequest, WantedTurn};
 use crate::{Fact, Lookup};
 
@@ -22,6 +23,8 @@ pub struct SimulatedCaller<'a> {
     pub unanswered: &'a dyn Fn(&[String]) -> Option<&'static str>,
     /// The members of a ring group that ring next.
     pub ring_group: &'a dyn Fn(&TurnRequest) -> RingTurn,
+    /// Searches the tenant's extensions.
+    pub extensions: &'a dyn Fn(ExtensionSearch) -> SearchResult,
     /// The outcome that webhooks return. `None` uses the first outcome in the step's `then` other than `failed`.
     pub webhook_outcome: Option<&'a str>,
     /// Answers the questions about night modes, holidays and the caller's number.
@@ -125,6 +128,13 @@ fn simulate_action(
             (Some("the caller hears a voicemail message".to_owned()), event(Event::Played))
         }
         Action::SetTimer(_) => (None, Some(Next::AwaitInput)),
+        Action::FindExtension(search) => {
+            let result = (caller.extensions)(search);
+            let by_name =
+                result.entry.as_ref().filter(|_| matches!(result.search, ExtensionSearch::Name { .. }));
+            let what = by_name.map(|entry| format!("the directory finds extension {}", entry.number));
+            (what, event(Event::ExtensionSearched(Box::new(result))))
+        }
         Action::RequestTurn(request) => {
             let is_first = request.cursor.passed == 0 && request.wanted == WantedTurn::Next;
             let what = is_first.then(|| format!("the call reaches the ring group {}", request.group));
@@ -271,6 +281,7 @@ mod tests {
             keys,
             unanswered: &|_| None,
             ring_group: &|_| RingTurn::default(),
+            extensions: &SearchResult::nothing,
             webhook_outcome: None,
             look_up: &Lookup::default_fact,
         }

@@ -115,6 +115,11 @@ pub(crate) fn wake_up_confirmation(time: &str) -> Vec<Prompt> {
     vec![Prompt::built_in("wake-up-at"), placeholder("time", time)]
 }
 
+/// A text, letter by letter.
+pub(crate) fn spelled(text: &str) -> Prompt {
+    placeholder("characters", text)
+}
+
 /// Stands for a value until [`localize`] speaks it, because steps do not know the language. No real prompt has a space
 /// in its name.
 fn placeholder(format: &str, value: &str) -> Prompt {

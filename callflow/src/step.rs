@@ -3,6 +3,7 @@
 mod caller;
 mod collect;
 mod dial;
+mod directory;
 mod fax;
 mod follow;
 mod hangup;
@@ -40,6 +41,7 @@ pub use caller::CallerStep;
 pub use collect::Collect;
 pub use dial::group::{RingCursor, RingTurn, TurnRequest, WantedTurn};
 pub use dial::{Dial, Forwarding, StepState as DialStepState};
+pub use directory::{Directory, DirectoryEntry, ExtensionSearch, SearchResult};
 pub use fax::{Fax, StepState as FaxStepState};
 pub use follow::Follow;
 pub use hangup::Hangup;
@@ -152,6 +154,8 @@ pub enum Event {
     Fact(Fact),
     /// Answers [`Action::SendWebhook`].
     WebhookReply(WebhookReply),
+    /// Answers [`Action::FindExtension`].
+    ExtensionSearched(Box<SearchResult>),
     /// Answers [`Action::RequestTurn`].
     RingTurn(Box<RingTurn>),
     /// Answers [`Action::QueryQueue`].
@@ -197,6 +201,8 @@ pub enum Action {
         /// The caller hears ringback. If false, the current playback continues.
         plays_ringback: bool,
     },
+    /// Searches the tenant's extensions. [`Event::ExtensionSearched`] follows. Must be the last action in the list.
+    FindExtension(ExtensionSearch),
     /// Ends the ring time of the current [`Action::Dial`] now.
     StopRinging,
     /// Requests [`Event::RingTurn`]. Must be the last action in the list.
@@ -326,6 +332,7 @@ macro_rules! for_each_kind {
             19 stream Stream since 4,
             140 night_mode NightModeStep since 5,
             141 caller CallerStep since 5,
+            150 directory Directory since 5,
         }
     };
 }
@@ -523,6 +530,10 @@ impl Step {
             StepSettings::Dial(dial) if dial.ignore_forwarding => Forwarding::Ignored,
             StepSettings::Dial(dial) if dial.to.len() == 1 => alone,
             StepSettings::Transfer(_) | StepSettings::Stream(_) => alone,
+            // The caller has asked for this person.
+            StepSettings::Directory(_) | StepSettings::Menu(Menu { direct_dial: true, .. }) => {
+                Forwarding::Full
+            }
             StepSettings::Menu(_)
             | StepSettings::Dial(_)
             | StepSettings::Voicemail(_)
@@ -555,6 +566,17 @@ impl Step {
     pub(crate) fn immediate_successors(&self) -> impl Iterator<Item = &str> {
         let known = self.outcomes().split(", ").chain(self.then.keys().map(String::as_str));
         known.filter(|outcome| self.is_immediate(outcome)).filter_map(|outcome| self.next(outcome))
+    }
+}
+
+impl StepState {
+    /// Whether the step rings an extension that the caller has chosen. No other number may take its place.
+    pub fn rings_chosen_extension(&self) -> bool {
+        match self {
+            StepState::Menu(input) => input.is_ringing(),
+            StepState::Directory(state) => state.input.is_ringing(),
+            _ => false,
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Call flows (IVR), their prompts, and the networks that their webhooks may reach.
 
 pub(crate) mod callflow;
+pub mod directory;
 pub(crate) mod inner_network;
 pub(crate) mod object;
 

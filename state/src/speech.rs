@@ -34,8 +34,9 @@ impl Subject for Speech {
         self.follow_audio(common, change);
     }
 
-    fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
-        None
+    fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
+        let is_music = kind == Kind::Object && state.tenant(owner)?.hold_music.as_deref() == Some(key);
+        is_music.then(|| "is the tenant's music on hold; choose other music first".to_owned())
     }
 
     fn erase(&mut self, _: &Common, _: &Person) {}

@@ -281,6 +281,7 @@ impl Call {
             // A member has answered while the next ones were looked up.
             Input::FlowEvent(tandem_callflow::Event::RingTurn(_))
                 if !matches!(self.legs.phase, Phase::Dialling { .. } | Phase::InFlow { .. }) => {}
+            Input::FlowEvent(tandem_callflow::Event::ExtensionSearched(_)) if !self.legs.is_in_flow() => {}
             Input::FlowEvent(event) => self.run_step(now, event),
             Input::ConferenceHost { at } => {
                 self.flow.set_conference_node(Some(at).filter(|at| *at != self.legs.info.node))

@@ -275,6 +275,7 @@ fn put_tenant(name: &str) -> ConfigChange {
         speech: None,
         main_number: None,
         default_location: None,
+        hold_music: None,
         feature_codes: None,
         blocklist: None,
         caller_ids: None,

@@ -223,7 +223,7 @@ fn find_route(
             let setting = tandem_callflow::Setting::RingGroups(number.to_owned());
             Some(("Ring groups", FlowPosition::change_setting(setting)))
         }
-        Some(FeatureCode::Directory) => None,
+        Some(FeatureCode::Directory) => Some(("Directory", FlowPosition::directory())),
         Some(FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull) | None => None,
     };
     if let Some((name, position)) = own {

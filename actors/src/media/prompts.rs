@@ -57,7 +57,7 @@ impl PromptCache {
                 .strip_prefix(VOICEMAIL_SOURCE_PREFIX)
                 .and_then(|id| state.find::<VoicemailMessage>(tenant, id));
             let own = message.map(|message| message.sound);
-            let own = own.or_else(|| Some(state.find::<Object>(tenant, &clip.name)?.hash));
+            let own = own.or_else(|| Some(Object::played_as(state, tenant, &clip.name)?.hash));
             let file = own.map_or_else(|| built_in(state, tenant, &clip.name), PromptSource::File);
             clip.samples = self.cached(&file);
             to_load.extend(Some(file).filter(|_| clip.samples.is_none()));

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Action, Event, Kind, ResourceRef};
+use super::{Action, Event, ExtensionSearch, Kind, ResourceRef, SearchResult};
 use crate::dtmf_input::{self, DtmfInput, SECRET_DIGITS_MAX};
 use crate::duration::Span;
 use crate::graph::Then;
@@ -12,15 +12,16 @@ use crate::prompt::Prompt;
 use crate::{Reason, reason};
 
 /// Plays a prompt and waits for a DTMF choice (IVR menu). The choices are the keys in `then` that consist of digits,
-/// `*` and `#`; at least one is required. The step ends as soon as the input matches a choice and cannot start a longer
-/// one. Otherwise it waits 3 seconds for the next digit, or for `#`. After invalid input or none, it replays the
-/// prompt.
+/// `*` and `#`; without `direct_dial`, at least one is required. The step ends as soon as the input matches a choice and
+/// cannot start a longer one. Otherwise it waits 3 seconds for the next digit, or for `#`. After invalid input or none,
+/// it replays the prompt.
 ///
 /// Outcomes:
 ///
 /// - a choice, such as `1` or `89`: the caller entered it.
 /// - `timeout`: the caller entered nothing on the last try.
 /// - `invalid`: the input on the last try was not a choice.
+/// - `no_answer`: a directly dialled extension did not take the call. Without a next step, the menu plays again.
 ///
 /// Example: `{"prompt": "welcome", "timeout": "5s", "tries": 3}`.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -48,20 +49,35 @@ pub struct Menu {
     #[n(5, since = 5)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub secret: bool,
+    /// Direct dialling. The caller can also enter the number of any of the tenant's extensions, which is then rung as
+    /// by a direct call. A choice comes before an extension with the same digits. No other number can be dialled.
+    #[n(150, since = 5)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub direct_dial: bool,
 }
 
 /// The inter-digit timeout, while the input is a prefix of a longer choice.
 const INTER_DIGIT_TIMEOUT: Span = Span::seconds(3);
+/// The digits of the longest extension number.
+const EXTENSION_DIGITS_MAX: usize = 15;
 
 impl Default for Menu {
     fn default() -> Self {
-        Menu { prompt: Prompt::default(), digits: None, timeout: Span::seconds(5), tries: 3, secret: false }
+        Menu {
+            prompt: Prompt::default(),
+            digits: None,
+            timeout: Span::seconds(5),
+            tries: 3,
+            secret: false,
+            direct_dial: false,
+        }
     }
 }
 
 impl Kind for Menu {
     type StepState = DtmfInput;
 
+    /// Version 4 stores this text in refusals, so it cannot gain `no_answer`.
     const OUTCOMES: &'static str = "the digits of a choice, timeout, invalid";
 
     fn check(&self, then: &Then) -> Result<(), Reason> {
@@ -73,9 +89,14 @@ impl Kind for Menu {
                 "a secret choice has up to {SECRET_DIGITS_MAX} digits, and no * or #"
             ));
         }
+        if self.secret && self.direct_dial {
+            return Err(reason!(NotApplicable, "`secret` and `direct_dial` cannot be combined"));
+        }
         let longest = choices(then).map(str::len).max();
         match (self.digits, longest) {
-            (_, None) => Err(reason!(Required, "the menu has no choice: name one in `then`, such as \"1\"")),
+            (_, None) if !self.direct_dial => {
+                Err(reason!(Required, "the menu has no choice: name one in `then`, such as \"1\""))
+            }
             (Some(digits), Some(longest)) if usize::try_from(digits).is_ok_and(|digits| digits < longest) => {
                 Err(reason!(OutOfRange, "a choice has {longest} digits, and `digits` allows {digits}"))
             }
@@ -84,7 +105,9 @@ impl Kind for Menu {
     }
 
     fn ends_with(&self, outcome: &str) -> bool {
-        is_choice(outcome) || matches!(outcome, "timeout" | "invalid")
+        is_choice(outcome)
+            || matches!(outcome, "timeout" | "invalid")
+            || (self.direct_dial && outcome == "no_answer")
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {
@@ -92,6 +115,9 @@ impl Kind for Menu {
     }
 
     fn handle_event(&self, state: &mut DtmfInput, event: Event, then: &Then) -> Vec<Action> {
+        if let Some(actions) = state.follow_ringing(&event, &self.prompt, then) {
+            return actions;
+        }
         match event {
             Event::Started => {
                 state.take();
@@ -113,7 +139,8 @@ impl Kind for Menu {
             Event::TimerExpired if state.digits().is_empty() => {
                 state.missed(self.tries, "timeout", vec![self.prompt.clone()])
             }
-            Event::TimerExpired => self.evaluate(state, then),
+            Event::TimerExpired => self.end_entry(state, then),
+            Event::ExtensionSearched(result) => self.on_result(state, *result, then),
             _ => Vec::new(),
         }
     }
@@ -123,12 +150,47 @@ impl Menu {
     /// Evaluates the input as soon as it cannot be the prefix of a longer choice.
     fn on_dtmf(&self, state: &mut DtmfInput, digit: char, then: &Then) -> Vec<Action> {
         if digit == '#' && !state.digits().is_empty() && !is_prefix(then, &format!("{}#", state.digits())) {
-            return self.evaluate(state, then);
+            return self.end_entry(state, then);
         }
         state.push(digit);
+        let wait = Action::SetTimer(INTER_DIGIT_TIMEOUT);
+        match self.search(state, false) {
+            Some(search) => vec![wait, search],
+            None if starts_longer_choice(then, state.digits()) => vec![wait],
+            None => self.evaluate(state, then),
+        }
+    }
+
+    /// Looks the input up, if it can be an extension's number.
+    fn search(&self, state: &DtmfInput, is_complete: bool) -> Option<Action> {
         let digits = state.digits();
-        let is_longer = choices(then).any(|choice| choice.len() > digits.len() && choice.starts_with(digits));
-        if is_longer { vec![Action::SetTimer(INTER_DIGIT_TIMEOUT)] } else { self.evaluate(state, then) }
+        let is_number = digits.len() <= EXTENSION_DIGITS_MAX && digits.bytes().all(|b| b.is_ascii_digit());
+        (self.direct_dial && is_number).then(|| {
+            Action::FindExtension(ExtensionSearch::Number { digits: digits.to_owned(), is_complete })
+        })
+    }
+
+    fn end_entry(&self, state: &mut DtmfInput, then: &Then) -> Vec<Action> {
+        match self.search(state, true) {
+            Some(search) => vec![search],
+            None => self.evaluate(state, then),
+        }
+    }
+
+    /// An unknown number is refused only at its end, so that its last digits are not taken for a choice.
+    fn on_result(&self, state: &mut DtmfInput, result: SearchResult, then: &Then) -> Vec<Action> {
+        let ExtensionSearch::Number { digits, is_complete } = result.search else { return Vec::new() };
+        if digits != state.digits() {
+            return Vec::new();
+        }
+        let is_choice = then.contains_key(&digits);
+        let is_known = is_choice || result.entry.is_some();
+        let may_go_on = !is_known || result.has_longer || starts_longer_choice(then, &digits);
+        match result.entry {
+            _ if may_go_on && !is_complete => vec![Action::SetTimer(INTER_DIGIT_TIMEOUT)],
+            Some(entry) if !is_choice => state.ring(entry.number),
+            _ => self.evaluate(state, then),
+        }
     }
 
     fn evaluate(&self, state: &mut DtmfInput, then: &Then) -> Vec<Action> {
@@ -147,6 +209,10 @@ fn is_choice(outcome: &str) -> bool {
 
 fn choices(then: &Then) -> impl Iterator<Item = &str> {
     then.keys().map(String::as_str).filter(|outcome| is_choice(outcome))
+}
+
+fn starts_longer_choice(then: &Then, digits: &str) -> bool {
+    choices(then).any(|choice| choice.len() > digits.len() && choice.starts_with(digits))
 }
 
 fn is_prefix(then: &Then, digits: &str) -> bool {

@@ -113,6 +113,7 @@ impl Work for Calls {
             speech: None,
             main_number: None,
             default_location: None,
+            hold_music: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

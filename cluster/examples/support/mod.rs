@@ -33,6 +33,7 @@ pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
         speech: None,
         main_number: None,
         default_location: None,
+        hold_music: None,
         feature_codes: None,
         blocklist: None,
         caller_ids: None,

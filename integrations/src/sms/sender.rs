@@ -62,10 +62,9 @@ impl Sender {
                 return;
             }
         }
-        // An earlier claim may have sent some parts since the message was chosen.
-        let Some(sms) = self.carrier.egress.cluster().view().sms.outbound().get(&id).cloned() else {
-            return;
-        };
+        // An earlier claim may have sent some parts since the message was chosen, and an opt-out may have ended it.
+        let claimed = self.carrier.egress.cluster().view().sms.outbound().get(&id).cloned();
+        let Some(sms) = claimed else { return };
         for part in sms.accepted.len().. {
             let may_send = part == sms.accepted.len() || self.wait_for_slot().await;
             let progress = if may_send { self.submit(id, &sms, part).await } else { Progress::Deferred };

@@ -5,8 +5,8 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::OBJECTS_MAX;
-use crate::config::{Resource, ValidationError, check_name};
-use crate::ids::{ClusterTime, FileHash};
+use crate::config::{Common, Resource, ValidationError, check_name};
+use crate::ids::{ClusterTime, FileHash, TenantId};
 
 /// A tenant's file, such as a prompt or a PDF to fax. The nodes store the content under its hash.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -43,6 +43,12 @@ impl Object {
     /// The name that people see.
     pub fn label(&self) -> &str {
         self.display_name.as_deref().unwrap_or(&self.name)
+    }
+
+    /// The tenant's file that plays for the prompt `name`. `hold-music` stands for the tenant's music on hold.
+    pub fn played_as<'a>(common: &'a Common, tenant: TenantId, name: &str) -> Option<&'a Object> {
+        let chosen = (name == "hold-music").then(|| common.tenant(tenant)?.hold_music.as_deref()).flatten();
+        chosen.and_then(|file| common.find(tenant, file)).or_else(|| common.find(tenant, name))
     }
 
     /// Whether a file with this name replaces one of Tandem's prompts.

@@ -76,6 +76,12 @@ pub enum DecisionKind {
     /// The call rang the ring group `name`. With the `result` `overflow`, nobody has answered and it went on to `to`.
     #[n(110)]
     RingGroup,
+    /// The caller chose the extension `to` by its name, in the step `name`.
+    #[n(150)]
+    Directory,
+    /// The caller dialled the extension `to` in the menu `name`.
+    #[n(151)]
+    DirectDial,
 }
 
 /// One decision. It holds only names from the configuration and the numbers of parties: never a PIN, collected digits

@@ -70,7 +70,7 @@ pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota,
 pub use crate::registrations::subscription::{EventPackage, Subscription};
 pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
 pub use crate::shares::DefaultShare;
-pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsRate};
+pub use crate::sms::{SmsGateway, SmsGatewayKind, SmsOptOut, SmsRate};
 pub use crate::speech::{SpeechService, SpeechSettings, SystemPrompt};
 pub use crate::stir::StirShaken;
 pub use crate::streams::token::StreamToken;
@@ -194,6 +194,7 @@ macro_rules! for_each_resource {
             19 invoices Invoice since 1,
             26 appointments ScheduledCall since 1,
             51 system_prompts SystemPrompt since 4,
+            69 sms_opt_outs SmsOptOut since 5,
         );
     };
 }

@@ -5,7 +5,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Calls, Party};
 use crate::config::{
     Common, ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
-    ScheduledTarget, StoredAudio, User, VoicemailMessage,
+    ScheduledTarget, SmsOptOut, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
 use crate::messaging::chat::{Chat, Conversation, ConversationKey};
@@ -26,6 +26,7 @@ pub struct Holdings<'a> {
     pub scheduled_calls: Vec<&'a ScheduledCall>,
     /// The instant messages that wait for a phone.
     pub texts: Vec<&'a InstantMessage>,
+    pub sms_opt_outs: Vec<&'a SmsOptOut>,
 }
 
 impl Person {
@@ -66,6 +67,7 @@ impl Holdings<'_> {
         changes.extend(removals(tenant, &self.users).chain(removals(tenant, &self.contacts)));
         changes.extend(removals(tenant, &self.messages).chain(removals(tenant, &self.recordings)));
         changes.extend(removals(tenant, &self.scheduled_calls).chain(removals(tenant, &self.texts)));
+        changes.extend(removals(tenant, &self.sms_opt_outs));
         changes
     }
 }
@@ -104,6 +106,11 @@ impl Common {
             messages: messages.filter(|one| person.has_message(one)).collect(),
             recordings: recordings.filter(|one| person.is_recorded_in(one)).collect(),
             scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
+            sms_opt_outs: person
+                .numbers
+                .iter()
+                .filter_map(|number| self.find::<SmsOptOut>(tenant, number))
+                .collect(),
             texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
         }
     }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use tandem_callflow::{Span, reason};
+use tandem_callflow::{Prompt, Span, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
@@ -62,6 +62,12 @@ pub struct RingGroup {
     #[n(10)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alert_info: Option<String>,
+    /// Music. The prompt that callers hear while the members ring; `hold-music` is the tenant's music on hold. Tandem
+    /// answers the call to play it. If omitted, callers hear ringback. Example: `"hold-music"`.
+    #[n(150)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub music: Option<Prompt>,
 }
 
 /// How a ring group rings its members.
@@ -163,6 +169,7 @@ impl Default for RingGroup {
             ignore_forwarding: false,
             caller_name_prefix: None,
             alert_info: None,
+            music: None,
         }
     }
 }
@@ -239,6 +246,7 @@ impl Resource for RingGroup {
             Some(RingOverflow::Flow(name) | RingOverflow::RingGroup(name)) => check_name("overflow", name)?,
             _ => {}
         }
+        self.music.as_ref().map_or(Ok(()), |music| check_name("music", music.name()))?;
         label::check(self.caller_name_prefix.as_deref(), self.alert_info.as_deref())
     }
 
@@ -254,8 +262,13 @@ impl Resource for RingGroup {
             Some(RingOverflow::Room(key)) => Some((Kind::Conference, key)),
             Some(RingOverflow::Flow(_) | RingOverflow::RingGroup(_) | RingOverflow::Number(_)) | None => None,
         };
+        let music = match &self.music {
+            Some(Prompt::Uploaded(name)) => Some((Kind::Object, name)),
+            Some(Prompt::Shipped(_)) | None => None,
+        };
         let members = self.members.iter().filter(|member| !member.is_external());
-        let all: BTreeSet<_> = members.map(|member| (Kind::Extension, &member.to)).chain(overflow).collect();
+        let all: BTreeSet<_> =
+            members.map(|member| (Kind::Extension, &member.to)).chain(overflow).chain(music).collect();
         all.into_iter().map(|(kind, key)| Reference { kind, key: key.clone() }).collect()
     }
 }

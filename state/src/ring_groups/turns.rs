@@ -22,6 +22,7 @@ pub(super) fn next(
     RingTurn {
         has_later_takers: turn.has_later_takers || overflows_to_person,
         ignores_forwarding: group.ignore_forwarding,
+        music: group.music.clone(),
         overflow: group.overflow.as_ref().map(RingOverflow::target),
         ..turn
     }

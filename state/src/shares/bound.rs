@@ -38,6 +38,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         Kind::Recording => Bound::Share(Share::Recordings),
         Kind::Subscription => Bound::Share(Share::Subscriptions),
         Kind::InstantMessage => Bound::Share(Share::InstantMessages),
+        Kind::SmsOptOut => Bound::Share(Share::SmsOptOuts),
         Kind::Contact => Bound::Share(Share::Contacts),
         Kind::ScheduledCall => Bound::Share(Share::ScheduledCalls),
         Kind::Webhook => Bound::Share(Share::Webhooks),

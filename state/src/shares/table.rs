@@ -92,6 +92,7 @@ shares! {
     ErasuresPerDay "erasures_per_day" 200 5 (Some(1_000)) 0 false "Erasures that are open or less than a day old",
     InboundSmsPerMinute "inbound_sms_per_minute" 3_000 60 (None) 0 false "Inbound SMS parts in a minute",
     IncompleteSms "incomplete_sms" 1_000 50 (Some(10_000)) 0 false "Inbound SMS that wait for further parts",
+    SmsOptOuts "sms_opt_outs" 100_000 500 (None) 0 false "Numbers that have opted out of SMS",
     Calls "calls" 10_000 30 (None) 0 false "Concurrent calls",
     Customers "customers" 10_000 10 (None) 0 false "A reseller's customers",
     Issuers "issuers" 5 1 (Some(2_000)) 0 false "A reseller's own issuers",

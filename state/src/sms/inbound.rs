@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
+use super::opt_out::Keyword;
 use super::segments::Segments;
 use super::{FragmentKey, Fragments, ROWS_MAX, SmsEvent};
 use crate::apply::ApplyStep;
@@ -124,8 +125,9 @@ pub(super) fn receive_sms(
 ) -> Result<(), Refusal> {
     check_non_blank_len("from", &sms.remote, PARTY_NUMBER_MAX)?;
     check_len("fingerprint", &sms.fingerprint, 128)?;
-    let tenant = sms_recipient(&state.common, &state.commerce, &sms.did)
-        .ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+    let Some(tenant) = sms_recipient(&state.common, &state.commerce, &sms.did) else {
+        return follow_undelivered_stop(state, step, sms);
+    };
     if state.apply_version >= SHARES_SINCE {
         take_share(state, step, tenant, sms)?;
     }
@@ -140,6 +142,20 @@ pub(super) fn receive_sms(
             post_inbound_sms(state, step, tenant, (&sms.did, &sms.remote), &text, parts)
         }
     }
+}
+
+/// A STOP counts also while its DID receives nothing, because the tenant may send again later.
+fn follow_undelivered_stop(
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    sms: &InboundSms,
+) -> Result<(), Refusal> {
+    let keyword = Keyword::of(&state.common, &String::from_utf16_lossy(&sms.text));
+    let owner = state.find_did(&sms.did).map(|(tenant, _)| tenant);
+    let tenant = owner.filter(|_| keyword == Some(Keyword::Stop) && sms.part().is_none());
+    let tenant = tenant.ok_or_else(|| Refusal::NoSuch("DID with SMS".to_owned()))?;
+    Keyword::Stop.follow(&mut state.common, &state.commerce, step, tenant, (&sms.did, &sms.remote));
+    Ok(())
 }
 
 /// Counts an arrival. The gateway repeats a refused one, so this comes before the arrival is noted as seen.
@@ -228,6 +244,9 @@ pub(super) fn post_inbound_sms(
         step,
         NewMessage { tenant, conversation, from: "", text, sms, original: None },
     )?;
+    if let Some(keyword) = Keyword::of(&state.common, text) {
+        keyword.follow(&mut state.common, &state.commerce, step, tenant, (did, remote));
+    }
     let event =
         SmsEvent { id, did: did.to_owned(), remote: remote.to_owned(), text: text.to_owned(), details };
     step.event(Some(tenant), EventKind::Sms(Box::new(event)));

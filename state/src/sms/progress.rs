@@ -3,6 +3,7 @@
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
+use super::opt_out::{OPTED_OUT, has_opted_out};
 use super::price::refund_sms;
 use super::{FIRST_ID, OutboundSms, ROWS_MAX, Stage, Submission};
 use crate::apply::ApplyStep;
@@ -18,7 +19,7 @@ const ERROR_BYTES_MAX: usize = 200;
 /// A step of the node that sends a message.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub enum Progress {
-    /// The node is about to send a queued message. It may do so only if this step succeeds.
+    /// The node is about to send a queued message. It may do so only if the message then has its claim.
     #[n(1)]
     Claimed,
     /// The gateway has accepted the next submission.
@@ -106,6 +107,10 @@ pub(super) fn report_sms(
     let sms =
         sms.ok_or_else(|| Refusal::Conflict(reason!(WrongState, "the SMS is not in the expected state")))?;
     match progress {
+        // Each attempt to send starts with a claim. The node then finds that the message is gone.
+        Progress::Claimed if has_opted_out(&state.common, sms.tenant, &sms.remote) => {
+            fail_sms(state, step, id, &sms, OPTED_OUT)
+        }
         Progress::Claimed => state.sms.put(id, OutboundSms { stage: Stage::Sending, claim, ..sms }),
         Progress::Accepted { reference, is_last } => {
             accept_submission(state, step, id, sms, reference, *is_last)

@@ -4,6 +4,7 @@ use tandem_callflow::reason;
 
 use super::gateway::sms_gateway_for;
 use super::inbound::{post_inbound_sms, sms_recipient};
+use super::opt_out::check_recipient;
 use super::price::{charge_sms, sms_charges};
 use super::segments::Segments;
 use super::{
@@ -50,6 +51,7 @@ impl State {
             entries: Vec::new(),
         };
         check_sms_sender(&self.common, &self.numbers, &sms)?;
+        check_recipient(&self.common, &self.commerce, step, tenant, remote)?;
         let recipient = self.numbers.find_hosted_did(&self.common, remote).map(|(recipient, _)| recipient);
         if recipient != Some(tenant) {
             check_sms_destination(&self.common, &self.billing, &self.commerce, &sms)?;

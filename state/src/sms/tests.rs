@@ -1,3 +1,5 @@
+mod opt_outs;
+
 use serde_json::{Value, json};
 use tandem_encoding::ApplyVersion;
 

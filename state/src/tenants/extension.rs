@@ -169,6 +169,11 @@ pub struct Extension {
     #[n(60, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dtmf_fallback: Option<DtmfFallback>,
+    /// Unlisted. The step `directory` (dial-by-name) does not offer the extension. A caller who knows its number can
+    /// still dial it from a menu. If omitted, an existing extension keeps its setting.
+    #[n(150, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unlisted: Option<bool>,
 }
 
 /// The entry in [`Extension::refuses`] that matches callers without a number.
@@ -350,6 +355,7 @@ impl Resource for Extension {
     ) -> Result<(), ValidationError> {
         self.dtmf_fallback =
             DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
+        self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         if let Some(pbx) = &mut self.pbx {
             pbx.address =

@@ -109,6 +109,12 @@ pub struct Tenant {
     #[n(122, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_ids: Option<BTreeMap<String, String>>,
+    /// Music on hold. The tenant's file that held and parked parties hear, and that plays wherever a queue, ring group
+    /// or step names `hold-music`. While no such file exists, the prompt `hold-music` plays. If omitted, an existing
+    /// tenant keeps its music; an empty string removes it. Example: `"jazz"`.
+    #[n(150, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hold_music: Option<String>,
     /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
     /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
     /// restores the defaults. Example: `{"voicemail":80000}`.
@@ -233,6 +239,7 @@ impl Default for Tenant {
             speech: None,
             main_number: None,
             default_location: None,
+            hold_music: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,
@@ -305,6 +312,8 @@ impl Resource for Tenant {
         self.main_number.as_ref().map_or(Ok(()), |did| crate::config::check_e164("main_number", did))?;
         let location = self.default_location.as_ref();
         location.map_or(Ok(()), |name| crate::config::resource::check_name("default_location", name))?;
+        let music = self.hold_music.as_ref();
+        music.map_or(Ok(()), |name| crate::config::resource::check_name("hold_music", name))?;
         check_currency(&self.currency)?;
         self.shares.as_ref().map_or(Ok(()), crate::shares::check_overrides)?;
         self.speech.as_deref().map_or(Ok(()), crate::config::SpeechSettings::check)?;
@@ -331,6 +340,7 @@ impl Resource for Tenant {
         self.domain.make_ascii_lowercase();
         complete_name(&mut self.main_number, former.and_then(|former| former.main_number.as_ref()));
         complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));
+        complete_name(&mut self.hold_music, former.and_then(|former| former.hold_music.as_ref()));
         self.shares =
             self.shares.take().or_else(|| former?.shares.clone()).filter(|shares| !shares.is_empty());
         let codes = self.feature_codes.take().or_else(|| former?.feature_codes.clone());

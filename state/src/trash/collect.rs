@@ -34,6 +34,8 @@ fn kept(kind: Kind) -> Kept {
         }
         // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
         Kind::VoicemailMessage | Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
+        // The trash would keep a number that the tenant has taken off its list.
+        Kind::SmsOptOut => Kept::NotAlone,
         Kind::Addon
         | Kind::AreaCode
         | Kind::Callflow

@@ -141,6 +141,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             speech: None,
             main_number: None,
             default_location: None,
+            hold_music: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

@@ -368,6 +368,25 @@ fn hours() -> Vec<Command> {
     ]
 }
 
+fn ivr() -> Vec<Command> {
+    let menu = json!({"menu": {"prompt": "welcome", "direct_dial": true}, "then": {"9": "names"}});
+    let flow = json!({"name": "ivr", "start": "menu", "steps": {"menu": menu, "names": {"directory": {}}}});
+    let changes = vec![
+        ConfigChange::tenant(Tenant {
+            name: "ivr".into(),
+            domain: "ivr.example".into(),
+            hold_music: Some("jazz".into()),
+            ..Tenant::default()
+        }),
+        ConfigChange::put("ivr", serde_json::from_value::<Callflow>(flow).unwrap()),
+        ConfigChange::put(
+            "ivr",
+            tandem_state::config::SmsOptOut { number: "+447700900123".into(), ..Default::default() },
+        ),
+    ];
+    vec![Command::Configure { changes }]
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -388,6 +407,7 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(phones())
         .chain(names())
         .chain(hours())
+        .chain(ivr())
         .zip(7..)
         .map(one);
     let commands = by_node.chain(deletions().into_iter().zip(100..).map(by_operator));

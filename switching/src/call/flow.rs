@@ -116,7 +116,7 @@ struct FlowState {
     message: Option<String>,
     /// The next event for the step.
     event: Option<Event>,
-    /// A dial that waits for the caller's SDP answer, with its ring time.
+    /// A dial that waits until the caller is answered and has sent its SDP, with its ring time.
     pending_dial: Option<(Vec<String>, u64)>,
     /// Since when call control holds the caller, which suspends the step's timer.
     held_since_ms: Option<u64>,
@@ -362,6 +362,7 @@ impl FlowRunner {
                 let priority = running.position.current_queue().map_or(0, |(_, priority)| priority);
                 legs.emit(Request::QueueStatus(name, priority));
             }
+            Action::FindExtension(search) => legs.emit(Request::FindExtension(search)),
             Action::RequestTurn(wanted) => {
                 // A group in which nobody is logged in ends without any dial.
                 running.cause.get_or_insert(Cause::NotRegistered);

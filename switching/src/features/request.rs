@@ -19,6 +19,8 @@ pub enum Request {
     UpdateVoicemail { id: String, is_deleted: bool },
     /// Looks up the caller's position in this queue, at this priority; answered with [`Input::QueueStatus`].
     QueueStatus(String, u32),
+    /// Searches the tenant's extensions for a directory or a menu; answered with [`Event::ExtensionSearched`].
+    FindExtension(tandem_callflow::ExtensionSearch),
     /// Looks up the members of a ring group that ring next; answered with [`Event::RingTurn`].
     RingTurn(tandem_callflow::TurnRequest),
     /// Asks about a night mode, holidays or the caller's number; answered with [`Event::Fact`].
@@ -67,6 +69,10 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
         }
         Request::UpdateVoicemail { id, is_deleted } => {
             propose(voicemail::update_command(view, tenant, &id, is_deleted))
+        }
+        Request::FindExtension(search) => {
+            let result = tandem_state::callflows::directory::find_extension(view, tenant, search);
+            answer(Input::FlowEvent(Event::ExtensionSearched(Box::new(result))))
         }
         Request::RingTurn(wanted) => super::ring_group::next_turn(view, tenant, &wanted),
         Request::QueueStatus(name, priority) => answer(Input::QueueStatus(queue::queue_status(

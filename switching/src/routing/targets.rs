@@ -123,6 +123,13 @@ impl Resolver<'_> {
         if !is_tenant_host(view, tenant, &request.host) && !view.is_emergency(tenant, number) {
             return Destination::failed(unknown(), Cause::UnknownNumber);
         }
+        // The digits of an extension that has just been deleted could be a PSTN number or a feature code.
+        if request.is_callers_choice {
+            return match view.extension(tenant, number) {
+                Some(extension) => self.resolve_extension(&request.from, extension, &request.diversions),
+                None => Destination::failed(unknown(), Cause::UnknownNumber),
+            };
+        }
         let mut named = super::named_targets::destination(view, tenant, number);
         if let Some(Destination { resolved, .. }) = &mut named {
             resolved.position =

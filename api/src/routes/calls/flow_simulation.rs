@@ -115,6 +115,9 @@ pub(crate) async fn run(
             keys,
             unanswered: &|to| unanswered.filter(|_| destination(to).is_none()),
             ring_group: &|request| session.view.ring_groups.next_turn(&session.view, id, request),
+            extensions: &|search| {
+                tandem_state::callflows::directory::find_extension(&session.view, id, search)
+            },
             webhook_outcome,
             look_up: &look_up,
         },

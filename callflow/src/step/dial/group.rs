@@ -6,6 +6,7 @@ use tandem_encoding::Record;
 use super::{Action, Event, Forwarding, StepState};
 use crate::duration::Span;
 use crate::graph::Then;
+use crate::prompt::Prompt;
 
 /// How far a call has come through a ring group. Only the group interprets it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
@@ -57,6 +58,8 @@ pub struct RingTurn {
     pub ignores_forwarding: bool,
     /// The number or named target that takes unanswered calls.
     pub overflow: Option<String>,
+    /// The caller hears this in place of ringback.
+    pub music: Option<Prompt>,
 }
 
 /// The replicated state of a step that rings a group.
@@ -81,6 +84,9 @@ pub(super) struct GroupProgress {
     has_later_takers: bool,
     #[n(8)]
     ignores_forwarding: bool,
+    /// The group's music is playing.
+    #[n(150)]
+    has_music: bool,
 }
 
 impl StepState {
@@ -155,13 +161,17 @@ impl GroupProgress {
     }
 
     fn ring(&mut self, turn: RingTurn) -> Vec<Action> {
+        // The music answers the caller and cancels the timer, so it starts only while nothing else goes on.
+        let music = turn.music.filter(|_| !(self.has_music || self.is_ringing || self.has_timeout));
+        self.has_music |= music.is_some();
         let timeout = turn.timeout.filter(|_| !self.has_timeout);
         self.has_timeout |= timeout.is_some();
         (self.cursor, self.is_ringing) = (turn.cursor, true);
         (self.has_later_takers, self.ignores_forwarding) = (turn.has_later_takers, turn.ignores_forwarding);
-        let dial =
-            Action::Dial { to: turn.to, ring: Some(turn.ring), is_screened: false, plays_ringback: true };
-        [dial].into_iter().chain(timeout.or(turn.next_after).map(Action::SetTimer)).collect()
+        let plays_ringback = !self.has_music;
+        let dial = Action::Dial { to: turn.to, ring: Some(turn.ring), is_screened: false, plays_ringback };
+        let music = music.map(|music| Action::PlayLoop(vec![music]));
+        music.into_iter().chain([dial]).chain(timeout.or(turn.next_after).map(Action::SetTimer)).collect()
     }
 
     fn give_up(&mut self, name: &str, overflow: Option<String>, outcome: &str) -> Vec<Action> {
@@ -194,6 +204,7 @@ mod tests {
             Action::Dial { to, .. } => Some(to.join(",")),
             Action::SetTimer(span) => Some(span.to_string()),
             Action::StopRinging => Some("stop".to_owned()),
+            Action::PlayLoop(_) => Some("music".to_owned()),
             Action::End(outcome) => Some(outcome),
             _ => None,
         };
@@ -224,6 +235,20 @@ mod tests {
         let members = ["Next", "101 30s", "Again", "101 30s", "Next", "101", "stop"];
         let overflow = ["Overflow", "queue:sales", "Overflow", "queue:sales", "no_answer"];
         assert_eq!(run(&Then::new(), events), [&members[..], &overflow[..]].concat());
+    }
+
+    #[test]
+    fn the_music_plays_on_through_the_turns_and_starts_again_after_a_takeover() {
+        let with_music = |to| answer(RingTurn { music: Some(Prompt::built_in("hold-music")), ..turn(&[to]) });
+        let events = vec![
+            Started,
+            with_music("101"),
+            Unanswered("busy"),
+            with_music("102"),
+            Started,
+            with_music("102"),
+        ];
+        assert_eq!(run(&Then::new(), events), ["Next", "music 101", "Next", "102", "Again", "music 102"]);
     }
 
     #[test]

@@ -68,6 +68,7 @@ impl Workload for Machines {
             speech: None,
             main_number: None,
             default_location: None,
+            hold_music: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

@@ -33,12 +33,25 @@ impl FlowPosition {
             decisions.push(Decision::by(DecisionKind::Mailbox, extension));
         }
         decisions.extend(actions.iter().flat_map(in_ring_group));
+        decisions
+            .extend(actions.iter().filter(|_| !is_start).find_map(|action| self.chosen_extension(action)));
         if let StepState::QueueStep(queued) = self.progress.step_state()
             && queued.wants_callback
         {
             decisions.push(Decision::at(DecisionKind::Callback, &queued.queue));
         }
         decisions
+    }
+
+    /// The extension that the caller has found in a directory, or has dialled in a menu.
+    fn chosen_extension(&self, action: &Action) -> Option<Decision> {
+        let Action::Dial { to, .. } = action else { return None };
+        let kind = match Some(self.progress.step_state()).filter(|state| state.rings_chosen_extension())? {
+            StepState::Menu(_) => DecisionKind::DirectDial,
+            _ => DecisionKind::Directory,
+        };
+        let step = if self.is_built_in() { "" } else { self.progress.step() };
+        Some(Decision::at(kind, step).with_target(to.first()?))
     }
 
     /// The extension whose mailbox the current step records for.

@@ -1,6 +1,7 @@
 //! A call's position in a call flow, and the built-in flows: transfer, call forwarding, parking, queues, conferences,
 //! voicemail, PIN checks, hot desking, fax, and scheduled calls.
 
+mod directory;
 mod forwarding;
 mod ring_group;
 
@@ -19,6 +20,7 @@ use tandem_state::calls::Diversion;
 use tandem_state::config::{Callflow, Pbx};
 use tandem_state::{ORIGINATE_FLOW, PIN_STEP_PREFIX, Party, State, StepKind, TenantId};
 
+use self::directory::DIRECTORY;
 use self::ring_group::RING_GROUP;
 use crate::machine::Now;
 
@@ -383,7 +385,7 @@ impl FlowPosition {
     pub(crate) fn for_transferee(self) -> Option<FlowPosition> {
         let name = self.name();
         let is_open = !name.starts_with('(')
-            || [FORWARDED, RING_GROUP, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
+            || [FORWARDED, DIRECTORY, RING_GROUP, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
         let progress = Progress::at(&self.flow.steps, self.progress.step(), None).filter(|_| is_open)?;
         Some(FlowPosition { progress, recordings_done: 0, ..self })
     }
@@ -475,6 +477,9 @@ impl FlowPosition {
         if program.flow == QUEUE {
             return FlowPosition::queue(&step.id).map(|position| position.at_step_of(program));
         }
+        if program.flow == DIRECTORY {
+            return FlowPosition::directory().map(|position| position.at_step_of(program));
+        }
         if program.flow == RING_GROUP {
             return FlowPosition::ring_group(&step.id).map(|position| position.at_step_of(program));
         }
@@ -516,6 +521,7 @@ impl FlowPosition {
             keys: "",
             unanswered,
             ring_group,
+            extensions: &tandem_callflow::SearchResult::nothing,
             webhook_outcome: None,
             look_up,
         };

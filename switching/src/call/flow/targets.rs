@@ -50,6 +50,8 @@ pub struct ResolveRequest {
     pub queue: Option<String>,
     /// The ring group that dials.
     pub ring_group: Option<String>,
+    /// The caller has entered `to`, so it can only be an extension.
+    pub is_callers_choice: bool,
     /// The parties that are already ringing.
     pub ringing: Vec<String>,
     /// The caller has entered the PIN that outbound calls require.
@@ -187,7 +189,9 @@ impl FlowRunner {
 impl Call {
     /// Asks the node to resolve these numbers, so that their phones can be rung.
     pub(in crate::call) fn resolve_targets(&mut self, now: Now, to: Vec<String>, ring_ms: u64) {
-        if let Some(running) = self.flow.running.as_mut().filter(|_| self.legs.caller.owes_sdp_answer()) {
+        let must_wait =
+            self.legs.caller.owes_sdp_answer() || matches!(self.legs.phase, Phase::AnsweringLocally { .. });
+        if let Some(running) = self.flow.running.as_mut().filter(|_| must_wait) {
             return running.pending_dial.get_or_insert((Vec::new(), ring_ms)).0.extend(to);
         }
         let until_ms = now.steady_ms.saturating_add(ring_ms);
@@ -222,13 +226,15 @@ impl Call {
             diverter: position
                 .and_then(FlowPosition::diverter)
                 .map(|(number, reason)| (number.to_owned(), reason)),
+            is_callers_choice: position
+                .is_some_and(|position| position.progress.step_state().rings_chosen_extension()),
             is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
             ..self.transfers.with_consultation(self.legs.info.id, common)
         };
         self.legs.emit(Effect::ResolveTargets(Box::new(request)));
     }
 
-    /// Dials the targets that have waited for the caller's SDP answer, from which their offer is made.
+    /// Dials the targets that have waited for Tandem's 2xx, or for the caller's SDP answer. Their offer is made from it.
     pub(in crate::call) fn resume_dial(&mut self, now: Now) {
         let running = self
             .flow
@@ -388,7 +394,7 @@ impl Call {
             false => self.legs.wait_for_targets(now, self.legs.settings.ring_ms),
         }
         if let Some(running) = &mut self.flow.running {
-            (running.position, running.needs_checkpoint) = (position, true);
+            (running.position, running.needs_checkpoint, running.wake_ms) = (position, true, None);
         }
         self.flow.follows_transfer = !only_rings && self.transfers.is_active();
         if !only_rings {

@@ -220,6 +220,7 @@ fn feature(request: &Request) -> String {
         Request::ListVoicemail(of) => format!("look for messages of {of}"),
         Request::UpdateVoicemail { id, is_deleted: true } => format!("message {id} is deleted"),
         Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
+        Request::FindExtension(search) => format!("search the extensions for {search:?}"),
         Request::RingTurn(wanted) => format!("ask the ring group {} for a turn", wanted.group),
         Request::QueueStatus(name, _) => format!("look up the position in queue {name}"),
         Request::LookUp { lookup, caller } => format!("look up {lookup:?} for {caller}"),
