@@ -26,6 +26,7 @@ export const API_LABELS = new Map(
     internal: t("Internal"),
     international: t("International"),
     invalid: t("Invalid"),
+    key_profile: t("Key profile"),
     missed: t("Missed"),
     mobile: t("Mobile"),
     no_answer: t("No answer"),

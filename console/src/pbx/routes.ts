@@ -9,6 +9,7 @@ import {
   Phone,
   Presentation,
   Router,
+  SlidersHorizontal,
   Users,
   UsersRound,
 } from "lucide-react";
@@ -36,10 +37,12 @@ const entry = (order: number, label: string, icon: LucideIcon, when = isAdminist
 });
 
 /** The pages that create and show a named resource. */
-const named = (path: string, resource: "flows" | "queues" | "ring-groups" | "rooms", load: Load) => [
+const named = (path: string, resource: "flows" | "key-profiles" | "queues" | "ring-groups" | "rooms", load: Load) => [
   page(`${path}/${NEW}`, `PUT /v1/tenants/{tenant}/${resource}/{key}`, load),
   page(`${path}/:name`, `GET /v1/tenants/{tenant}/${resource}/{key}`, load),
 ];
+
+const loadOverrides: Load = () => import("./phones/overrides/OverrideList");
 
 export const routes: PageRoute[] = [
   {
@@ -82,6 +85,18 @@ export const routes: PageRoute[] = [
   },
   page("phones/import", "POST /v1/tenants/{tenant}/devices", () => import("./phones/ImportPage")),
   page("phones/:mac", "GET /v1/tenants/{tenant}/devices/{key}", () => import("./phones/PhonePage")),
+  page("key-profiles", "GET /v1/tenants/{tenant}/key-profiles", () => import("./phones/KeyProfileList")),
+  ...named("key-profiles", "key-profiles", () => import("./phones/KeyProfilePage")),
+  {
+    ...page("phone-overrides", "GET /v1/tenants/{tenant}/phone-overrides", loadOverrides),
+    ...entry(76, t("Phone overrides"), SlidersHorizontal),
+  },
+  {
+    path: "/phone-overrides",
+    needs: "GET /v1/phone-overrides",
+    load: loadOverrides,
+    nav: { group: "system", order: 36, label: t("Phone overrides"), icon: SlidersHorizontal },
+  },
   {
     ...page("blocklist", "GET /v1/tenants/{tenant}/blocklist", () => import("./blocklist/BlocklistPage")),
     ...entry(80, t("Blocklist"), Ban),

@@ -59,6 +59,61 @@ test("provisions a Yealink with its keys", async ({ page, request, makeTenant, l
   ]);
 });
 
+test("gives a phone a key profile, a second line and a module", async ({ page, api, makeTenant, logIn }) => {
+  const [tenant, mac] = [await makeTenant(), newMac()];
+  const phone = `/v1/tenants/${tenant}/devices/${mac}`;
+  await api.put(phone, { vendor: "yealink", model: "t54w", extension: "101", keys: ["*51"] });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/key-profiles` });
+  await page.getByRole("link", { name: "Add key profile" }).click();
+  await page.getByRole("textbox", { name: "Name" }).fill("Front desk");
+  await addKey(page, "Feature", () => choose(page, "Function", "Do not disturb"));
+  await click(page, "Save");
+  await expect(page.getByText("Key profile saved")).toBeVisible();
+
+  await page.goto(`/t/${tenant}/phones/${mac}`);
+  await choose(page, "Key profile", "Front desk");
+  await choose(page, "Expansion module", "EXP50");
+  await choose(page, "Further lines", "Ben");
+  await page.keyboard.press("Escape");
+  await expect(page.getByRole("button", { name: "Key 1: Do not disturb" })).toBeDisabled();
+  await addKey(page, "BLF", async () => {
+    await choose(page, "Colleague", "Ben");
+    await page.getByRole("textbox", { name: "Text on the phone" }).fill("Surgery");
+  });
+  await click(page, "Save");
+  await expect(page.getByText("Phone saved")).toBeVisible();
+  expect(await api.get(phone)).toMatchObject({
+    lines: ["102"],
+    key_profile: "front-desk",
+    expansion_modules: ["exp50"],
+    function_keys: [
+      { type: "parking", value: "1" },
+      { type: "blf", value: "102", label: "Surgery" },
+    ],
+  });
+});
+
+test("sets up the mobile app, with an operator's override", async ({ page, request, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("operator", { path: `/t/${tenant}/phone-overrides` });
+  await click(page, "Add override");
+  await page.getByRole("textbox", { name: "Name" }).fill("srtp");
+  await choose(page.getByRole("dialog"), "Vendor", "Linphone");
+  await page.getByRole("textbox", { name: "Settings" }).fill("sip/media_encryption = srtp");
+  await click(page, "Save");
+  await expect(page.getByText("Override saved")).toBeVisible();
+
+  await page.goto(`/t/${tenant}/extensions/101`);
+  await page.getByRole("tab", { name: "Phone setup" }).click();
+  await click(page, "Add mobile app");
+  await expect(page.getByRole("img", { name: "QR code for the mobile app" })).toBeVisible();
+  const url = await page.getByRole("textbox", { name: "Provisioning URL" }).inputValue();
+  expect(await (await request.get(url)).text()).toContain('name="media_encryption" overwrite="true">srtp<');
+  await page.getByRole("link", { name: "Mobile app" }).click();
+  await click(page, "Show file");
+  await expect(page.getByText(/reg_identity.*sip:101@/)).toBeVisible();
+});
+
 test("imports a list of phones with a column mapping", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   const [first, second] = [newMac(), newMac()];

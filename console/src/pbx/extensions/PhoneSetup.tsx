@@ -4,7 +4,8 @@ import { api, useAll, useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, SecretField, Section, TextLink, formatMac, tenantPath, useForm } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
-import { modelLabel } from "../phones/models";
+import { AppCode } from "../phones/MobileApp";
+import { APP_VENDOR, modelLabel } from "../phones/models";
 import { NewPhone } from "../phones/NewPhone";
 import { EXTENSION, type Extension } from "./extension";
 import { generatePassword } from "./password";
@@ -39,10 +40,17 @@ function PasswordDialog(props: { extension: Extension; onSet: (password: string)
 
 function DeskPhones({ number }: { number: string }) {
   const tenant = useTenant();
-  const phones = useAll("/v1/tenants/{tenant}/devices", {
-    path: { tenant },
-    query: { filter: `extension:${number}` },
-  }).data;
+  const devices = useAll("/v1/tenants/{tenant}/devices", { path: { tenant } }).data ?? [];
+  const links = (isApp: boolean) =>
+    devices
+      .filter(({ extension, lines }) => extension === number || lines?.includes(number))
+      .filter(({ vendor }) => (vendor === APP_VENDOR) === isApp)
+      .map(({ mac, vendor, model }) => (
+        <Group key={mac} fz="sm">
+          <TextLink href={tenantPath(tenant, "phones", mac)}>{modelLabel(vendor, model)}</TextLink>
+          {formatMac(mac)}
+        </Group>
+      ));
   const [isAdding, setAdding] = useState(false);
   const add = (
     <Button variant="default" size="xs" onClick={() => setAdding(true)}>
@@ -50,19 +58,20 @@ function DeskPhones({ number }: { number: string }) {
     </Button>
   );
   return (
-    <Section
-      title={t("Desk phones")}
-      description={t("A provisioned phone fetches its settings, and needs no SIP password.")}
-      actions={add}
-    >
-      {phones?.map(({ mac, vendor, model }) => (
-        <Group key={mac} fz="sm">
-          <TextLink href={tenantPath(tenant, "phones", mac)}>{modelLabel(vendor, model)}</TextLink>
-          {formatMac(mac)}
-        </Group>
-      ))}
-      {isAdding && <NewPhone extension={number} onClose={() => setAdding(false)} />}
-    </Section>
+    <>
+      <Section
+        title={t("Desk phones")}
+        description={t("A provisioned phone fetches its settings, and needs no SIP password.")}
+        actions={add}
+      >
+        {links(false)}
+        {isAdding && <NewPhone extension={number} onClose={() => setAdding(false)} />}
+      </Section>
+      <Section title={t("Mobile app")} description={t("A QR code sets up this extension on a mobile phone.")}>
+        {links(true)}
+        <AppCode key={number} extension={number} />
+      </Section>
+    </>
   );
 }
 

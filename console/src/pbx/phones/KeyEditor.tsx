@@ -1,13 +1,12 @@
-// The phone's programmable keys, drawn as a panel. The phone fills its keys in order, so the list has no gaps.
+// The programmable keys of a phone or a key profile, drawn as a panel in the order in which they fill the phone.
 
 import { Alert, Text, UnstyledButton, VisuallyHidden } from "@mantine/core";
 import { type LucideIcon, Phone, Plus } from "lucide-react";
 import { useState } from "react";
 import { t } from "../../i18n";
-import { Section, useField } from "../../kit";
-import { useExtensionNames } from "../useExtensionLabel";
+import { Section } from "../../kit";
 import { KeyDialog } from "./KeyDialog";
-import { KEYS_MAX, KEY_TYPES, keyLabel, keyType } from "./keys";
+import { KEYS_MAX, KEY_TYPES, type Key, placesOf, useKeyLabel } from "./keys";
 import classes from "./keys.module.css";
 
 /** Unused keys are drawn until the panel has this many. */
@@ -29,38 +28,57 @@ function Face({ icon: Icon, label, detail }: { icon: LucideIcon; label: string; 
   );
 }
 
-/** `capacity` is the number of keys that the model has, if the console knows it. */
-export function KeyEditor({ line, capacity }: { line?: string | null; capacity?: number }) {
-  const { value: keys = [], error, onChange } = useField<string[]>("keys", { label: t("Keys") });
-  const names = useExtensionNames();
+interface Props {
+  keys: Key[];
+  onChange: (keys: Key[]) => void;
+  error?: string;
+  /** The extensions of the phone's lines. */
+  lines?: string[];
+  /** The keys of the phone's profile, which come first and are edited there. */
+  shared?: Key[];
+  /** The number of keys of the phone and of each module, if the console knows the model. */
+  sizes?: number[];
+  /** The number of expansion modules that a key can be on. */
+  modules: number;
+}
+
+export function KeyEditor({ keys, onChange, error, lines = [], shared = [], sizes, modules }: Props) {
+  const labelOf = useKeyLabel();
   const [edited, setEdited] = useState<number>();
   const [dragged, setDragged] = useState<number>();
-  const limit = capacity ?? KEYS_MAX;
-  const put = (from: number, key: string, to: number) => onChange(keys.toSpliced(from, 1).toSpliced(to, 0, key));
+  const all = [...shared, ...keys];
+  const capacity = sizes?.reduce((sum, size) => sum + size, 0);
+  const limit = Math.min(capacity ?? Infinity, shared.length + KEYS_MAX);
+  const places = sizes ? placesOf(all, sizes) : all.map(({ module }) => module ?? 0);
+  const surplus = all.filter(({ type }, at) => type !== "blank" && places[at] === undefined).length;
+  const put = (from: number, key: Key, to: number) => onChange(keys.toSpliced(from, 1).toSpliced(to, 0, key));
   const clear = (index: number) => {
     onChange(keys.toSpliced(index, 1));
     setEdited(undefined);
   };
-  const tile = (key: string, index: number) => {
-    const [type, label] = [keyType(key, names), keyLabel(key, names)];
+  const tile = (key: Key, at: number) => {
+    const [type, label, index, place] = [key.type ?? "blf", labelOf(key), at - shared.length, places[at]];
+    const hasNumber = (type === "blf" || type === "speed_dial") && label !== key.value;
+    const kind = `${index < 0 ? t("Key profile") : KEY_TYPES[type].label} ${hasNumber ? key.value : ""}`;
     return (
       <UnstyledButton
-        key={index}
+        key={at}
         className={classes.key}
         data-type={type}
-        data-surplus={index >= limit || undefined}
-        draggable
+        data-surplus={place === undefined || undefined}
+        disabled={index < 0}
+        draggable={index >= 0}
         onDragStart={() => setDragged(index)}
         onDragEnd={() => setDragged(undefined)}
-        onDragOver={(event) => dragged !== undefined && event.preventDefault()}
-        onDrop={() => dragged !== undefined && put(dragged, keys[dragged] ?? "", index)}
+        onDragOver={(event) => dragged !== undefined && index >= 0 && event.preventDefault()}
+        onDrop={() => dragged !== undefined && put(dragged, keys[dragged] ?? {}, index)}
         onClick={() => setEdited(index)}
       >
-        <VisuallyHidden>{t("Key {index}:", { index: index + 1 })} </VisuallyHidden>
+        <VisuallyHidden>{t("Key {index}:", { index: at + 1 })} </VisuallyHidden>
         <Face
           icon={KEY_TYPES[type].icon}
           label={label}
-          detail={`${KEY_TYPES[type].label} ${label === key ? "" : key}`}
+          detail={place ? `${t("Module {module}", { module: place })} · ${kind}` : kind}
         />
       </UnstyledButton>
     );
@@ -68,7 +86,7 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
   const usage =
     capacity === undefined
       ? ""
-      : `${t("{count} of {count2, plural, one {# key} other {# keys}} used.", { count: keys.length, count2: capacity })} `;
+      : `${t("{count} of {count2, plural, one {# key} other {# keys}} used.", { count: all.length, count2: capacity })} `;
   return (
     <Section
       title={t("Keys")}
@@ -79,38 +97,39 @@ export function KeyEditor({ line, capacity }: { line?: string | null; capacity?:
       }
     >
       <div className={classes.panel}>
-        <div className={classes.key}>
-          <Face
-            icon={Phone}
-            label={line ? keyLabel(line, names) : t("No extension")}
-            detail={t("Line {line}", { line: line ?? "" })}
-          />
-        </div>
-        {keys.map(tile)}
-        {keys.length < limit && (
+        {lines.map((line, at) => (
+          <div key={at} className={classes.key}>
+            <Face
+              icon={Phone}
+              label={line ? labelOf({ value: line }) : t("No extension")}
+              detail={t("Line {line}", { line })}
+            />
+          </div>
+        ))}
+        {all.map(tile)}
+        {all.length < limit && (
           <UnstyledButton className={classes.key} data-empty="next" onClick={() => setEdited(keys.length)}>
             <Plus size={16} /> {t("Add key")}
           </UnstyledButton>
         )}
-        {Array.from({ length: Math.min(limit, DRAWN_KEYS) - keys.length - 1 }, (_, index) => (
+        {Array.from({ length: Math.min(limit, DRAWN_KEYS) - all.length - 1 }, (_, index) => (
           <div key={index} className={classes.key} data-empty="spare" />
         ))}
       </div>
-      {keys.length > limit && (
+      {surplus > 0 && (
         <Alert color="yellow">
-          {t("The phone has no room for the last {count, plural, one {# key} other {# keys}}.", {
-            count: keys.length - limit,
-          })}
+          {t("The phone has no room for {count, plural, one {# key} other {# keys}}.", { count: surplus })}
         </Alert>
       )}
       {error && <Alert color="red">{error}</Alert>}
       {edited !== undefined && (
         <KeyDialog
-          position={edited + 1}
-          count={Math.max(keys.length, edited + 1)}
-          type={keys[edited] ? keyType(keys[edited], names) : "blf"}
-          value={keys[edited]}
-          onApply={(key, position) => put(edited, key, Math.max(0, position - 1))}
+          position={shared.length + edited + 1}
+          first={shared.length + 1}
+          last={shared.length + Math.max(keys.length, edited + 1)}
+          modules={modules}
+          saved={keys[edited]}
+          onApply={(key, position) => put(edited, key, Math.max(0, position - shared.length - 1))}
           onRemove={() => clear(edited)}
           onClose={() => setEdited(undefined)}
         />

@@ -2,12 +2,12 @@ import { Button } from "@mantine/core";
 import { Plus, Router, Upload } from "lucide-react";
 import { useState } from "react";
 import { Link } from "wouter";
-import { useMay, useTenant } from "../../api";
+import { useAll, useMay, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { DataTable, Page, Section, StatusBadge, TextLink, formatMac, tenantPath } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
 import { useExtensionLabel } from "../useExtensionLabel";
-import { VENDOR_OPTIONS, modelLabel } from "./models";
+import { KEY_PROFILES, VENDOR_OPTIONS, modelLabel } from "./models";
 import { NewPhone } from "./NewPhone";
 
 function OfficeLink() {
@@ -39,6 +39,7 @@ function OfficeLink() {
 export default function PhoneList() {
   const tenant = useTenant();
   const labelOf = useExtensionLabel();
+  const profiles = useAll(KEY_PROFILES, { path: { tenant } }).data;
   const [isAdding, setAdding] = useState(false);
   const actions = useMay()("POST /v1/tenants/{tenant}/devices") && (
     <>
@@ -49,6 +50,9 @@ export default function PhoneList() {
         leftSection={<Upload size={15} />}
       >
         {t("Import list")}
+      </Button>
+      <Button component={Link} href={tenantPath(tenant, "key-profiles")} variant="default">
+        {t("Key profiles")}
       </Button>
       <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
         {t("Add desk phone")}
@@ -81,16 +85,17 @@ export default function PhoneList() {
             header: t("Keys"),
             align: "right",
             secondary: true,
-            cell: ({ keys = [], surplus_keys }) =>
-              surplus_keys
-                ? t("{count} ({surplusKeys} too many)", { count: keys.length, surplusKeys: surplus_keys })
-                : keys.length,
+            cell: ({ keys = [], function_keys, key_profile, surplus_keys }) => {
+              const shared = profiles?.find(({ name }) => name === key_profile)?.keys ?? [];
+              const count = shared.length + keys.length + (function_keys?.length ?? 0);
+              return surplus_keys ? t("{count} ({surplusKeys} too many)", { count, surplusKeys: surplus_keys }) : count;
+            },
           },
         ]}
         empty={{
           icon: Router,
           title: t("No desk phones yet"),
-          description: t("Add a Yealink, Grandstream, Snom, Poly or Cisco phone by its MAC address, or import a list."),
+          description: t("Add a desk phone or a DECT base by its MAC address, or import a list."),
         }}
       />
       <OfficeLink />

@@ -1,22 +1,18 @@
+import { Alert } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useTenant } from "../../api";
 import { PhoneLocationField, locationOf } from "../../emergency/fields";
 import { t } from "../../i18n";
-import { Form, Loaded, Page, PickerField, Section, formatMac, tenantPath, useForm, useParam } from "../../kit";
+import { Form, Loaded, MultiPickerField, Page, PickerField, Section } from "../../kit";
+import { formatMac, tenantPath, useForm, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { Registrations } from "../extensions/Registrations";
-import { KeyEditor } from "./KeyEditor";
 import { ModelFields } from "./ModelFields";
-import { DEVICE, VENDORS, modelKey, modelLabel } from "./models";
+import { APP_VENDOR, DEVICE, isDect, keyCounts, modelKey, modelLabel } from "./models";
+import { CONFIGURATION, Preview } from "./overrides/Preview";
+import { KeyProfileField, ModuleFields, PhoneKeys } from "./PhoneKeys";
 import { Provisioning } from "./Provisioning";
 
 type Device = Schemas["Device"];
-
-/** For a model that the console does not list, the server's count of surplus keys can reveal the capacity. */
-function capacityOf({ vendor = "", model = "" }: Device, saved: Device): number | undefined {
-  const isSaved = vendor === saved.vendor && model === saved.model;
-  if (isSaved && saved.surplus_keys) return (saved.keys?.length ?? 0) - saved.surplus_keys;
-  return VENDORS[vendor]?.models[modelKey(model)];
-}
 
 function PhoneForm({ phone }: { phone: Device }) {
   const path = { tenant: useTenant(), key: phone.mac ?? "" };
@@ -24,24 +20,53 @@ function PhoneForm({ phone }: { phone: Device }) {
     initial: phone,
     draft: `phones/${path.tenant}/${path.key}`,
     onSubmit: (values) => {
-      const body = { ...values, model: modelKey(values.model ?? ""), location: locationOf(values, phone) };
+      const body = {
+        ...values,
+        model: modelKey(values.model ?? ""),
+        location: locationOf(values, phone),
+        // The API keeps what a request omits.
+        lines: values.lines ?? [],
+        key_profile: values.key_profile ?? "",
+      };
       return api.put(DEVICE, { path, body });
     },
     success: t("Phone saved"),
   });
+  const { values } = form;
+  const isApp = phone.vendor === APP_VENDOR;
+  const hasKeys = !isApp && !isDect(values);
   return (
     <Form form={form}>
       <Section title={t("Phone")}>
-        <ModelFields required />
+        {!isApp && <ModelFields required />}
         <PickerField
           name="extension"
           kind="extension"
           label={t("Extension")}
           placeholder={t("None: the phone is in stock")}
         />
+        {!isApp && (
+          <MultiPickerField
+            name="lines"
+            kind="extension"
+            label={t("Further lines")}
+            description={
+              hasKeys
+                ? t("The phone also rings for these extensions, and can call as each of them.")
+                : t("Handset 1 has the extension above, and handsets 2, 3 and so on have these.")
+            }
+          />
+        )}
         <PhoneLocationField />
+        {hasKeys && <KeyProfileField />}
+        {(hasKeys || Boolean(values.expansion_modules?.length)) && <ModuleFields vendor={values.vendor} />}
       </Section>
-      <KeyEditor line={form.values.extension} capacity={capacityOf(form.values, phone)} />
+      {hasKeys && <PhoneKeys phone={values} />}
+      {hasKeys && !keyCounts(values) && Boolean(phone.surplus_keys) && (
+        <Alert color="yellow">
+          {t("The phone has no room for {count, plural, one {# key} other {# keys}}.", { count: phone.surplus_keys })}
+        </Alert>
+      )}
     </Form>
   );
 }
@@ -50,7 +75,8 @@ export default function PhonePage() {
   const [tenant, mac] = [useTenant(), useParam("mac")];
   const path = { tenant, key: mac };
   const query = useGet(DEVICE, { path });
-  const deletion = useMay()(`DELETE ${DEVICE}`) && query.data && (
+  const may = useMay();
+  const deletion = may(`DELETE ${DEVICE}`) && query.data && (
     <DeleteButton
       what={t("phone {mac}", { mac: formatMac(mac) })}
       message={t("The phone can no longer register or fetch its configuration.")}
@@ -72,6 +98,7 @@ export default function PhonePage() {
             <Provisioning phone={phone} />
             <PhoneForm phone={phone} />
             {phone.extension && <Registrations number={phone.extension} />}
+            {phone.extension && may(`GET ${CONFIGURATION}`) && <Preview mac={mac} />}
           </>
         )}
       </Loaded>

@@ -3,11 +3,13 @@ import { type Schemas, api, randomHex, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, Section, formatRelative } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
-import { DEVICE, VENDORS } from "./models";
+import { AppCode } from "./MobileApp";
+import { APP_VENDOR, DEVICE, VENDORS } from "./models";
 
 export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
   const path = { tenant: useTenant(), key: phone.mac ?? "" };
   const vendor = VENDORS[phone.vendor ?? ""];
+  const isApp = phone.vendor === APP_VENDOR;
   const renew = (
     <ConfirmButton
       size="xs"
@@ -31,7 +33,7 @@ export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
           ? t("The phone was provisioned {when}.", { when: formatRelative(phone.provisioned_at) })
           : t("The phone has not fetched its configuration yet.")}
       </Text>
-      {!vendor && (
+      {!vendor && !isApp && (
         <Alert color="yellow">
           {t("Phones of this vendor cannot be provisioned. Enter the extension's SIP settings by hand.")}
         </Alert>
@@ -39,15 +41,19 @@ export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
       {!phone.extension && (
         <Alert color="yellow">{t("Assign an extension first. A phone in stock gets no configuration.")}</Alert>
       )}
-      <LinkCreator
-        label={t("Provisioning URL")}
-        action={t("Create provisioning URL")}
-        disabled={!vendor || !phone.extension}
-        token={{ device: phone.mac }}
-        description={t("Enter it in the phone's web interface, under {setting}. It works once, within a day.", {
-          setting: vendor?.setting,
-        })}
-      />
+      {isApp ? (
+        <AppCode mac={phone.mac} extension={phone.extension} />
+      ) : (
+        <LinkCreator
+          label={t("Provisioning URL")}
+          action={t("Create provisioning URL")}
+          disabled={!vendor || !phone.extension}
+          token={{ device: phone.mac }}
+          description={t("Enter it in the phone's web interface, under {setting}. It works once, within a day.", {
+            setting: vendor?.setting,
+          })}
+        />
+      )}
     </Section>
   );
 }

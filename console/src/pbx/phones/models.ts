@@ -1,12 +1,15 @@
 // The vendors that have a provisioning template, and their common models.
 // The numbers of BLF keys follow state/src/tenants/key_layout.rs. A saved phone's `surplus_keys` is authoritative.
 
-import { verbatim } from "../../i18n";
+import type { Schemas } from "../../api";
+import { t, verbatim } from "../../i18n";
 
 interface Vendor {
   label: string;
   /** The number of BLF keys by model. */
   models: Record<string, number>;
+  /** The number of keys by expansion module. */
+  modules?: Record<string, number>;
   /** Where the phone's web interface takes the provisioning URL. */
   setting: string;
 }
@@ -26,34 +29,66 @@ export const VENDORS: Record<string, Vendor> = {
       t53w: 20,
       t54w: 26,
       t57w: 28,
+      w60b: 0,
+      w70b: 0,
     },
+    modules: { exp40: 40, exp43: 60, exp50: 60 },
     setting: verbatim("Settings › Auto Provision › Server URL"),
   },
   grandstream: {
     label: "Grandstream",
     models: { grp2601: 0, grp2612: 15, grp2613: 23, grp2614: 22, grp2615: 39, grp2616: 22, gxp2135: 31, gxp2170: 47 },
+    modules: { gbx20: 40, gxp2200ext: 40 },
     setting: verbatim("Maintenance › Upgrade and Provisioning › Config Server Path"),
   },
   snom: {
     label: "Snom",
     models: { d335: 31, d385: 47, d735: 31, d785: 23, d862: 31, d865: 39 },
+    modules: { d3: 18, d7: 18, d7c: 48 },
     setting: verbatim("Advanced › Update › Setting URL"),
   },
   poly: {
     label: "Poly",
     models: { vvx150: 1, vvx250: 3, vvx350: 5, vvx450: 11, vvx501: 11, vvx601: 15 },
+    modules: { em50: 90, "vvx-em": 84 },
     setting: verbatim("Settings › Provisioning Server"),
   },
   cisco: {
     label: "Cisco",
     models: { 6821: 1, 6841: 3, 6851: 3, 6871: 5, 7821: 1, 7841: 3, 8841: 9, 8851: 9, 8861: 9 },
+    modules: { bekem: 36, "8800-a-kem": 28, "68kem": 28 },
     setting: verbatim("Voice › Provisioning › Profile Rule"),
   },
+  fanvil: {
+    label: "Fanvil",
+    models: { x4u: 32, x5u: 33, x6u: 64, x210: 105, v62: 14, v63: 20, v64: 20, v65: 44, v66: 115, v67: 115 },
+    setting: verbatim("System › Auto Provision › Static Provisioning Server"),
+  },
 };
+
+/** The vendor of a device that is the mobile app. */
+export const APP_VENDOR = "linphone";
+
+/** A Poly phone monitors at most this many numbers, with its modules. */
+const POLY_KEYS_MAX = 50;
+
+export const isDect = ({ vendor, model = "" }: Schemas["Device"]): boolean =>
+  vendor === "yealink" && /w(5[236]p|60|7)/.test(model.replaceAll("-", ""));
+
+/** The number of free keys of a phone and of each of its modules, if the console knows the model. */
+export function keyCounts({ vendor = "", model = "", lines, expansion_modules }: Schemas["Device"]) {
+  const known = VENDORS[vendor];
+  const withOneLine = known?.models[modelKey(model)];
+  if (withOneLine === undefined) return undefined;
+  const own = Math.max(0, withOneLine - (lines?.length ?? 0));
+  const most = vendor === "poly" ? POLY_KEYS_MAX - own : Infinity;
+  return [own, ...(expansion_modules ?? []).map((name) => Math.min(known?.modules?.[name] ?? 0, most))];
+}
 
 export const VENDOR_OPTIONS = Object.entries(VENDORS).map(([value, { label }]) => ({ value, label }));
 
 export function modelLabel(vendor = "", model = ""): string {
+  if (vendor === APP_VENDOR) return t("Mobile app");
   return `${VENDORS[vendor]?.label ?? vendor} ${model.toUpperCase()}`.trim();
 }
 
@@ -66,4 +101,5 @@ export function macKey(typed: string): string {
   return typed.replace(/[\s:.-]/g, "").toLowerCase();
 }
 
+export const KEY_PROFILES = "/v1/tenants/{tenant}/key-profiles";
 export const DEVICE = "/v1/tenants/{tenant}/devices/{key}";

@@ -1,0 +1,42 @@
+import { Button } from "@mantine/core";
+import { LayoutGrid, Plus } from "lucide-react";
+import { Link } from "wouter";
+import { useAll, useTenant } from "../../api";
+import { t } from "../../i18n";
+import { DataTable, Page, tenantPath } from "../../kit";
+import { NEW } from "../names";
+import { KEY_PROFILES } from "./models";
+
+export default function KeyProfileList() {
+  const tenant = useTenant();
+  const phones = useAll("/v1/tenants/{tenant}/devices", { path: { tenant } }).data;
+  const add = (
+    <Button component={Link} href={tenantPath(tenant, "key-profiles", NEW)} leftSection={<Plus size={16} />}>
+      {t("Add key profile")}
+    </Button>
+  );
+  return (
+    <Page title={t("Key profiles")} description={t("Keys that several desk phones share.")} actions={add}>
+      <DataTable
+        list={KEY_PROFILES}
+        label={t("Key profiles")}
+        rowKey={({ name }) => name}
+        rowHref={({ name }) => tenantPath(tenant, "key-profiles", name)}
+        columns={[
+          { header: t("Name"), sort: "name", cell: ({ name, display_name }) => display_name || name },
+          { header: t("Keys"), align: "right", cell: ({ keys = [] }) => keys.length },
+          {
+            header: t("Desk phones"),
+            align: "right",
+            cell: ({ name }) => phones?.filter(({ key_profile }) => key_profile === name).length,
+          },
+        ]}
+        empty={{
+          icon: LayoutGrid,
+          title: t("No key profiles yet"),
+          description: t("Set the keys once, and choose the profile on each phone's page."),
+        }}
+      />
+    </Page>
+  );
+}
