@@ -14,6 +14,7 @@ use crate::output;
 /// The pages in reading order: file name without extension, and Markdown.
 const PAGES: &[(&str, &str)] = &[
     ("phones", include_str!("../../docs/guide/phones.md")),
+    ("phone-keys", include_str!("../../docs/guide/phone-keys.md")),
     ("console", include_str!("../../docs/guide/console.md")),
     ("phone", include_str!("../../docs/guide/console/phone.md")),
     ("desk", include_str!("../../docs/guide/console/desk.md")),

@@ -28,6 +28,7 @@ def phone_book(api: Api) -> None:
     mac, device = "001565aabb02", {"vendor": "yealink", "model": "t54w", "extension": "104", "secret": SECRET}
     api.call("put_tenants_tenant_devices_key", TENANT, mac, body=device)
     assert b"Dana Reyes" in api.call("get_provision_secret_mac_file", SECRET, mac, "phonebook.xml").payload.read()
+    assert mac in api.call("get_tenants_tenant_devices_key_configuration", TENANT, mac)["file"]
     api.call("delete_tenants_tenant_devices_key", TENANT, mac)
     for key in ["dana", "bob"]:
         api.call("delete_tenants_tenant_contacts_key", TENANT, key)

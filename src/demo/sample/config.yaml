@@ -104,8 +104,19 @@ tenants:
         extension: "102"
         password: "$PASSWORD"
       - {email: emma@acme.example, name: "Emma Fischer (sample)", role: user, extension: "105", password: "$PASSWORD"}
+    key_profiles:
+      - name: office
+        display_name: Office (sample)
+        keys: [{type: parking, value: "1"}, {type: feature, value: voicemail}]
     devices:
-      - {mac: "00:00:5e:00:53:01", vendor: yealink, model: t54w, extension: "101", keys: ["102", "103", "104", "*51"]}
+      - mac: "00:00:5e:00:53:01"
+        vendor: yealink
+        model: t54w
+        extension: "101"
+        key_profile: office
+        expansion_modules: [exp50]
+        function_keys: [{value: "102"}, {value: "103"}, {value: "104", module: 1}]
+      - {mac: "00:00:5e:00:53:04", vendor: yealink, model: w70b, extension: "106", lines: ["107"]}
       - {mac: "00:00:5e:00:53:02", vendor: snom, model: d785, extension: "102", keys: ["105", "106", "107"]}
       - {mac: "00:00:5e:00:53:03", vendor: yealink, model: t54w}
     queues:
