@@ -6,7 +6,12 @@
 use std::time::Duration;
 
 use sha2::{Digest, Sha256};
-use tandem_state::config::{Brand, ConfigChange, Kind, MailRelay, Reference, Token, User};
+use tandem_billing::texts::Translator;
+use tandem_state::commerce::recipients;
+use tandem_state::config::{
+    Brand, ConfigChange, Kind, MailRelay, Number, NumberTarget, Reference, Tenant, Token, User,
+};
+use tandem_state::names::fold;
 use tandem_state::{State, TenantId};
 use tokio::sync::{Mutex, Semaphore};
 
@@ -78,47 +83,91 @@ impl Purpose {
         tokens.filter(|token| token.is_unexpired(view.time)).collect()
     }
 
-    fn subject_and_text(self, service: &str, account: &str, email: &str, url: &str) -> (String, String) {
-        match self {
+    /// `more` has the paragraphs that stand before the link.
+    fn subject_and_text(
+        self,
+        t: Translator,
+        service: &str,
+        more: &str,
+        email: &str,
+        url: &str,
+    ) -> (String, String) {
+        let (subject, opening, request, terms) = match self {
             Purpose::Invitation => (
-                format!("Your invitation to {service}"),
-                format!(
-                    "You are invited to {service}, with the login {email}.\n\n{account}Open this link to choose your \
-                     password:\n\n{url}\n\nThe link works once, within a week. If you did not expect this e-mail, \
-                     ignore it.\n"
+                t.tr_with("Your invitation to {service}", &[("service", &service)]),
+                t.tr_with(
+                    "You are invited to {service}, with the login {email}.",
+                    &[("service", &service), ("email", &email)],
                 ),
+                t.tr("Open this link to choose your password:"),
+                t.tr("The link works once, within a week. If you did not expect this e-mail, ignore it."),
             ),
             Purpose::Reset => (
-                format!("Reset your {service} password"),
-                format!(
-                    "Somebody asked to reset the password of {email} at {service}.\n\n{account}Open this link to \
-                     choose a new password:\n\n{url}\n\nThe link works once, within an hour. If you did not ask for \
-                     it, ignore this e-mail. Your password stays the same.\n"
+                t.tr_with("Reset your {service} password", &[("service", &service)]),
+                t.tr_with(
+                    "Somebody asked to reset the password of {email} at {service}.",
+                    &[("service", &service), ("email", &email)],
                 ),
+                t.tr("Open this link to choose a new password:"),
+                t.tr("The link works once, within an hour. If you did not ask for it, ignore this e-mail. Your \
+                      password stays the same."),
             ),
-        }
+        };
+        (subject, format!("{opening}\n\n{more}{request}\n\n{url}\n\n{terms}\n"))
+    }
+}
+
+/// A tenant's name in an e-mail. A tenant on probation must not write to any address that it likes, so there its
+/// display name stands only if it says no more than its name does.
+fn account_name(view: &State, (id, tenant): (TenantId, &Tenant), to: &str) -> String {
+    let letters = |text: &str| fold(text).replace(|c: char| !c.is_alphanumeric(), "");
+    let has_link = tenant.label().split('.').skip(1).any(|rest| rest.starts_with(char::is_alphanumeric));
+    let is_plain = letters(tenant.label()) == letters(&tenant.name) && !has_link;
+    if is_plain || recipients::is_allowed(view, id, to) {
+        tenant.label().to_owned()
+    } else {
+        tenant.name.clone()
     }
 }
 
 /// A paragraph that names the tenant into which a login leads. Empty for the provider's users.
-pub(crate) fn account_paragraph(view: &State, owner: TenantId) -> String {
-    view.tenant(owner).map_or_else(String::new, |tenant| {
-        format!(
-            "This login belongs to the account \"{}\", whose administrators can see and change everything that you set \
-             up there. If you do not know that account, do not use the login.\n\n",
-            tenant.name
-        )
-    })
+pub(crate) fn account_paragraph(t: Translator, view: &State, owner: TenantId, to: &str) -> String {
+    let Some(tenant) = view.tenant(owner) else { return String::new() };
+    let text = t.tr_with(
+        "This login belongs to the account \"{account}\", whose administrators can see and change everything that you \
+         set up there. If you do not know that account, do not use the login.",
+        &[("account", &account_name(view, (owner, tenant), to))],
+    );
+    text + "\n\n"
 }
 
 /// A paragraph for a link that ends a provisional login with the same address. Empty if there is none.
-pub(crate) fn displacement_paragraph(view: &State, email: &str) -> String {
-    view.provisional_login(email).map_or_else(String::new, |(tenant, _)| {
-        format!(
-            "The account \"{tenant}\" has a login with this address. If you use the link in this e-mail, that login \
-             stops working. To keep it, use another address here.\n\n"
-        )
-    })
+pub(crate) fn displacement_paragraph(t: Translator, view: &State, email: &str) -> String {
+    let holder = view.provisional_login(email).and_then(|(tenant, _)| view.tenant_by_name(tenant));
+    let Some(holder) = holder else { return String::new() };
+    let text = t.tr_with(
+        "The account \"{account}\" has a login with this address. If you use the link in this e-mail, that login \
+         stops working. To keep it, use another address here.",
+        &[("account", &account_name(view, holder, email))],
+    );
+    text + "\n\n"
+}
+
+/// A paragraph that tells an invited user the own extension, and its DID. Empty if there is no extension.
+fn extension_paragraph(t: Translator, view: &State, owner: TenantId, user: &User) -> String {
+    let Some(extension) = &user.extension else { return String::new() };
+    let own = Reference { kind: Kind::Extension, key: extension.clone() };
+    let is_direct = |did: &&Number| matches!(&did.to, NumberTarget::Extension(to) if to == extension);
+    let dids = view.referring_to(owner, &own).filter(|by| by.kind == Kind::Number && by.key.starts_with('+'));
+    let did = dids.filter_map(|by| view.find::<Number>(owner, &by.key)).find(is_direct);
+    let numbers = match did {
+        Some(did) => t.tr_with(
+            "Your extension is {extension}, and your direct number is {did}.",
+            &[("extension", extension), ("did", &did.number)],
+        ),
+        None => t.tr_with("Your extension is {extension}.", &[("extension", extension)]),
+    };
+    format!("{numbers} {}\n\n", t.tr("Once you have logged in, you can make calls in your browser."))
 }
 
 /// A new link, which works once its token is committed.
@@ -145,9 +194,12 @@ impl PasswordLink {
         let url = format!("{}/#reset={secret}", node.api_url);
         let brand = TokenIdentity::of(view, owner, &token).brand(view);
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();
-        let mut account = account_paragraph(view, owner);
-        account.extend(user.unconfirmed.then(|| displacement_paragraph(view, &user.email)));
-        let (subject, text) = purpose.subject_and_text(&sender, &account, &user.email, &url);
+        let t = Translator::of_recipient(view, owner, &user.email);
+        let mut more = String::new();
+        more.extend((purpose == Purpose::Invitation).then(|| extension_paragraph(t, view, owner, user)));
+        more.push_str(&account_paragraph(t, view, owner, &user.email));
+        more.extend(user.unconfirmed.then(|| displacement_paragraph(t, view, &user.email)));
+        let (subject, text) = purpose.subject_and_text(t, &sender, &more, &user.email, &url);
         Ok(PasswordLink { token, url, mail: LinkMail { id, sender, to: user.email.clone(), subject, text } })
     }
 

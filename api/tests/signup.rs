@@ -244,3 +244,15 @@ async fn the_first_payment_covers_fees_credit_and_tax_and_is_at_least_the_minimu
     }
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_sign_up_keeps_the_typed_name_and_the_language() {
+    let node = with_page().await;
+    assert_eq!(post(&node, "/v1/signup", with(&request(ANN), "language", json!("es"))).await.status, 202);
+    assert!(node.mailbox.wait_for(1).await[0].subject.starts_with("Confirme"));
+    let token = newest_token(&node, "http://127.0.0.1:1").await;
+    let done = confirm(&node, &json!({"token": token, "password": PASSWORD})).await;
+    assert_eq!(done.body["session"]["tenant_display_name"], "Baker & Sons", "{}", done.text);
+    assert_eq!(node.get("/v1/tenants/baker-sons").await.field("language"), "es");
+    node.stop().await;
+}

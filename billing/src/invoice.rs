@@ -25,7 +25,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::config::{InvoiceSettings, Issuer};
+use tandem_state::config::{InvoiceSettings, Issuer, Tenant};
 use tandem_state::{Cdr, Charge, ClosedMonth, ClusterTime, NumberClass, State, TenantId};
 
 pub use self::amount::Amount;
@@ -174,6 +174,11 @@ impl Document {
     pub fn pdf(&self, number: &str) -> Option<Vec<u8>> {
         pdf::print(self, number)
     }
+}
+
+/// A tenant's display name, or its name if the font lacks a character of that.
+fn printed_name(tenant: &Tenant) -> &str {
+    Some(tenant.label()).filter(|label| unprintable(label).is_none()).unwrap_or(&tenant.name)
 }
 
 fn is_zero(amount: &Money) -> bool {

@@ -10,3 +10,4 @@ pub mod invoice;
 pub mod offers;
 pub mod periods;
 pub mod stripe;
+pub mod texts;

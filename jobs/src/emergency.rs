@@ -5,8 +5,10 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use tandem_billing::texts::Translator;
 use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
+use tandem_state::commerce::recipients;
 use tandem_state::config::{Location, User, UserRole};
 use tandem_state::emergency::calls::{KEPT_MS, alerts};
 use tandem_state::emergency::{EmergencyCall, SINCE};
@@ -19,9 +21,6 @@ use crate::runner::{Failure, Job};
 const ORPHANED_MS: u64 = 20_000;
 /// The most tasks of one tenant that run at once, so that a flood delays no other tenant's e-mail.
 const PER_TENANT: usize = 4;
-const FAILED: &str =
-    "\nThe call has NOT reached the emergency service. Check on the caller, and call from a mobile phone.\n";
-const SILENT: &str = "\nThe call may have NO AUDIO. Check on the caller, and call from a mobile phone.\n";
 
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Task {
@@ -143,38 +142,67 @@ fn contacts(view: &State, call: &EmergencyCall) -> BTreeSet<String> {
 /// The call as a recipient learns of it. Probation withholds no notification, only the tenant's own text.
 fn shown_to(view: &State, call: &EmergencyCall, to: &str) -> EmergencyCall {
     let mut call = call.clone();
-    if !tandem_state::commerce::recipients::is_allowed(view, call.tenant, to) {
+    if !recipients::is_allowed(view, call.tenant, to) {
         (call.from.name, call.location, call.address) = Default::default();
     }
     call
 }
 
 fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
-    let or_unknown = |text: &str| if text.is_empty() { "not known".to_owned() } else { text.to_owned() };
+    let t = Translator::of_recipient(view, call.tenant, to);
+    let location =
+        view.find::<Location>(call.tenant, &call.location).map_or(&*call.location, Location::label);
+    let place = match location {
+        "" => call.from.number.clone(),
+        _ => t.tr_with(
+            "{extension} at {location}",
+            &[("extension", &call.from.number), ("location", &location)],
+        ),
+    };
+    let (title, kind) = match call.failure {
+        Some(_) => (t.tr("FAILED emergency call"), "emergency-failed"),
+        None => (t.tr("Emergency call"), "emergency"),
+    };
+    let subject = t.tr_with(
+        "{title}: extension {extension} has dialled {number}",
+        &[("title", &title), ("extension", &place), ("number", &call.dialled)],
+    );
+    let id = format!("{kind}.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
+    let sender = match recipients::is_allowed(view, call.tenant, to) {
+        true => view.tenant_label(call.tenant),
+        false => view.tenant_name(call.tenant),
+    };
+    TextMail { id, sender, to: to.to_owned(), subject, text: text(t, view, call, location) }
+}
+
+fn text(t: Translator, view: &State, call: &EmergencyCall, location: &str) -> String {
     let zone = view.tenant(call.tenant).map_or("UTC", |tenant| &tenant.timezone);
     let at = i64::try_from(call.at.0)
         .ok()
         .and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok()?.in_tz(zone).ok());
+    let time = at.map(|at| at.strftime("%Y-%m-%d %H:%M:%S %Z").to_string()).unwrap_or_default();
     let address = call.address.as_ref().map(|address| address.lines().join(", ")).unwrap_or_default();
-    let (extension, dialled) = (format!("{} {}", call.from.number, call.from.name), &call.dialled);
-    let warning = call.failure.map(|_| FAILED).or(call.lacks_audio.then_some(SILENT)).unwrap_or_default();
-    let text = format!(
-        "Extension {} has dialled the emergency number {dialled}.\n{warning}\nTime: {}\nLocation: {}\nAddress: {}\n\
-         Callback number: {}\n",
-        extension.trim_end(),
-        at.map(|at| at.strftime("%Y-%m-%d %H:%M:%S %Z").to_string()).unwrap_or_default(),
-        or_unknown(&call.location),
-        or_unknown(&address),
-        or_unknown(&call.callback),
+    let extension = format!("{} {}", call.from.number, call.from.name);
+    let opening = t.tr_with(
+        "Extension {extension} has dialled the emergency number {number}.",
+        &[("extension", &extension.trim_end()), ("number", &call.dialled)],
     );
-    let place = if call.location.is_empty() { String::new() } else { format!(" at {}", call.location) };
-    let (title, kind) = match call.failure {
-        Some(_) => ("FAILED emergency call", "emergency-failed"),
-        None => ("Emergency call", "emergency"),
-    };
-    let subject = format!("{title}: extension {}{place} has dialled {dialled}", call.from.number);
-    let id = format!("{kind}.{}.{}", call.id, to.replace(|c: char| !c.is_ascii_alphanumeric(), "-"));
-    TextMail { id, sender: view.tenant_name(call.tenant), to: to.to_owned(), subject, text }
+    let failed = t.tr(
+        "The call has NOT reached the emergency service. Check on the caller, and call from a mobile phone.",
+    );
+    let silent = t.tr("The call may have NO AUDIO. Check on the caller, and call from a mobile phone.");
+    let warning = call.failure.map(|_| failed).or(call.lacks_audio.then_some(silent));
+    let warning = warning.map(|warning| format!("\n{warning}\n")).unwrap_or_default();
+    let facts = [
+        (t.tr("Time"), time.as_str()),
+        (t.tr("Location"), location),
+        (t.tr("Address"), address.as_str()),
+        (t.tr("Callback number"), call.callback.as_str()),
+    ];
+    let unknown = t.tr("not known");
+    let facts =
+        facts.map(|(label, value)| format!("{label}: {}\n", if value.is_empty() { unknown } else { value }));
+    format!("{opening}\n{warning}\n{}", facts.concat())
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use tandem_billing::texts::Translator;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::config::{Invoice, Mail, MailRelay, VoicemailMessage};
@@ -172,14 +173,15 @@ async fn compose(
     tenant: TenantId,
     mail: &Mail,
 ) -> Result<Option<Content>, String> {
+    let t = Translator::of_recipient(view, tenant, &mail.to);
     let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
     if let Some((invoice, config)) = invoice.zip(view.tenant(tenant)) {
-        return invoice::compose(cluster, invoice, &config.domain).await.map(Some);
+        return invoice::compose(cluster, invoice, &config.domain, t).await.map(Some);
     }
     let Some(message) = view.find::<VoicemailMessage>(tenant, &mail.message) else { return Ok(None) };
     let audio = read(cluster, message.sound).await?;
-    let transcript = voicemail::transcript(cluster, view, tenant, &message.id).await;
-    Ok(voicemail::compose(view, tenant, message).map(|notification| Content {
+    let transcript = voicemail::transcript(t, cluster, view, tenant, &message.id).await;
+    Ok(voicemail::compose(t, view, tenant, message).map(|notification| Content {
         id: notification.id,
         sender: notification.sender,
         subject: notification.subject,

@@ -10,6 +10,7 @@ mod reader;
 
 use std::time::Duration;
 
+use tandem_billing::texts::Translator;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::{PortDocument, Topic, Work, recipients};
@@ -64,9 +65,14 @@ fn is_for_supplier(topic: &Topic) -> bool {
 
 /// `None` if the mail has no recipient, or no longer applies.
 fn compose(reader: &Reader<'_>, id: u64, topic: &Topic) -> Option<TextMail> {
-    let (to, Notice { subject, paragraphs }) = (recipient(reader, topic)?, notice(reader, topic)?);
+    let to = recipient(reader, topic)?;
+    let t = match is_for_supplier(topic) {
+        true => Translator::default(),
+        false => Translator::of_recipient(reader.view, reader.id, to),
+    };
+    let Notice { subject, paragraphs } = notice(&reader.with_translator(t), topic)?;
     let sender = if is_for_supplier(topic) { provider_name(reader) } else { reader.brand().to_owned() };
-    let text = format!("Hello,\n\n{}\n\n{sender}\n", paragraphs.join("\n\n"));
+    let text = format!("{}\n\n{}\n\n{sender}\n", t.tr("Hello,"), paragraphs.join("\n\n"));
     Some(TextMail { id: format!("notice-{id}"), sender, to: to.to_owned(), subject, text })
 }
 

@@ -13,7 +13,8 @@ use utoipa::ToSchema;
 
 use super::amount::{Amount, trimmed};
 use super::charges::{Charges, LineKey, Subject, Sum};
-use super::day;
+use super::{day, printed_name};
+use crate::texts::Translator;
 
 /// A group of phone numbers up to this size is listed in its line.
 const LISTED_NUMBERS_MAX: usize = 20;
@@ -95,6 +96,7 @@ pub(super) struct MonthLines<'a> {
     pub(super) currency: &'a str,
     /// That of the monthly fees.
     pub(super) treatment: &'a Arc<Treatment>,
+    pub(super) t: Translator,
 }
 
 impl MonthLines<'_> {
@@ -110,25 +112,29 @@ impl MonthLines<'_> {
     }
 
     fn charge(&self, key: &LineKey, sum: Sum) -> Item {
+        let t = self.t;
         let correction = |text: String| Line::new(LineKind::Correction, text, String::new(), sum.cost);
         let mut line = match &key.subject {
-            Subject::Calls { customer, class } => usage(customer, *class, sum),
-            Subject::Sms => sms(sum),
+            Subject::Calls { customer, class } => self.usage(customer, *class, sum),
+            Subject::Sms => sms(t, sum),
             Subject::OneTime { at, text, is_order, .. } => {
                 let kind = match (sum.cost < Money(0), *is_order) {
-                    (false, _) => "One-time fee",
-                    (true, true) => "Refund of a one-time fee",
-                    (true, false) => "Discount",
+                    (false, _) => t.tr("One-time fee"),
+                    (true, true) => t.tr("Refund of a one-time fee"),
+                    (true, false) => t.tr("Discount"),
                 };
-                let detail = format!("{kind}, {}", day(self.zone, *at, false));
+                let detail = format!("{kind}, {}", t.day(&day(self.zone, *at, false)));
                 Line::new(LineKind::OneTime, text.clone(), detail, sum.cost)
             }
-            Subject::Rerating { customer } => correction(of_customer(customer, "Re-rating of earlier calls")),
-            Subject::Refunds => correction("Refunds".to_owned()),
+            Subject::Rerating { customer } => {
+                correction(self.of_customer(customer, t.tr("Re-rating of earlier calls")))
+            }
+            Subject::Refunds => correction(t.tr("Refunds").to_owned()),
         };
         if let Some(invoice) = &key.corrects {
             let separator = if line.detail.is_empty() { "" } else { ". " };
-            line.detail = format!("{}{separator}Corrects invoice {invoice}", line.detail);
+            let corrects = t.tr_with("Corrects invoice {number}", &[("number", invoice)]);
+            line.detail = format!("{}{separator}{corrects}", line.detail);
             line.corrects = Some(invoice.clone());
         }
         Item { line, product: key.product, treatment: Arc::clone(&key.treatment) }
@@ -159,7 +165,7 @@ impl MonthLines<'_> {
     }
 
     fn fee_line(&self, (customer, kind, name, monthly, first, last): &FeeGroup<'_>, fees: &[&Fee]) -> Item {
-        let description = of_customer(customer, &self.title(*kind, name));
+        let description = self.of_customer(customer, &self.title(*kind, name));
         let mut detail = self.period(first, last, *monthly);
         if *kind == FeeKind::Number && fees.len() <= LISTED_NUMBERS_MAX {
             let numbers: Vec<&str> = fees.iter().map(|fee| fee.item.number.as_str()).collect();
@@ -181,8 +187,8 @@ impl MonthLines<'_> {
         let plan = || self.state.find::<Plan>(TenantId::PROVIDER, name).map_or(name, Plan::label);
         let product = || self.state.find::<Product>(TenantId::PROVIDER, name).map_or(name, Product::label);
         match kind {
-            FeeKind::Plan => format!("Plan {}", plan()),
-            FeeKind::Extensions => format!("Extensions on plan {}", plan()),
+            FeeKind::Plan => self.t.tr_with("Plan {plan}", &[("plan", &plan())]),
+            FeeKind::Extensions => self.t.tr_with("Extensions on plan {plan}", &[("plan", &plan())]),
             FeeKind::Number | FeeKind::Addon => product().to_owned(),
             FeeKind::Surcharge => name.to_owned(),
         }
@@ -191,13 +197,43 @@ impl MonthLines<'_> {
     fn period(&self, first: &str, last: &str, monthly: Money) -> String {
         let is_payable = monthly == monthly.rounded(self.currency);
         let price = if is_payable { monthly.in_currency(self.currency) } else { trimmed(monthly) };
-        format!("{first} to {last}, {price} per month")
+        let (first, last, price) = (self.t.day(first), self.t.day(last), self.t.number(&price));
+        self.t.tr_with(
+            "{first} to {last}, {price} per month",
+            &[("first", &first), ("last", &last), ("price", &price)],
+        )
     }
-}
 
-/// On a reseller's invoice, a line begins with the customer's name.
-fn of_customer(customer: &str, text: &str) -> String {
-    if customer.is_empty() { text.to_owned() } else { format!("{customer}: {text}") }
+    /// On a reseller's invoice, a line begins with the customer's name.
+    fn of_customer(&self, customer: &str, text: &str) -> String {
+        let name = self.state.tenant_by_name(customer).map_or(customer, |(_, tenant)| printed_name(tenant));
+        if name.is_empty() { text.to_owned() } else { format!("{name}: {text}") }
+    }
+
+    fn usage(
+        &self,
+        customer: &str,
+        class: NumberClass,
+        Sum { charged: calls, seconds, cost, .. }: Sum,
+    ) -> Line {
+        let t = self.t;
+        let description = match class {
+            NumberClass::Domestic => t.tr("Domestic calls"),
+            NumberClass::International => t.tr("International calls"),
+            NumberClass::Mobile => t.tr("Calls to mobile numbers"),
+            NumberClass::Premium => t.tr("Calls to premium-rate numbers"),
+            NumberClass::Satellite => t.tr("Calls to satellite networks"),
+            NumberClass::HighRisk => t.tr("Calls to high-risk destinations"),
+            NumberClass::Inbound => t.tr("Inbound calls"),
+            NumberClass::Stream => t.tr("Audio streams"),
+        };
+        let time = format!("{}:{:02}", seconds / 60, seconds % 60);
+        let detail = t.tr_with("{time} minutes", &[("time", &time)]);
+        Line {
+            quantity: calls.to_string(),
+            ..Line::new(LineKind::Calls, self.of_customer(customer, description), detail, cost)
+        }
+    }
 }
 
 /// The average quantity during a fee's period, to two decimal places.
@@ -208,29 +244,14 @@ fn average_units(fee: &Fee) -> Money {
 }
 
 /// A message that failed in the month after it was sent is refunded on the later invoice.
-fn sms(Sum { charged, refunded, cost, .. }: Sum) -> Line {
+fn sms(t: Translator, Sum { charged, refunded, cost, .. }: Sum) -> Line {
     let detail = match refunded {
         0 => String::new(),
-        _ => format!("{charged} sent, {refunded} failed and refunded"),
+        _ => t.tr_with(
+            "{sent} sent, {failed} failed and refunded",
+            &[("sent", &charged), ("failed", &refunded)],
+        ),
     };
     let quantity = charged.abs_diff(refunded).max(1).to_string();
     Line { quantity, ..Line::new(LineKind::Sms, "SMS".to_owned(), detail, cost) }
-}
-
-fn usage(customer: &str, class: NumberClass, Sum { charged: calls, seconds, cost, .. }: Sum) -> Line {
-    let description = match class {
-        NumberClass::Domestic => "Domestic calls",
-        NumberClass::International => "International calls",
-        NumberClass::Mobile => "Calls to mobile numbers",
-        NumberClass::Premium => "Calls to premium-rate numbers",
-        NumberClass::Satellite => "Calls to satellite networks",
-        NumberClass::HighRisk => "Calls to high-risk destinations",
-        NumberClass::Inbound => "Inbound calls",
-        NumberClass::Stream => "Audio streams",
-    };
-    let detail = format!("{}:{:02} minutes", seconds / 60, seconds % 60);
-    Line {
-        quantity: calls.to_string(),
-        ..Line::new(LineKind::Calls, of_customer(customer, description), detail, cost)
-    }
 }

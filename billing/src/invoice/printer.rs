@@ -8,6 +8,7 @@ use tandem_state::billing::money::Money;
 use tandem_state::config::{Pricing, ValidationError};
 use tandem_state::reason;
 
+use super::amount::trimmed;
 use super::sheet::{
     Block, Column, Fonts, HEIGHT, LEFT, LOGO_PIXELS_MAX, Page, RIGHT, Style, TOP, Typesetter, load_logo,
     render,
@@ -30,8 +31,6 @@ const AMOUNT: Column = Column::Right(440.0, RIGHT);
 const RECIPIENT_TOP: f32 = 140.0;
 const PAGE_NUMBER_TOP: f32 = HEIGHT - 44.0;
 const GAP: f32 = 6.0;
-
-const REPLACED: &str = "Characters that this document's font lacks are shown as Unicode code points.";
 
 /// Renders PDFs. It keeps the fonts and the decoded logos, so one printer should serve many invoices.
 pub struct Printer {
@@ -80,8 +79,8 @@ pub(super) fn lay_out(fonts: &Fonts, statement: &Statement, number: Option<&str>
     let footer = setter.block(FULL_WIDTH, SMALL, &statement.foot);
     let bottom = PAGE_NUMBER_TOP - footer.height() - 4.0 * GAP;
     let mut layout = Layout { statement, setter, full: Vec::new(), page: Page::default(), y: TOP, bottom };
-    let title =
-        number.map_or("Invoice preview".to_owned(), |number| format!("{} {number}", statement.title()));
+    let preview = || statement.translator().tr("Invoice preview").to_owned();
+    let title = number.map_or_else(preview, |number| statement.heading(number));
     layout.addresses();
     layout.heading(&title);
     layout.table();
@@ -95,21 +94,26 @@ fn line_taxes(statement: &Statement, taxes: &[usize]) -> String {
     if statement.lines.iter().all(|line| line.taxes == taxes) {
         return String::new();
     }
+    let t = statement.translator();
     let name = |one: &TaxLine| {
-        if one.percent.is_zero() { category_title(one.category).to_owned() } else { one.label() }
+        if one.percent.is_zero() { category_title(t, one.category).to_owned() } else { one.label_in(t) }
     };
     taxes.iter().filter_map(|row| statement.taxes.get(*row)).map(name).collect::<Vec<_>>().join("; ")
 }
 
 /// One row for each tax, with its base unless that is the whole net amount.
 fn tax_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
+    let t = statement.translator();
     let row = |one: TaxLine| {
         let label = match statement.pricing {
-            Pricing::Gross if one.name == GENERAL_TAX => format!("Included {}", one.label().to_lowercase()),
-            Pricing::Gross => format!("Included {}", one.label()),
-            Pricing::Net => one.label(),
+            Pricing::Gross if one.name == GENERAL_TAX => {
+                t.tr_with("Included tax, {percent} %", &[("percent", &t.number(&trimmed(one.percent)))])
+            }
+            Pricing::Gross => t.tr_with("Included {tax}", &[("tax", &one.label_in(t))]),
+            Pricing::Net => one.label_in(t),
         };
-        (if one.net == statement.net { label } else { format!("{label} of {}", one.net) }, TEXT, one.tax)
+        let with_base = t.tr_with("{tax} of {base}", &[("tax", &label), ("base", &t.number(&one.net))]);
+        (if one.net == statement.net { label } else { with_base }, TEXT, one.tax)
     };
     statement.tax_lines().into_iter().filter(|one| !one.percent.is_zero()).map(row).collect()
 }
@@ -117,18 +121,23 @@ fn tax_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
 /// The rows below the table.
 fn sum_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
     let Statement { currency, net, total, prepaid, brought_forward, .. } = statement;
-    let total = vec![(format!("Total {currency}"), STRONG, *total)];
-    let (net, taxes) = (vec![("Net amount".to_owned(), TEXT, *net)], tax_rows(statement));
+    let t = statement.translator();
+    let total = vec![(t.tr_with("Total {currency}", &[("currency", currency)]), STRONG, *total)];
+    let (net, taxes) = (vec![(t.tr("Net amount").to_owned(), TEXT, *net)], tax_rows(statement));
     let mut rows = match statement.pricing {
         _ if taxes.is_empty() => total,
         Pricing::Gross => [total, taxes, net].concat(),
         Pricing::Net => [net, taxes, total].concat(),
     };
     let prepaid = Some(*prepaid).filter(|amount| !amount.value().is_zero());
-    rows.extend(prepaid.map(|amount| ("Paid in advance".to_owned(), TEXT, amount)));
-    rows.extend(brought_forward.map(|amount| ("Balance brought forward".to_owned(), TEXT, amount)));
+    rows.extend(prepaid.map(|amount| (t.tr("Paid in advance").to_owned(), TEXT, amount)));
+    rows.extend(brought_forward.map(|amount| (t.tr("Balance brought forward").to_owned(), TEXT, amount)));
     if prepaid.is_some() || brought_forward.is_some() {
-        rows.push((format!("Amount due {currency}"), STRONG, statement.balance_due()));
+        rows.push((
+            t.tr_with("Amount due {currency}", &[("currency", currency)]),
+            STRONG,
+            statement.balance_due(),
+        ));
     }
     rows
 }
@@ -136,12 +145,17 @@ fn sum_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
 /// Says why lines have no tax, and states the tax in the issuer's currency.
 fn tax_notes(statement: &Statement) -> Vec<String> {
     let (rows, currency) = (statement.tax_lines(), &statement.currency);
+    let t = statement.translator();
     let exemption = |one: &TaxLine| {
-        let text = one.exemption()?;
-        Some(if rows.len() == 1 { text } else { format!("{text} This applies to {currency} {}.", one.net) })
+        let text = one.exemption_in(t)?;
+        let scope = t.tr_with("This applies to {amount}.", &[("amount", &t.money(currency, &one.net))]);
+        Some(if rows.len() == 1 { text } else { format!("{text} {scope}") })
     };
     let converted = statement.converted_tax.as_ref().map(|ConvertedTax { currency: own, tax, rate }| {
-        format!("The tax is {own} {tax}, at the exchange rate of {own} {rate} for {currency} 1.")
+        t.tr_with(
+            "The tax is {tax}, at the exchange rate of {rate} for {unit}.",
+            &[("tax", &t.money(own, tax)), ("rate", &t.money(own, rate)), ("unit", &t.money(currency, &1))],
+        )
     });
     rows.iter().filter_map(exemption).chain(converted).collect()
 }
@@ -191,14 +205,15 @@ impl Layout<'_> {
         for line in lines.iter().skip(1) {
             block = block.above(self.setter.block(column, TEXT, line));
         }
+        let t = self.statement.translator();
         let details = [
-            ("VAT ID ", &*party.vat_id),
-            ("Registration number ", &party.registration_number),
+            (t.tr("VAT ID"), &*party.vat_id),
+            (t.tr("Registration number"), &party.registration_number),
             ("", &party.telephone),
             ("", email),
         ];
         for (label, value) in details.into_iter().filter(|(_, value)| !value.is_empty()) {
-            block = block.above(self.setter.block(column, SMALL, &format!("{label}{value}")));
+            block = block.above(self.setter.block(column, SMALL, format!("{label} {value}").trim_start()));
         }
         block
     }
@@ -216,12 +231,18 @@ impl Layout<'_> {
         let Statement { issued, from, until, due, buyer_reference, corrects, .. } = self.statement;
         self.texts([(FULL_WIDTH, TITLE, title)]);
         self.y += GAP;
+        let t = self.statement.translator();
+        let (first, last) = (t.day(from), t.day(until));
+        let corrected = corrects.as_ref().map(|one| {
+            t.tr_with("Invoice {number} of {day}", &[("number", &one.number), ("day", &t.day(&one.issued))])
+        });
+        let due = due.as_ref().filter(|_| self.statement.balance_due().value() > Money(0));
         let facts = [
-            ("Date", Some(issued.clone())),
-            ("Period", Some(format!("{from} to {until}"))),
-            ("Due date", due.clone().filter(|_| self.statement.balance_due().value() > Money(0))),
-            ("Corrects", corrects.as_ref().map(|one| format!("Invoice {} of {}", one.number, one.issued))),
-            ("Your reference", Some(buyer_reference.clone()).filter(|text| !text.is_empty())),
+            (t.tr("Date"), Some(t.day(issued))),
+            (t.tr("Period"), Some(t.tr_with("{first} to {last}", &[("first", &first), ("last", &last)]))),
+            (t.tr("Due date"), due.map(|due| t.day(due))),
+            (t.tr("Corrects"), corrected),
+            (t.tr("Your reference"), Some(buyer_reference.clone()).filter(|text| !text.is_empty())),
         ];
         for (label, value) in facts.iter().filter_map(|(label, value)| Some((*label, value.as_deref()?))) {
             let muted = Style { grey: SMALL.grey, ..TEXT };
@@ -234,16 +255,18 @@ impl Layout<'_> {
     }
 
     fn table_head(&mut self) {
-        let amount = format!("Amount ({})", self.statement.currency);
+        let t = self.statement.translator();
+        let amount = t.tr_with("Amount ({currency})", &[("currency", &self.statement.currency)]);
         self.texts([
-            (DESCRIPTION, STRONG, "Description"),
-            (QUANTITY, STRONG, "Quantity"),
+            (DESCRIPTION, STRONG, t.tr("Description")),
+            (QUANTITY, STRONG, t.tr("Quantity")),
             (AMOUNT, STRONG, &amount),
         ]);
         self.rule();
     }
 
     fn table(&mut self) {
+        let t = self.statement.translator();
         self.table_head();
         for Line { description, detail, quantity, amount, taxes, .. } in &self.statement.lines {
             let subject = self.setter.block(DESCRIPTION, TEXT, description);
@@ -253,8 +276,8 @@ impl Layout<'_> {
             if self.make_room(subject.height()) {
                 self.table_head();
             }
-            let quantity = self.setter.block(QUANTITY, TEXT, quantity);
-            let amount = self.setter.block(AMOUNT, TEXT, &amount.to_string());
+            let quantity = self.setter.block(QUANTITY, TEXT, &t.number(quantity));
+            let amount = self.setter.block(AMOUNT, TEXT, &t.number(amount));
             self.row([subject, quantity, amount]);
             self.y += GAP / 2.0;
         }
@@ -262,10 +285,11 @@ impl Layout<'_> {
     }
 
     fn totals(&mut self) {
+        let t = self.statement.translator();
         let sums = sum_rows(self.statement);
         self.make_room(sums.iter().map(|(_, style, _)| style.line_height() + GAP / 2.0).sum());
         for (label, style, amount) in sums {
-            self.texts([(Column::Right(LEFT, 435.0), style, &label), (AMOUNT, style, &amount.to_string())]);
+            self.texts([(Column::Right(LEFT, 435.0), style, &label), (AMOUNT, style, &t.number(&amount))]);
             self.y += GAP / 2.0;
         }
     }
@@ -278,16 +302,22 @@ impl Layout<'_> {
             self.y += GAP / 2.0;
         }
         if self.setter.has_replaced {
-            self.texts([(FULL_WIDTH, SMALL, REPLACED)]);
+            let t = self.statement.translator();
+            let note = t.tr("Characters that this document's font lacks are shown as Unicode code points.");
+            self.texts([(FULL_WIDTH, SMALL, note)]);
         }
     }
 
     fn finish(mut self, title: &str, footer: &Block) -> (Vec<Page>, bool) {
         self.full.push(self.page);
+        let t = self.statement.translator();
         let count = self.full.len();
-        for (nth, page) in (1..).zip(&mut self.full) {
+        for (nth, page) in (1_usize..).zip(&mut self.full) {
             page.place(PAGE_NUMBER_TOP - footer.height() - GAP, footer.clone());
-            let text = format!("{title}, page {nth} of {count}");
+            let text = t.tr_with(
+                "{title}, page {page} of {pages}",
+                &[("title", &title), ("page", &nth), ("pages", &count)],
+            );
             page.place(PAGE_NUMBER_TOP, self.setter.block(Column::Right(LEFT, RIGHT), SMALL, &text));
         }
         (self.full, self.setter.has_replaced)

@@ -6,12 +6,13 @@ use tandem_state::billing::InvoiceBuyer;
 use tandem_state::billing::currency::decimals;
 use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer, PostalAddress, Pricing};
-use tandem_state::{ClosedMonth, ClusterTime, State, TenantId};
+use tandem_state::{ClosedMonth, ClusterTime, Language, State, TenantId};
 
 use super::amount::{Amount, trimmed};
 use super::charges::Subject;
 use super::line::{Line, MonthLines};
-use super::{Charges, ConvertedTax, Document, PlanLine, TaxLine, Usage, day};
+use super::{Charges, ConvertedTax, Document, PlanLine, TaxLine, Usage, day, printed_name};
+use crate::texts::Translator;
 
 /// The content of an invoice or credit note, without its number. Its JSON has every field of a [`Document`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +76,9 @@ pub struct Statement {
     pub brought_forward: Option<Amount>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub converted_tax: Option<ConvertedTax>,
+    /// The language of the lines and of the PDF. `None` for English.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<Language>,
 }
 
 /// The legal identity of the seller or the buyer. A text that is not configured is empty.
@@ -113,8 +117,11 @@ impl Statement {
     pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, charges: &Charges) -> Option<Statement> {
         let (config, period) = (state.tenant(tenant)?, month.period.as_ref()?);
         let (zone, currency) = (zone_of(state, tenant), config.currency.as_str());
-        let builder = MonthLines { state, month, zone: &zone, currency, treatment: &period.treatment };
+        let t = Translator::new(config.language);
+        let builder = MonthLines { state, month, zone: &zone, currency, treatment: &period.treatment, t };
         let mut statement = Statement {
+            address: vec![printed_name(config).to_owned()],
+            language: t.language(),
             issued: day(&zone, state.time, false),
             from: day(&zone, period.from, false),
             until: day(&zone, period.until, period.from < period.until),
@@ -166,6 +173,7 @@ impl Statement {
             taxes: Vec::new(),
             brought_forward: None,
             converted_tax: None,
+            language: None,
         }
     }
 
@@ -255,34 +263,51 @@ impl Statement {
         if self.is_credit_note() { "Credit note" } else { "Invoice" }
     }
 
+    /// Writes in the document's language.
+    pub fn translator(&self) -> Translator {
+        Translator::new(self.language)
+    }
+
+    /// The title and the number, in the document's language.
+    pub fn heading(&self, number: &str) -> String {
+        match self.is_credit_note() {
+            true => self.translator().tr_with("Credit note {number}", &[("number", &number)]),
+            false => self.translator().tr_with("Invoice {number}", &[("number", &number)]),
+        }
+    }
+
     /// A sentence that says whether and when the recipient has to pay.
     pub fn payment_terms(&self) -> String {
-        let (currency, amount) = (&self.currency, self.balance_due());
+        let (t, amount) = (self.translator(), self.balance_due());
+        let money = |amount: Amount| t.money(&self.currency, &amount);
         match &self.due {
             _ if amount.value() < Money(0) => {
-                format!("{currency} {} has been credited to your account.", amount.negated())
+                t.tr_with("{amount} has been credited to your account.", &[("amount", &money(amount.negated()))])
             }
             Some(_) if amount.value() == Money(0) => {
-                "This invoice has been paid from your account's balance. Nothing is due.".to_owned()
+                t.tr("This invoice has been paid from your account's balance. Nothing is due.").to_owned()
             }
             Some(due) => {
-                let included = |sum: Amount| format!(" That includes {currency} {sum} brought forward.");
-                let earlier = self.brought_forward.map(included);
-                format!("Please pay {currency} {amount} by {due}.{}", earlier.unwrap_or_default())
+                let request =
+                    t.tr_with("Please pay {amount} by {day}.", &[("amount", &money(amount)), ("day", &t.day(due))]);
+                let Some(earlier) = self.brought_forward.map(money) else { return request };
+                request + " " + &t.tr_with("That includes {amount} brought forward.", &[("amount", &earlier)])
             }
-            None => "This preview is not an invoice. It has the calls and one-time fees so far, and the monthly fees \
-                up to the end of the month."
+            None => t
+                .tr("This preview is not an invoice. It has the calls and one-time fees so far, and the monthly fees \
+                     up to the end of the month.")
                 .to_owned(),
         }
     }
 
     /// Replaces the payment terms in the mail to a customer whose saved card is charged. `None` if nothing is due.
     pub fn collection_notice(&self, last4: &str) -> Option<String> {
-        let (currency, amount) = (&self.currency, self.balance_due());
+        let (t, amount) = (self.translator(), self.balance_due());
         (self.due.is_some() && amount.value() > Money(0)).then(|| {
-            format!(
-                "We will charge {currency} {amount} to your saved card ending in {last4}. You do not need to do \
-                anything. If the payment fails, we will send you an e-mail."
+            t.tr_with(
+                "We will charge {amount} to your saved card ending in {digits}. You do not need to do anything. If \
+                 the payment fails, we will send you an e-mail.",
+                &[("amount", &t.money(&self.currency, &amount)), ("digits", &last4)],
             )
         })
     }
@@ -291,7 +316,13 @@ impl Statement {
     pub fn transfer_details(&self, number: &str) -> Option<String> {
         let is_payable = self.due.is_some() && self.balance_due().value() > Money(0) && !self.iban.is_empty();
         let bic = if self.bic.is_empty() { String::new() } else { format!(", BIC {}", self.bic) };
-        is_payable.then(|| format!("Bank transfer: IBAN {}{bic}, reference {number}.", self.iban))
+        let (t, account) = (self.translator(), format!("IBAN {}{bic}", self.iban));
+        is_payable.then(|| {
+            t.tr_with(
+                "Bank transfer: {account}, reference {number}.",
+                &[("account", &account), ("number", &number)],
+            )
+        })
     }
 
     /// The logo of the tenant's issuer, as a data URL. It is empty if the statement has another letterhead.

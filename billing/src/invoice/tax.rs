@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 use super::Statement;
 use super::amount::{Amount, WHOLE, trimmed};
 use super::line::Item;
+use crate::texts::Translator;
 
 /// One tax at one rate. The lines without tax have a row that has no name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -48,13 +49,22 @@ pub struct ConvertedTax {
 impl TaxLine {
     /// The name and the rate, such as `Tax, 20 %`.
     pub fn label(&self) -> String {
-        format!("{}, {} %", self.name, trimmed(self.percent))
+        self.label_in(Translator::default())
+    }
+
+    pub(super) fn label_in(&self, t: Translator) -> String {
+        let name = if self.name == GENERAL_TAX { t.tr("Tax") } else { self.name.as_str() };
+        format!("{name}, {} %", t.number(&trimmed(self.percent)))
     }
 
     /// The sentences that say why there is no tax. `None` for the standard category.
     pub fn exemption(&self) -> Option<String> {
+        self.exemption_in(Translator::default())
+    }
+
+    pub(super) fn exemption_in(&self, t: Translator) -> Option<String> {
         let (title, reason) =
-            (category_title(self.category), self.exemption_reason.trim().trim_end_matches('.'));
+            (category_title(t, self.category), self.exemption_reason.trim().trim_end_matches('.'));
         let text = if reason.is_empty() { format!("{title}.") } else { format!("{title}: {reason}.") };
         (self.category != TaxCategory::Standard).then_some(text)
     }
@@ -74,14 +84,14 @@ impl TaxLine {
 }
 
 /// Why lines of this category have no tax.
-pub(super) fn category_title(category: TaxCategory) -> &'static str {
+pub(super) fn category_title(t: Translator, category: TaxCategory) -> &'static str {
     match category {
-        TaxCategory::Standard => "No tax",
-        TaxCategory::ZeroRated => "Zero-rated",
-        TaxCategory::Exempt => "Exempt from VAT",
-        TaxCategory::OutsideScope => "Not subject to VAT",
-        TaxCategory::Export => "Export, free of VAT",
-        TaxCategory::ReverseCharge => "Reverse charge: the recipient is liable for the VAT",
+        TaxCategory::Standard => t.tr("No tax"),
+        TaxCategory::ZeroRated => t.tr("Zero-rated"),
+        TaxCategory::Exempt => t.tr("Exempt from VAT"),
+        TaxCategory::OutsideScope => t.tr("Not subject to VAT"),
+        TaxCategory::Export => t.tr("Export, free of VAT"),
+        TaxCategory::ReverseCharge => t.tr("Reverse charge: the recipient is liable for the VAT"),
     }
 }
 

@@ -17,7 +17,7 @@ pub(super) fn compose(id: String, to: &str, (view, node): (&State, &str), change
         raised.chain(changes.cleared.iter().map(|alert| (CLEARED, alert))).collect();
     let title = |(state, alert): &(&str, &Alert)| {
         let tenant =
-            alert.tenant.map(|tenant| view.tenant_name(tenant)).filter(|name| *name != alert.subject);
+            alert.tenant.map(|tenant| view.tenant_label(tenant)).filter(|name| *name != alert.subject);
         let of = tenant.map(|name| format!(" of {name}")).unwrap_or_default();
         format!("{state}: {} ({}{of})", alert.kind.name(), alert.subject)
     };

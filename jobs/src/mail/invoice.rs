@@ -1,6 +1,7 @@
 //! The e-mail with an invoice or a credit note.
 
 use tandem_billing::invoice::{Document, Statement, StoredDocument};
+use tandem_billing::texts::Translator;
 use tandem_cluster::Cluster;
 use tandem_state::FileHash;
 use tandem_state::config::Invoice;
@@ -8,17 +9,24 @@ use tandem_transport::smtp::Attachment;
 
 use super::{Content, read};
 
-/// Reads the invoice's files, and writes its mail. `domain` is the tenant's.
-pub(super) async fn compose(cluster: &Cluster, invoice: &Invoice, domain: &str) -> Result<Content, String> {
+/// Reads the invoice's files, and writes its mail. `domain` is the tenant's, and `t` the recipient's.
+pub(super) async fn compose(
+    cluster: &Cluster,
+    invoice: &Invoice,
+    domain: &str,
+    t: Translator,
+) -> Result<Content, String> {
     let (number, id) = (invoice.number.clone(), format!("<invoice-{}@{domain}>", invoice.number));
     let stored = StoredDocument::from_bytes(&read(cluster, invoice.document).await?);
     let (pdf, ubl) = (read_if_some(cluster, invoice.pdf).await?, read_if_some(cluster, invoice.ubl).await?);
     let content = match (stored, pdf) {
-        (Some(StoredDocument::Rounded(statement)), Some(pdf)) => {
+        (Some(StoredDocument::Rounded(mut statement)), Some(pdf)) => {
             let view = cluster.view();
             let card =
                 view.commerce.collecting_card(&view.common, invoice.tenant).map(|card| card.last4.clone());
             let ubl = ubl.or_else(|| statement.ubl(&number).ok().map(String::into_bytes));
+            // The attachments stay in the language of their issue.
+            statement.language = t.language();
             Some(rounded(id, &number, &statement, (pdf, ubl), card.as_deref()))
         }
         (Some(StoredDocument::Unrounded(document)), pdf) => {
@@ -45,16 +53,20 @@ fn rounded(
     card: Option<&str>,
 ) -> Content {
     let Statement { from, until, currency, total, .. } = statement;
-    let subject = format!("{} {number}", statement.title());
-    let file = subject.to_lowercase().replace(' ', "-");
+    let (t, subject) = (statement.translator(), statement.heading(number));
+    let file = format!("{} {number}", statement.title()).to_lowercase().replace(' ', "-");
     let mut attachments: Vec<Attachment> = vec![(format!("{file}.pdf"), "application/pdf", pdf)];
     attachments.extend(ubl.map(|xml| (format!("{file}.xml"), "application/xml", xml)));
     let collection = card.and_then(|last4| statement.collection_notice(last4));
     let transfer = statement.transfer_details(number).filter(|_| collection.is_none());
     let transfer = transfer.map(|text| text + "\n").unwrap_or_default();
     let terms = collection.unwrap_or_else(|| statement.payment_terms());
-    let text =
-        format!("{subject} for {from} to {until} is attached: {currency} {total}.\n\n{terms}\n{transfer}");
+    let (first, last, total) = (t.day(from), t.day(until), t.money(currency, total));
+    let opening = t.tr_with(
+        "{document} for {first} to {last} is attached: {total}.",
+        &[("document", &subject), ("first", &first), ("last", &last), ("total", &total)],
+    );
+    let text = format!("{opening}\n\n{terms}\n{transfer}");
     Content { id, sender: statement.issuer.first().cloned().unwrap_or_default(), subject, text, attachments }
 }
 

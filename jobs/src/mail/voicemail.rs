@@ -2,9 +2,10 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use tandem_billing::texts::Translator;
 use tandem_cluster::Cluster;
 use tandem_integrations::speech::{plain_text, read_segments};
-use tandem_state::config::VoicemailMessage;
+use tandem_state::config::{CodeTable, Feature, VoicemailMessage};
 use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{State, TenantId};
 
@@ -23,49 +24,82 @@ pub(super) struct Notification {
 }
 
 /// Composes the notification. Returns `None` if the tenant has been deleted.
-pub(super) fn compose(state: &State, tenant: TenantId, message: &VoicemailMessage) -> Option<Notification> {
-    let tenant = state.tenant(tenant)?;
+pub(super) fn compose(
+    t: Translator,
+    state: &State,
+    id: TenantId,
+    message: &VoicemailMessage,
+) -> Option<Notification> {
+    let tenant = state.tenant(id)?;
     let zone = TimeZone::get(&tenant.timezone).unwrap_or(TimeZone::UTC);
     let at = i64::try_from(message.time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
     let at = at.unwrap_or_default().to_zoned(zone);
+    let time = at.strftime(t.tr("%A, %-d %B %Y, %H:%M")).to_string();
     let caller = match (message.name.as_str(), message.from.as_str()) {
-        ("", "") => "an unknown caller".to_owned(),
+        ("", "") => t.tr("an unknown caller").to_owned(),
         ("", number) => number.to_owned(),
         (name, number) => format!("{name} ({number})"),
     };
-    if message.pages > 0 {
-        let (pages, when) = (message.pages, at.strftime("%A, %-d %B %Y, %H:%M"));
-        let all = if pages == 1 { "1 page".to_owned() } else { format!("{pages} pages") };
-        let all = if message.gaps > 0 { format!("{all}, then it broke off") } else { all };
-        return Some(Notification {
-            id: format!("<{}@{}>", message.id, tenant.domain),
-            sender: "Fax".to_owned(),
-            subject: format!("Fax from {caller} ({all})"),
-            text: format!(
-                "{caller} sent a fax to {} on {when}.\nIt has {all}, and is attached.\n",
-                message.extension
-            ),
-            file: format!("fax-{}.pdf", at.strftime("%Y-%m-%d-%H%M")),
-        });
-    }
-    let (minutes, seconds) = (message.seconds / 60, message.seconds % 60);
-    let gap = if message.gaps > 0 { "\nA second of it may be missing.\n" } else { "" };
-    Some(Notification {
-        id: format!("<{}@{}>", message.id, tenant.domain),
-        sender: "Voicemail".to_owned(),
-        subject: format!("Message from {caller} ({minutes}:{seconds:02})"),
-        text: format!(
-            "{caller} left a message for {} on {}.\nIt is {minutes}:{seconds:02} long, and attached. By telephone: \
-             *97.\n{gap}",
-            message.extension,
-            at.strftime("%A, %-d %B %Y, %H:%M"),
+    // Only an extension's own phones reach its mailbox without a login.
+    let is_personal = state.extension(id, &message.extension).is_some();
+    let code =
+        CodeTable::of(state, id).code(if is_personal { Feature::Voicemail } else { Feature::MailboxLogin });
+    let stamp = at.strftime("%Y-%m-%d-%H%M");
+    let (sender, file, (subject, text)) = match message.pages {
+        0 => (
+            t.tr("Voicemail"),
+            format!("message-{stamp}.wav"),
+            of_voicemail(t, message, &caller, &time, code),
         ),
-        file: format!("message-{}.wav", at.strftime("%Y-%m-%d-%H%M")),
-    })
+        _ => (t.tr("Fax"), format!("fax-{stamp}.pdf"), of_fax(t, message, &caller, &time)),
+    };
+    let id = format!("<{}@{}>", message.id, tenant.domain);
+    Some(Notification { id, sender: sender.to_owned(), subject, text, file })
+}
+
+/// The subject and the body. `code` is the feature code that plays the message.
+fn of_voicemail(
+    t: Translator,
+    message: &VoicemailMessage,
+    caller: &str,
+    time: &str,
+    code: Option<&str>,
+) -> (String, String) {
+    let length = format!("{}:{:02}", message.seconds / 60, message.seconds % 60);
+    let mut text = t.tr_with(
+        "{caller} left a message for {mailbox} on {time}.\nIt is {length} long, and attached.",
+        &[("caller", &caller), ("mailbox", &message.extension), ("time", &time), ("length", &length)],
+    );
+    text.extend(code.map(|code| format!(" {}", t.tr_with("By telephone: {code}.", &[("code", &code)]))));
+    text.push('\n');
+    text.extend((message.gaps > 0).then(|| format!("\n{}\n", t.tr("A second of it may be missing."))));
+    (t.tr_with("Message from {caller} ({length})", &[("caller", &caller), ("length", &length)]), text)
+}
+
+/// The subject and the body.
+fn of_fax(t: Translator, message: &VoicemailMessage, caller: &str, time: &str) -> (String, String) {
+    let mut pages = match message.pages {
+        1 => t.tr("1 page").to_owned(),
+        count => t.tr_with("{count} pages", &[("count", &count)]),
+    };
+    if message.gaps > 0 {
+        pages = t.tr_with("{pages}, then it broke off", &[("pages", &pages)]);
+    }
+    let text = t.tr_with(
+        "{caller} sent a fax to {mailbox} on {time}.\nIt has {pages}, and is attached.",
+        &[("caller", &caller), ("mailbox", &message.extension), ("time", &time), ("pages", &pages)],
+    );
+    (t.tr_with("Fax from {caller} ({pages})", &[("caller", &caller), ("pages", &pages)]), text + "\n")
 }
 
 /// The paragraph with a message's transcript. It is empty if there is none, or if nobody speaks.
-pub(super) async fn transcript(cluster: &Cluster, state: &State, tenant: TenantId, message: &str) -> String {
+pub(super) async fn transcript(
+    t: Translator,
+    cluster: &Cluster,
+    state: &State,
+    tenant: TenantId,
+    message: &str,
+) -> String {
     let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
     let known = state.speech.transcripts().get(&key).filter(|transcript| !transcript.text.is_empty());
     let Some(transcript) = known else { return String::new() };
@@ -74,5 +108,5 @@ pub(super) async fn transcript(cluster: &Cluster, state: &State, tenant: TenantI
         Ok(segments) => plain_text(&segments),
         Err(_) => format!("{}…", transcript.text),
     };
-    format!("\nAutomatic transcript:\n{text}\n")
+    format!("\n{}\n{text}\n", t.tr("Automatic transcript:"))
 }

@@ -1,32 +1,44 @@
 //! The texts about payments and dunning.
 
+use tandem_billing::texts::Translator;
 use tandem_state::commerce::{DunningAction, Payment, PaymentMethod, Standing};
 
-use super::reader::{Notice, Reader, amount_in, labelled, list};
+use super::reader::{Notice, Reader, labelled, list};
 
 const BILLING_PAGE: &str = "billing";
 
 pub(super) fn received(reader: &Reader<'_>, payment: &Payment) -> Notice {
-    let amount = amount_in(payment.request.amount, &payment.currency);
-    let is_transfer = payment.request.method == PaymentMethod::BankTransfer;
-    let kind = if is_transfer { "bank transfer" } else { "card payment" };
-    let opening = format!("Thank you. We have received your {kind} of {amount}{}.", purpose(payment));
-    let link = reader.link("See your balance and invoices", BILLING_PAGE);
-    Notice::new(format!("Payment of {amount} received"), [opening, link])
+    let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));
+    let purpose = purpose(t, payment);
+    let opening = match payment.request.method == PaymentMethod::BankTransfer {
+        true => t.tr_with(
+            "Thank you. We have received your bank transfer of {amount}{purpose}.",
+            &[("amount", &amount), ("purpose", &purpose)],
+        ),
+        false => t.tr_with(
+            "Thank you. We have received your card payment of {amount}{purpose}.",
+            &[("amount", &amount), ("purpose", &purpose)],
+        ),
+    };
+    let link = reader.link(t.tr("See your balance and invoices"), BILLING_PAGE);
+    Notice::new(t.tr_with("Payment of {amount} received", &[("amount", &amount)]), [opening, link])
 }
 
 pub(super) fn failed(reader: &Reader<'_>, payment: &Payment) -> Notice {
-    let amount = amount_in(payment.request.amount, &payment.currency);
-    let opening = format!("We could not charge {amount} to your saved card{}.", purpose(payment));
-    let link =
-        reader.link("To avoid an interruption of your service, pay now or save another card", BILLING_PAGE);
-    Notice::new(format!("Payment of {amount} failed"), [opening, labelled("Reason", &payment.failure), link])
+    let (t, amount) = (reader.t, reader.amount_in(payment.request.amount, &payment.currency));
+    let opening = t.tr_with(
+        "We could not charge {amount} to your saved card{purpose}.",
+        &[("amount", &amount), ("purpose", &purpose(t, payment))],
+    );
+    let advice = t.tr("To avoid an interruption of your service, pay now or save another card");
+    let paragraphs = [opening, labelled(t.tr("Reason"), &payment.failure), reader.link(advice, BILLING_PAGE)];
+    Notice::new(t.tr_with("Payment of {amount} failed", &[("amount", &amount)]), paragraphs)
 }
 
-fn purpose(payment: &Payment) -> String {
+fn purpose(t: Translator, payment: &Payment) -> String {
     match payment.request.invoice.as_str() {
         "" => String::new(),
-        invoice => format!(" for invoice {invoice}"),
+        invoice => t.tr_with(" for invoice {number}", &[("number", &invoice)]),
     }
 }
 
@@ -36,45 +48,50 @@ pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Noti
     let overdue =
         reader.view.billing.receivables_of(reader.id).filter(|(_, one)| one.due <= reader.view.time);
     let invoices = overdue.map(|(number, one)| {
-        format!("Invoice {number}: {}, due on {}", reader.amount(one.open), reader.date(one.due))
+        reader.t.tr_with(
+            "Invoice {number}: {amount}, due on {day}",
+            &[("number", &number), ("amount", &reader.amount(one.open)), ("day", &reader.date(one.due))],
+        )
     });
     let overdraft = reader.view.billing.dunned_overdraft(&reader.view.common, reader.id);
     let overdraft = overdraft.map(|amount| {
         let currency = reader.view.tenant(reader.id).map_or("", |tenant| tenant.currency.as_str());
-        format!(
-            "Your account's balance: {} beyond its credit limit",
-            reader.amount(amount.rounded_up(currency))
+        reader.t.tr_with(
+            "Your account's balance: {amount} beyond its credit limit",
+            &[("amount", &reader.amount(amount.rounded_up(currency)))],
         )
     });
     let invoices = list(invoices.chain(overdraft));
-    let (subject, consequence) = dunning_step(action);
-    let opening = "We have not received your payment for:".to_owned();
-    let link = reader.link("Pay now", BILLING_PAGE);
+    let (subject, consequence) = dunning_step(reader.t, action);
+    let opening = reader.t.tr("We have not received your payment for:").to_owned();
+    let link = reader.link(reader.t.tr("Pay now"), BILLING_PAGE);
     Some(Notice::new(subject, [opening, invoices, consequence.to_owned(), link]))
 }
 
-fn dunning_step(action: DunningAction) -> (&'static str, &'static str) {
+fn dunning_step(t: Translator, action: DunningAction) -> (&'static str, &'static str) {
     match action {
         DunningAction::Remind => (
-            "Payment reminder",
-            "Please pay the open amount. If you have just sent a bank transfer, you can ignore this reminder.",
+            t.tr("Payment reminder"),
+            t.tr("Please pay the open amount. If you have just sent a bank transfer, you can ignore this reminder."),
         ),
         DunningAction::Restrict => (
-            "Your outbound calls are blocked",
-            "Your outbound calls are blocked until you pay. Inbound calls and emergency calls still work.",
+            t.tr("Your outbound calls are blocked"),
+            t.tr("Your outbound calls are blocked until you pay. Inbound calls and emergency calls still work."),
         ),
         DunningAction::Suspend => (
-            "Your phone service is suspended",
-            "Your phone service is suspended until you pay. Only emergency calls still work.",
+            t.tr("Your phone service is suspended"),
+            t.tr("Your phone service is suspended until you pay. Only emergency calls still work."),
         ),
     }
 }
 
 /// `None` while calls are still blocked, for example by staff or for another invoice.
 pub(super) fn restored(reader: &Reader<'_>) -> Option<Notice> {
-    let opening =
-        "The block for overdue invoices is lifted. You can make and receive calls again.".to_owned();
-    let link = reader.link("See your balance and invoices", BILLING_PAGE);
+    let opening = reader
+        .t
+        .tr("The block for overdue invoices is lifted. You can make and receive calls again.")
+        .to_owned();
+    let link = reader.link(reader.t.tr("See your balance and invoices"), BILLING_PAGE);
     let is_active = reader.view.commerce.standing(&reader.view.common, reader.id) == Standing::Active;
-    is_active.then(|| Notice::new("Your phone service is restored", [opening, link]))
+    is_active.then(|| Notice::new(reader.t.tr("Your phone service is restored"), [opening, link]))
 }

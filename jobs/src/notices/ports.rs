@@ -1,5 +1,6 @@
 //! The texts about port orders, for the customer and for a supplier without an API.
 
+use tandem_billing::texts::Translator;
 use tandem_state::commerce::{
     PortComment, PortDirection, PortDocumentKind, PortHolder, PortNumber, PortOrder, PortState,
     RemainingNumbers,
@@ -9,66 +10,83 @@ use tandem_state::config::PostalAddress;
 use super::reader::{Notice, Reader, labelled, list};
 
 pub(super) fn changed(reader: &Reader<'_>, port: &PortOrder, state: PortState) -> Notice {
+    let t = reader.t;
     let numbers = list(port.numbers.iter().map(|number| progress(reader, number)));
-    let opening = format!("Your port order {} has changed. Its numbers are now in these states:", port.id);
+    let opening = t.tr_with(
+        "Your port order {id} has changed. Its numbers are now in these states:",
+        &[("id", &port.id)],
+    );
     let is_current = port.numbers.iter().any(|number| number.state == state);
-    let advice = if is_current { advice(port.direction, state) } else { "" };
-    let subject =
-        format!("Port order {}: {}", port.id, summary(state, port.numbers.iter().map(|one| one.state)));
+    let advice = if is_current { advice(t, port.direction, state) } else { "" };
+    let subject = subject(t, port, &summary(t, state, port.numbers.iter().map(|one| one.state)));
     Notice::new(subject, [opening, numbers, advice.to_owned(), link(reader, port)])
 }
 
 pub(super) fn commented(reader: &Reader<'_>, port: &PortOrder, comment: &PortComment) -> Notice {
-    let opening = format!("Your port order {} has a new comment:", port.id);
-    let subject = format!("Port order {}: new comment", port.id);
+    let opening = reader.t.tr_with("Your port order {id} has a new comment:", &[("id", &port.id)]);
+    let subject = subject(reader.t, port, reader.t.tr("new comment"));
     Notice::new(subject, [opening, comment.text.clone(), link(reader, port)])
 }
 
+fn subject(t: Translator, port: &PortOrder, news: &str) -> String {
+    t.tr_with("Port order {id}: {news}", &[("id", &port.id), ("news", &news)])
+}
+
 fn link(reader: &Reader<'_>, port: &PortOrder) -> String {
-    reader.link("See the port order, or write to us", &format!("port-orders/{}", port.id))
+    reader.link(reader.t.tr("See the port order, or write to us"), &format!("port-orders/{}", port.id))
 }
 
 /// The change for a subject. An outcome that only some of the numbers have is marked as partial.
-fn summary(state: PortState, numbers: impl Iterator<Item = PortState>) -> String {
+fn summary(t: Translator, state: PortState, numbers: impl Iterator<Item = PortState>) -> String {
     let is_outcome = matches!(state, PortState::Rejected | PortState::Completed);
     let mut wanted = numbers.filter(|one| *one != PortState::Cancelled);
-    let prefix = if is_outcome && wanted.any(|one| one != state) { "partly " } else { "" };
-    format!("{prefix}{}", label(state))
-}
-
-fn label(state: PortState) -> &'static str {
-    match state {
-        PortState::Draft => "draft",
-        PortState::ActionRequired => "action required",
-        PortState::Submitted => "submitted",
-        PortState::Scheduled => "scheduled",
-        PortState::Completed => "completed",
-        PortState::Rejected => "rejected",
-        PortState::Cancelled => "cancelled",
+    match is_outcome && wanted.any(|one| one != state) {
+        true => t.tr_with("partly {state}", &[("state", &label(t, state))]),
+        false => label(t, state).to_owned(),
     }
 }
 
-fn advice(direction: PortDirection, state: PortState) -> &'static str {
+fn label(t: Translator, state: PortState) -> &'static str {
+    match state {
+        PortState::Draft => t.tr("draft"),
+        PortState::ActionRequired => t.tr("action required"),
+        PortState::Submitted => t.tr("submitted"),
+        PortState::Scheduled => t.tr("scheduled"),
+        PortState::Completed => t.tr("completed"),
+        PortState::Rejected => t.tr("rejected"),
+        PortState::Cancelled => t.tr("cancelled"),
+    }
+}
+
+fn advice(t: Translator, direction: PortDirection, state: PortState) -> &'static str {
     match (direction, state) {
-        (PortDirection::In, PortState::ActionRequired) => "Please correct the order and submit it again.",
+        (PortDirection::In, PortState::ActionRequired) => {
+            t.tr("Please correct the order and submit it again.")
+        }
         (PortDirection::In, PortState::Submitted | PortState::Scheduled) => {
-            "Keep your contract with your current carrier until the port is complete."
+            t.tr("Keep your contract with your current carrier until the port is complete.")
         }
-        (PortDirection::In, PortState::Completed) => "Calls to the ported numbers now reach you through us.",
-        (PortDirection::In, PortState::Rejected) => "The rejected numbers stay with your current carrier.",
+        (PortDirection::In, PortState::Completed) => {
+            t.tr("Calls to the ported numbers now reach you through us.")
+        }
+        (PortDirection::In, PortState::Rejected) => {
+            t.tr("The rejected numbers stay with your current carrier.")
+        }
         (PortDirection::Out, PortState::Submitted | PortState::Scheduled) => {
-            "These numbers are moving to another carrier. If you did not ask for that, tell us at once."
+            t.tr("These numbers are moving to another carrier. If you did not ask for that, tell us at once.")
         }
-        (PortDirection::Out, PortState::Completed) => "The ported numbers have left your account.",
+        (PortDirection::Out, PortState::Completed) => t.tr("The ported numbers have left your account."),
         _ => "",
     }
 }
 
 fn progress(reader: &Reader<'_>, number: &PortNumber) -> String {
-    let foc = number.foc.filter(|_| number.state == PortState::Scheduled);
-    let date = foc.map(|foc| format!(" for {}", reader.date_and_time(foc))).unwrap_or_default();
+    let state = match number.foc.filter(|_| number.state == PortState::Scheduled) {
+        Some(foc) => reader.t.tr_with("scheduled for {time}", &[("time", &reader.date_and_time(foc))]),
+        None => label(reader.t, number.state).to_owned(),
+    };
     let reason = if number.reason.is_empty() { String::new() } else { format!(" ({})", number.reason) };
-    format!("{}: {}{date}{reason}", number.number, label(number.state))
+    format!("{}: {state}{reason}", number.number)
 }
 
 /// The order for a supplier. `None` if the port has ended meanwhile.
@@ -131,11 +149,14 @@ fn documents(port: &PortOrder) -> String {
 #[cfg(test)]
 mod tests {
     use super::PortState::{Rejected, Submitted};
-    use super::summary;
+    use super::{Translator, summary};
 
     #[test]
     fn the_subject_says_if_only_some_numbers_are_rejected() {
-        assert_eq!(summary(Rejected, [Submitted, Rejected].into_iter()), "partly rejected");
-        assert_eq!(summary(Rejected, [Rejected, Rejected].into_iter()), "rejected");
+        assert_eq!(
+            summary(Translator::default(), Rejected, [Submitted, Rejected].into_iter()),
+            "partly rejected"
+        );
+        assert_eq!(summary(Translator::default(), Rejected, [Rejected, Rejected].into_iter()), "rejected");
     }
 }

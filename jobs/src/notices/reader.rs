@@ -2,6 +2,7 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
+use tandem_billing::texts::Translator;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::recipients;
 use tandem_state::config::Tenant;
@@ -30,6 +31,7 @@ pub(super) struct Reader<'a> {
     pub(super) view: &'a State,
     pub(super) id: TenantId,
     pub(super) tenant: &'a Tenant,
+    pub(super) t: Translator,
     /// The URL of the console.
     console: &'a str,
 }
@@ -42,7 +44,12 @@ impl<'a> Reader<'a> {
             .signup_page_of(&view.common, id)
             .map(|page| page.url.as_str())
             .filter(|url| !url.is_empty());
-        Some(Reader { view, id, tenant: view.tenant(id)?, console: page.unwrap_or(node_url) })
+        let (tenant, t) = (view.tenant(id)?, Translator::default());
+        Some(Reader { view, id, tenant, t, console: page.unwrap_or(node_url) })
+    }
+
+    pub(super) fn with_translator(&self, t: Translator) -> Reader<'a> {
+        Reader { t, ..*self }
     }
 
     /// The name under which the tenant knows its provider.
@@ -65,15 +72,20 @@ impl<'a> Reader<'a> {
 
     /// An amount in the tenant's currency.
     pub(super) fn amount(&self, amount: Money) -> String {
-        amount_in(amount, &self.tenant.currency)
+        self.amount_in(amount, &self.tenant.currency)
+    }
+
+    /// An amount with its currency, rounded to the minor unit.
+    pub(super) fn amount_in(&self, amount: Money, currency: &str) -> String {
+        self.t.money(currency, &amount.in_currency(currency))
     }
 
     pub(super) fn date(&self, time: ClusterTime) -> String {
-        self.format(time, "%-d %B %Y")
+        self.format(time, self.t.tr("%-d %B %Y"))
     }
 
     pub(super) fn date_and_time(&self, time: ClusterTime) -> String {
-        self.format(time, "%-d %B %Y, %H:%M %Z")
+        self.format(time, self.t.tr("%-d %B %Y, %H:%M %Z"))
     }
 
     fn format(&self, time: ClusterTime, format: &str) -> String {
@@ -81,11 +93,6 @@ impl<'a> Reader<'a> {
         let instant = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
         instant.unwrap_or(Timestamp::UNIX_EPOCH).to_zoned(zone).strftime(format).to_string()
     }
-}
-
-/// An amount with its currency, rounded to the minor unit.
-pub(super) fn amount_in(amount: Money, currency: &str) -> String {
-    format!("{currency} {}", amount.in_currency(currency))
 }
 
 /// A paragraph with one item on each line.

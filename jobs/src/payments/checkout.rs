@@ -70,7 +70,7 @@ impl Run<'_> {
     }
 
     async fn create_customer(&self) -> Result<Answer, RemoteError> {
-        let (name, id) = (self.cluster.view().tenant_name(self.tenant), self.tenant.to_string());
+        let (name, id) = (self.cluster.view().tenant_label(self.tenant), self.tenant.to_string());
         let fields = form([("name", &name), (&format!("metadata[{TENANT_KEY}]"), &id)]);
         self.stripe.create("customers", &self.key("customer"), &fields).await
     }
@@ -108,7 +108,7 @@ impl Run<'_> {
             ("line_items[0][price_data][product_data][name]", &name),
             (
                 "payment_intent_data[description]",
-                &format!("{name} for {}", self.cluster.view().tenant_name(self.tenant)),
+                &format!("{name} for {}", self.cluster.view().tenant_label(self.tenant)),
             ),
         ]);
         fields.extend(self.metadata("payment_intent_data[metadata]"));

@@ -75,7 +75,8 @@ pub struct SignupQuoteView {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct SignupRequest {
-    /// Company. The legal name, from which the tenant's name is derived. Required. Example: `"Acme Ltd"`.
+    /// Company. The legal name, which becomes the tenant's display name, and from which its name is derived. Required.
+    /// Example: `"Acme Ltd"`.
     #[n(1)]
     pub company: String,
     /// Name. The name of the first user. Required. Example: `"Ann Baker"`.
@@ -101,6 +102,11 @@ pub struct SignupRequest {
     /// Accepts the terms. It must be true if the page has terms of service. Example: `true`.
     #[n(8)]
     pub accepts_terms: bool,
+    /// Language. `en`, `de`, `fr` or `es`, for the tenant's e-mails, invoices and prompts. Any other text means
+    /// English. Example: `"en"`.
+    #[n(9)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub language: String,
 }
 
 /// A new account.

@@ -183,6 +183,25 @@ fn numbers_of_one_product_and_period_share_a_line() {
 }
 
 #[test]
+fn an_invoice_has_the_tenants_language_and_display_name_and_a_credit_note_keeps_them() {
+    let (mut state, month) = closed("EUR", money("10"), taxed("19", Pricing::Net));
+    let english = Statement::of(&state, ACME, &month, &Charges::default()).unwrap();
+    assert_eq!(json!(english).get("language"), None);
+    let (display_name, language) = (Some("Müller & Söhne".to_owned()), Some(Language::GERMAN));
+    let tenant = Tenant { display_name, language, ..state.tenant(ACME).unwrap().clone() };
+    run(&mut state, UNTIL, Command::Configure { changes: vec![ConfigChange::tenant(tenant)] });
+    let german = Statement::of(&state, ACME, &month, &Charges::default()).unwrap();
+    let (pages, has_replaced) = lay_out(&Fonts::load().unwrap(), &german, Some("7"));
+    let all = pages.iter().flat_map(|page| page.texts()).map(|(text, ..)| text).collect::<Vec<_>>().join(" ");
+    for text in ["Müller & Söhne", "Rechnung 7", "01.12.2026 bis 31.12.2026, 10,00 pro Monat", "11,90"] {
+        assert!(all.contains(text) && !has_replaced, "{text}: {all}");
+    }
+    assert_eq!(StoredDocument::from_bytes(&german.to_bytes()).unwrap().rounded(), german);
+    let note = german.reversal("7", (Money(0), money("1")), "Ausfall");
+    assert_eq!(note.heading("8"), "Rechnungskorrektur 8");
+}
+
+#[test]
 fn a_statement_has_every_field_of_an_unrounded_invoice() {
     let (state, month) = closed("JPY", money("554.3"), taxed("10", Pricing::Gross));
     let calls = Subject::Calls { customer: String::new(), class: NumberClass::Mobile };

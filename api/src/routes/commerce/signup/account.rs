@@ -6,7 +6,8 @@ use tandem_state::config::{
     ConfigChange, Extension, NumberTarget, PlainPassword, Resource, ResourceEnv, SignupPage, Tenant, User,
     UserRole,
 };
-use tandem_state::{Principal, Refusal, Reply, State};
+use tandem_state::names::{NAMES_SINCE, fold};
+use tandem_state::{Language, Principal, Refusal, Reply, State};
 
 use super::{has_user, link, numbers};
 use crate::api::Api;
@@ -19,24 +20,6 @@ pub(super) const FIRST_EXTENSION: &str = "101";
 /// The longest part of a tenant's name that comes from the company's name.
 const SLUG_MAX: usize = 32;
 const SUFFIX_DIGITS: usize = 6;
-/// Each ASCII letter, followed by its accented forms.
-const ACCENTED: [&str; 15] = [
-    "aàáâãäåæăą",
-    "cçćč",
-    "dďđ",
-    "eèéêëęě",
-    "gğ",
-    "iìíîïı",
-    "lł",
-    "nñńň",
-    "oòóôõöøőœ",
-    "rř",
-    "sßśşšș",
-    "tťț",
-    "uùúûüůű",
-    "yýÿ",
-    "zźżž",
-];
 
 /// A confirmed sign-up that is ready to be committed.
 pub(super) struct NewAccount<'a> {
@@ -80,7 +63,7 @@ impl NewAccount<'_> {
     }
 
     async fn propose(&self, api: &Api, name: &str) -> Result<Result<Reply, Refusal>, Problem> {
-        let tenant = self.tenant(name);
+        let tenant = self.tenant(&api.cluster.view(), name);
         let extension = self.extension(&tenant.domain)?;
         let changes = vec![ConfigChange::put(name, extension), ConfigChange::put(name, self.admin.clone())];
         let (page, lines, payment) = (self.page.name.clone(), self.lines(), self.payment(api));
@@ -92,8 +75,12 @@ impl NewAccount<'_> {
             .outcome)
     }
 
-    fn tenant(&self, name: &str) -> Tenant {
+    fn tenant(&self, view: &State, name: &str) -> Tenant {
         let mut tenant = self.page.tenant(name);
+        if view.apply_version >= NAMES_SINCE {
+            tenant.display_name = Some(self.request.company.clone());
+            tenant.language = Language::try_from(self.request.language.clone()).ok();
+        }
         if let Some(invoices) = tenant.account.as_mut().and_then(|account| account.invoices.as_mut()) {
             invoices.postal_address = Some(self.request.address.clone());
             invoices.email.clone_from(&self.request.email);
@@ -159,8 +146,8 @@ impl NewAccount<'_> {
 /// A tenant's name from a company's: `Acme Ltd.` becomes `acme-ltd`. A name that has too few Latin letters gets a
 /// random one.
 fn slug(company: &str) -> String {
-    let lower = company.to_lowercase();
-    let in_ascii = |word: &str| word.chars().filter_map(without_accent).collect::<String>();
+    let lower = fold(company);
+    let in_ascii = |word: &str| word.chars().filter(char::is_ascii).collect::<String>();
     let words = lower.split(|c: char| !c.is_alphanumeric()).map(in_ascii);
     let mut slug = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join("-");
     slug.truncate(SLUG_MAX);
@@ -168,13 +155,6 @@ fn slug(company: &str) -> String {
         slug if slug.len() < 3 || slug == "new" => with_suffix("customer"),
         slug => slug.to_owned(),
     }
-}
-
-/// `None` for a character that has no ASCII form.
-fn without_accent(c: char) -> Option<char> {
-    let plain =
-        ACCENTED.into_iter().find(|letters| letters.contains(c)).and_then(|letters| letters.chars().next());
-    if c.is_ascii() { Some(c) } else { plain }
 }
 
 fn with_suffix(name: &str) -> String {

@@ -2,6 +2,7 @@
 //! whose address is not confirmed, and any node accepts the link.
 
 use subtle::ConstantTimeEq as _;
+use tandem_billing::texts::Translator;
 use tandem_cluster::Cluster;
 use tandem_encoding::{ApplyVersion, Record, decode, encode};
 use tandem_state::bounds::DAY_MS;
@@ -81,32 +82,41 @@ pub(super) fn mail(
     let (console, to) = (console_url(api, Some(page)), request.email.clone());
     let holder = view.user_in_reach(TenantId::PROVIDER, &to).filter(|_| has_user(view, &to));
     let (subject, text) = if let Some((owner, _)) = holder {
-        account_exists(&sender, &account_paragraph(view, owner), &console)
+        let t = Translator::of_recipient(view, owner, &to);
+        account_exists(t, &sender, &account_paragraph(t, view, owner, &to), &console)
     } else {
+        let t = Translator::of_code(&request.language);
         let claims = Claims { page: page.name.clone(), until: view.time.plus_ms(DAY_MS), request };
         confirmation(
+            t,
             &sender,
-            &displacement_paragraph(view, &to),
+            &displacement_paragraph(t, view, &to),
             &format!("{console}/signup#confirm={}", sign(&api.cluster, &claims)),
         )
     };
     Ok(LinkMail { id, sender, to, subject, text })
 }
 
-fn confirmation(service: &str, warning: &str, url: &str) -> (String, String) {
-    let text = format!(
-        "Welcome to {service}.\n\n{warning}Open this link to confirm your e-mail address and choose your \
-         password:\n\n{url}\n\nThe link works once, within 24 hours. If you did not sign up, ignore this e-mail. No \
-         account is created.\n"
+fn confirmation(t: Translator, service: &str, warning: &str, url: &str) -> (String, String) {
+    let opening = t.tr_with("Welcome to {service}.", &[("service", &service)]);
+    let request = t.tr("Open this link to confirm your e-mail address and choose your password:");
+    let terms = t.tr(
+        "The link works once, within 24 hours. If you did not sign up, ignore this e-mail. No account is created.",
     );
-    (format!("Confirm your e-mail address for {service}"), text)
+    let subject = t.tr_with("Confirm your e-mail address for {service}", &[("service", &service)]);
+    (subject, format!("{opening}\n\n{warning}{request}\n\n{url}\n\n{terms}\n"))
 }
 
-fn account_exists(service: &str, account: &str, console: &str) -> (String, String) {
-    let text = format!(
-        "Somebody tried to sign up at {service} with this e-mail address, which already has an account.\n\n\
-         {account}Log in here, or reset your password on the same page:\n\n{console}/\n\nTo open a second account, \
-         sign up with another address. If this was not you, ignore this e-mail. Nothing has changed.\n"
+fn account_exists(t: Translator, service: &str, account: &str, console: &str) -> (String, String) {
+    let opening = t.tr_with(
+        "Somebody tried to sign up at {service} with this e-mail address, which already has an account.",
+        &[("service", &service)],
     );
-    (format!("You already have an account at {service}"), text)
+    let request = t.tr("Log in here, or reset your password on the same page:");
+    let advice = t.tr(
+        "To open a second account, sign up with another address. If this was not you, ignore this e-mail. Nothing \
+         has changed.",
+    );
+    let subject = t.tr_with("You already have an account at {service}", &[("service", &service)]);
+    (subject, format!("{opening}\n\n{account}{request}\n\n{console}/\n\n{advice}\n"))
 }
