@@ -63,6 +63,21 @@ async fn search_finds_numbers_and_macs_as_typed_and_only_what_the_role_may_read(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn searches_find_display_names_without_their_accents() {
+    let node = Node::with_tenants().await;
+    let admin = &node.tenant_token("acme").await;
+    let name = json!({"display_name": "Müller & Söhne"});
+    assert_eq!(node.send("PUT", "/v1/tenants/acme/display-name", admin, name).await.status, 204);
+    let queue = "/v1/tenants/acme/queues/desk";
+    node.send("PUT", queue, admin, json!({"display_name": "Réception"})).await;
+    assert_eq!(node.send("PUT", queue, admin, json!({})).await.field("display_name"), "Réception");
+    assert_eq!(search(&node, admin, "sohne").await, ["tenant acme acme"]);
+    assert_eq!(search(&node, admin, "RECEPTION").await, ["queue acme desk"]);
+    assert_eq!(node.get("/v1/tenants?q=muller").await.column("name"), ["acme"]);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn search_returns_ten_of_a_kind_with_the_exact_match_first() {
     let node = Node::with_tenants().await;
     let extension = |number: u32| json!({"number": number.to_string(), "password": "a-long-one-please"});

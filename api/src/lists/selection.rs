@@ -9,7 +9,7 @@ use tandem_state::ClusterTime;
 
 use super::routes::ListRoute;
 use super::rows::Row;
-use super::text::{Needle, set_lowercase, set_text_of};
+use super::text::{Needle, set_text_of};
 use crate::problem::Problem;
 use crate::query::parse_uri;
 use crate::routes::reporting::cdrs::parse_time;
@@ -123,9 +123,7 @@ fn parts(list: &str) -> impl Iterator<Item = &str> {
 }
 
 fn lowercase(text: &str) -> String {
-    let mut lower = String::new();
-    set_lowercase(&mut lower, text.trim());
-    lower
+    tandem_state::names::fold(text.trim())
 }
 
 /// Applies a [`Selection`] to rows, with buffers that it reuses.

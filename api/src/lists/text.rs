@@ -1,9 +1,11 @@
-//! Compares texts in any case. The buffers are reused, because a search examines every row.
+//! Compares texts without regard to case and accents. The buffers are reused, because a search examines every row.
+
+use tandem_state::names::fold_into;
 
 /// The text that `q` looks for.
 #[derive(Debug)]
 pub(crate) struct Needle {
-    /// In lower case.
+    /// In lower case, without accents.
     text: String,
     /// The text without punctuation, if it can be part of a phone number or MAC address.
     code: Option<String>,
@@ -13,7 +15,7 @@ pub(crate) struct Needle {
 impl Needle {
     pub(super) fn new(typed: &str) -> Needle {
         let mut text = String::new();
-        set_lowercase(&mut text, typed);
+        fold_into(&mut text, typed);
         // A plus sign only starts a phone number.
         let has_inner_plus = text.trim_start_matches(is_punctuation).contains('+');
         let code = (is_code(&text) && !has_inner_plus).then(|| text.replace(is_punctuation, ""));
@@ -21,7 +23,7 @@ impl Needle {
     }
 
     pub(super) fn is_in(&mut self, text: &str) -> bool {
-        set_lowercase(&mut self.buffer, text);
+        fold_into(&mut self.buffer, text);
         if self.buffer.contains(&self.text) {
             return true;
         }
@@ -39,25 +41,15 @@ fn is_code(text: &str) -> bool {
     text.chars().all(|c| c.is_ascii_hexdigit() || is_punctuation(c)) && !text.chars().all(is_punctuation)
 }
 
-pub(super) fn set_lowercase(buffer: &mut String, text: &str) {
-    buffer.clear();
-    if text.is_ascii() {
-        buffer.push_str(text);
-        buffer.make_ascii_lowercase();
-    } else {
-        buffer.extend(text.chars().flat_map(char::to_lowercase));
-    }
-}
-
-/// Sets `buffer` to a JSON value as text in lower case. `null` is empty.
+/// Sets `buffer` to a JSON value as text in lower case, without accents. `null` is empty.
 pub(super) fn set_text_of(buffer: &mut String, json: &[u8]) {
     let json = str::from_utf8(json).unwrap_or_default();
     match json.strip_prefix('"').and_then(|quoted| quoted.strip_suffix('"')) {
         Some(text) if text.contains('\\') => {
-            set_lowercase(buffer, &serde_json::from_str::<String>(json).unwrap_or_default());
+            fold_into(buffer, &serde_json::from_str::<String>(json).unwrap_or_default());
         }
-        Some(text) => set_lowercase(buffer, text),
-        None => set_lowercase(buffer, if json == "null" { "" } else { json }),
+        Some(text) => fold_into(buffer, text),
+        None => fold_into(buffer, if json == "null" { "" } else { json }),
     }
 }
 
@@ -73,7 +65,7 @@ mod tests {
         let item =
             json!({"name": "Zoë Ångström", "mac": "001565aabbcc", "to": {"numbers": ["+442079460100"]}});
         let finds = |text: &str| item.has_text(&mut Needle::new(text));
-        for text in ["ÅNG", "00:15:65:AA", "20 7946 0100", "(20) 7946-01"] {
+        for text in ["ÅNG", "zoe angstrom", "00:15:65:AA", "20 7946 0100", "(20) 7946-01"] {
             assert!(finds(text), "{text}");
         }
         for text in ["name", "numbers", "7947", "-", "79+46"] {

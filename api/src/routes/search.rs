@@ -1,13 +1,14 @@
-//! One search over tenants, numbers, extensions, desk phones, users, trunks and calls.
+//! One search over tenants, numbers, extensions, desk phones, users, trunks, calls, and what a number can route to.
 
 mod calls;
 mod term;
 
 use serde::Deserialize;
 use tandem_state::config::{
-    Device, Extension, Number, NumberTarget, ResourceTable, Tenant, Trunk, User, UserRole,
+    Callflow, Conference, Device, Extension, Number, NumberTarget, Queue, ResourceTable, RingGroup, Tenant,
+    Trunk, User, UserRole,
 };
-use tandem_state::{Cdr, TenantId};
+use tandem_state::{Cdr, State, TenantId};
 use utoipa::IntoParams;
 
 use self::term::{Rank, Term};
@@ -35,16 +36,17 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct SearchQuery {
-    /// A part of a name, domain, e-mail address, phone number or MAC address, or a whole call ID. Case and the
-    /// separators in numbers and MAC addresses do not matter. An empty term finds nothing.
+    /// A part of a name, domain, e-mail address, phone number or MAC address, or a whole call ID. Case, accents
+    /// and the separators in numbers and MAC addresses do not matter. An empty term finds nothing.
     #[param(example = "020 7946")]
     q: Option<String>,
 }
 
 /// Search
 ///
-/// Finds the tenants, numbers, extensions, desk phones, users, trunks and calls that the token may read. A number finds
-/// active calls, and a call ID also finds a call that has ended. Returns at most ten results of each kind, best first.
+/// Finds the tenants, numbers, extensions, desk phones, users, trunks, call flows, queues, ring groups, conferences and
+/// calls that the token may read, also by their display names. A number finds active calls, and a call ID also finds a
+/// call that has ended. Returns at most ten results of each kind, best first.
 #[utoipa::path(get, path = "/v1/search", tag = "search", params(SearchQuery, ReadConsistency),
     responses((status = 200, body = List<SearchResultView>)))]
 pub(crate) async fn search(
@@ -77,34 +79,36 @@ impl Search {
     /// All results. `cdrs` are those of the call that the term names.
     fn results(&self, cdrs: &[Cdr]) -> Vec<SearchResultView> {
         let mut all = [self.tenants(), self.numbers(), self.extensions(), self.devices()].concat();
-        all.extend([self.users(), self.trunks(), self.active_calls()].concat());
+        all.extend([self.users(), self.trunks(), self.destinations(), self.active_calls()].concat());
         all.extend(self.ended_call(cdrs).map(|result| (Rank::Exact, result)));
         all.sort_by_key(|(rank, _)| *rank);
         all.into_iter().map(|(_, result)| result).collect()
     }
 
     fn tenants(&self) -> Ranked {
-        let rank = |one: &Tenant| self.term.in_texts(&[&one.name, &one.domain]);
-        self.find(SearchKind::Tenant, super::tenants::READ, rank, |one: &Tenant| {
-            (one.name.clone(), one.domain.clone())
+        let rank = |one: &Tenant| self.term.in_texts(&[&one.name, one.label(), &one.domain]);
+        self.find(SearchKind::Tenant, super::tenants::READ, rank, |_, one: &Tenant| {
+            (one.label().to_owned(), one.domain.clone())
         })
     }
 
     fn numbers(&self) -> Ranked {
         let rank = |one: &Number| self.term.in_number(&one.number);
-        let describe = |one: &Number| (one.number.clone(), destination(&one.to));
+        let describe = |owner, one: &Number| {
+            (one.number.clone(), format!("To {}", target_label(&self.session.view, owner, &one.to)))
+        };
         self.find(SearchKind::Number, Number::READ, rank, describe)
     }
 
     fn extensions(&self) -> Ranked {
         let rank =
             |one: &Extension| better(self.term.in_number(&one.number), self.term.in_texts(&[&one.name]));
-        let describe = |one: &Extension| (joined(&one.number, &one.name), String::new());
+        let describe = |_, one: &Extension| (joined(&one.number, &one.name), String::new());
         self.find(SearchKind::Extension, Extension::READ, rank, describe)
     }
 
     fn devices(&self) -> Ranked {
-        let describe = |one: &Device| {
+        let describe = |_, one: &Device| {
             let owner =
                 one.extension.as_ref().map_or("in stock".to_owned(), |number| format!("extension {number}"));
             (with_colons(&one.mac), format!("{}, {owner}", joined(&one.vendor, &one.model)))
@@ -115,13 +119,31 @@ impl Search {
 
     fn users(&self) -> Ranked {
         let rank = |one: &User| self.term.in_texts(&[&one.email, &one.name]);
-        let describe = |one: &User| (one.email.clone(), one.name.clone());
+        let describe = |_, one: &User| (one.email.clone(), one.name.clone());
         self.find(SearchKind::User, User::READ, rank, describe)
     }
 
     fn trunks(&self) -> Ranked {
         let rank = |one: &Trunk| self.term.in_texts(&[&one.name, one.proxy.trim_start_matches("sip:")]);
-        self.find(SearchKind::Trunk, Trunk::READ, rank, |one: &Trunk| (one.name.clone(), one.proxy.clone()))
+        self.find(SearchKind::Trunk, Trunk::READ, rank, |_, one: &Trunk| {
+            (one.name.clone(), one.proxy.clone())
+        })
+    }
+
+    fn destinations(&self) -> Ranked {
+        let found = [
+            self.named(SearchKind::Flow, Callflow::label),
+            self.named(SearchKind::Queue, Queue::label),
+            self.named(SearchKind::RingGroup, group_label),
+            self.named(SearchKind::Room, Conference::label),
+        ];
+        found.concat()
+    }
+
+    fn named<T: Served>(&self, kind: SearchKind, label: fn(&T) -> &str) -> Ranked {
+        let is_visible = |one: &T| one.queue().is_none_or(|queue| self.session.identity.can_see_queue(queue));
+        let rank = |one: &T| self.term.in_texts(&[one.key(), label(one)]).filter(|_| is_visible(one));
+        self.find(kind, T::READ, rank, |_, one: &T| (label(one).to_owned(), String::new()))
     }
 
     /// The best resources of one type, for the role `required` and above. `describe` gives the label and the detail.
@@ -130,7 +152,7 @@ impl Search {
         kind: SearchKind,
         required: UserRole,
         rank: impl Fn(&T) -> Option<Rank>,
-        describe: impl Fn(&T) -> (String, String),
+        describe: impl Fn(TenantId, &T) -> (String, String),
     ) -> Ranked {
         let session = &self.session;
         if session.identity.role < required {
@@ -143,7 +165,7 @@ impl Search {
             rows.filter(|(_, one)| session.only_extension().is_none_or(|own| one.concerns_extension(own)));
         let mut results = Vec::new();
         for (found, (owner, one)) in best(visible.filter_map(|row| Some((rank(row.1)?, row)))) {
-            let (label, detail) = describe(one);
+            let (label, detail) = describe(owner, one);
             let tenant = (owner != TenantId::PROVIDER).then(|| session.view.tenant_name(owner));
             results
                 .push((found, SearchResultView { kind, tenant, key: one.key().to_owned(), label, detail }));
@@ -176,12 +198,18 @@ fn with_colons(mac: &str) -> String {
     pairs.collect::<Vec<_>>().join(":").to_uppercase()
 }
 
-fn destination(target: &NumberTarget) -> String {
-    match target {
-        NumberTarget::Extension(number) => format!("To extension {number}"),
-        NumberTarget::Flow(name) => format!("To call flow {name}"),
-        NumberTarget::Queue(name) => format!("To queue {name}"),
-        NumberTarget::RingGroup(name) => format!("To ring group {name}"),
-        NumberTarget::Room(name) => format!("To conference {name}"),
-    }
+fn group_label(group: &RingGroup) -> &str {
+    if group.display_name.is_empty() { &group.name } else { &group.display_name }
+}
+
+/// A number's destination for people, such as `queue Customer Support`.
+pub(super) fn target_label(view: &State, tenant: TenantId, target: &NumberTarget) -> String {
+    let (noun, name, label) = match target {
+        NumberTarget::Extension(number) => ("extension", number, None),
+        NumberTarget::Flow(name) => ("call flow", name, view.find(tenant, name).map(Callflow::label)),
+        NumberTarget::Queue(name) => ("queue", name, view.find(tenant, name).map(Queue::label)),
+        NumberTarget::RingGroup(name) => ("ring group", name, view.find(tenant, name).map(group_label)),
+        NumberTarget::Room(name) => ("conference", name, view.find(tenant, name).map(Conference::label)),
+    };
+    format!("{noun} {}", label.unwrap_or(name))
 }

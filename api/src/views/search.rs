@@ -14,6 +14,10 @@ pub enum SearchKind {
     User,
     Trunk,
     Call,
+    Flow,
+    Queue,
+    RingGroup,
+    Room,
 }
 
 /// One result of a search.

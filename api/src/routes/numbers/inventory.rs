@@ -11,6 +11,7 @@ use serde::Deserialize;
 use tandem_state::commerce::{Action, InventoryEntry, InventoryQuery, NumberState};
 use tandem_state::config::{PostalAddress, check_e164};
 use tandem_state::emergency::registration::{DidAddress, RegistrationStage};
+use tandem_state::names::fold;
 use tandem_state::{Command, State};
 use utoipa::{IntoParams, ToSchema};
 
@@ -79,7 +80,7 @@ async fn list(
             InventoryQuery { prefix: &prefix, contains: &contains, state: state.parse()?, after: &after };
         let wanted = page.limit()? + 1;
         let found = match &tenant {
-            Some(name) => numbers_of_tenants(&session.view, query, &name.trim().to_lowercase(), wanted),
+            Some(name) => numbers_of_tenants(&session.view, query, &fold(name.trim()), wanted),
             None => session.view.numbers.inventory(&session.view.common, query).take(wanted).collect(),
         };
         let (found, next_cursor) = page.paginate(found.into_iter(), |entry| entry.number.clone())?;
@@ -97,8 +98,8 @@ fn numbers_of_tenants<'a>(
     wanted: usize,
 ) -> Vec<InventoryEntry<'a>> {
     use NumberState::{Aging, InService, PortedOut, PortingIn, PortingOut, Reserved};
-    let is_named =
-        |entry: &InventoryEntry<'_>| entry.tenant.is_some_and(|id| state.tenant_name(id).contains(name));
+    let has_name = |id| state.tenant_name(id).contains(name) || fold(&state.tenant_label(id)).contains(name);
+    let is_named = |entry: &InventoryEntry<'_>| entry.tenant.is_some_and(has_name);
     let states = [Reserved, InService, PortingIn, PortingOut, Aging, PortedOut].map(Some);
     let states = states.into_iter().filter(|one| query.state.is_none() || query.state == *one);
     let of_state = |one| {

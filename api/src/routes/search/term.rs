@@ -1,6 +1,7 @@
 //! Matches a search term against names, phone numbers and MAC addresses, however it is typed.
 
 use tandem_state::CallId;
+use tandem_state::names::fold;
 
 /// How well a value matches. The best rank sorts first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -26,15 +27,15 @@ pub(super) struct Term {
 
 impl Term {
     pub(super) fn new(typed: &str) -> Term {
-        let text = typed.trim().to_lowercase();
+        let text = fold(typed.trim());
         let hex = without(&text, " :-.");
         let is_mac = hex.len() >= MAC_DIGITS_MIN && hex.bytes().all(|byte| byte.is_ascii_hexdigit());
         Term { digits: digit_forms(&text), mac: is_mac.then_some(hex), text }
     }
 
-    /// The best match among these texts, ignoring case.
+    /// The best match among these texts, ignoring case and accents.
     pub(super) fn in_texts(&self, texts: &[&str]) -> Option<Rank> {
-        texts.iter().filter_map(|text| rank(&text.to_lowercase(), &self.text)).min()
+        texts.iter().filter_map(|text| rank(&fold(text), &self.text)).min()
     }
 
     /// The match with an extension or E.164 number.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use tandem_state::names::fold;
 use tandem_state::{CallDirection, CallId, Cause, Cdr, Party, TenantId};
 
 use super::catalog::{Term, plain_number};
@@ -82,13 +83,13 @@ fn contains_text(cdr: &Cdr, text: &str) -> bool {
     is_id || cdr.trunk.to_lowercase().contains(&lower) || party_has_text(&[&cdr.from, &cdr.to], text)
 }
 
-/// Whether the text is a part of the name or the number of one of the parties, in any case.
+/// Whether the text is a part of the name or the number of one of the parties, ignoring case and accents.
 pub fn party_has_text(parties: &[&Party], text: &str) -> bool {
-    let (text, digits) = (text.trim().to_lowercase(), plain_number(text));
+    let (text, digits) = (fold(text.trim()), plain_number(text));
     // A phone number may be typed with its national or international prefix, which CDRs do not have.
     let digits = if digits.len() >= PHONE_DIGITS_MIN { digits.trim_start_matches('0') } else { &digits };
     parties.iter().any(|party| {
-        [&party.name, &party.number].iter().any(|name| name.to_lowercase().contains(&text))
+        [&party.name, &party.number].iter().any(|name| fold(name).contains(&text))
             || (!digits.is_empty() && plain_number(&party.number).contains(digits))
     })
 }
