@@ -36,6 +36,7 @@ mod password_link;
 mod precondition;
 mod problem;
 mod query;
+mod recovery_codes;
 mod refusal_text;
 mod resale;
 mod response;

@@ -52,7 +52,7 @@ pub use reporting::timeline::TimelineEntryView;
 pub use reporting::traffic::TrafficView;
 pub use search::{SearchKind, SearchResultView};
 pub use tandem_billing::cdr::{CdrView, QualityView, TariffView};
-pub use tenants::session::{PhoneView, SecondFactorView, SessionView};
+pub use tenants::session::{PhoneView, RecoveryCodesView, SecondFactorView, SessionView};
 pub use tenants::token::{NewTokenView, TokenView};
 
 pub(crate) use tandem_billing::cdr::variant_name;

@@ -121,6 +121,39 @@ async fn login_requires_a_totp_code_once_it_is_enabled() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_recovery_code_replaces_a_totp_code_once() {
+    let node = with_ann().await;
+    let with = |code: &Value| json!({"email": "ann@acme.example", "password": PASSWORD, "code": code});
+    let token = node.log_in("ann@acme.example", PASSWORD).await.field("token");
+    let secret = node.request("POST", "/v1/session/second-factor", &token, None, &[]).await.field("secret");
+    let bytes = totp_rs::Secret::try_from_base32(&secret).unwrap();
+    let factor = totp_rs::Builder::new().with_secret(bytes).build().unwrap();
+    let code = factor.generate(node.cluster.view().time.0 / 1_000).to_string();
+    let enrol = json!({"secret": secret, "code": code, "password": PASSWORD, "recovery_codes": true});
+    let codes = node.send("PUT", "/v1/session/second-factor", &token, enrol).await.body["codes"].clone();
+    let path = "/v1/tenants/acme/users/ann@acme.example";
+    let edited = node.send("PATCH", path, &node.operator, json!({"name": "Anne"})).await;
+    assert!(edited.status == 200 && !edited.text.contains("recovery"), "{}", edited.text);
+
+    let typed = json!(codes[0].as_str().unwrap().to_uppercase().replace('-', " "));
+    let session = log_in(&node, with(&typed), &[]).await.body;
+    assert_eq!((&session["second_factor"], &session["recovery_codes"]), (&json!(true), &json!(9)));
+    assert_eq!(log_in(&node, with(&codes[0]), &[]).await.status, 401);
+
+    let renew = async |present: &Value| {
+        let body = json!({"password": PASSWORD, "present": present});
+        node.send("POST", "/v1/session/recovery-codes", &token, body).await
+    };
+    assert_eq!(renew(&json!("")).await.status, 422, "the password is not enough");
+    let renewed = renew(&codes[1]).await.body["codes"].clone();
+    assert_eq!(log_in(&node, with(&codes[2]), &[]).await.status, 401);
+    let turn_off = json!({"password": PASSWORD, "present": renewed[0]});
+    assert_eq!(node.send("PUT", "/v1/session/second-factor", &token, turn_off).await.status, 204);
+    assert_eq!(node.log_in("ann@acme.example", PASSWORD).await.body["second_factor"], false);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_password_hash_with_excessive_memory_cost_is_rejected() {
     let node = with_ann().await;
     let token = node.tenant_token("acme").await;

@@ -26,9 +26,10 @@ def tenant_user(api: Api) -> None:
     api.call("post_session_password_reset_confirm", client=user, body=new_password(link))
     api.call("post_session", client=user, body={"email": email, "password": PASSWORD})
     secret = api.call("post_session_second_factor", client=user)["secret"]
-    api.call(
-        "put_session_second_factor", client=user, body={"secret": secret, "code": totp(secret), "password": PASSWORD}
-    )
+    enrolment = {"secret": secret, "code": totp(secret), "password": PASSWORD, "recovery_codes": True}
+    code = api.call("put_session_second_factor", client=user, body=enrolment)["codes"][0]
+    api.call("post_session_recovery_codes", client=user, body={"present": code, "password": PASSWORD})
+    api.call("put_session_language", client=user, body={"language": "en"})
     api.call("delete_tenants_tenant_users_key_second_factor", TENANT, email)
     api.call("post_session", client=user, body={"email": email, "password": PASSWORD})
     api.call("put_session_password", client=user, body=api.example("PasswordBody", present=PASSWORD))

@@ -1,34 +1,38 @@
-//! Console credentials: users change their own password and two-factor authentication (TOTP), and administrators reset
-//! a lost second factor.
+//! Console credentials: users change their own password, language and two-factor authentication (TOTP), and
+//! administrators reset a lost second factor.
 
 use std::time::Instant;
 
 use axum::Json;
 use axum::http::StatusCode;
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_state::TenantId;
 use tandem_state::config::{PlainPassword, Resource, Secret, User};
+use tandem_state::names::NAMES_SINCE;
 use utoipa::ToSchema;
 
-use super::session::{ConsoleSession, NO_STORE, check_backoff, totp_step};
+use super::session::{ConsoleSession, NO_STORE, check_backoff, spend_code};
 use crate::api::Api;
 use crate::change::{SmallJson, WriteRequest};
 use crate::config_edge::HostEnv;
 use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
 use crate::query::Path;
+use crate::recovery_codes;
 use crate::response::NoContent;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::resources::edit;
 use crate::session::Session;
-use crate::views::SecondFactorView;
+use crate::views::{RecoveryCodesView, SecondFactorView};
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(password), Access::Console, BodyLimit::SMALL, ListKind::No);
     table.route(handler!(generate_totp), Access::Console, BodyLimit::None, ListKind::No);
     table.route(handler!(set_totp), Access::Console, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(renew_codes), Access::Console, BodyLimit::SMALL, ListKind::No);
+    table.route(handler!(language), Access::Console, BodyLimit::SMALL, ListKind::No);
     table.route(handler!(reset_totp), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(reset_provider_totp), Access::OPERATOR, BodyLimit::None, ListKind::No);
 }
@@ -90,46 +94,131 @@ pub(crate) struct TotpBody {
     /// New code. A current code for the new secret. Example: `"287082"`.
     #[serde(default)]
     code: String,
-    /// Current code. A code for the existing second factor. Required if the user has one. Example: `"081804"`.
+    /// Current code. A code for the existing second factor, or a recovery code. Required if the user has one.
+    /// Example: `"081804"`.
     #[serde(default)]
     present: String,
     /// Password. The user's password. Required if the user has one. Example: `"a-long-one-please"`.
     #[serde(default)]
     password: String,
+    /// Recovery codes. Asks for recovery codes with the new secret.
+    #[serde(default)]
+    recovery_codes: bool,
 }
 
 const WRONG_CODE: &str = "the authentication code is wrong or was already used";
 
 /// Set your second factor
 ///
-/// Enables, replaces or disables two-factor authentication (TOTP) for the logged-in user.
+/// Enables, replaces or disables two-factor authentication (TOTP) for the logged-in user. The user's earlier recovery
+/// codes stop working. The response has new ones if you ask for them, unless the cluster is still being upgraded.
 #[utoipa::path(put, path = "/v1/session/second-factor", tag = "session", request_body = TotpBody,
-    responses((status = 204, description = "The change applies from the next login")))]
+    responses((status = 204, description = "The change applies from the next login"),
+        (status = 200, body = RecoveryCodesView)))]
 pub(crate) async fn set_totp(
     api: Shared,
     session: ConsoleSession,
     SmallJson(body): SmallJson<TotpBody>,
-) -> Result<StatusCode, Problem> {
-    let (user, now_s) = (session.user()?, session.view.time.0 / 1_000);
-    let throttle_keys = [ThrottleKey::TrustedBrowser(user.email.clone())];
-    check_backoff(&api, &throttle_keys)?;
-    let wrong = |field: &str, why: &str| {
-        api.login_throttle.record_failure(&throttle_keys, Instant::now());
-        Problem::invalid(field, why)
-    };
-    if !user.password_hash.is_none() && !login::verify_password(Some(user), body.password, None).await? {
-        return Err(wrong("password", "the password is wrong"));
-    }
-    if !user.totp.is_none() && totp_step(user, &body.present, &session.view).is_none() {
-        return Err(wrong("present", WRONG_CODE));
-    }
+) -> Result<Response, Problem> {
+    let user = authenticate_again(&api, &session, body.password, &body.present).await?;
     let secret = body.secret.unwrap_or_default();
-    let step = login::verify_totp(&secret, &body.code, now_s, 0);
+    let step = login::verify_totp(&secret, &body.code, session.view.time.0 / 1_000, 0);
     if !secret.is_empty() && step.is_none() {
-        return Err(wrong("code", WRONG_CODE));
+        return Err(wrong(&api, &user, "code", WRONG_CODE));
     }
-    let totp_used = step.unwrap_or_default();
-    session.update_user(&api, User { totp: Secret(secret), totp_used, ..user.clone() }).await?;
+    let user = User {
+        totp: Secret(secret),
+        totp_used: step.unwrap_or_default(),
+        recovery_codes: Vec::new(),
+        ..user
+    };
+    if body.recovery_codes && step.is_some() && session.view.apply_version >= NAMES_SINCE {
+        return store_with_new_codes(&api, &session, user).await;
+    }
+    session.update_user(&api, user).await?;
+    Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+/// Counts a failed attempt, and refuses the field.
+fn wrong(api: &Api, user: &User, field: &str, why: &str) -> Problem {
+    api.login_throttle.record_failure(&[ThrottleKey::TrustedBrowser(user.email.clone())], Instant::now());
+    Problem::invalid(field, why)
+}
+
+/// Checks the password and the second factor, as far as the user has them. Returns the user with the code spent.
+async fn authenticate_again(
+    api: &Api,
+    session: &ConsoleSession,
+    given: String,
+    code: &str,
+) -> Result<User, Problem> {
+    let user = session.user()?;
+    check_backoff(api, &[ThrottleKey::TrustedBrowser(user.email.clone())])?;
+    if !user.password_hash.is_none() && !login::verify_password(Some(user), given, None).await? {
+        return Err(wrong(api, user, "password", "the password is wrong"));
+    }
+    if user.totp.is_none() {
+        return Ok(user.clone());
+    }
+    spend_code(user, code, &session.view).ok_or_else(|| wrong(api, user, "present", WRONG_CODE))
+}
+
+async fn store_with_new_codes(api: &Api, session: &ConsoleSession, user: User) -> Result<Response, Problem> {
+    let (codes, hashes) = recovery_codes::generate().ok_or_else(Problem::internal)?;
+    session.update_user(api, User { recovery_codes: hashes, ..user }).await?;
+    Ok(([NO_STORE], Json(RecoveryCodesView { codes })).into_response())
+}
+
+/// A request for new recovery codes.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct RecoveryCodesBody {
+    /// Current code. A TOTP code or a recovery code. Example: `"081804"`.
+    present: String,
+    /// Password. The user's password. Required if the user has one. Example: `"a-long-one-please"`.
+    #[serde(default)]
+    password: String,
+}
+
+/// Get new recovery codes
+///
+/// Replaces the recovery codes of the logged-in user, who must have two-factor authentication.
+#[utoipa::path(post, path = "/v1/session/recovery-codes", tag = "session", request_body = RecoveryCodesBody,
+    responses((status = 200, body = RecoveryCodesView)))]
+pub(crate) async fn renew_codes(
+    api: Shared,
+    session: ConsoleSession,
+    SmallJson(body): SmallJson<RecoveryCodesBody>,
+) -> Result<Response, Problem> {
+    if session.user()?.totp.is_none() {
+        return Err(Problem::conflict("recovery codes need two-factor authentication; set that up first"));
+    }
+    let user = authenticate_again(&api, &session, body.password, &body.present).await?;
+    store_with_new_codes(&api, &session, user).await
+}
+
+/// A user's choice of language.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct LanguageBody {
+    /// Language. An ISO 639-1 code. An empty string selects the tenant's language. Example: `"de"`.
+    language: String,
+}
+
+/// Set your language
+///
+/// Sets the language of the logged-in user's e-mails.
+#[utoipa::path(put, path = "/v1/session/language", tag = "session", request_body = LanguageBody,
+    responses((status = 204, description = "The language is set")))]
+pub(crate) async fn language(
+    api: Shared,
+    session: ConsoleSession,
+    SmallJson(body): SmallJson<LanguageBody>,
+) -> Result<StatusCode, Problem> {
+    let user =
+        User { language: Some(body.language).filter(|code| !code.is_empty()), ..session.user()?.clone() };
+    user.check()?;
+    session.update_user(&api, user).await?;
     Ok(StatusCode::NO_CONTENT)
 }
 
@@ -172,7 +261,7 @@ async fn remove_totp(
     let change = |session: &Session| -> Result<User, Problem> {
         let user = session.view.find::<User>(owner, &User::normalize_key(email));
         let user = user.ok_or_else(|| Problem::not_found(format!("no user {email}")))?;
-        Ok(User { totp: Secret::default(), totp_used: 0, ..user.clone() })
+        Ok(User { totp: Secret::default(), totp_used: 0, recovery_codes: Vec::new(), ..user.clone() })
     };
     let (position, _) = edit(api, session, key, name, change).await?.into_value();
     Ok(NoContent { position })

@@ -21,6 +21,7 @@ use crate::config_edge::HostEnv;
 use crate::connections::ConnectionSlot;
 use crate::login::{self, ThrottleKey};
 use crate::problem::Problem;
+use crate::recovery_codes;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::resources::if_unchanged;
@@ -55,8 +56,8 @@ pub(crate) struct LoginBody {
     email: Option<String>,
     /// Password. The user's console password. Example: `"a-long-one-please"`.
     password: Option<String>,
-    /// Authentication code. The current TOTP code. Required if the user has two-factor authentication.
-    /// Example: `"287082"`.
+    /// Authentication code. The current TOTP code, or an unused recovery code. Required if the user has two-factor
+    /// authentication. Example: `"287082"`.
     code: Option<String>,
 }
 
@@ -201,13 +202,11 @@ pub(crate) async fn log_in(
                     (ThrottleKey::for_unknown_browser(connection.source(), &email), Some(connection.source()))
                 }
             };
-            let (owner, user, step) =
+            let (owner, user, spent) =
                 authenticate(&api, &view, (&throttle_keys, from), &email, (password, code)).await?;
             let extension = user.extension.clone().unwrap_or_default();
             let like = Token { user: email, extension, ..Token::default() };
-            let used = step.map(|totp_used| {
-                ConfigChange::put(owner_name(&view, owner), User { totp_used, ..user.clone() })
-            });
+            let used = spent.map(|user| ConfigChange::put(owner_name(&view, owner), user));
             open_session(&api, &view, owner, &like, used, tls).await
         }
         _ => Err(Problem::invalid("token", "send either a login link's token alone, or email and password")),
@@ -224,14 +223,14 @@ pub(crate) fn check_backoff(api: &Api, throttle_keys: &[ThrottleKey]) -> Result<
     if wait > Duration::ZERO { Err(login::backoff_problem(wait)) } else { Ok(()) }
 }
 
-/// Verifies the password and the TOTP code. Returns the user's owner, the user, and the code's time step.
+/// Verifies the password and the code. Returns the user's owner, the user, and the user with that code spent.
 async fn authenticate<'a>(
     api: &Api,
     view: &'a State,
     (throttle_keys, from): (&[ThrottleKey], Option<IpAddr>),
     email: &str,
     (password, code): (String, Option<String>),
-) -> Result<(TenantId, &'a User, Option<u64>), Problem> {
+) -> Result<(TenantId, &'a User, Option<User>), Problem> {
     check_backoff(api, throttle_keys)?;
     // Count the attempt in advance, so that concurrent attempts cannot bypass the limit.
     api.login_throttle.record_failure(throttle_keys, Instant::now());
@@ -244,16 +243,16 @@ async fn authenticate<'a>(
     let (owner, user) = known.filter(|_| is_valid).ok_or_else(wrong)?;
     check_password_login(view, owner, email)
         .inspect_err(|_| api.login_throttle.record_success(throttle_keys))?;
-    let step = match (user.totp.is_none(), code) {
+    let spent = match (user.totp.is_none(), code) {
         (true, _) => None,
         (false, None) => {
             api.login_throttle.record_success(throttle_keys);
             return Err(Problem::invalid("code", "a two-factor authentication code is required"));
         }
-        (false, Some(code)) => Some(totp_step(user, &code, view).ok_or_else(wrong)?),
+        (false, Some(code)) => Some(spend_code(user, &code, view).ok_or_else(wrong)?),
     };
     api.login_throttle.record_success(throttle_keys);
-    Ok((owner, user, step))
+    Ok((owner, user, spent))
 }
 
 /// Runs after the password check, so that the refusal does not reveal which accounts exist.
@@ -265,8 +264,12 @@ fn check_password_login(view: &State, owner: TenantId, email: &str) -> Result<()
     )))
 }
 
-pub(crate) fn totp_step(user: &User, code: &str, view: &State) -> Option<u64> {
-    login::verify_totp(&user.totp.0, code, view.time.0 / 1_000, user.totp_used)
+/// The user after a TOTP code or a recovery code was accepted. `None` if the code is wrong or was already used.
+pub(crate) fn spend_code(user: &User, code: &str, view: &State) -> Option<User> {
+    match login::verify_totp(&user.totp.0, code, view.time.0 / 1_000, user.totp_used) {
+        Some(totp_used) => Some(User { totp_used, ..user.clone() }),
+        None => recovery_codes::spend(user, code),
+    }
 }
 
 /// Opens a session, and responds with it.
@@ -375,7 +378,13 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
     nodes.sort_by_key(|node| (node.id != here, node.id));
     let is_frozen = identity.role != tandem_state::config::UserRole::Operator
         && view.commerce.customer(identity.owner).is_frozen();
+    let user = view.find::<User>(*owner, &token.user);
+    let with_totp = user.filter(|user| !user.totp.is_none());
     Ok(SessionView {
+        tenant_display_name: home.and_then(|home| view.tenant(home)?.display_name.clone()),
+        language: user.and_then(|user| user.language.clone()),
+        second_factor: with_totp.is_some(),
+        recovery_codes: with_totp.map_or(0, |user| user.recovery_codes.len()),
         token: secret.clone(),
         expires_at: token.until.map(rfc3339).unwrap_or_default(),
         brand: identity.brand(view).cloned(),

@@ -29,6 +29,18 @@ pub struct SessionView {
     /// Tenant. The user's tenant. Omitted for an operator without an extension. Example: `"acme"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
+    /// Tenant's display name. Omitted if the tenant has none. Example: `"Acme Ltd"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tenant_display_name: Option<String>,
+    /// Language. The language of the user's e-mails. Omitted if it is the tenant's. Example: `"de"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<String>,
+    /// Two-factor authentication. The user's login needs a code.
+    #[serde(default)]
+    pub second_factor: bool,
+    /// Recovery codes. How many unused ones the user has. Example: `10`.
+    #[serde(default)]
+    pub recovery_codes: usize,
     /// Name. The user's display name. Example: `"Ann"`.
     pub name: String,
     /// Browser phone. The SIP account for the WebRTC softphone. Omitted if the user has no extension.
@@ -72,4 +84,11 @@ pub struct SecondFactorView {
     /// Setup URI. The secret as an `otpauth://` URI for an authenticator app.
     /// Example: `"otpauth://totp/Tandem:ann@example.com?secret=GEZDGNBVGY3TQOJQGEZDGNBVGY3TQOJQ&issuer=Tandem"`.
     pub uri: String,
+}
+
+/// A user's new recovery codes. They are shown only once.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct RecoveryCodesView {
+    /// Codes. Each one replaces a TOTP code once. Example: `["5f0c-1d2e-3a4b-49c8-a7d6"]`.
+    pub codes: Vec<String>,
 }
