@@ -15,6 +15,7 @@ pub(crate) mod erase;
 pub(crate) mod history;
 pub(crate) mod line_test;
 mod objects;
+mod people;
 pub(crate) mod quality;
 pub(crate) mod sms;
 mod trash;
@@ -39,6 +40,7 @@ pub(crate) use delete::DeleteArgs;
 pub(crate) use demo::{DemoArgs, DemoLayout};
 pub(crate) use devices::{DeviceImportOptions, DevicesCommand};
 pub(crate) use objects::ObjectsCommand;
+pub(crate) use people::{PeopleCommand, PeopleImportOptions};
 pub(crate) use trash::TrashCommand;
 
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
@@ -283,6 +285,9 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Import people with their extensions, logins and phones
+    #[command(subcommand, after_help = "Example:\n  tandem people import staff.csv --tenant acme")]
+    People(PeopleCommand),
     /// Import desk phones for provisioning
     #[command(subcommand, after_help = "Example:\n  tandem devices import phones.csv --tenant acme")]
     Devices(DevicesCommand),

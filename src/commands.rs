@@ -24,6 +24,7 @@ mod manual;
 mod move_data;
 mod objects;
 mod owner;
+mod people;
 mod quality;
 mod rates;
 mod reconcile;
@@ -45,8 +46,8 @@ pub(crate) use cluster::prepare;
 
 use crate::cli::{
     AccountCommand, BansCommand, BlocksCommand, CallCommand, Cli, ClusterCommand, Command, DevicesCommand,
-    ExplainCommand, InvoiceCommand, NodeCommand, ObjectsCommand, RatesCommand, Remote, SipCommand,
-    TokenCommand, TrashCommand,
+    ExplainCommand, InvoiceCommand, NodeCommand, ObjectsCommand, PeopleCommand, RatesCommand, Remote,
+    SipCommand, TokenCommand, TrashCommand,
 };
 use crate::client::{Client, segment};
 use crate::{demo, node};
@@ -165,6 +166,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Quality(args) => with_client(&args.remote, |client| quality::report(client, &args)),
         Command::Devices(DevicesCommand::Import { file, tenant, usual, remote }) => {
             with_client(&remote, |client| devices::import(client, file, tenant, usual, remote.format()))
+        }
+        Command::People(PeopleCommand::Import { file, tenant, options, remote }) => {
+            with_client(&remote, |client| people::import(client, file, tenant, options, remote.format()))
         }
         Command::Objects(command) => run_objects(command),
         Command::Token(command) => run_token(command),

@@ -31,7 +31,8 @@ pub(crate) async fn check_changes(
     reauthentication::check(api, session, changes).await
 }
 
-fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Problem> {
+/// The rules of [`check_changes`] that bind all but operators, for one change.
+pub(crate) fn check_change(session: &Session, change: &ConfigChange) -> Result<(), Problem> {
     let Some(owner) = owner_of(session, change) else { return Ok(()) };
     match change {
         ConfigChange::Put { resource: AnyResource::Device(device), .. } => {

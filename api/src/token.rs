@@ -70,12 +70,17 @@ pub(crate) async fn purge(api: &Api, owner: TenantId) {
     }
 }
 
-/// Fails with 409 if the session may not add another token or link to the tenant.
-pub(crate) fn check_quota(session: &Session, owner: TenantId) -> Result<(), Problem> {
+/// How many more tokens and links the session may add to the tenant.
+pub(crate) fn room(session: &Session, owner: TenantId) -> usize {
     let view = &session.view;
     let live =
         view.all_of::<Token>(owner).filter(|token| !token.is_session() && token.is_unexpired(view.time));
-    if session.is_operator() || live.count() < TENANT_TOKENS_MAX {
+    if session.is_operator() { usize::MAX } else { TENANT_TOKENS_MAX.saturating_sub(live.count()) }
+}
+
+/// Fails with 409 if the session may not add another token or link to the tenant.
+pub(crate) fn check_quota(session: &Session, owner: TenantId) -> Result<(), Problem> {
+    if room(session, owner) > 0 {
         return Ok(());
     }
     let detail = format!(

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod accounting;
+mod adding_people;
 mod backups;
 mod chat;
 mod commerce;

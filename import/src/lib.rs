@@ -1,5 +1,5 @@
-//! Reads the tables that users import: carriers' rate sheets and CDRs, dealers' lists of phones, [`contacts`], and [`bank`]
-//! statements.
+//! Reads the tables that users import: carriers' rate sheets and CDRs, dealers' lists of phones, [`people`],
+//! [`contacts`], and [`bank`] statements.
 //!
 //! An import has three steps. `table` turns a CSV, XLSX or ZIP file into rows of text. `layout` finds the header, the
 //! meaning of each column, and the title and footer lines. [`rates`] and [`phones`] then interpret the cells; start
@@ -11,6 +11,7 @@ pub mod contacts;
 mod errors;
 mod layout;
 mod mapping;
+pub mod people;
 pub mod phones;
 pub mod rates;
 mod report;

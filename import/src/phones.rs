@@ -17,7 +17,7 @@ enum Field {
 }
 
 /// The names by which a column of vendors is recognised in a list without a header.
-const VENDORS: [&str; 10] =
+pub(crate) const VENDORS: [&str; 10] =
     ["yealink", "poly", "cisco", "grandstream", "snom", "fanvil", "mitel", "avaya", "gigaset", "htek"];
 
 const SCHEMA: Schema<Field> = Schema {
@@ -170,7 +170,8 @@ fn hex_digits(written: &str) -> Option<String> {
     digits.bytes().all(|byte| byte.is_ascii_hexdigit()).then(|| digits.to_ascii_lowercase())
 }
 
-fn mac(written: &str) -> Option<String> {
+/// A MAC address as devices store it.
+pub fn mac(written: &str) -> Option<String> {
     hex_digits(written).filter(|digits| digits.len() == 12)
 }
 

@@ -1,4 +1,4 @@
-//! The upload and the column report of `tandem rates import` and `tandem devices import`.
+//! The upload and the column report of the commands that import a table.
 
 use std::fs::File;
 use std::io::Read;

@@ -78,6 +78,7 @@ def prompts(api: Api) -> None:
     message = api.items("get_tenants_tenant_messages", TENANT)[0]["id"]
     wav = api.call("get_tenants_tenant_messages_id_sound", TENANT, message).payload.read()
     api.call("put_tenants_tenant_objects_name", TENANT, "our-menu", body=wav)
+    api.call("put_tenants_tenant_objects_name_display_name", TENANT, "our-menu", body=api.example("DisplayNameBody"))
     assert api.items("get_tenants_tenant_objects", TENANT)
     assert api.call("get_tenants_tenant_objects_name", TENANT, "our-menu").payload.read(4) == b"RIFF"
     api.call("delete_tenants_tenant_objects_name", TENANT, "our-menu")

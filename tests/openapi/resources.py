@@ -179,9 +179,13 @@ def billing(api: Api) -> None:
     since = datetime.datetime.now(datetime.UTC) - datetime.timedelta(days=3)
     api.call("post_tenants_tenant_rerate", TENANT, body=api.example("RerateBody", "until", since=since.isoformat()))
     api.call("put_tenants_tenant_brand", TENANT, body=api.example("Brand"))
+    api.call("put_tenants_tenant_display_name", TENANT, body=api.example("DisplayNameBody"))
 
 
 def desk_phones(api: Api) -> None:
+    api.call("post_tenants_tenant_people", TENANT, body=api.example("NewPerson", "did location"), no_mail=True)
+    staff = b"extension,name,e-mail\n232,Omar Ali,omar@example.com\n"
+    api.call("post_tenants_tenant_people_import", TENANT, body=staff, dry_run=True)
     rows = b"mac,extension\n00:15:65:aa:bb:01,104\n"
     api.call("post_tenants_tenant_devices", TENANT, body=rows, vendor="yealink", model="t54w")
     token = api.call("post_tokens", body={"device": "00:15:65:aa:bb:01"})["token"]

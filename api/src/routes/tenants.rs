@@ -4,8 +4,10 @@
 
 pub(crate) mod brand;
 pub(crate) mod credentials;
+mod display_names;
 pub(crate) mod invitations;
 pub(crate) mod password_reset;
+mod people;
 pub(crate) mod session;
 mod shares;
 pub(crate) mod sso;
@@ -43,8 +45,10 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(remove), Access::OPERATOR, BodyLimit::None, ListKind::No);
     brand::add_to(table);
     credentials::add_to(table);
+    display_names::add_to(table);
     invitations::add_to(table);
     password_reset::add_to(table);
+    people::add_to(table);
     session::add_to(table);
     shares::add_to(table);
     sso::add_to(table);

@@ -1,5 +1,6 @@
 //! Tenants, their users and their logins.
 
+pub mod people;
 pub(super) mod session;
 pub(crate) mod shares;
 pub mod sso;

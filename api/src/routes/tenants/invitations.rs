@@ -127,7 +127,12 @@ fn throttle(api: &Api, session: &Session, owner: TenantId, email: &str) -> Resul
 }
 
 /// Only operators get the relay's error, because it names the provider's servers.
-async fn send(api: &Api, session: &Session, owner: TenantId, link: &PasswordLink) -> Result<(), String> {
+pub(super) async fn send(
+    api: &Api,
+    session: &Session,
+    owner: TenantId,
+    link: &PasswordLink,
+) -> Result<(), String> {
     if !has_mail_relay(&session.view) {
         return Err("no mail relay is configured".to_owned());
     }

@@ -11,6 +11,9 @@ use crate::time::rfc3339;
 pub struct ObjectView {
     /// Name. The name by which call flows refer to the file. Example: `"welcome"`.
     pub name: String,
+    /// Display name. The name that people see. Omitted if there is none. Example: `"Welcome Message"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub display_name: Option<String>,
     /// Size. The file's size in bytes. Example: `48044`.
     pub bytes: u64,
     /// Hash. The SHA-256 hash of the content.
@@ -28,6 +31,7 @@ impl From<&Object> for ObjectView {
     fn from(object: &Object) -> ObjectView {
         ObjectView {
             name: object.name.clone(),
+            display_name: object.display_name.clone(),
             bytes: object.bytes,
             hash: object.hash.to_string(),
             created: rfc3339(object.created),

@@ -1,0 +1,154 @@
+//! Adds people, from a form or from a table. A person is an extension with voicemail and a user, and can have a desk
+//! phone, a DID and a location.
+
+mod plan;
+mod welcome;
+
+use serde::Deserialize;
+use tandem_import::{ImportError, Limits, Mapping, people};
+use tandem_state::TenantId;
+use tandem_state::command::IdempotencyKey;
+use utoipa::IntoParams;
+
+use self::plan::{Plan, Planner};
+use crate::api::Api;
+use crate::change::{JsonRequest, Upload, execute};
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::response::JsonResponse;
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::resources::if_all_unchanged;
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::ImportColumnView;
+use crate::views::tenants::people::{AddedPersonView, NewPerson, PeopleImportView};
+
+/// The most rows of a file. Their welcome e-mails are sent within the request.
+const PEOPLE_MAX: usize = 500;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(add), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(import), Access::TENANT_ADMIN, BodyLimit::Table, ListKind::No);
+}
+
+/// Options for adding a person.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct AddOptions {
+    /// Send no welcome e-mail. You can invite the user later.
+    #[serde(default)]
+    no_mail: bool,
+}
+
+/// Add a person
+///
+/// Creates an extension with voicemail and a user, all or nothing, and sends the user a welcome e-mail with a link to
+/// choose a password. It can also add a desk phone, route a DID and set a location. An existing extension is accepted
+/// only if it has the same name or e-mail address, or neither.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/people", tag = "users", params(("tenant" = String, Path), AddOptions),
+    request_body = NewPerson, responses((status = 201, body = AddedPersonView)))]
+pub(crate) async fn add(
+    api: Shared,
+    Path(name): Path<String>,
+    Query(options): Query<AddOptions>,
+    JsonRequest { mut session, key, body }: JsonRequest<NewPerson>,
+) -> Result<JsonResponse<AddedPersonView>, Problem> {
+    session.view = api.consistent_view().await?;
+    let (tenant, plan) = plan_one(&session, &name, &body)?;
+    let (position, mut people) = commit(&api, session, key, (tenant, plan), options.no_mail).await?;
+    Ok(JsonResponse::created(position, people.pop().ok_or_else(Problem::internal)?))
+}
+
+fn plan_one(session: &Session, name: &str, person: &NewPerson) -> Result<(TenantId, Plan), Problem> {
+    let mut planner = Planner::new(session, name)?;
+    match planner.add(person).into_iter().next() {
+        Some(fault) => Err(Problem::invalid(fault.field, fault.to_string())),
+        None => planner.finish(),
+    }
+}
+
+/// Options for an import of people.
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct PeopleImportOptions {
+    /// Report how the file is understood, without importing.
+    #[serde(default)]
+    dry_run: bool,
+    /// Send no welcome e-mails. You can invite the users later.
+    #[serde(default)]
+    no_mail: bool,
+    /// Comma-separated mappings of a field to a column's header or number, such as `extension=Desk,email=3`. Use
+    /// `ignore=HEADER` to skip a column.
+    #[serde(default)]
+    map: String,
+}
+
+/// Import people
+///
+/// Adds a person for each of up to 500 rows of a CSV, XLSX or ZIP file. The columns are `extension`, `name` (or
+/// `first_name` and `last_name`) and `email`, and optionally `mac`, `vendor`, `model`, `did` and `location`. One
+/// invalid row rejects the whole file, and the error names every fault. Importing a file again sends no second e-mail.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/people/import", tag = "users",
+    params(("tenant" = String, Path), PeopleImportOptions),
+    request_body(content = String, content_type = "text/csv"), responses((status = 200, body = PeopleImportView)))]
+pub(crate) async fn import(
+    api: Shared,
+    Path(name): Path<String>,
+    Query(options): Query<PeopleImportOptions>,
+    Upload { mut session, key, bytes }: Upload,
+) -> Result<JsonResponse<PeopleImportView>, Problem> {
+    let PeopleImportOptions { dry_run, no_mail, map } = options;
+    if !dry_run {
+        session.view = api.consistent_view().await?;
+    }
+    let planning = session.clone();
+    let (tenant, plan, report) = blocking(move || plan_file(&planning, &name, &bytes, &map)).await??;
+    let (position, people) = match dry_run {
+        true => (session.view.position, plan.people),
+        false => commit(&api, session, key, (tenant, plan), no_mail).await?,
+    };
+    let columns = report.columns.into_iter().map(ImportColumnView::of).collect();
+    Ok(JsonResponse::ok(position, PeopleImportView { people, columns, notes: report.notes }))
+}
+
+fn plan_file(
+    session: &Session,
+    name: &str,
+    bytes: &[u8],
+    map: &str,
+) -> Result<(TenantId, Plan, tandem_import::Report), Problem> {
+    let mut planner = Planner::new(session, name)?;
+    let mapping = Mapping::parse(map).map_err(ImportError::from)?;
+    let (rows, report) = people::read(bytes, &mapping, Limits::of_tenant(bytes.len()))?;
+    if rows.len() > PEOPLE_MAX {
+        let why = format!("the file has {} rows; split it into files of at most {PEOPLE_MAX}", rows.len());
+        return Err(ImportError::from(why).into());
+    }
+    let mut errors = Vec::new();
+    for people::Person { line, extension, name, email, mac, vendor, model, did, location } in rows {
+        let person =
+            NewPerson { extension, name, email, mac, vendor, model, did, location, ..NewPerson::default() };
+        errors.extend(planner.add(&person).iter().map(|fault| format!("line {line}: {fault}")));
+    }
+    if !errors.is_empty() {
+        return Err(ImportError(errors).into());
+    }
+    planner.finish().map(|(tenant, plan)| (tenant, plan, report))
+}
+
+/// Commits a plan as one command, and then invites its new users. Returns the log position and the people.
+async fn commit(
+    api: &Api,
+    mut session: Session,
+    key: Option<IdempotencyKey>,
+    (tenant, Plan { changes, mut people }): (TenantId, Plan),
+    no_mail: bool,
+) -> Result<(u64, Vec<AddedPersonView>), Problem> {
+    let command = if_all_unchanged(&session.view, changes);
+    let done = execute(api, &session, key, command).await?;
+    if !no_mail {
+        session.view = api.cluster.view();
+        welcome::invite(api, &session, tenant, &mut people).await;
+    }
+    Ok((done.position, people))
+}

@@ -1,0 +1,96 @@
+//! Tests the form and the import that add people. The crate `tandem-import` tests the file formats.
+
+use crate::node::{Node, Reply};
+use serde_json::json;
+
+const STAFF: &str = "Ext.;Name;E-mail;MAC;Model;DID;Location\n\
+    201;Jörg Müller;Jorg@acme.example;00:15:65:AA:BB:01;Yealink T54W;020 7946 0123;Leeds office\n\
+    202;Kitchen;;;;;\n";
+
+/// Returns the node and a token of acme's administrator.
+async fn with_office() -> (Node, String) {
+    let node = Node::with_tenants().await;
+    let address = json!({"name": "Acme Ltd", "street": "4 Park Row", "city": "Leeds", "country": "GB"});
+    let acme = json!({"name": "acme", "display_name": "Müller & Söhne", "language": "de",
+        "dial_rules": {"country": "44", "national": "0", "emergency": ["999"]},
+        "numbers": [{"number": "+442079460123", "to": {"extension": "101"}}],
+        "locations": [{"name": "leeds", "display_name": "Leeds Office", "callback": "+441", "address": address}]});
+    let globex = json!({"name": "globex", "users": [{"email": "gil@other.example"}]});
+    let relay = json!({"name": "main", "server": "smtp://127.0.0.1:1", "from": "pbx@provider.example"});
+    node.apply(json!({"mail_relays": [relay], "tenants": [acme, globex]})).await;
+    let admin = node.tenant_token("acme").await;
+    (node, admin)
+}
+
+async fn import(node: &Node, token: &str, query: &str, file: &str) -> Reply {
+    let head = format!("POST /v1/tenants/acme/people/import{query} HTTP/1.1\r\nhost: x\r\nconnection: close");
+    let request =
+        format!("{head}\r\nauthorization: Bearer {token}\r\ncontent-length: {}\r\n\r\n{file}", file.len());
+    node.raw(request.as_bytes()).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_creates_everything_once_and_welcomes_in_the_tenants_language() {
+    let (node, admin) = with_office().await;
+    let get = async |path: &str| node.get(&format!("/v1/tenants/acme/{path}")).await;
+    let preview = import(&node, &admin, "?dry_run=true", STAFF).await;
+    assert_eq!(preview.body["people"][0]["did"], "+442079460123", "{}", preview.text);
+    assert_eq!(get("extensions/201").await.status, 404);
+
+    let done = import(&node, &admin, "", STAFF).await;
+    assert_eq!([&done.body["people"][0]["mailed"], &done.body["people"][1]["new_user"]], [true, false]);
+    let extension = get("extensions/201").await.body;
+    let found = [&extension["forward"]["no_answer"], &extension["email"], &extension["location"]];
+    assert_eq!(found, ["voicemail", "jorg@acme.example", "leeds"]);
+    assert_eq!(get("users/jorg@acme.example").await.field("extension"), "201");
+    assert_eq!(get("devices/001565aabb01").await.field("vendor"), "yealink");
+    assert_eq!(get("numbers/+442079460123").await.body["to"], json!({"extension": "201"}));
+
+    let again = import(&node, &admin, "", STAFF).await;
+    assert_eq!(again.body["people"][0]["new_extension"], false, "{}", again.text);
+    let mails = node.mailbox.wait_for(1).await;
+    assert_eq!((mails.len(), mails[0].subject.as_str()), (1, "Ihre Einladung zu Tandem"));
+    for text in ["201", "+442079460123", "Müller & Söhne", "#reset="] {
+        assert!(mails[0].text.contains(text), "{}", mails[0].text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn every_fault_is_named_and_nothing_is_created() {
+    let (node, admin) = with_office().await;
+    let before = node.get("/v1/config").await.body;
+    let bad = "201;Twin;jorg@acme.example\n101;Bob;gil@other.example\n2o4;;no-address;0015;;+442;York\n";
+    let refused = import(&node, &admin, "", &format!("{STAFF}{bad}")).await;
+    let expected = [
+        "line 4: the extension \"201\" is also in an earlier row",
+        "line 4: the e-mail address \"jorg@acme.example\" is also in an earlier row",
+        "line 5: the extension \"101\" belongs to Ann",
+        "line 5: the e-mail address \"gil@other.example\" is already in use",
+        "line 6: the extension \"2o4\" is not 1 to 15 digits",
+        "line 6: the name is missing",
+        "line 6: the e-mail address \"no-address\" is not valid",
+        "line 6: the MAC address \"0015\" is not 12 hexadecimal digits, such as 00:15:65:aa:bb:cc",
+        "line 6: the DID \"+442\" is not one of the tenant's numbers",
+        "line 6: the location \"York\" does not exist; add it first",
+    ];
+    assert_eq!((refused.status, &refused.body["errors"]), (422, &json!(expected)));
+    assert_eq!(node.get("/v1/config").await.body, before);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_form_names_a_faulty_field_and_returns_the_link_if_the_mail_fails() {
+    let (node, admin) = with_office().await;
+    let add = async |extension: &str, email: &str| {
+        let person = json!({"extension": extension, "name": "Zoé", "email": email, "language": "fr"});
+        node.send("POST", "/v1/tenants/acme/people", &admin, person).await
+    };
+    assert_eq!(add("101", "zoe@acme.example").await.body["field"], "extension");
+    assert_eq!(add("203", "zoe@acme.example").await.field("link"), "");
+    assert_eq!(node.mailbox.wait_for(1).await[0].subject, "Votre invitation à Tandem");
+    *node.mailbox.error.lock().unwrap() = Some("down".to_owned());
+    let unsent = add("204", "zoe2@acme.example").await;
+    assert!(unsent.field("link").contains("#reset=") && unsent.body["mailed"] == false, "{}", unsent.text);
+    node.stop().await;
+}
