@@ -53,6 +53,7 @@ specs! {
     frame: "frame" in start,
     hep: "hep" in start,
     history: "history" in start_with_sample_data,
+    hours: "hours" in start,
     line_test: "line-test" in start,
     media_faults: "media-faults" in start,
     mobile: "mobile" in start,

@@ -13,6 +13,8 @@ export const FEATURES = Object.entries({
   supervise: t("Call monitoring"),
   fax: t("Fax"),
   schedule: t("Business hours"),
+  night_mode: t("Night mode"),
+  caller: t("Routing by caller"),
   transfer: t("Transfer step"),
   http: t("Webhook step"),
   stream: t("Voice agents and audio streams"),

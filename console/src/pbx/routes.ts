@@ -9,6 +9,7 @@ import {
   Phone,
   Presentation,
   Router,
+  Split,
   SlidersHorizontal,
   Users,
   UsersRound,
@@ -75,6 +76,11 @@ export const routes: PageRoute[] = [
     ...entry(24, t("Business hours"), Clock, isAdministrator, "schedule"),
   },
   ...named("hours", "flows", () => import("./hours/HoursPage")),
+  {
+    ...page("callers", "GET /v1/tenants/{tenant}/flows", () => import("./callers/CallersList")),
+    ...entry(25, t("Routing by caller"), Split, isAdministrator, "caller"),
+  },
+  ...named("callers", "flows", () => import("./callers/CallersPage")),
   {
     ...page("greetings", "GET /v1/tenants/{tenant}/objects", () => import("./greetings/GreetingList")),
     ...entry(70, t("Greetings and music"), Music),

@@ -7,9 +7,13 @@ export const EVERY_STEP: Record<string, Schemas["Step"]> = {
     schedule: {
       open: ["Mon-Fri 09:00-17:30", "Sat-Sun 20:00-02:00", "Wed 00:00-24:00"],
       holidays: ["02-29", "2027-03-26"],
+      holiday_lists: ["england"],
     },
-    then: { open: "menu", closed: "box", holiday: "notice" },
+    then: { open: "night", closed: "box", holiday: "notice" },
   },
+  night: { night_mode: { name: "main" }, then: { inactive: "who" } },
+  who: { caller: { groups: { staff: ["1*"], vip: ["+33*", "anonymous"] } }, then: { staff: "toggle", other: "menu" } },
+  toggle: { set: { night_mode: "main" } },
   menu: {
     menu: { prompt: "welcome", digits: 3, timeout: "1500ms" },
     then: {

@@ -103,6 +103,8 @@ test("opens and saves a flow with every kind of step unchanged", async ({ page, 
   const url = `/v1/tenants/${tenant}/flows/all`;
   await api.put(`/v1/tenants/${tenant}/queues/support`, { name: "support" });
   await api.put(`/v1/tenants/${tenant}/rooms/board`, { name: "board" });
+  await api.put(`/v1/tenants/${tenant}/night-modes/main`, {});
+  await api.put(`/v1/tenants/${tenant}/holiday-lists/england`, { country: "GB" });
   const before = await api.put<Flow>(url, { name: "all", start: "hours", steps: EVERY_STEP });
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/flows/all` });
 

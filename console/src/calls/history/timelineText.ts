@@ -32,6 +32,12 @@ export function describe(entry: Entry, party: (number?: string | null) => string
     dialled: [t("{who} dialled {to}", { who, to }), "info"],
     flow: [t("Entered the call flow {name}", { name })],
     schedule: [t("Schedule {name}: {result}", { name, result: lower(result) })],
+    night_mode: [result === "active" ? t("The night mode was on") : t("The night mode was off")],
+    caller: [
+      result === "other"
+        ? t("The caller was in none of the groups")
+        : t("The caller was in the group {result}", { result }),
+    ],
     menu: [
       t("Menu {name}: {value}", {
         name,

@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { Page } from "../../kit";
+import { NightModeSwitches } from "../../pbx/hours/NightModeSwitch";
 import { partyLabel } from "../../phone";
 import { startCallDrag } from "../../phone/drag";
 import classes from "../desk.module.css";
@@ -24,6 +25,7 @@ export default function ReceptionPage(): ReactElement {
     : t("The status of each extension. You need an extension of your own here to place and transfer calls.");
   return (
     <Page title={t("Reception")} description={description} actions={currentCall}>
+      <NightModeSwitches />
       <Parking tenant={tenant} />
       <Colleagues tenant={tenant} />
     </Page>

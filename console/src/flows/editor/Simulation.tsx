@@ -110,6 +110,28 @@ export function Simulation({ script, visits, onScript, onResult, onClose }: Simu
           value={script.unanswered ?? ANSWERED}
           onChange={(value) => change({ unanswered: value === ANSWERED ? undefined : value })}
         />
+        {Object.values(flow.steps).some((step) => step.caller) && (
+          <TextInput
+            type="tel"
+            label={t("Caller's number")}
+            placeholder={t("Withheld")}
+            value={script.from ?? ""}
+            onChange={(event) => change({ from: event.currentTarget.value.replace(/[\s().-]/g, "") })}
+          />
+        )}
+        {Object.values(flow.steps).some((step) => step.night_mode) && (
+          <Select
+            label={t("Night mode")}
+            placeholder={t("As it is at present")}
+            clearable
+            data={[
+              { value: "true", label: t("On") },
+              { value: "false", label: t("Off") },
+            ]}
+            value={script.night_mode?.toString() ?? null}
+            onChange={(value) => change({ night_mode: value ? value === "true" : undefined })}
+          />
+        )}
         {replies.length > 0 && (
           <Select
             label={hasBot ? t("Bots and webhooks end with") : t("Webhooks reply")}

@@ -9,6 +9,7 @@ import { useEditor } from "../editor/useEditor";
 import { variablesOf } from "../model/catalogue";
 import { describeValue } from "../model/changes";
 import { type Field, list, pairs, text, type Value } from "../model/kind";
+import { CallerGroupsField } from "./CallerGroupsField";
 import { HolidaysField } from "./HolidaysField";
 import { ParametersField } from "./ParametersField";
 import { SpeechField } from "./SpeechField";
@@ -36,10 +37,15 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
     case "queue":
     case "ringGroup":
     case "flow":
+    case "nightMode":
     case "conference":
       return <Picker {...single} kind={field.type} placeholder={t("Choose…")} />;
     case "extensions":
       return <MultiPicker {...multiple} kind="extension" placeholder={t("Add an extension")} />;
+    case "holidayLists":
+      return <MultiPicker {...multiple} kind="holidayList" />;
+    case "callerGroups":
+      return <CallerGroupsField {...shared} value={pairs(value)} onChange={onChange} />;
     case "duration":
       return <DurationInput {...single} placeholder={placeholder} />;
     case "hours":

@@ -2,22 +2,23 @@
 
 import { CircleHelp } from "lucide-react";
 import { t } from "../../i18n";
-import type { Flow, Step } from "./flow";
+import { type Flow, type Step, without, withThen } from "./flow";
 import { type Field, type Kind, type KindKey, list, text, type Value, type Values } from "./kind";
 import { dial, follow, queue, room, transfer } from "./kinds/connect";
 import { mailbox, set, supervise } from "./kinds/features";
 import { collect, hold, menu, play, say } from "./kinds/input";
-import { fax, hangup, http, schedule, voicemail } from "./kinds/routing";
+import { caller, fax, hangup, http, night_mode, schedule, voicemail } from "./kinds/routing";
 import { stream } from "./kinds/stream";
 
 /** The type check fails here when the API gains a kind of step. */
 export const KINDS: Record<KindKey, Kind> = {
+  ...{ night_mode, caller },
   ...{ menu, play, collect, say, hold, schedule, http, hangup, dial },
   ...{ queue, transfer, follow, room, voicemail, fax, mailbox, set, supervise, stream },
 };
 
 export const GROUPS = [
-  { label: t("Routing"), color: "orange", kinds: [schedule, menu, http, hangup] },
+  { label: t("Routing"), color: "orange", kinds: [schedule, night_mode, caller, menu, http, hangup] },
   { label: t("Connect"), color: "teal", kinds: [dial, queue, transfer, follow, room, stream] },
   { label: t("Audio and input"), color: "blue", kinds: [play, hold, collect, say] },
   { label: t("Messages"), color: "grape", kinds: [voicemail, fax] },
@@ -50,7 +51,9 @@ export function valuesOf(step: Step): Values {
 export function withValue(step: Step, key: string, value: Value): Step {
   const kind = kindOf(step);
   const values = { ...valuesOf(step), [key]: value };
-  return { ...step, ...(kind.write?.(values) ?? { [kind.key]: values }) };
+  const changed: Step = { ...step, ...(kind.write?.(values) ?? { [kind.key]: values }) };
+  const gone = kind.named?.of(valuesOf(step)).filter((outcome) => !kind.named?.of(values).includes(outcome)) ?? [];
+  return gone.reduce((result, outcome) => withThen(result, without(result.then ?? {}, outcome)), changed);
 }
 
 /** The fields that apply to the step's present settings. */

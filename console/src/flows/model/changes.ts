@@ -30,7 +30,7 @@ export function describeValue(field: Field, given: Value): string | undefined {
   if (field.type === "choice") return own(field.options, text(value));
   if (field.type === "speech") return describeSpeech(text(value));
   if (field.type === "holidays") return list(value).map(describeHoliday).join("; ");
-  if (field.type === "parameters")
+  if (field.type === "parameters" || field.type === "callerGroups")
     return Object.entries(pairs(value))
       .map((pair) => pair.join(": "))
       .join(", ");

@@ -15,6 +15,7 @@ export type Control =
   | { type: "greeting" | "extension" | "extensions" | "queue" | "conference" | "switch" | "time" }
   | { type: "hours" | "holidays" | "speech" | "sentence" | "variables" | "parameters" | "streamToken" }
   | { type: "ringGroup" | "flow" }
+  | { type: "nightMode" | "holidayLists" | "callerGroups" }
   | { type: "text" | "tags"; pattern?: RegExp; hint?: string; placeholder?: string }
   | { type: "integer"; min: number; max: number }
   | { type: "duration"; min: string; max: string }
@@ -54,6 +55,8 @@ export interface Kind {
   fields: Field[];
   /** The fixed outcomes, each with its label. */
   outcomes: Record<string, string>;
+  /** The outcomes that the settings name. Without a next step, each uses that of `fallback`. */
+  named?: { of: (values: Values) => string[]; fallback: string };
   /** The fixed outcomes that cannot occur with these settings. */
   impossible?: (values: Values) => string[];
   /** For an outcome without a next step, the outcome whose next step applies. */
@@ -70,6 +73,7 @@ export const text = (value: Value): string => (typeof value === "string" ? value
 export const list = (value: Value): string[] => (Array.isArray(value) ? value : []);
 export const pairs = (value: Value): Pairs =>
   value && typeof value === "object" && !Array.isArray(value) ? value : {};
+export const splitList = (joined: string): string[] => joined.split(", ").filter(Boolean);
 export const isEmpty = (value: Value): boolean =>
   value && typeof value === "object" ? Object.keys(value).length === 0 : (value ?? "") === "";
 

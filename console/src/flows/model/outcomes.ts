@@ -23,9 +23,12 @@ export function outcomeLabel(step: Step, key: string): string {
 const isSymbol = (key: string) => Number(/^[*#]/.test(key));
 const byKey = (a: string, b: string) => isSymbol(a) - isSymbol(b) || a.localeCompare(b, "en", { numeric: true });
 
+const namedOutcomes = (step: Step) => kindOf(step).named?.of(valuesOf(step)) ?? [];
+
 export function outcomesOf(step: Step): Outcome[] {
   const kind = kindOf(step);
-  const fixed = Object.keys(kind.outcomes);
+  const named = namedOutcomes(step);
+  const fixed = [...named, ...Object.keys(kind.outcomes)];
   const custom = Object.keys(step.then ?? {}).filter((key) => !fixed.includes(key));
   const impossible = kind.impossible?.(valuesOf(step)) ?? [];
   const shown = fixed.filter((key) => !impossible.includes(key) || own(step.then, key));
@@ -34,13 +37,14 @@ export function outcomesOf(step: Step): Outcome[] {
     label: outcomeLabel(step, key),
     next: own(step.then, key) ?? "",
     isCustom: !fixed.includes(key),
-    fallback: own(kind.fallbacks, key),
+    fallback: named.includes(key) ? kind.named?.fallback : own(kind.fallbacks, key),
   }));
 }
 
 /** With "" as `next`, the outcome is disconnected. A custom outcome then stays, so that it can be connected again. */
 function withNext(step: Step, outcome: string, next: string): Step {
-  const isKept = next !== "" || !Object.hasOwn(kindOf(step).outcomes, outcome);
+  const isFixed = Object.hasOwn(kindOf(step).outcomes, outcome) || namedOutcomes(step).includes(outcome);
+  const isKept = next !== "" || !isFixed;
   return withThen(step, isKept ? { ...step.then, [outcome]: next } : without(step.then ?? {}, outcome));
 }
 

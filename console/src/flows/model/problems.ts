@@ -2,11 +2,12 @@
 
 import { t } from "../../i18n";
 import { durationMs } from "../../kit";
+import { patternsError } from "../../pbx/callers/patterns";
 import { fieldsOf, kindOf, valuesOf, variablesOf } from "./catalogue";
 import { describeDuration } from "./duration";
 import { type Flow, orderedSteps, own, reachable, type Step, STEPS_MAX } from "./flow";
 import { hoursError } from "./hours";
-import { type Field, isEmpty, list, text, type Value } from "./kind";
+import { type Field, isEmpty, list, pairs, splitList, text, type Value } from "./kind";
 import { outcomesOf } from "./outcomes";
 import { parseSpeech } from "./speech";
 
@@ -47,6 +48,8 @@ function fieldError(field: Field, value: Value, variables: string[]): string | u
         max: describeDuration(field.max),
       });
     }
+    case "callerGroups":
+      return Object.values(pairs(value)).map(splitList).map(patternsError).find(Boolean);
     case "hours":
       return list(value).map(hoursError).find(Boolean);
     case "variables":

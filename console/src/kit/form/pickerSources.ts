@@ -20,6 +20,8 @@ const LISTS = {
   flow: "/v1/tenants/{tenant}/flows",
   conference: "/v1/tenants/{tenant}/rooms",
   location: "/v1/tenants/{tenant}/locations",
+  nightMode: "/v1/tenants/{tenant}/night-modes",
+  holidayList: "/v1/tenants/{tenant}/holiday-lists",
   prompt: "/v1/tenants/{tenant}/objects",
   tenant: "/v1/tenants",
   trunk: "/v1/trunks",

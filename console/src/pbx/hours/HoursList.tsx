@@ -6,6 +6,7 @@ import { branchLabel } from "../routing/branch";
 import { FlowTable } from "../routing/flowViews";
 import { AddButton } from "../routing/RoutedPage";
 import { HOURS, readHours } from "./hours";
+import { HolidayLists, NightModes } from "./SharedSections";
 
 export default function HoursList() {
   return (
@@ -30,6 +31,8 @@ export default function HoursList() {
           ),
         }}
       />
+      <NightModes />
+      <HolidayLists />
     </Page>
   );
 }

@@ -7,6 +7,7 @@ import { FlowPage, type FlowProps } from "../routing/flowViews";
 import { RoutedForm, useRoutedForm } from "../routing/RoutedPage";
 import { Holidays, type PendingHoliday, withPending } from "./Holidays";
 import { HOURS, type Hours, OUTCOMES, periodsError, readHours, writeHours } from "./hours";
+import { HolidayListsField, NightModeField } from "./SharedFields";
 
 function HoursForm(saved: FlowProps) {
   const zone = useGet("/v1/tenants/{tenant}", { path: { tenant: useTenant() }, live: false }).data?.timezone;
@@ -18,6 +19,7 @@ function HoursForm(saved: FlowProps) {
       : { ...before, open: { action: "extension" }, closed: { action: "play", greeting: "not-available" } },
     validate: (hours) => ({
       periods: periodsError(hours.periods),
+      "night.target": Boolean(hours.nightMode) && branchError(hours.night, before.night),
       ...Object.fromEntries(
         OUTCOMES.map((outcome) => [`${outcome}.target`, branchError(hours[outcome], before[outcome])]),
       ),
@@ -37,6 +39,7 @@ function HoursForm(saved: FlowProps) {
         <BranchFields name="closed" label={t("Outside opening hours")} saved={before.closed} flow={flow} />
       </Section>
       <Section title={t("Holidays")} description={t("The opening hours do not apply on these days.")}>
+        <HolidayListsField name="lists" />
         <Holidays />
         <BranchFields
           name="holiday"
@@ -45,6 +48,21 @@ function HoursForm(saved: FlowProps) {
           saved={before.holiday}
           flow={flow}
         />
+      </Section>
+      <Section
+        title={t("Night mode")}
+        description={t("Close by hand at any time, with a phone's key or a button on Reception.")}
+      >
+        <NightModeField name="nightMode" saved={before.nightMode} />
+        {form.values.nightMode && (
+          <BranchFields
+            name="night"
+            label={t("While it is on")}
+            noneLabel={t("Same as when closed")}
+            saved={before.night}
+            flow={flow}
+          />
+        )}
       </Section>
     </RoutedForm>
   );

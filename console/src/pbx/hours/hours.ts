@@ -1,8 +1,8 @@
-// Business hours are a call flow whose first step is `schedule`.
+// Business hours are a call flow whose first step is `schedule`, or `night_mode` with a schedule as its `inactive` step.
 
 import { locale, t } from "../../i18n";
-import { type Branch, isChanged, readBranch, withFirstStep, writeBranch } from "../routing/branch";
-import { type Flow, firstStep, isHours } from "../routing/destination";
+import { type Branch, isChanged, readBranch, withFirstStep, withStep, writeBranch } from "../routing/branch";
+import { type Flow, dayStart, firstStep, isHours } from "../routing/destination";
 import type { FlowProps, FlowType } from "../routing/flowViews";
 
 export const HOURS: FlowType = {
@@ -17,6 +17,7 @@ export const HOURS: FlowType = {
   },
   title: t("Business hours"),
   page: "hours",
+  hasDisplayName: true,
   matches: isHours,
   blank: { start: "hours", steps: { hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] } } } },
 };
@@ -26,19 +27,65 @@ export const OUTCOMES = ["open", "closed", "holiday"] as const;
 export interface Hours extends Record<(typeof OUTCOMES)[number], Branch> {
   periods: string[];
   holidays: string[];
+  lists: string[];
+  nightMode?: string;
+  /** Where calls go while the night mode is on. `none` is the branch `closed`. */
+  night: Branch;
+}
+
+function readNight({ flow, numbers }: FlowProps): Branch {
+  const [first, closed] = [firstStep(flow), flow.steps?.[dayStart(flow)]?.then?.closed];
+  if (!first?.night_mode || first.then?.active === closed) return { action: "none" };
+  return first.then?.active ? readBranch(flow, "active", numbers) : { action: "hangup" };
 }
 
 export function readHours({ flow, numbers }: FlowProps): Hours {
-  const { open = [], holidays = [] } = firstStep(flow)?.schedule ?? {};
-  const branch = (outcome: string) => readBranch(flow, outcome, numbers);
-  return { periods: open, holidays, open: branch("open"), closed: branch("closed"), holiday: branch("holiday") };
+  const { open = [], holidays = [], holiday_lists = [] } = flow.steps?.[dayStart(flow)]?.schedule ?? {};
+  const branch = (outcome: string) => readBranch(flow, outcome, numbers, dayStart(flow));
+  return {
+    ...{ periods: open, holidays, lists: holiday_lists },
+    ...{ open: branch("open"), closed: branch("closed"), holiday: branch("holiday") },
+    ...{ nightMode: firstStep(flow)?.night_mode?.name, night: readNight({ flow, numbers }) },
+  };
+}
+
+/** Puts a night mode before the schedule, or changes the one that is there. */
+function withNightMode(flow: Flow, name: string): Flow {
+  if (firstStep(flow)?.night_mode) return withFirstStep(flow, { night_mode: { name } });
+  let start = "night";
+  for (let suffix = 2; start in (flow.steps ?? {}); suffix++) start = `night-${suffix}`;
+  return withFirstStep({ ...flow, start }, { night_mode: { name }, then: { inactive: flow.start ?? "" } });
+}
+
+/** Removes the night mode's step. Steps that led back to it lead to the schedule. */
+function withoutNightMode(flow: Flow): Flow {
+  const start = dayStart(flow);
+  const kept = Object.entries(flow.steps ?? {}).filter(([name]) => name !== flow.start);
+  const relink = (then: Record<string, string> = {}) =>
+    Object.fromEntries(Object.entries(then).map(([outcome, next]) => [outcome, next === flow.start ? start : next]));
+  return {
+    ...flow,
+    start,
+    steps: Object.fromEntries(kept.map(([name, step]) => [name, { ...step, then: relink(step.then) }])),
+  };
 }
 
 export function writeHours(saved: FlowProps, hours: Hours): Flow {
-  const before = readHours(saved);
-  const flow = withFirstStep(saved.flow, { schedule: { open: hours.periods, holidays: hours.holidays } });
-  const changed = OUTCOMES.filter((outcome) => isChanged(hours[outcome], before[outcome]));
-  return changed.reduce((result, outcome) => writeBranch(result, [outcome], hours[outcome]), flow);
+  const [before, at] = [readHours(saved), dayStart(saved.flow)];
+  const schedule = { open: hours.periods, holidays: hours.holidays, holiday_lists: hours.lists };
+  let flow = withStep(saved.flow, at, { schedule });
+  const hasOwnBranch = hours.nightMode !== undefined && hours.night.action !== "none";
+  if (before.nightMode && !hasOwnBranch) flow = writeBranch(flow, ["active"], { action: "none" });
+  if (hours.nightMode) flow = withNightMode(flow, hours.nightMode);
+  else if (before.nightMode) flow = withoutNightMode(flow);
+  if (hasOwnBranch && isChanged(hours.night, before.night)) flow = writeBranch(flow, ["active"], hours.night);
+  for (const outcome of OUTCOMES) {
+    if (isChanged(hours[outcome], before[outcome])) flow = writeBranch(flow, [outcome], hours[outcome], at);
+  }
+  const closed = flow.steps?.[at]?.then?.closed;
+  return hours.nightMode && !hasOwnBranch && closed
+    ? withFirstStep(flow, { then: { inactive: at, active: closed } })
+    : flow;
 }
 
 export function periodsError(periods: string[]): string | false {

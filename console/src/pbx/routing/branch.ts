@@ -1,9 +1,9 @@
-// Reads and writes what follows an outcome of a flow's first step. All other parts of the flow stay as they are.
+// Reads and writes what follows an outcome of a step, by default the first. All other parts of the flow stay as they are.
 
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
 import { phoneNumberError, toNumber } from "../names";
-import { type Flow, firstStep, isDid, split } from "./destination";
+import { type Flow, isDid, split } from "./destination";
 
 type Step = Schemas["Step"];
 
@@ -41,8 +41,8 @@ function fromStep(step: Step, numbers: Schemas["Number"][]): Branch {
   return { action: hangup ? "hangup" : "steps" };
 }
 
-export function readBranch(flow: Flow, outcome: string, numbers: Schemas["Number"][]): Branch {
-  const step = flow.steps?.[firstStep(flow)?.then?.[outcome] ?? ""];
+export function readBranch(flow: Flow, outcome: string, numbers: Schemas["Number"][], at = flow.start ?? ""): Branch {
+  const step = flow.steps?.[flow.steps?.[at]?.then?.[outcome] ?? ""];
   return step ? fromStep(step, numbers) : { action: "none" };
 }
 
@@ -68,17 +68,19 @@ function reachable({ start = "", steps = {} }: Flow): Set<string> {
   return found;
 }
 
-export function withFirstStep(flow: Flow, changes: Step): Flow {
-  return { ...flow, steps: { ...flow.steps, [flow.start ?? ""]: { ...firstStep(flow), ...changes } } };
+export function withStep(flow: Flow, at: string, changes: Step): Flow {
+  return { ...flow, steps: { ...flow.steps, [at]: { ...flow.steps?.[at], ...changes } } };
 }
 
+export const withFirstStep = (flow: Flow, changes: Step): Flow => withStep(flow, flow.start ?? "", changes);
+
 /** Points `outcomes` at one new step, and drops the steps that only the old branch used. */
-export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch: Branch): Flow {
+export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch: Branch, at = flow.start ?? ""): Flow {
   if (branch.action === "steps") return flow;
-  const links = firstStep(flow)?.then ?? {};
+  const links = flow.steps?.[at]?.then ?? {};
   const step = toStep(branch, flow.steps?.[links[outcomes[0]] ?? ""]);
   const then = Object.fromEntries(Object.entries(links).filter(([outcome]) => !outcomes.includes(outcome)));
-  const unlinked = withFirstStep(flow, { then });
+  const unlinked = withStep(flow, at, { then });
   const [before, after] = [reachable(flow), reachable(unlinked)];
   const kept = Object.entries(unlinked.steps ?? {}).filter(([name]) => after.has(name) || !before.has(name));
   const steps = Object.fromEntries(kept);
@@ -87,7 +89,7 @@ export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch:
   let name = base;
   for (let suffix = 2; name in steps; suffix++) name = `${base}-${suffix}`;
   for (const outcome of outcomes) then[outcome] = name;
-  return withFirstStep({ ...flow, steps: { ...steps, [name]: step } }, { then });
+  return withStep({ ...flow, steps: { ...steps, [name]: step } }, at, { then });
 }
 
 export const isChanged = (a: Branch, b: Branch) =>

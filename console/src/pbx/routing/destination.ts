@@ -11,16 +11,22 @@ export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "r
 export const firstStep = (flow: Flow) => flow.steps?.[flow.start ?? ""];
 /** A call flow that starts by ringing a list of extensions is shown as a ring group. */
 export const isRingGroup = (flow: Flow) => Boolean(firstStep(flow)?.dial?.to?.length);
-/** Business hours are a call flow that starts with a schedule. */
-export const isHours = (flow: Flow) => Boolean(firstStep(flow)?.schedule);
+/** The step that a call reaches first, unless a night mode is on. */
+export function dayStart(flow: Flow): string {
+  const first = firstStep(flow);
+  return (first?.night_mode ? first.then?.inactive : flow.start) ?? "";
+}
+/** Business hours are a call flow that starts with a schedule, or with a night mode before one. */
+export const isHours = (flow: Flow) => Boolean(flow.steps?.[dayStart(flow)]?.schedule);
+export const isByCaller = (flow: Flow) => Boolean(firstStep(flow)?.caller);
 
 /** Whether only the single final steps that the ring group and business hours pages offer follow the first step. */
-function isPlain({ start, steps = {} }: Flow): boolean {
-  return Object.entries(steps).every(([name, step]) => {
+function isPlain(flow: Flow): boolean {
+  return Object.entries(flow.steps ?? {}).every(([name, step]) => {
     const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
     const dials = dial?.to?.length === 1 || Boolean(dial?.ring_group);
     const isOffered = dials || typeof queue === "string" || transfer || room || voicemail || play || hangup;
-    return name === start || (isOffered && Object.keys(then ?? {}).length === 0);
+    return name === flow.start || name === dayStart(flow) || (isOffered && Object.keys(then ?? {}).length === 0);
   });
 }
 
@@ -41,12 +47,14 @@ const PAGES = {
   room: { noun: t("Conference"), page: "conferences" },
   ring_group: { noun: t("Ring group"), page: "ring-groups" },
   hours: { noun: t("Business hours"), page: "hours" },
+  callers: { noun: t("Routing by caller"), page: "callers" },
 };
 
 /** What the console calls a destination, and its page. */
 export function describe(tenant: string, destination: Destination | undefined, flows: Flow[] = []) {
   const [kind, key] = split(destination);
   const flow = kind === "flow" ? flows.find((one) => one.name === key && isPlain(one)) : undefined;
-  const { noun, page } = PAGES[flow && isRingGroup(flow) ? "ring_group" : flow && isHours(flow) ? "hours" : kind];
+  const shape = flow && (isRingGroup(flow) ? "ring_group" : isHours(flow) ? "hours" : isByCaller(flow) && "callers");
+  const { noun, page } = PAGES[shape || kind];
   return { noun, key, href: tenantPath(tenant, page, key) };
 }

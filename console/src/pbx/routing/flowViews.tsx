@@ -51,7 +51,7 @@ export function FlowPage({ type, children }: { type: FlowType; children: (props:
     </Button>
   );
   return (
-    <RoutedPage type={type} actions={editor}>
+    <RoutedPage type={type} title={saved.data?.display_name ?? undefined} actions={editor}>
       {name ? <Loaded query={saved}>{show}</Loaded> : show(type.blank)}
     </RoutedPage>
   );
@@ -73,7 +73,7 @@ export function FlowTable({ type, columns, empty }: TableProps) {
     numbersOf(numbers, { flow: flow.name ?? "" })
       .map(formatPhone)
       .join(", ");
-  const isFound = (flow: Flow) => matchesSearch(`${flow.name}, ${numbersText(flow)}`, search);
+  const isFound = (flow: Flow) => matchesSearch(`${flow.display_name || flow.name}, ${numbersText(flow)}`, search);
   const searchBox = (
     <TextInput
       type="search"
@@ -93,7 +93,7 @@ export function FlowTable({ type, columns, empty }: TableProps) {
       rowKey={({ flow }) => flow.name}
       rowHref={({ flow }) => tenantPath(tenant, type.page, flow.name)}
       columns={[
-        { header: t("Name"), cell: ({ flow }) => flow.name },
+        { header: t("Name"), cell: ({ flow }) => flow.display_name || flow.name },
         { header: t("Numbers"), cell: ({ flow }) => numbersText(flow) },
         ...columns,
       ]}

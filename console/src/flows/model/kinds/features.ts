@@ -19,6 +19,7 @@ const SETTINGS = {
   wake_up: t("Set a wake-up call"),
   refuse: t("Block or unblock a caller"),
   speed_dial: t("Set a speed dial"),
+  night_mode: t("Toggle a night mode"),
 };
 const CONDITIONS: Record<Condition, string> = {
   always: t("Always"),
@@ -31,13 +32,15 @@ function readSetting({ set }: Step): Values {
   if (!set || typeof set === "string") return { setting: set };
   if ("forward" in set) return { setting: "forward", ...set.forward };
   if ("speed_dial" in set) return { setting: "speed_dial", ...set.speed_dial };
+  if ("night_mode" in set) return { setting: "night_mode", mode: set.night_mode };
   if ("wake_up" in set) return { setting: "wake_up", time: set.wake_up };
   return "refuse" in set ? { setting: "refuse", caller: set.refuse } : {};
 }
 
-function writeSetting({ setting, when, to, key, time, caller }: Values): Setting {
+function writeSetting({ setting, when, to, key, time, caller, mode }: Values): Setting {
   if (setting === "forward") return { forward: { when: (when ?? "always") as Condition, to: text(to) } };
   if (setting === "speed_dial") return { speed_dial: { key: text(key), to: text(to) } };
+  if (setting === "night_mode") return { night_mode: text(mode) };
   if (setting === "wake_up") return { wake_up: text(time) };
   return setting === "refuse" ? { refuse: text(caller) } : (setting as Setting);
 }
@@ -67,6 +70,13 @@ export const set: Kind = {
       help: t("If empty, the step cancels the call."),
       type: "time",
       when: is("wake_up"),
+    },
+    {
+      key: "mode",
+      label: t("Night mode"),
+      type: "nightMode",
+      required: t("Choose a night mode."),
+      when: is("night_mode"),
     },
     { key: "caller", label: t("Caller's number"), type: "text", when: is("refuse") },
     { key: "key", label: t("Speed dial key"), help: t("One or two digits."), type: "text", when: is("speed_dial") },

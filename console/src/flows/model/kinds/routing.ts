@@ -1,8 +1,8 @@
 // The steps that decide where a call goes, take a message, or end the call.
 
-import { Clock, PhoneOff, Printer, Voicemail, Webhook } from "lucide-react";
+import { Clock, Moon, PhoneOff, Printer, Split, Voicemail, Webhook } from "lucide-react";
 import { t } from "../../../i18n";
-import { DONE, DONE_OR_FAILED, type Field, type Kind, list, text } from "../kind";
+import { DONE, DONE_OR_FAILED, type Field, type Kind, list, pairs, splitList, text } from "../kind";
 import { VARIABLE } from "./input";
 
 const MAILBOX: Field = { key: "of", label: t("Mailbox"), type: "extension", required: t("Choose an extension.") };
@@ -17,10 +17,44 @@ export const schedule: Kind = {
   fields: [
     { key: "open", label: t("Opening hours"), type: "hours", most: 100, required: t("Add opening hours.") },
     { key: "holidays", label: t("Holidays"), type: "holidays", most: 100 },
+    { key: "holiday_lists", label: t("Holiday lists"), type: "holidayLists", most: 10 },
   ],
   outcomes: { open: t("Open|state"), closed: t("Closed"), holiday: t("Holiday") },
   fallbacks: { holiday: "closed" },
   summary: ({ open }) => list(open).join(", ").replaceAll("-", "–"),
+};
+
+export const night_mode: Kind = {
+  key: "night_mode",
+  label: t("Night mode"),
+  name: "night-mode",
+  help: t("Routes the call by a switch that people set. Add night modes under Business hours."),
+  icon: Moon,
+  initial: { night_mode: {} },
+  fields: [{ key: "name", label: t("Night mode"), type: "nightMode", required: t("Choose a night mode.") }],
+  outcomes: { active: t("On"), inactive: t("Off") },
+  summary: ({ name }) => text(name),
+};
+
+export const caller: Kind = {
+  key: "caller",
+  label: t("Routing by caller"),
+  name: "caller",
+  help: t("Routes the call by the caller's number. The closest match decides."),
+  icon: Split,
+  initial: { caller: { groups: {} } },
+  fields: [
+    { key: "groups", label: t("Groups of callers"), type: "callerGroups", required: t("Add a group of callers") },
+  ],
+  outcomes: { other: t("Other callers") },
+  named: { of: ({ groups }) => Object.keys(pairs(groups)), fallback: "other" },
+  summary: ({ groups }) => Object.keys(pairs(groups)).join(", "),
+  read: (step) => ({
+    groups: Object.fromEntries(Object.entries(step.caller?.groups ?? {}).map(([name, all]) => [name, all.join(", ")])),
+  }),
+  write: ({ groups }) => ({
+    caller: { groups: Object.fromEntries(Object.entries(pairs(groups)).map(([name, all]) => [name, splitList(all)])) },
+  }),
 };
 
 export const http: Kind = {

@@ -8,7 +8,7 @@ import { type Step, own } from "../../../flows/model/flow";
 import { outcomeLabel } from "../../../flows/model/outcomes";
 import { sentence } from "../../../flows/model/refusal";
 import { t } from "../../../i18n";
-import { formatPhone, humanize } from "../../../kit";
+import { formatDate, formatPhone, humanize } from "../../../kit";
 
 type Finding = Schemas["StepView"];
 
@@ -79,6 +79,15 @@ const WORDINGS: Wording[] = [
   [/^no member answers, so the ring group .+ overflows$/, () => t("No member of the ring group answers.")],
   [/^the caller joins the conference$/, () => t("The caller joins the conference."), KINDS.room],
   [/^the caller hears (.+?)(?: in a loop)?$/, ([audio]) => t("The caller hears {audio}.", { audio })],
+  [/^the night mode is on$/, () => t("The night mode is on.")],
+  [/^the night mode is off$/, () => t("The night mode is off.")],
+  [
+    /^(\S+) is a holiday: (.+)$/,
+    ([date, name]) => t("{date} is a holiday: {name}.", { date: formatDate(date, "UTC"), name }),
+  ],
+  [/^(\S+) is in no holiday list$/, ([date]) => t("{date} is in no holiday list.", { date: formatDate(date, "UTC") })],
+  [/^the caller matches no pattern$/, () => t("The caller is in none of the groups.")],
+  [/^the caller matches (.+)$/, ([pattern]) => t("The caller matches {pattern}.", { pattern })],
   [/^the local time is \w+ (\S+)$/, ([time]) => t("The local time is {time}.", { time })],
   [
     /^(\S+) forwards the call to (\S+)/,

@@ -1,0 +1,140 @@
+import { Checkbox, Divider, Select, SimpleGrid } from "@mantine/core";
+import { type Schemas, api, useAll, useCurrent, useGet, useTenant } from "../../api";
+import { language, t } from "../../i18n";
+import { FieldRow, FormDialog, TextField, formatDate, useField, useForm, useNow } from "../../kit";
+import { nameError, toKey } from "../names";
+import { type DaysRow, toEntry, toRow } from "./closedDays";
+import { ClosedDaysField } from "./ClosedDaysField";
+import { labelOf } from "./nightMode";
+
+export type HolidayList = Schemas["HolidayList"];
+
+export const HOLIDAY_LIST = "/v1/tenants/{tenant}/holiday-lists/{key}";
+
+export const useHolidayLists = () => useAll("/v1/tenants/{tenant}/holiday-lists", { path: { tenant: useTenant() } });
+
+export const countryLabel = (code: string) => new Intl.DisplayNames(language, { type: "region" }).of(code) ?? code;
+
+/** The public holidays of a list. Another country or region has other exceptions. */
+interface Place {
+  country?: string;
+  region?: string;
+  except?: string[];
+}
+
+interface Values {
+  display_name?: string;
+  place: Place;
+  days: DaysRow[];
+}
+
+const HOUR_MS = 3_600_000;
+const NATIONWIDE = "@all";
+
+/** A checkbox for each public holiday, with its next date. It also stands for the holiday's substitute days. */
+function PublicHolidays({ place, onChange }: { place: Place; onChange: (place: Place) => void }) {
+  const { country = "", region, except = [] } = place;
+  const input = { path: { country }, query: { region }, live: false };
+  const holidays = useGet("/v1/public-holidays/{country}", input).data?.holidays ?? [];
+  const today = new Date(useNow(HOUR_MS)).toISOString().slice(0, 10);
+  const next = new Map<string, string>();
+  for (const { name, date } of holidays) {
+    const plain = name.replace(/ \((?:observed|estimated)[^()]*\)$/, "");
+    if (date >= today && !next.has(plain)) next.set(plain, date);
+  }
+  const names = [...next.keys()];
+  const choose = (closed: string[]) =>
+    onChange({ ...place, except: [...new Set([...except, ...names])].filter((name) => !closed.includes(name)) });
+  return (
+    <Checkbox.Group
+      label={t("Closed on")}
+      description={t("Clear the holidays on which you are open. Substitute days are included.")}
+      value={names.filter((name) => !except.includes(name))}
+      onChange={choose}
+    >
+      <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="xs" mt="xs">
+        {[...next].map(([name, date]) => (
+          <Checkbox key={name} value={name} label={name} description={formatDate(date, "UTC")} />
+        ))}
+      </SimpleGrid>
+    </Checkbox.Group>
+  );
+}
+
+function PlaceField() {
+  const { value: place = {}, error, onChange } = useField<Place>("place");
+  const known = useGet("/v1/public-holidays", { live: false }).data;
+  const countries = (known?.countries ?? []).map(({ code }) => ({ value: code, label: countryLabel(code) }));
+  const regions = known?.countries.find(({ code }) => code === place.country)?.regions ?? [];
+  const byLabel = (a: { label: string }, b: { label: string }) => a.label.localeCompare(b.label, language);
+  return (
+    <>
+      <FieldRow>
+        <Select
+          label={t("Public holidays of")}
+          description={known && t("They are known until the end of {year}.", { year: String(known.last_year) })}
+          placeholder={t("No country")}
+          searchable
+          clearable
+          data={countries.sort(byLabel)}
+          error={error}
+          value={place.country ?? null}
+          onChange={(country) => onChange({ country: country ?? undefined })}
+        />
+        {regions.length > 0 && (
+          <Select
+            label={t("Region")}
+            description={t("Choose yours: many holidays are regional.")}
+            searchable
+            allowDeselect={false}
+            data={[
+              { value: NATIONWIDE, label: t("Only nationwide holidays") },
+              ...regions.map(({ code, name }) => ({ value: code, label: name })).sort(byLabel),
+            ]}
+            value={place.region ?? NATIONWIDE}
+            onChange={(code) =>
+              onChange({ country: place.country, region: code && code !== NATIONWIDE ? code : undefined })
+            }
+          />
+        )}
+      </FieldRow>
+      {place.country && <PublicHolidays place={place} onChange={onChange} />}
+    </>
+  );
+}
+
+interface Props {
+  /** Without it, the dialog adds one. */
+  list?: HolidayList;
+  onSaved?: (name: string) => void;
+  onClose: () => void;
+}
+
+export function HolidayListDialog({ list, onSaved, onClose }: Props) {
+  const tenant = useTenant();
+  const saved = useCurrent(HOLIDAY_LIST, { tenant, key: list?.name }, list);
+  const { country, region, except, days = [] } = saved ?? {};
+  const form = useForm<Values, string>({
+    initial: { display_name: saved && labelOf(saved), place: { country, region, except }, days: days.map(toRow) },
+    validate: ({ display_name }) => ({ display_name: !saved && nameError(toKey(display_name)) }),
+    onSubmit: async ({ display_name, place, days: rows }) => {
+      const key = saved?.name ?? toKey(display_name);
+      const request = { path: { tenant, key }, body: { display_name, ...place, days: rows.map(toEntry) } };
+      await (saved ? api.put(HOLIDAY_LIST, request) : api.create(HOLIDAY_LIST, request, "display_name"));
+      return key;
+    },
+    success: t("Holiday list saved"),
+    onSuccess: (key) => {
+      onSaved?.(key);
+      onClose();
+    },
+  });
+  return (
+    <FormDialog form={form} title={saved ? labelOf(saved) : t("Add holiday list")} size="lg" onClose={onClose}>
+      <TextField name="display_name" label={t("Name")} required />
+      <PlaceField />
+      <Divider label={t("Other closed days")} labelPosition="left" />
+      <ClosedDaysField name="days" />
+    </FormDialog>
+  );
+}

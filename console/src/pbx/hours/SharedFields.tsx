@@ -1,0 +1,48 @@
+// The fields with which a schedule chooses its holiday lists and its night mode, or adds one.
+
+import { useState } from "react";
+import { t } from "../../i18n";
+import { MultiSelectField, SelectField, useField } from "../../kit";
+import { HolidayListDialog, useHolidayLists } from "./HolidayListDialog";
+import { labelOf, useNightModes } from "./nightMode";
+import { NightModeDialog } from "./NightModeDialog";
+import { NightModeSwitch } from "./NightModeSwitch";
+import { AddShared } from "./SharedSections";
+
+const toOption = (one: { name?: string; display_name?: string | null }) => ({
+  value: one.name ?? "",
+  label: labelOf(one),
+});
+
+export function HolidayListsField({ name }: { name: string }) {
+  const label = t("Holiday lists");
+  const { value = [], onChange } = useField<string[]>(name, { label });
+  const options = (useHolidayLists().data ?? []).map(toOption);
+  const [isAdding, setAdding] = useState(false);
+  return (
+    <>
+      {options.length > 0 && <MultiSelectField {...{ name, label, options }} />}
+      <AddShared onClick={() => setAdding(true)}>{t("New holiday list")}</AddShared>
+      {isAdding && <HolidayListDialog onSaved={(key) => onChange([...value, key])} onClose={() => setAdding(false)} />}
+    </>
+  );
+}
+
+/** `saved` is the night mode that the stored schedule has. */
+export function NightModeField({ name, saved }: { name: string; saved?: string }) {
+  const label = t("Night mode");
+  const { value, onChange } = useField<string>(name, { label });
+  const modes = useNightModes().data ?? [];
+  const [isAdding, setAdding] = useState(false);
+  const inUse = modes.find((mode) => mode.name === saved && saved === value);
+  return (
+    <>
+      {modes.length > 0 && (
+        <SelectField {...{ name, label }} options={modes.map(toOption)} placeholder={t("None")} clearable />
+      )}
+      {inUse && <NightModeSwitch mode={inUse} />}
+      {!value && <AddShared onClick={() => setAdding(true)}>{t("Add night mode")}</AddShared>}
+      {isAdding && <NightModeDialog onSaved={onChange} onClose={() => setAdding(false)} />}
+    </>
+  );
+}
