@@ -1,17 +1,19 @@
 import { ActionIcon, Menu } from "@mantine/core";
-import { Check, Download, Ellipsis, Phone, Trash2 } from "lucide-react";
+import { Check, Download, Ellipsis, Forward, Phone, Trash2 } from "lucide-react";
 import { type ReactElement, useState } from "react";
 import { api, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmDialog, useAction } from "../../kit";
 import { isDialable } from "../../phone";
 import { useTenantPhone } from "../useTenantPhone";
+import { ForwardDialog } from "./ForwardDialog";
 import { type Message, describe, downloadMessage, isFax, markHeard } from "./message";
 
 export function MessageActions({ message }: { message: Message }): ReactElement {
   const tenant = useTenant();
   const phone = useTenantPhone(tenant);
   const [isDeleting, setDeleting] = useState(false);
+  const [isForwarding, setForwarding] = useState(false);
   const heard = useAction(() => markHeard(tenant, message));
   const download = useAction(() => downloadMessage(tenant, message));
   const canCallBack = phone && isDialable(message.from) && !isFax(message);
@@ -38,6 +40,9 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
               {isFax(message) ? t("Mark as read") : t("Mark as heard")}
             </Menu.Item>
           )}
+          <Menu.Item leftSection={<Forward size={15} />} onClick={() => setForwarding(true)}>
+            {t("Forward a copy")}
+          </Menu.Item>
           <Menu.Item leftSection={<Download size={15} />} onClick={() => download.run()}>
             {t("Download")}
           </Menu.Item>
@@ -46,6 +51,7 @@ export function MessageActions({ message }: { message: Message }): ReactElement 
           </Menu.Item>
         </Menu.Dropdown>
       </Menu>
+      {isForwarding && <ForwardDialog message={message} onClose={() => setForwarding(false)} />}
       <ConfirmDialog
         opened={isDeleting}
         onClose={() => setDeleting(false)}

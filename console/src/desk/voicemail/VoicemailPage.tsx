@@ -1,10 +1,12 @@
 import { Button, Group, SegmentedControl, Text } from "@mantine/core";
 import { FileText, Voicemail } from "lucide-react";
 import type { ReactElement } from "react";
-import { useSession, useTenant } from "../../api";
+import { Link } from "wouter";
+import { useAll, useSession, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { AudioPlayer, DataTable, Page, StatusBadge, TextLink, tenantPath, useAction, useUrlState } from "../../kit";
 import { formatDateTime, formatDuration, formatPhone } from "../../kit";
+import { MAILBOXES as SHARED, labelOf } from "../../pbx/mailboxes/mailbox";
 import { Transcript } from "../../speech/Transcript";
 import { useTenantPhone } from "../useTenantPhone";
 import { type Message, contentUrl, describe, downloadMessage, isFax, markHeard, senderOf } from "./message";
@@ -67,6 +69,10 @@ export default function VoicemailPage(): ReactElement {
   const [mailbox, setMailbox] = useUrlState("mailbox", "own");
   const canChoose = extension !== undefined && role !== "user" && role !== "supervisor";
   const showsOwn = extension !== undefined && (mailbox === "own" || !canChoose);
+  const shared = useAll(SHARED, { path: { tenant }, live: false }).data ?? [];
+  const isMember = shared.some(({ members }) => members?.includes(extension ?? ""));
+  const mailboxOf = ({ extension: number }: Message): string =>
+    labelOf(shared.find((one) => one.number === number) ?? { number });
   const description = showsOwn ? (
     <>
       {rich("Callers reach your voicemail when you forward calls to it under <link>Call handling</link>.", {
@@ -85,9 +91,16 @@ export default function VoicemailPage(): ReactElement {
           : t("Voicemail and faxes for all extensions.")
       }
       actions={
-        canChoose && (
-          <SegmentedControl aria-label={t("Mailbox")} data={MAILBOXES} value={mailbox} onChange={setMailbox} />
-        )
+        <>
+          {canChoose && (
+            <SegmentedControl aria-label={t("Mailbox")} data={MAILBOXES} value={mailbox} onChange={setMailbox} />
+          )}
+          {extension !== undefined && (
+            <Button component={Link} href={tenantPath(tenant, "voicemail", "greetings")} variant="default">
+              {t("Greetings")}
+            </Button>
+          )}
+        </>
       }
     >
       <DataTable
@@ -96,19 +109,19 @@ export default function VoicemailPage(): ReactElement {
         rowKey={({ id }) => id}
         search={t("Name, number or text")}
         defaultSort="-time"
-        query={showsOwn ? { filter: `extension:${extension}` } : undefined}
+        query={showsOwn ? { filter: `readers:${extension}` } : undefined}
         filters={[{ field: "heard", label: t("Status"), options: STATUS_OPTIONS }]}
         csv={["time", "extension", "from", "name", "seconds", "pages", "heard"]}
         columns={[
           { header: t("From"), sort: "from", cell: (message) => <Sender message={message} /> },
-          !showsOwn && { header: t("Mailbox"), sort: "extension", cell: (message) => message.extension },
+          (!showsOwn || isMember) && { header: t("Mailbox"), sort: "extension", cell: mailboxOf },
           { header: t("Received"), sort: "time", secondary: true, cell: ({ time }) => formatDateTime(time) },
           { header: t("Length"), sort: "seconds", secondary: true, cell: lengthOf },
           {
             header: "",
             cell: (message) => (
               <Group gap="xs" justify="flex-end" wrap="nowrap">
-                <Content message={message} isOwn={message.extension === extension} />
+                <Content message={message} isOwn={message.readers.includes(extension ?? "")} />
                 <MessageActions message={message} />
               </Group>
             ),
