@@ -1,119 +1,154 @@
 //! The `mailbox` step: voicemail retrieval, like Asterisk's VoiceMailMain.
 
+mod session;
+#[cfg(test)]
+mod tests;
+
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Action, Event, Kind, MailboxAction};
-use crate::duration::Span;
+use self::session::Session;
+use super::{Action, Event, Kind, ResourceRef};
 use crate::graph::Then;
-use crate::prompt::Prompt;
 
 /// Plays the voicemail of the calling extension, new messages first. The caller presses 1 to repeat a message, 2 or `#`
-/// for the next one, 3 to delete it, and `*` to leave. Without a key, the next message follows after 8 seconds. A PSTN
-/// caller has no mailbox, and hears that there are no messages. The step has no settings.
+/// for the next one, 3 to delete it, 4 to save it, 5 to forward it, 6 to call back, 0 to record greetings, and `*` to
+/// leave. A PSTN caller has no mailbox without `login`, and can never call back.
 ///
 /// Outcome:
 ///
-/// - `done`: there are no more messages, or the caller pressed `*`.
+/// - `done`: there are no more messages, the caller pressed `*`, or the login failed three times.
 ///
 /// Example: `{}`.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct Mailbox {}
+pub struct Mailbox {
+    /// Ask for a PIN. The caller enters a mailbox and its PIN. A PSTN caller can open only a mailbox that has
+    /// `remote_access`.
+    #[n(100, since = 5)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub login: bool,
+    /// Mailbox. With `login`, the step asks only for the PIN of this mailbox. Example: `"290"`.
+    #[n(101, since = 5)]
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub of: String,
+}
 
-/// The replicated state of a `mailbox` step. After a takeover it restarts with the unheard messages.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
-pub enum StepState {
-    /// Looking up the first message.
-    #[default]
+/// A recording of a mailbox: the `standard`, `busy` or `away` greeting, or the spoken `name`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum GreetingKind {
+    /// Plays unless another greeting applies.
     #[n(1)]
-    Opening,
-    /// Playing a message, or waiting for the caller's choice.
+    Standard,
+    /// Plays if the called party was busy.
+    #[n(2)]
+    Busy,
+    /// Plays while the mailbox's `away` is on.
+    #[n(3)]
+    Away,
+    /// Plays in the directory, and if the mailbox has no greeting.
+    #[n(4)]
+    Name,
+}
+
+impl GreetingKind {
+    pub const ALL: [GreetingKind; 4] = [Self::Standard, Self::Busy, Self::Away, Self::Name];
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Standard => "standard",
+            Self::Busy => "busy",
+            Self::Away => "away",
+            Self::Name => "name",
+        }
+    }
+
+    pub fn named(name: &str) -> Option<GreetingKind> {
+        Self::ALL.into_iter().find(|kind| kind.name() == name)
+    }
+}
+
+/// An operation on a mailbox. An empty number is the calling extension's own mailbox.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MailboxAction {
+    /// Lists the mailbox, and advances to its first message. [`Event::NextMessage`] follows. Must be the last action in
+    /// the list.
+    Open(String),
+    /// Like [`MailboxAction::Open`], for the next message.
+    Next,
+    /// Marks the current message as heard.
+    MarkHeard,
+    /// Deletes the current message.
+    Delete,
+    /// Like [`Action::Play`], with the greeting that the mailbox's callers hear.
+    PlayGreeting(String),
+    /// Records until [`Action::StopRecording`], or continues the recording that another node started.
+    RecordGreeting(String, GreetingKind),
+    /// [`Event::MailboxReply`] follows.
+    Ask(MailboxRequest),
+}
+
+/// A request that needs the replicated state. A refused one has the reply `None`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum MailboxRequest {
+    /// Checks and counts a PIN. The reply is the mailbox's number.
+    LogIn { mailbox: String, pin: String },
+    /// Copies the current message to this mailbox.
+    Forward(String),
+    /// The reply is the number that left the current message, if the caller may dial it.
+    CallBack,
+    /// Asks whether greetings can be recorded for this mailbox.
+    EditGreetings(String),
+    /// Switches the away greeting of this mailbox. The reply is the prompt that announces the result.
+    ToggleAway(String),
+    /// The reply is the target to which this key leads during the mailbox's greeting.
+    FindExit { mailbox: String, key: char },
+}
+
+/// The replicated state of a `mailbox` step.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub enum StepState {
+    /// Without a session, the step starts from its beginning.
+    #[n(1)]
+    Running(#[n(100, since = 5)] Option<Box<Session>>),
+    /// Only a node of an earlier release writes this and the following variants.
     #[n(2)]
     Listening,
-    /// Confirming a deletion.
     #[n(3)]
     Deleted,
-    /// Announcing that there are no more messages.
     #[n(4)]
     Leaving,
 }
 
-/// How long to wait for a key after a message.
-const CHOICE_TIMEOUT: Span = Span::seconds(8);
+impl Default for StepState {
+    fn default() -> Self {
+        StepState::Running(None)
+    }
+}
+
+impl Mailbox {
+    /// The prompt that offers to call back, which only an extension may.
+    pub const CALL_BACK_PROMPT: &'static str = "message-call-back";
+}
 
 impl Kind for Mailbox {
     type StepState = StepState;
 
     const OUTCOMES: &'static str = "done";
 
-    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
-        let prompt = |name| vec![Action::Play(vec![Prompt::built_in(name)])];
-        let message =
-            |name| vec![Action::PlayMessage(Prompt::built_in(name), Prompt::built_in("message-menu"))];
-        let next = || vec![Action::Mailbox(MailboxAction::Next)];
-        match (*state, event) {
-            (_, Event::Started) => {
-                *state = StepState::Opening;
-                next()
-            }
-            (_, Event::Digit('*')) | (StepState::Leaving, Event::Played) => {
-                vec![Action::End("done".to_owned())]
-            }
-            (from, Event::NextMessage(true)) => {
-                *state = StepState::Listening;
-                message(if from == StepState::Opening { "first-message" } else { "next-message" })
-            }
-            (from, Event::NextMessage(false)) => {
-                *state = StepState::Leaving;
-                prompt(if from == StepState::Opening { "no-messages" } else { "no-more-messages" })
-            }
-            (StepState::Listening, Event::Played) => {
-                vec![Action::Mailbox(MailboxAction::MarkHeard), Action::SetTimer(CHOICE_TIMEOUT)]
-            }
-            (StepState::Listening, Event::Digit('1')) => message("beep"),
-            (StepState::Listening, Event::Digit('2' | '#')) => {
-                vec![Action::Mailbox(MailboxAction::MarkHeard), Action::Mailbox(MailboxAction::Next)]
-            }
-            (StepState::Listening, Event::Digit('3')) => {
-                *state = StepState::Deleted;
-                [vec![Action::Mailbox(MailboxAction::Delete)], prompt("message-deleted")].concat()
-            }
-            (StepState::Listening, Event::TimerExpired)
-            | (StepState::Deleted, Event::Played | Event::Digit(_)) => next(),
-            (StepState::Opening | StepState::Listening | StepState::Deleted | StepState::Leaving, _) => {
-                Vec::new()
-            }
-        }
+    fn references(&self) -> Vec<ResourceRef<'_>> {
+        if self.login && !self.of.is_empty() { vec![ResourceRef::Mailbox(&self.of)] } else { Vec::new() }
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use Event::{Digit, Played, Started, TimerExpired};
-
-    #[test]
-    fn messages_play_in_order_and_dtmf_deletes_them() {
-        let (mut state, then) = (StepState::default(), Then::new());
-        let mut take = |event| Mailbox {}.handle_event(&mut state, event, &then);
-        let message =
-            |name| vec![Action::PlayMessage(Prompt::built_in(name), Prompt::built_in("message-menu"))];
-        let played = |name| Action::Play(vec![Prompt::built_in(name)]);
-        let next = [Action::Mailbox(MailboxAction::Next)];
-        assert_eq!(take(Started), next);
-        assert_eq!(take(Event::NextMessage(true)), message("first-message"));
-        assert_eq!(take(Digit('1')), message("beep"));
-        assert_eq!(
-            take(Played),
-            [Action::Mailbox(MailboxAction::MarkHeard), Action::SetTimer(CHOICE_TIMEOUT)]
-        );
-        assert_eq!(take(TimerExpired), next);
-        assert_eq!(take(Event::NextMessage(true)), message("next-message"));
-        assert_eq!(take(Digit('3')), [Action::Mailbox(MailboxAction::Delete), played("message-deleted")]);
-        assert_eq!(take(Played), next);
-        assert_eq!(take(Event::NextMessage(false)), [played("no-more-messages")]);
-        assert_eq!(take(Played), [Action::End("done".into())]);
+    fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
+        let mut session = match std::mem::take(state) {
+            StepState::Running(Some(session)) => session,
+            _ => Box::new(Session::new(self)),
+        };
+        let actions = session.handle_event(self, event);
+        *state = StepState::Running(Some(session));
+        actions
     }
 }
