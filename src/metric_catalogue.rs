@@ -793,6 +793,11 @@ const ACTORS: &[Metric] = &[
         "tandem_speech_fallbacks_total",
         "`say` steps that got no text-to-speech, because the service is off, failed or was too slow.",
     ),
+    counter(
+        "tandem_mailbox_logins_total",
+        "PINs that callers entered for a mailbox. `result` is `accepted`, `wrong` or `locked`.",
+    )
+    .by(&["result"]),
     counter("tandem_mails_sent_total", "E-mails that a mail relay accepted."),
     counter(
         "tandem_crm_lookups_total",

@@ -8,11 +8,12 @@ use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_cluster::FeedItem;
-use tandem_state::config::{InstantMessage, Rows, VoicemailMessage};
+use tandem_state::config::{InstantMessage, Rows};
 use tandem_state::{CallId, EventKind};
 use tandem_switching::call;
 use tandem_switching::failover::follower::{self, Order, RunningMachines};
 use tandem_switching::presence::check_sync::PhoneSettings;
+use tandem_switching::presence::mwi::Mailboxes;
 use tandem_switching::registrar::registration::Input;
 
 use crate::calls::takeover::{on_flow_node_back, on_flow_node_lost, on_phone_registered, take_over};
@@ -52,7 +53,7 @@ pub(crate) struct FollowerState {
     handles: Arc<Followers>,
     feed: tandem_cluster::Feed,
     /// The voicemail messages as of the last MWI update.
-    messages: Rows<VoicemailMessage>,
+    messages: Mailboxes,
     texts: Rows<InstantMessage>,
     phones: PhoneSettings,
 }
@@ -72,7 +73,7 @@ impl Actor for Follower {
         reconcile(&handles);
         myself.cast(Next)?;
         let view = handles.client.node.cluster.view();
-        let (messages, texts) = (view.config().messages.clone(), view.config().texts.clone());
+        let (messages, texts) = (Mailboxes::of(&view), view.config().texts.clone());
         let phones = PhoneSettings::of(&view);
         Ok(FollowerState { handles, feed, messages, texts, phones })
     }
@@ -111,8 +112,8 @@ impl Actor for Follower {
                     let before = std::mem::replace(&mut state.texts, view.config().texts.clone());
                     instant_messages::on_texts_changed(&handles.client, &view, &before);
                 }
-                if !view.config().messages.ptr_eq(&state.messages) {
-                    let before = std::mem::replace(&mut state.messages, view.config().messages.clone());
+                if !state.messages.is_current(&view) {
+                    let before = std::mem::replace(&mut state.messages, Mailboxes::of(&view));
                     mwi::on_messages_changed(&handles.mwi, &before, &state.messages);
                 }
                 if !state.phones.is_current(&view) {

@@ -122,7 +122,11 @@ fn warning(session: &Session, change: &ConfigChange) -> Option<String> {
             return users::remaining_tokens(session, owner, key);
         }
         ConfigChange::Put { resource: AnyResource::Extension(one), .. } => {
-            (Some(&one.email).filter(is_withheld)?, "no voicemail or faxes by e-mail")
+            let more = one.voicemail.iter().flat_map(|settings| &settings.emails);
+            (std::iter::once(&one.email).chain(more).find(is_withheld)?, "no voicemail or faxes by e-mail")
+        }
+        ConfigChange::Put { resource: AnyResource::SharedMailbox(one), .. } => {
+            (one.emails.iter().find(is_withheld)?, "no voicemail or faxes by e-mail")
         }
         ConfigChange::Put { resource: AnyResource::Location(one), .. } => {
             (one.notify.iter().find(is_withheld)?, "emergency notifications without names and addresses")

@@ -31,7 +31,7 @@ pub use calls::explain::{DecisionView, ExplanationView, SimulationView, StepView
 pub use calls::parking::ParkedCallView;
 pub use event::{EventCallView, EventView, ResetView, catalogue as event_catalogue};
 pub use import_column::ImportColumnView;
-pub use messaging::voicemail::VoicemailView;
+pub use messaging::voicemail::{GreetingView, GreetingsView, VoicemailView};
 pub use nodes::alert::{AlertKind, AlertSeverity, AlertView, render_alert};
 pub use nodes::audit::AuditView;
 pub use nodes::cluster::{

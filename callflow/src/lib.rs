@@ -33,5 +33,6 @@ pub use step::{
 pub use step::{DialStepState, RingCursor, RingTurn, TurnRequest, WantedTurn};
 pub use step::{Directory, DirectoryEntry, ExtensionSearch, SearchResult};
 pub use step::{Fact, Lookup};
+pub use step::{GreetingKind, MailboxRequest};
 pub use step::{Stream, StreamFormat, StreamTracks, StreamUpdate};
 pub use variables::Variables;

@@ -7,7 +7,9 @@ use jiff::civil::DateTime;
 
 use crate::graph::Progress;
 use crate::prompt::Prompt;
-use crate::step::{Action, AdmissionResult, Event, MailboxAction, QueueDecision, Step, WebhookReply};
+use crate::step::{
+    Action, AdmissionResult, Event, MailboxAction, MailboxRequest, QueueDecision, Step, WebhookReply,
+};
 use crate::step::{ExtensionSearch, SearchResult};
 use crate::step::{RingTurn, TurnRequest, WantedTurn};
 use crate::{Fact, Lookup};
@@ -158,7 +160,11 @@ fn simulate_action(
         }
         Action::Record(extension) => (Some(format!("the caller leaves a voicemail for {extension}")), None),
         Action::RecordName => (Some("the caller records a name".to_owned()), None),
-        Action::Mailbox(MailboxAction::Next) => {
+        Action::Mailbox(MailboxAction::Ask(MailboxRequest::LogIn { mailbox, .. })) => {
+            (Some("the PIN is assumed to be right".to_owned()), event(Event::MailboxReply(Some(mailbox))))
+        }
+        Action::Mailbox(MailboxAction::Ask(_)) => (None, event(Event::MailboxReply(None))),
+        Action::Mailbox(MailboxAction::Open(_) | MailboxAction::Next) => {
             (Some("the mailbox is empty in a simulation".to_owned()), event(Event::NextMessage(false)))
         }
         Action::ChangeSetting(_) => (
@@ -225,7 +231,7 @@ fn simulate_action(
         Action::StopPlayback
         | Action::StopRinging
         | Action::StopRecording
-        | Action::Mailbox(MailboxAction::MarkHeard | MailboxAction::Delete)
+        | Action::Mailbox(_)
         | Action::Checkpoint
         | Action::ControlConference(_)
         | Action::LeaveConference

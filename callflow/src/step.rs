@@ -48,7 +48,7 @@ pub use hangup::Hangup;
 pub use hold::Hold;
 pub use http::{Http, WebhookReply, WebhookRequest};
 pub use lookup::{Fact, Lookup};
-pub use mailbox::Mailbox;
+pub use mailbox::{GreetingKind, Mailbox, MailboxAction, MailboxRequest};
 pub use menu::Menu;
 pub use night_mode::NightModeStep;
 pub use play::Play;
@@ -122,6 +122,8 @@ pub trait Kind: Clone + Debug + Eq + Record {
 pub enum ResourceRef<'a> {
     /// By number.
     Extension(&'a str),
+    /// An extension's mailbox or a shared one, by number.
+    Mailbox(&'a str),
     Prompt(&'a Prompt),
     Queue(&'a str),
     RingGroup(&'a str),
@@ -146,6 +148,8 @@ pub enum Event {
     MailboxFull,
     /// Answers [`MailboxAction::Next`]: whether there is another message.
     NextMessage(bool),
+    /// Answers [`MailboxAction::Ask`].
+    MailboxReply(Option<String>),
     /// The last [`Action::Dial`] failed: `busy`, `declined`, `no_answer` or `unreachable`.
     Unanswered(&'static str),
     /// Answers [`Action::GetLocalTime`] with the time in the tenant's time zone.
@@ -219,7 +223,7 @@ pub enum Action {
     },
     /// Records the caller's name, for call screening or a conference announcement.
     RecordName,
-    /// Records a voicemail for this extension, or continues the one that another node started.
+    /// Records a voicemail for this mailbox, or continues the one that another node started.
     Record(String),
     /// Finishes the recording of a voicemail or a name.
     StopRecording,
@@ -292,18 +296,6 @@ pub enum Action {
         /// The name of the next step.
         step: String,
     },
-}
-
-/// An operation on the caller's own mailbox.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum MailboxAction {
-    /// Advances to the next message, initially the first. [`Event::NextMessage`] follows. Must be the last action in
-    /// the list.
-    Next,
-    /// Marks the current message as heard.
-    MarkHeard,
-    /// Deletes the current message.
-    Delete,
 }
 
 /// Calls a macro with one row for each kind of step: its number in the Raft log, which is never reused, its name in
@@ -534,12 +526,11 @@ impl Step {
             StepSettings::Directory(_) | StepSettings::Menu(Menu { direct_dial: true, .. }) => {
                 Forwarding::Full
             }
+            StepSettings::Voicemail(_) | StepSettings::Mailbox(_) => Forwarding::Full,
             StepSettings::Menu(_)
             | StepSettings::Dial(_)
-            | StepSettings::Voicemail(_)
             | StepSettings::Play(_)
             | StepSettings::Hangup(_)
-            | StepSettings::Mailbox(_)
             | StepSettings::Schedule(_)
             | StepSettings::NightModeStep(_)
             | StepSettings::CallerStep(_)

@@ -178,7 +178,9 @@ async fn compose(
     if let Some((invoice, config)) = invoice.zip(view.tenant(tenant)) {
         return invoice::compose(cluster, invoice, &config.domain, t).await.map(Some);
     }
-    let Some(message) = view.find::<VoicemailMessage>(tenant, &mail.message) else { return Ok(None) };
+    let Some(message) = view.find::<VoicemailMessage>(tenant, Mail::voicemail_in(&mail.message)) else {
+        return Ok(None);
+    };
     let audio = read(cluster, message.sound).await?;
     let transcript = voicemail::transcript(t, cluster, view, tenant, &message.id).await;
     Ok(voicemail::compose(t, view, tenant, message).map(|notification| Content {

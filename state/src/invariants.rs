@@ -35,7 +35,7 @@ macro_rules! resources {
                     for ((owner, key), one) in &self.config().$list {
                         let is_known = $type::IS_TENANT || self.tenant(*owner).is_some();
                         let is_provider_role = $type::PROVIDER_OWNED && *owner == TenantId::PROVIDER;
-                        let refers = one.refers_to().iter().all(|to| self.has(*owner, to));
+                        let refers = one.refers_to().iter().all(|to| self.resolves(*owner, &**one, to));
                         let fine = (is_known || is_provider_role) && one.key() == key && refers;
                         ensure(3, fine, || format!("{} {owner}/{key}", $type::NOUN))?;
                     }

@@ -114,7 +114,10 @@ impl Subject for Outbox {
         for audio in withdrawn_transcripts(common, self, change) {
             self.remove(&Task::Transcript(audio));
         }
-        if change.removes(Kind::VoicemailMessage) || change.removes(Kind::Mail) {
+        if change.removes(Kind::VoicemailMessage) {
+            self.remove_mails_with(change.owner, change.key);
+        }
+        if change.removes(Kind::Mail) {
             self.remove(&Task::Mail(change.owner, change.key.to_owned()));
         }
         if change.removes(Kind::Tenant) {
@@ -239,6 +242,16 @@ impl Outbox {
             Task::Mail(tenant, message),
             TaskStatus { since, recipient: to, ..TaskStatus::default() },
         );
+    }
+
+    /// Removes the mails that carry this voicemail message.
+    fn remove_mails_with(&mut self, tenant: TenantId, id: &str) {
+        let following = self.tasks.range(Task::Mail(tenant, id.to_owned())..).map(|(task, _)| task);
+        let is_own = |task: &&Task| matches!(task, Task::Mail(of, key) if *of == tenant && Mail::voicemail_in(key) == id);
+        let tasks: Vec<Task> = following.take_while(is_own).cloned().collect();
+        for task in &tasks {
+            self.remove(task);
+        }
     }
 
     /// Before version 5, a removed tenant's notices stay until the job finds that they have no recipient.

@@ -254,6 +254,7 @@ impl Trash {
                 DeletedResource::User(one) => held.users.push(one.as_ref()),
                 DeletedResource::Contact(one) => held.contacts.push(one.as_ref()),
                 DeletedResource::VoicemailMessage(one) => held.messages.push(one.as_ref()),
+                DeletedResource::Object(one) => held.greetings.push(one.as_ref()),
                 _ => {}
             }
         }

@@ -12,6 +12,6 @@ pub mod scheduled_call;
 pub(crate) mod settings;
 pub mod spool;
 pub mod streams;
-pub(crate) mod voicemail;
+pub mod voicemail;
 
 pub use request::{Commit, Request, Response, handle};

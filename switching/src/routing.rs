@@ -33,7 +33,7 @@ pub use targets::resolve_targets;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_state::config::{NumberTarget, RingGroup};
+use tandem_state::config::{NumberTarget, RingGroup, SharedMailbox};
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
 use crate::call::FlowPosition;
@@ -201,6 +201,10 @@ fn find_route(
         let position = position.within_plans(state, tenant).ok_or_else(|| unknown(Cause::Forbidden))?;
         Ok(Route::to_flow(to, Some(position)))
     };
+    let refuses = |mailbox: &str| {
+        let extension = state.extension(tenant, mailbox);
+        extension.is_some_and(|extension| call.rejection(state, tenant, extension) == Some(Cause::Declined))
+    };
     let own = match feature_codes::parse(state, tenant, dialled) {
         Some(FeatureCode::Voicemail) => Some(("Voicemail", FlowPosition::mailbox())),
         Some(FeatureCode::Set(setting)) => Some(("Settings", FlowPosition::change_setting(setting))),
@@ -211,14 +215,14 @@ fn find_route(
         }
         Some(FeatureCode::Monitor(of)) => Some(("Supervision", FlowPosition::monitor(of))),
         Some(FeatureCode::LeaveVoicemail(of)) => {
-            let extension = state.extension(tenant, of).ok_or_else(|| unknown(Cause::UnknownNumber))?;
-            if call.rejection(state, tenant, extension) == Some(Cause::Declined) {
+            state.mailbox(tenant, of).ok_or_else(|| unknown(Cause::UnknownNumber))?;
+            if refuses(of) {
                 return Err(unknown(Cause::Declined));
             }
             Some(("Voicemail", FlowPosition::voicemail(of)))
         }
         Some(FeatureCode::Intercom(to)) => return intercom(state, here, tenant, call, to),
-        Some(FeatureCode::MailboxLogin(_)) => None,
+        Some(FeatureCode::MailboxLogin(of)) => Some(("Voicemail", FlowPosition::mailbox_login(of))),
         Some(FeatureCode::RingGroup(number)) => {
             let setting = tandem_callflow::Setting::RingGroups(number.to_owned());
             Some(("Ring groups", FlowPosition::change_setting(setting)))
@@ -257,9 +261,20 @@ fn find_route(
             let to = Party { number: number.number.clone(), name: title.to_owned() };
             return served(to, FlowPosition::ring_group(name));
         }
+        Some((_, NumberTarget::Mailbox(mailbox))) if refuses(mailbox) => {
+            return Err(unknown(Cause::Declined));
+        }
+        Some((number, NumberTarget::Mailbox(mailbox))) => {
+            let to = Party { number: number.number.clone(), name: "Voicemail".to_owned() };
+            return served(to, FlowPosition::voicemail(mailbox));
+        }
         Some((_, NumberTarget::Extension(extension))) => extension,
         None => dialled,
     };
+    if let Some(shared) = state.find::<SharedMailbox>(tenant, number) {
+        let to = Party { number: shared.number.clone(), name: shared.name.clone() };
+        return served(to, FlowPosition::voicemail(number));
+    }
     let extension = state.extension(tenant, number).ok_or_else(|| unknown(Cause::UnknownNumber))?;
     let to = Party { number: extension.number.clone(), name: extension.name.clone() };
     match handling::of(state, here, tenant, extension, call) {

@@ -115,6 +115,7 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::Flows => (None, put("flows/f#", json!({"start": "bye", "steps": {"bye": {"hangup": {}}}}))),
         Share::Queues => (None, put("queues/q#", json!({}))),
         Share::RingGroups => (None, put("ring-groups/g#", json!({}))),
+        Share::Mailboxes => (None, put("mailboxes/77#", json!({}))),
         Share::Rooms => (None, put("rooms/r#", json!({}))),
         Share::KeyProfiles => (None, put("key-profiles/k#", json!({}))),
         Share::Locations => (None, put("locations/l#", json!({"callback": DID, "address": address}))),

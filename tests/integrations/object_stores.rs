@@ -175,7 +175,7 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
     owner.command("dial", &format!("sip:*97@{}", desk.domain));
     let second = Message::leave(&demo, 700.0);
     await_store(&demo, 3, "the error", |store| store["last_error"] == "the request timed out");
-    let end = tone::prompt("no-more-messages");
+    let end = tone::prompt("mailbox-end");
     eventually(SOON * 6, "the mailbox goes on", || {
         owner.received_audio().filter(|heard| heard.similarity_to(&end) > 0.8)
     });

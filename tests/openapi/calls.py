@@ -82,12 +82,20 @@ def prompts(api: Api) -> None:
     assert api.items("get_tenants_tenant_objects", TENANT)
     assert api.call("get_tenants_tenant_objects_name", TENANT, "our-menu").payload.read(4) == b"RIFF"
     api.call("delete_tenants_tenant_objects_name", TENANT, "our-menu")
+    greeting = (TENANT, "101", "away")
+    api.call("put_tenants_tenant_greetings_mailbox_greeting", *greeting, body=wav)
+    assert api.call("get_tenants_tenant_greetings_mailbox_greeting", *greeting).payload.read(4) == b"RIFF"
+    api.call("put_tenants_tenant_greetings_mailbox", TENANT, "101", body={"away": False})
+    assert api.call("get_tenants_tenant_greetings_mailbox", TENANT, "101")["greetings"][0]["kind"] == "away"
+    api.call("delete_tenants_tenant_greetings_mailbox_greeting", *greeting)
 
 
 def voicemail(api: Api) -> None:
     message = api.items("get_tenants_tenant_messages", TENANT)[0]["id"]
     api.call("put_tenants_tenant_messages_id", TENANT, message, body=api.example("Heard"))
     assert api.call("get_tenants_tenant_messages_id", TENANT, message)["heard"]
+    copy = api.call("post_tenants_tenant_messages_id_forward", TENANT, message, body={"to": "109"})
+    api.call("delete_tenants_tenant_messages_id", TENANT, copy["id"])
     api.call("delete_tenants_tenant_messages_id", TENANT, message)
 
 

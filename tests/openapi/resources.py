@@ -53,7 +53,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
     """Returns each resource's operation suffix, path and body, in an order that satisfies their references."""
     example = api.example
     flow = example("Callflow", "name")
-    extension = example("Extension", "number password_digest pbx guest location")
+    extension = example("Extension", "number password_digest pbx guest voicemail location")
     location = example("Location", "name", callback="+441134960100", address=ADDRESS)
     user = example("User", "email tenant password_hash totp queues")
     did = example("Number", "number", emergency_address=ADDRESS)
@@ -80,6 +80,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("tenants_tenant_extensions_key", (tenant, "103"), {"password": "plum-kettle-47"}),
         ("tenants_tenant_extensions_key", (tenant, "101"), extension),
         ("tenants_tenant_queues_key", (tenant, "support"), example("Queue", "name music")),
+        ("tenants_tenant_mailboxes_key", (tenant, "290"), example("SharedMailbox", "number")),
         ("tenants_tenant_rooms_key", (tenant, "board"), example("Room", "name")),
         ("tenants_tenant_ring_groups_key", (tenant, "front"), example("RingGroup", "name overflow")),
         ("tenants_tenant_chat_groups_key", (tenant, "sales"), example("ChatGroup", "name")),

@@ -85,6 +85,9 @@ const NUMBERS: [(&str, &[&str]); 3] = [
     (
         "`refers_to` returns it, so it exists",
         &[
+            "Mailbox.of",
+            "NumberTarget.Mailbox",
+            "SharedMailbox.members",
             "Device.lines",
             "NightMode.extensions",
             "RingGroupMember.to",
@@ -94,11 +97,20 @@ const NUMBERS: [(&str, &[&str]); 3] = [
     ),
     (
         "there is a warning, from `config/mentions.rs`, a step's `numbers` or `emergency/setup.rs`",
-        &["Location.callback", "PhoneKey.value", "RingOverflow.Number", "Tenant.main_number"],
+        &[
+            "MailboxSettings.reception",
+            "SharedMailbox.reception",
+            "Location.callback",
+            "PhoneKey.value",
+            "RingOverflow.Number",
+            "Tenant.main_number",
+        ],
     ),
     (
         "no call looks it up",
         &[
+            "SharedMailbox.number",
+            "SharedMailbox.pin",
             "AreaCode.npa",
             "PortHolder.billing_number",
             "PortHolder.new_billing_number",

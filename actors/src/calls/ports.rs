@@ -181,7 +181,11 @@ impl CallPorts {
         if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
             let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
             tokio::spawn(async move {
+                let is_correct_pin = crate::mailbox::is_correct_pin(&command);
                 let outcome = calls.node.propose(command).await;
+                if let Some((is_correct, outcome)) = is_correct_pin.zip(outcome.as_ref()) {
+                    crate::mailbox::count_login(is_correct, outcome.is_err());
+                }
                 if let Some(Err(refusal)) = &outcome {
                     tracing::warn!(%call, %refusal, "a feature request was refused");
                 }
@@ -209,6 +213,7 @@ impl CallPorts {
         self.calls.media.recordings.fill_caller_name(&mut plan, call::name_recording_id(self.call));
         self.calls.media.faxes.wires.attach_to(&mut plan, self.call);
         self.streams.attach_to(&mut plan);
+        features::voicemail::choose_greetings(&mut plan, &self.calls.node.cluster.view(), self.tenant);
         let to_load =
             self.calls.media.prompts.fill_plan(&mut plan, &self.calls.node.cluster.view(), self.tenant);
         let to_speak = self.speech.fill_plan(&mut plan);

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tandem_state::config::{Rows, VoicemailMessage};
+use tandem_state::config::VoicemailMessage;
 use tandem_state::{Binding, State};
 use tandem_switching::presence::{instant_message, mwi};
 use tandem_switching::registrar::registration::BindingId;
@@ -53,12 +53,8 @@ impl ActiveIndicators {
 }
 
 /// Notifies the phones of each mailbox whose messages have changed.
-pub(crate) fn on_messages_changed(
-    mwi: &Arc<Mwi>,
-    before: &Rows<VoicemailMessage>,
-    now: &Rows<VoicemailMessage>,
-) {
-    for (tenant, number) in mwi::changed(before, now) {
+pub(crate) fn on_messages_changed(mwi: &Arc<Mwi>, before: &mwi::Mailboxes, now: &mwi::Mailboxes) {
+    for (tenant, number) in now.changed_since(before) {
         let mwi = Arc::clone(mwi);
         tokio::spawn(async move {
             for wait in NOTIFY_DELAYS {

@@ -51,6 +51,7 @@ pub(crate) fn check_upload(view: &State, tenant: TenantId, name: &str, is_pdf: b
     let file = Reference { kind: Kind::Object, key: name.to_owned() };
     let is_played = || {
         Object::is_built_in_prompt(name)
+            || Object::mailbox_in(name).is_some()
             || view.all_of::<Callflow>(tenant).any(|flow| flow.refers_to().contains(&file))
             || view.all_of::<Queue>(tenant).any(|queue| queue.refers_to().contains(&file))
     };

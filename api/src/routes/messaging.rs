@@ -1,6 +1,7 @@
 //! Voicemail, chat and SMS.
 
 pub(crate) mod chat;
+pub(crate) mod greetings;
 pub(crate) mod sms;
 pub(crate) mod voicemail;
 
@@ -8,6 +9,7 @@ use crate::route_table::RouteTable;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     chat::add_to(table);
+    greetings::add_to(table);
     sms::add_to(table);
     voicemail::add_to(table);
 }

@@ -71,19 +71,36 @@ pub(super) fn list_with<'a, T: ResourceTable, V>(
     page: &PageQuery,
     view: impl Fn(&'a T) -> V,
 ) -> Result<List<V>, Problem> {
+    list_where(session, tenant, page, |_| true, view)
+}
+
+/// Like [`list_with`], for some of the resources.
+pub(super) fn list_where<'a, T: ResourceTable, V>(
+    session: &'a Session,
+    tenant: TenantId,
+    page: &PageQuery,
+    is_listed: fn(&T) -> bool,
+    view: impl Fn(&'a T) -> V,
+) -> Result<List<V>, Problem> {
     let from = match page.after::<String>()? {
         Some(key) => Bound::Excluded((tenant, key)),
         None => Bound::Included((tenant, String::new())),
     };
     let following = T::rows(session.view.config()).range((from, Bound::Unbounded));
     let following = following.take_while(|((of, _), _)| *of == tenant).map(|(_, one)| &**one);
-    let following = following.filter(|one| is_visible(session, *one));
+    let following = following.filter(|one| is_listed(one) && is_visible(session, *one));
     let (found, next_cursor) = page.paginate(following, |one: &&T| one.key().to_owned())?;
     Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
 }
 
 pub(super) fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {
-    session.only_extension().is_none_or(|extension| one.concerns_extension(extension))
+    let is_for_member = |extension: &str| {
+        let reads = |to: &Reference| session.view.reads_mailbox(session.identity.owner, extension, &to.key);
+        T::KIND == Kind::VoicemailMessage && one.refers_to().iter().any(reads)
+    };
+    session
+        .only_extension()
+        .is_none_or(|extension| one.concerns_extension(extension) || is_for_member(extension))
         && one.queue().is_none_or(|queue| session.identity.can_see_queue(queue))
         && (!is_ownable(T::KIND) || resale::owned::manages(session, one))
 }

@@ -206,6 +206,7 @@ fn group_label(group: &RingGroup) -> &str {
 pub(super) fn target_label(view: &State, tenant: TenantId, target: &NumberTarget) -> String {
     let (noun, name, label) = match target {
         NumberTarget::Extension(number) => ("extension", number, None),
+        NumberTarget::Mailbox(number) => ("mailbox", number, None),
         NumberTarget::Flow(name) => ("call flow", name, view.find(tenant, name).map(Callflow::label)),
         NumberTarget::Queue(name) => ("queue", name, view.find(tenant, name).map(Queue::label)),
         NumberTarget::RingGroup(name) => ("ring group", name, view.find(tenant, name).map(group_label)),

@@ -21,7 +21,7 @@ use crate::{Reason, reason};
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Fax {
-    /// Extension. The number of the extension whose mailbox gets the fax. Required. Example: `"101"`.
+    /// Mailbox. The number of the extension or shared mailbox that gets the fax. Required. Example: `"101"`.
     #[n(1)]
     pub of: String,
     /// Document to send. Set only for a scheduled call that sends this file instead of receiving a fax.
@@ -65,7 +65,7 @@ impl Kind for Fax {
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {
-        vec![ResourceRef::Extension(&self.of)]
+        vec![ResourceRef::Mailbox(&self.of)]
     }
 
     fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {

@@ -1,17 +1,18 @@
-//! The `voicemail` step: plays a greeting and records a message for an extension.
+//! The `voicemail` step: plays a greeting and records a message for a mailbox.
 
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{Action, Event, Kind, ResourceRef};
+use super::{Action, Event, Kind, MailboxAction, MailboxRequest, ResourceRef};
 use crate::duration::Span;
 use crate::graph::Then;
 use crate::prompt::Prompt;
 use crate::{Reason, reason};
 
-/// Plays a greeting and a beep, and records a voicemail for an extension. The recording ends when the caller presses
-/// any key or hangs up, or at the maximum length.
+/// Plays a greeting and a beep, and records a voicemail for a mailbox. The recording ends when the caller presses
+/// any key or hangs up, or at the maximum length. During the greeting, 0 calls the mailbox's reception, and `*` asks
+/// for its PIN if it has `remote_access`.
 ///
 /// Outcome:
 ///
@@ -21,11 +22,11 @@ use crate::{Reason, reason};
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Voicemail {
-    /// Extension. The number of the extension whose mailbox gets the message. Required. Example: `"101"`.
+    /// Mailbox. The number of the extension or shared mailbox that gets the message. Required. Example: `"101"`.
     #[n(1)]
     pub of: String,
-    /// Greeting. The name of a shipped or uploaded prompt that plays before the beep. Any key skips it.
-    /// Example: `"leave-a-message"`.
+    /// Greeting. The name of a shipped or uploaded prompt that plays before the beep. Any key skips it. The
+    /// default stands for the mailbox's own greeting, if it has one. Example: `"leave-a-message"`.
     #[n(2)]
     #[schema(value_type = String)]
     pub greeting: Prompt,
@@ -36,7 +37,7 @@ pub struct Voicemail {
 }
 
 /// The replicated state of a `voicemail` step.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
+#[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
 pub enum StepState {
     #[default]
     #[n(1)]
@@ -46,11 +47,23 @@ pub enum StepState {
     /// Announcing that the message is saved, or that the mailbox is full.
     #[n(3)]
     Closing,
+    /// Dialling the target of a key that the caller pressed during the greeting.
+    #[n(100, since = 5)]
+    Leaving(#[n(1)] String),
+}
+
+impl Voicemail {
+    /// The built-in greeting, for which a call plays the mailbox's own.
+    pub const DEFAULT_GREETING: &'static str = "leave-a-message";
+}
+
+fn dial(target: String) -> Action {
+    Action::Dial { to: vec![target], ring: None, is_screened: false, plays_ringback: true }
 }
 
 impl Default for Voicemail {
     fn default() -> Self {
-        let greeting = Prompt::built_in("leave-a-message");
+        let greeting = Prompt::built_in(Voicemail::DEFAULT_GREETING);
         Voicemail { of: String::new(), greeting, longest: Span::seconds(300) }
     }
 }
@@ -78,14 +91,29 @@ impl Kind for Voicemail {
     }
 
     fn references(&self) -> Vec<ResourceRef<'_>> {
-        vec![ResourceRef::Extension(&self.of), ResourceRef::Prompt(&self.greeting)]
+        vec![ResourceRef::Mailbox(&self.of), ResourceRef::Prompt(&self.greeting)]
     }
 
     fn handle_event(&self, state: &mut StepState, event: Event, _: &Then) -> Vec<Action> {
         let beep = Prompt::built_in("beep");
-        match (*state, event) {
+        match (state.clone(), event) {
             (StepState::Greeting, Event::Started) => vec![Action::Play(vec![self.greeting.clone(), beep])],
-            (StepState::Greeting, Event::Digit(_)) => vec![Action::Play(vec![beep])],
+            (StepState::Greeting, Event::Digit(key @ ('0' | '*'))) => {
+                let request = MailboxRequest::FindExit { mailbox: self.of.clone(), key };
+                vec![Action::Mailbox(MailboxAction::Ask(request))]
+            }
+            (StepState::Greeting, Event::Digit(_) | Event::MailboxReply(None)) => {
+                vec![Action::Play(vec![beep])]
+            }
+            (StepState::Greeting, Event::MailboxReply(Some(target))) => {
+                *state = StepState::Leaving(target.clone());
+                vec![dial(target)]
+            }
+            (StepState::Leaving(target), Event::Started) => vec![dial(target)],
+            (StepState::Leaving(_), Event::Unanswered(_)) => {
+                *state = StepState::Greeting;
+                vec![Action::Play(vec![self.greeting.clone(), beep]), Action::Checkpoint]
+            }
             (StepState::Greeting, Event::Played) => {
                 *state = StepState::Recording;
                 vec![Action::Record(self.of.clone()), Action::SetTimer(self.longest), Action::Checkpoint]
@@ -111,7 +139,9 @@ impl Kind for Voicemail {
                 ]
             }
             (StepState::Closing, Event::Started | Event::Played) => vec![Action::End("done".to_owned())],
-            (StepState::Greeting | StepState::Recording | StepState::Closing, _) => Vec::new(),
+            (StepState::Greeting | StepState::Recording | StepState::Closing | StepState::Leaving(_), _) => {
+                Vec::new()
+            }
         }
     }
 }
@@ -156,6 +186,21 @@ mod tests {
             (StepState::Closing, vec![Action::End("done".into())])
         );
         assert_eq!(after_event(StepState::Recording, Started), (StepState::Recording, vec![record, longest]));
+    }
+
+    #[test]
+    fn key_0_leads_to_reception_and_back_to_the_greeting_if_nobody_answers() {
+        let request = MailboxRequest::FindExit { mailbox: "101".into(), key: '0' };
+        assert_eq!(
+            after_event(StepState::Greeting, Digit('0')).1,
+            [Action::Mailbox(MailboxAction::Ask(request))]
+        );
+        let without_reception = after_event(StepState::Greeting, Event::MailboxReply(None));
+        assert_eq!(without_reception, after_event(StepState::Greeting, Digit('5')));
+        let (leaving, actions) = after_event(StepState::Greeting, Event::MailboxReply(Some("102".into())));
+        assert_eq!(actions, [dial("102".into())]);
+        assert_eq!(after_event(leaving.clone(), Started).1, actions, "a takeover dials again");
+        assert_eq!(after_event(leaving, Event::Unanswered("busy")).0, StepState::Greeting);
     }
 
     #[test]

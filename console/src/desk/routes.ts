@@ -31,6 +31,12 @@ export const routes: PageRoute[] = [
     nav: { group: "desk", label: t("Voicemail"), icon: Voicemail, order: 30, feature: "voicemail", badge: UnreadBadge },
   },
   {
+    path: "/t/:tenant/voicemail/greetings",
+    needs: "GET /v1/tenants/{tenant}/greetings/{mailbox}",
+    when: hasExtension,
+    load: () => import("./voicemail/GreetingsPage"),
+  },
+  {
     path: "/t/:tenant/call-handling",
     needs: "PUT /v1/tenants/{tenant}/reach/{extension}",
     when: hasOrManagesExtension,

@@ -2,6 +2,7 @@ import { Select } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useAll } from "../api";
 import { t } from "../i18n";
+import { labelOf } from "./mailboxes/mailbox";
 import { type Destination, describe, join, split } from "./routing/destination";
 
 interface Props {
@@ -23,6 +24,7 @@ function useOptions(tenant: string) {
   const groups = useAll("/v1/tenants/{tenant}/ring-groups", read).data ?? [];
   const queues = useAll("/v1/tenants/{tenant}/queues", read).data ?? [];
   const rooms = useAll("/v1/tenants/{tenant}/rooms", read).data ?? [];
+  const mailboxes = useAll("/v1/tenants/{tenant}/mailboxes", read).data ?? [];
   const extensions = useAll("/v1/tenants/{tenant}/extensions", read).data ?? [];
   const named = (kind: string, { name = "" }) => ({
     value: `${kind}:${name}`,
@@ -39,6 +41,7 @@ function useOptions(tenant: string) {
   ];
   return [
     ...routes.sort((a, b) => a.label.localeCompare(b.label)),
+    ...mailboxes.map((one) => ({ value: `mailbox:${one.number}`, label: t("Mailbox {of}", { of: labelOf(one) }) })),
     ...extensions.map(({ number, name }) => ({
       value: `extension:${number}`,
       label: name ? t("Extension {number} – {name}", { number, name }) : t("Extension {number}", { number }),

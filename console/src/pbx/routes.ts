@@ -5,6 +5,7 @@ import {
   Clock,
   Hash,
   Headset,
+  Inbox,
   Music,
   Phone,
   Presentation,
@@ -81,6 +82,12 @@ export const routes: PageRoute[] = [
     ...entry(25, t("Routing by caller"), Split, isAdministrator, "caller"),
   },
   ...named("callers", "flows", () => import("./callers/CallersPage")),
+  {
+    ...page("mailboxes", "GET /v1/tenants/{tenant}/mailboxes", () => import("./mailboxes/MailboxList")),
+    ...entry(26, t("Shared mailboxes"), Inbox, isAdministrator, "voicemail"),
+  },
+  page(`mailboxes/${NEW}`, "PUT /v1/tenants/{tenant}/mailboxes/{key}", () => import("./mailboxes/MailboxPage")),
+  page("mailboxes/:number", "GET /v1/tenants/{tenant}/mailboxes/{key}", () => import("./mailboxes/MailboxPage")),
   {
     ...page("greetings", "GET /v1/tenants/{tenant}/objects", () => import("./greetings/GreetingList")),
     ...entry(70, t("Greetings and music"), Music),

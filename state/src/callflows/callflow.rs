@@ -81,9 +81,13 @@ impl Resource for Callflow {
         self.steps.values().map(Step::kind).collect()
     }
 
+    fn takes_mailbox(&self, number: &str) -> bool {
+        !self.steps.values().flat_map(Step::references).any(|named| named == ResourceRef::Extension(number))
+    }
+
     fn refers_to(&self) -> Vec<Reference> {
         let named = self.steps.values().flat_map(Step::references).filter_map(|named| match named {
-            ResourceRef::Extension(number) => {
+            ResourceRef::Extension(number) | ResourceRef::Mailbox(number) => {
                 Some(Reference { kind: Kind::Extension, key: number.to_owned() })
             }
             ResourceRef::Queue(name) => Some(Reference { kind: Kind::Queue, key: name.to_owned() }),

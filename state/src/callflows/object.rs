@@ -1,12 +1,14 @@
 //! Metadata of a tenant's files, such as prompts. The content is never in the Raft log.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::GreetingKind;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::bounds::OBJECTS_MAX;
-use crate::config::{Common, Resource, ValidationError, check_name};
+use crate::config::{Common, Kind, Reference, Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::messaging::MAILBOXES_SINCE;
 
 /// A tenant's file, such as a prompt or a PDF to fax. The nodes store the content under its hash.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -40,6 +42,17 @@ pub struct Object {
 }
 
 impl Object {
+    /// The name of a mailbox's greeting, such as `101:busy`. No other file has a colon in its name.
+    pub fn greeting_name(mailbox: &str, kind: GreetingKind) -> String {
+        format!("{mailbox}:{}", kind.name())
+    }
+
+    /// The mailbox's number, if this is the name of a greeting.
+    pub fn mailbox_in(name: &str) -> Option<&str> {
+        let (mailbox, kind) = name.split_once(':')?;
+        GreetingKind::named(kind).map(|_| mailbox)
+    }
+
     /// The name that people see.
     pub fn label(&self) -> &str {
         self.display_name.as_deref().unwrap_or(&self.name)
@@ -61,6 +74,7 @@ impl Resource for Object {
     const NOUN: &'static str = "object";
     const KEY: &'static str = "name";
     const MAX: usize = OBJECTS_MAX;
+    const CASCADES: bool = true;
 
     fn key(&self) -> &str {
         &self.name
@@ -69,5 +83,18 @@ impl Resource for Object {
     fn check(&self) -> Result<(), ValidationError> {
         crate::names::check(self.display_name.as_deref())?;
         check_name("name", &self.name)
+    }
+
+    fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
+        let mailbox = Object::mailbox_in(&self.name).filter(|_| apply_version >= MAILBOXES_SINCE);
+        check_name("name", mailbox.unwrap_or(&self.name))
+    }
+
+    fn refers_to(&self) -> Vec<Reference> {
+        Reference::unless_empty(Kind::Extension, Object::mailbox_in(&self.name).unwrap_or_default()).collect()
+    }
+
+    fn takes_mailbox(&self, _: &str) -> bool {
+        true
     }
 }

@@ -44,6 +44,9 @@ pub enum IntegrationAction {
     /// Reports that a voicemail message or a fax for this tenant was not taken, for lack of room.
     #[n(25, since = 5)]
     NoteFullMailbox(#[n(1)] crate::ids::TenantId),
+    /// Counts a mailbox's PIN that a caller has entered.
+    #[n(100, since = 5)]
+    TryMailboxPin(#[n(1)] Box<crate::messaging::PinAttempt>),
     /// Reports on a task of the outbox.
     #[n(68, since = 5)]
     Task(#[n(1)] Box<crate::outbox::TaskReport>),
@@ -94,6 +97,9 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         }
         IntegrationAction::Skipped(action) => {
             state.outbox.skipped_action(&state.common, &state.commerce, step, action)
+        }
+        IntegrationAction::TryMailboxPin(attempt) => {
+            crate::messaging::mailbox::pin::try_pin(&mut state.common, step, attempt)
         }
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);

@@ -205,7 +205,9 @@ fn put_one<T: ResourceTable>(
     }
     let fits = submitted.check_owner(id == TenantId::PROVIDER);
     fits.map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
-    if let Some(Reference { kind, key }) = submitted.refers_to().into_iter().find(|to| !state.has(id, to)) {
+    if let Some(Reference { kind, key }) =
+        submitted.refers_to().into_iter().find(|to| !state.resolves(id, submitted, to))
+    {
         let is_own = kind.owner(id) == id && !tenant.is_empty();
         let of = if is_own { format!("{tenant}/") } else { String::new() };
         let missing = format!("{} {of}{}", kind.noun(), excerpt(&key));
@@ -216,7 +218,10 @@ fn put_one<T: ResourceTable>(
         };
         return Err(Refusal::NoSuch(missing + &by));
     }
-    if let Some(Reference { kind, key }) = submitted.conflicts_with().filter(|other| state.has(id, other)) {
+    let conflict = submitted.conflicts_with().filter(|other| state.has(id, other));
+    if let Some(Reference { kind, key }) =
+        conflict.or_else(|| state.mailbox_conflict(id, T::KIND, submitted.key()))
+    {
         return Err(Refusal::Exists(format!("{} {tenant}/{}", kind.noun(), excerpt(&key))));
     }
     submitted

@@ -93,7 +93,10 @@ impl Common {
         to: &Reference,
     ) -> impl Iterator<Item = &'a Reference> + use<'a> {
         let first = Reference { kind: Kind::FIRST, key: String::new() };
-        let (from, to) = ((tenant, to.clone(), first), to.clone());
+        // A shared mailbox is referred to as an extension is.
+        let kind = if to.kind == Kind::SharedMailbox { Kind::Extension } else { to.kind };
+        let to = Reference { kind, key: to.key.clone() };
+        let from = (tenant, to.clone(), first);
         let rows = self.index.references.range(from..).map(|(row, ())| row);
         rows.take_while(move |(of, other, _)| *of == tenant && *other == to).map(|(_, _, by)| by)
     }

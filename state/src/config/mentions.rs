@@ -64,7 +64,8 @@ impl Mention<'_> {
             || state.is_emergency(tenant, self.number)
             || self.expected == Expected::Identity;
         let otherwise = if is_valid { Target::Other } else { Target::Nowhere };
-        own(Kind::Number, public.as_deref().unwrap_or(self.number)).unwrap_or(otherwise)
+        let number = own(Kind::Number, public.as_deref().unwrap_or(self.number));
+        number.or_else(|| own(Kind::SharedMailbox, self.number)).unwrap_or(otherwise)
     }
 }
 
@@ -89,6 +90,7 @@ macro_rules! with_mentions {
 with_mentions! {
     Extension of_extension,
     Conference of_conference,
+    SharedMailbox of_mailbox,
     Callflow of_callflow,
     RingGroup of_ring_group,
     Device of_device,
@@ -134,10 +136,21 @@ fn of_extension(extension: &Extension) -> Vec<Mention<'_>> {
         fields.add(&format!("speed_dials.{key}"), Expected::Destination, [to]);
     }
     fields.add("pbx.when_down", Expected::Destination, extension.pbx.iter().map(|pbx| &pbx.when_down));
+    fields.add(
+        "voicemail.reception",
+        Expected::Destination,
+        extension.voicemail.iter().map(|own| &own.reception),
+    );
     fields.add("caller_id", Expected::Identity, [&extension.caller_id]);
     fields.add("refuses", Expected::Identity, &extension.refuses);
     let exempt = extension.calendar.iter().flat_map(|calendar| &calendar.except);
     fields.add("calendar.except", Expected::Identity, exempt);
+    fields.found
+}
+
+fn of_mailbox(mailbox: &SharedMailbox) -> Vec<Mention<'_>> {
+    let mut fields = Fields::of(mailbox);
+    fields.add("reception", Expected::Destination, [&mailbox.reception]);
     fields.found
 }
 

@@ -70,7 +70,14 @@ impl<'a> ReferenceReport<'a> {
                         tenant,
                         &Reference { kind: *kind, key: key.clone() },
                     ));
-                    if matches!(kind, Kind::Extension | Kind::Number | Kind::Callflow | Kind::RingGroup) {
+                    if matches!(
+                        kind,
+                        Kind::Extension
+                            | Kind::SharedMailbox
+                            | Kind::Number
+                            | Kind::Callflow
+                            | Kind::RingGroup
+                    ) {
                         renumbered.insert(tenant.clone());
                     }
                 }

@@ -56,6 +56,7 @@ pub use crate::messaging::chat::ChatGroup;
 pub use crate::messaging::instant_message::InstantMessage;
 pub use crate::messaging::mail::Mail;
 pub use crate::messaging::mail_relay::{MailOauth, MailRelay, MailTls};
+pub use crate::messaging::mailbox::{MailboxProfile, MailboxSettings, SharedMailbox};
 pub use crate::messaging::voicemail::VoicemailMessage;
 pub use crate::microsoft::MicrosoftApp;
 pub use crate::numbers::did::{Number, NumberSms, NumberTarget};
@@ -66,7 +67,9 @@ pub use crate::phones::{DeniedPhone, KeyProfile, KeyType, PhoneKey, PhoneOverrid
 pub use crate::privacy::retention::Retention;
 pub use crate::push::{PushKeys, PushKind, PushService};
 pub use crate::queues::queue::{Queue, QueueAgent, QueueStrategy};
-pub use crate::recordings::recording::{Recording, RecordingMode, RecordingQuota, StoredAudio};
+pub use crate::recordings::recording::{
+    RecordedGreeting, Recording, RecordingMode, RecordingQuota, StoredAudio,
+};
 pub use crate::registrations::subscription::{EventPackage, Subscription};
 pub use crate::ring_groups::group::{RingGroup, RingGroupMember, RingOverflow, RingStrategy};
 pub use crate::shares::DefaultShare;
@@ -107,6 +110,7 @@ macro_rules! for_each_tenant_resource {
             $($before)*
             58 locations Location since 5,
             3 extensions Extension since 1,
+            60 mailboxes SharedMailbox since 5,
             23 queues Queue since 1,
             24 rooms Conference since 1,
             62 ring_groups RingGroup since 5,
@@ -306,6 +310,11 @@ pub trait Resource:
     /// The resources that must exist for as long as this one does.
     fn refers_to(&self) -> Vec<Reference> {
         Vec::new()
+    }
+
+    /// Whether a shared mailbox can stand for the extension with this number in [`Resource::refers_to`].
+    fn takes_mailbox(&self, _number: &str) -> bool {
+        false
     }
 
     /// Validates the resource against the resources that it refers to, which exist, and those that refer to it.

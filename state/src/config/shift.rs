@@ -15,11 +15,16 @@ impl Common {
             return;
         }
         // A lockout or a session that began in the time that is set back must not last until that time comes again.
-        let is_ahead = |failures: [PinFailures; 2]| failures.iter().any(|one| one.since > now);
+        let is_ahead = |failures: &[PinFailures]| failures.iter().any(|one| one.since > now);
         shift_if(&mut config.tokens, by_ms, |token| token.created > now);
-        shift_if(&mut config.extensions, by_ms, |one| is_ahead([one.pin_failures, one.remote_pin_failures]));
+        shift_if(&mut config.extensions, by_ms, |one| {
+            is_ahead(&[one.pin_failures, one.remote_pin_failures, one.external_pin_failures])
+        });
+        shift_if(&mut config.mailboxes, by_ms, |one| {
+            is_ahead(&[one.internal_pin_failures, one.external_pin_failures])
+        });
         shift_if(&mut config.rooms, by_ms, |one| {
-            is_ahead([one.internal_pin_failures, one.external_pin_failures])
+            is_ahead(&[one.internal_pin_failures, one.external_pin_failures])
         });
     }
 }

@@ -25,6 +25,16 @@ pub struct Mail {
 const INVOICE: &str = "invoice-";
 
 impl Mail {
+    /// The value of `message` for the mail to the `nth` address of a voicemail's mailbox, counted from 0.
+    pub fn of_voicemail(id: &str, nth: usize) -> String {
+        if nth == 0 { id.to_owned() } else { format!("{id}.{nth}") }
+    }
+
+    /// The ID of the voicemail in a value of `message`.
+    pub fn voicemail_in(message: &str) -> &str {
+        message.split_once('.').map_or(message, |(id, _)| id)
+    }
+
     /// The value of `message` for the mail that carries this invoice.
     pub fn of_invoice(number: &str) -> String {
         format!("{INVOICE}{number}")
@@ -57,7 +67,8 @@ impl Resource for Mail {
 
     fn refers_to(&self) -> Vec<Reference> {
         let invoice = self.invoice().map(|number| (Kind::Invoice, number.to_owned()));
-        let (kind, key) = invoice.unwrap_or_else(|| (Kind::VoicemailMessage, self.message.clone()));
+        let (kind, key) =
+            invoice.unwrap_or_else(|| (Kind::VoicemailMessage, Mail::voicemail_in(&self.message).to_owned()));
         vec![Reference { kind, key }]
     }
 }

@@ -167,7 +167,8 @@ impl<'a> MailboxProfile<'a> {
 impl Extension {
     pub(crate) fn check_mailbox(&self) -> Result<(), ValidationError> {
         let Some(settings) = &self.voicemail else { return Ok(()) };
-        MailboxProfile::of_extension(self).check(&settings.emails, ["voicemail.emails", "voicemail.reception"])
+        MailboxProfile::of_extension(self)
+            .check(&settings.emails, ["voicemail.emails", "voicemail.reception"])
     }
 
     /// This extension with its away greeting switched on or off.
@@ -278,7 +279,10 @@ impl Common {
         let mut seen = std::collections::BTreeSet::new();
         let addresses = self.mailbox(tenant, &message.extension).map(|mailbox| mailbox.emails);
         let addresses = addresses.into_iter().flatten().filter(|to| seen.insert(to.to_ascii_lowercase()));
-        let mail = |(nth, to): (usize, &str)| Mail { message: Mail::of_voicemail(&message.id, nth), to: to.to_owned() };
+        let mail = |(nth, to): (usize, &str)| Mail {
+            message: Mail::of_voicemail(&message.id, nth),
+            to: to.to_owned(),
+        };
         let mails: Vec<Mail> = addresses.enumerate().map(mail).collect();
         let mails = mails.into_iter().map(|mail| ConfigChange::put(name.as_str(), mail));
         std::iter::once(ConfigChange::put(name.as_str(), message)).chain(mails).collect()

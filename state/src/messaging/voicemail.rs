@@ -1,4 +1,4 @@
-//! Voicemail messages and received faxes in an extension's mailbox.
+//! Voicemail messages and received faxes in a mailbox.
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::reason;
@@ -14,7 +14,7 @@ use crate::ids::{CallId, ClusterTime, FileHash, TenantId};
 /// The state machine version from which a new message has an event.
 const EVENT_SINCE: u16 = 4;
 
-/// A voicemail message or a received fax in an extension's mailbox.
+/// A voicemail message or a received fax in a mailbox.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schema(as = Message)]
@@ -23,7 +23,7 @@ pub struct VoicemailMessage {
     /// Example: `"01a2a7c3e50000000000000012670"`.
     #[n(1)]
     pub id: String,
-    /// Mailbox. The extension for which the message was left. Example: `"101"`.
+    /// Mailbox. The extension or shared mailbox for which the message was left. Example: `"101"`.
     #[n(2)]
     pub extension: String,
     /// Caller number. The number of the caller who left the message. Example: `"+442079460123"`.
@@ -67,6 +67,14 @@ impl VoicemailMessage {
         format!("{:012x}{:016x}{number:x}", began.0, u64::from_be_bytes(low))
     }
 
+    /// A new message in another mailbox, with the same audio. A mailbox holds one copy of a message.
+    #[must_use]
+    pub fn copy_for(&self, mailbox: &str) -> VoicemailMessage {
+        let original = self.id.split_once('x').map_or(self.id.as_str(), |(original, _)| original);
+        let (id, extension) = (format!("{original}x{mailbox}"), mailbox.to_owned());
+        VoicemailMessage { id, extension, heard: false, ..self.clone() }
+    }
+
     /// The media type of the message's file.
     pub fn media_type(&self) -> &'static str {
         if self.pages > 0 { "application/pdf" } else { "audio/wav" }
@@ -103,6 +111,10 @@ impl Resource for VoicemailMessage {
     /// Marking a message as heard must not recreate it if it was deleted in the meantime.
     fn is_update_only(&self) -> bool {
         self.heard
+    }
+
+    fn takes_mailbox(&self, _: &str) -> bool {
+        true
     }
 
     fn refers_to(&self) -> Vec<Reference> {

@@ -91,6 +91,9 @@ pub enum NumberTarget {
     /// The name of a conference room. Example: `"board"`.
     #[n(4, since = 2)]
     Room(#[n(1)] String),
+    /// The number of a shared mailbox, or of an extension whose phones do not ring. Example: `"290"`.
+    #[n(100, since = 5)]
+    Mailbox(#[n(1)] String),
     /// The name of a ring group. Example: `"front"`.
     #[n(110, since = 5)]
     #[serde(rename = "ring_group")]
@@ -156,7 +159,7 @@ impl Resource for Number {
 
     fn refers_to(&self) -> Vec<Reference> {
         let (kind, key) = match &self.to {
-            NumberTarget::Extension(extension) => (Kind::Extension, extension),
+            NumberTarget::Extension(number) | NumberTarget::Mailbox(number) => (Kind::Extension, number),
             NumberTarget::Flow(flow) => (Kind::Callflow, flow),
             NumberTarget::Queue(queue) => (Kind::Queue, queue),
             NumberTarget::Room(room) => (Kind::Conference, room),
@@ -168,6 +171,11 @@ impl Resource for Number {
         let readers = readers.map(|key| Reference { kind: Kind::Extension, key: key.clone() });
         let readers = readers.filter(|reader| *reader != target);
         std::iter::once(target.clone()).chain(product).chain(readers).collect()
+    }
+
+    fn takes_mailbox(&self, number: &str) -> bool {
+        matches!(&self.to, NumberTarget::Mailbox(own) if own == number)
+            && !self.sms.iter().flat_map(|sms| &sms.extensions).any(|reader| reader == number)
     }
 
     fn needs_operator(&self, former: Option<&Number>) -> bool {

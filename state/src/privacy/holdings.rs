@@ -4,8 +4,8 @@ use super::Person;
 use crate::apply::{ApplyStep, Publication};
 use crate::calls::{Calls, Party};
 use crate::config::{
-    Common, ConfigChange, Contact, Extension, InstantMessage, Recording, ResourceTable, ScheduledCall,
-    ScheduledTarget, SmsOptOut, StoredAudio, User, VoicemailMessage,
+    Common, ConfigChange, Contact, Extension, InstantMessage, Object, Recording, ResourceTable,
+    ScheduledCall, ScheduledTarget, SharedMailbox, SmsOptOut, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
 use crate::messaging::chat::{Chat, Conversation, ConversationKey};
@@ -22,6 +22,10 @@ pub struct Holdings<'a> {
     pub contacts: Vec<&'a Contact>,
     /// Voicemail and faxes, in the person's mailbox or from the person.
     pub messages: Vec<&'a VoicemailMessage>,
+    /// The greetings and the spoken name of the person's mailbox.
+    pub greetings: Vec<&'a Object>,
+    /// The shared mailboxes that mail to the person, without those addresses.
+    pub mailboxes: Vec<SharedMailbox>,
     pub recordings: Vec<&'a Recording>,
     pub scheduled_calls: Vec<&'a ScheduledCall>,
     /// The instant messages that wait for a phone.
@@ -47,6 +51,10 @@ impl Person {
         self.is_in(&message.extension) || self.is_in(&message.from)
     }
 
+    pub(crate) fn has_greeting(&self, file: &Object) -> bool {
+        Object::mailbox_in(&file.name).is_some_and(|mailbox| self.is_in(mailbox))
+    }
+
     fn is_recorded_in(&self, recording: &Recording) -> bool {
         recording.parties.iter().any(|party| self.is_party(party))
             || recording.participants.iter().any(|number| self.is_in(number))
@@ -66,6 +74,8 @@ impl Holdings<'_> {
         changes.extend(self.extension.map(|extension| ConfigChange::put(tenant, without_person(extension))));
         changes.extend(removals(tenant, &self.users).chain(removals(tenant, &self.contacts)));
         changes.extend(removals(tenant, &self.messages).chain(removals(tenant, &self.recordings)));
+        changes.extend(removals(tenant, &self.greetings));
+        changes.extend(self.mailboxes.iter().map(|mailbox| ConfigChange::put(tenant, mailbox.clone())));
         changes.extend(removals(tenant, &self.scheduled_calls).chain(removals(tenant, &self.texts)));
         changes.extend(removals(tenant, &self.sms_opt_outs));
         changes
@@ -88,6 +98,7 @@ pub(crate) fn without_person(extension: &Extension) -> Extension {
         calendar,
         speed_dials,
         refuses,
+        voicemail: None,
         ..extension.clone()
     }
 }
@@ -104,6 +115,8 @@ impl Common {
             users: self.users_of(person).collect(),
             contacts: self.contacts_of(person).collect(),
             messages: messages.filter(|one| person.has_message(one)).collect(),
+            greetings: self.all_of::<Object>(tenant).filter(|one| person.has_greeting(one)).collect(),
+            mailboxes: self.mailboxes_without(person),
             recordings: recordings.filter(|one| person.is_recorded_in(one)).collect(),
             scheduled_calls: scheduled_calls.filter(|one| person.is_scheduled_in(one)).collect(),
             sms_opt_outs: person
@@ -113,6 +126,17 @@ impl Common {
                 .collect(),
             texts: texts.filter(|one| person.is_in(&one.from) || person.is_in(&one.to)).collect(),
         }
+    }
+
+    fn mailboxes_without(&self, person: &Person) -> Vec<SharedMailbox> {
+        let own = self.extension(person.tenant, person.number()).map(|own| &own.email);
+        let addresses: Vec<&String> = self.users_of(person).map(|user| &user.email).chain(own).collect();
+        let without = |mailbox: &SharedMailbox| {
+            let mut emails = mailbox.emails.clone();
+            emails.retain(|one| !addresses.iter().any(|address| address.eq_ignore_ascii_case(one)));
+            (emails != mailbox.emails).then(|| SharedMailbox { emails, ..mailbox.clone() })
+        };
+        self.all_of::<SharedMailbox>(person.tenant).filter_map(without).collect()
     }
 
     pub(super) fn users_of<'a>(&'a self, person: &Person) -> impl Iterator<Item = &'a User> {
@@ -135,6 +159,7 @@ impl Privacy {
         !calls.active().contains_key(&call)
             && people.any(|person| match audio {
                 StoredAudio::Message(message) => person.has_message(message),
+                StoredAudio::Greeting(greeting) => person.has_greeting(&greeting.file),
                 StoredAudio::Call(recording) => person.is_recorded_in(recording),
             })
     }
@@ -171,7 +196,7 @@ pub(super) fn remove_holdings(
 fn files_of(speech: &Speech, tenant: TenantId, holdings: &Holdings<'_>) -> Vec<FileHash> {
     let messages = holdings.messages.iter().map(|one| (AudioKind::Voicemail, &one.id, one.sound));
     let recordings = holdings.recordings.iter().map(|one| (AudioKind::Recording, &one.id, one.sound));
-    let mut files = Vec::new();
+    let mut files: Vec<FileHash> = holdings.greetings.iter().map(|file| file.hash).collect();
     for (kind, id, sound) in messages.chain(recordings) {
         let transcript = speech.transcripts().get(&AudioKey::new(tenant, kind, id));
         files.extend(transcript.and_then(|transcript| transcript.file).into_iter().chain([sound]));

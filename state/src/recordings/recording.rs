@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::bounds::{NAME_MAX, RECORDINGS_MAX};
 use crate::calls::Party;
-use crate::config::{Resource, ValidationError, VoicemailMessage};
+use crate::config::{Object, Resource, ValidationError, VoicemailMessage};
 use crate::ids::{CallEpoch, CallId, ClusterTime, FileHash, InteractionId};
 
 /// One file of a call recording. A conversation has several files if it is long, or if it is transferred, paused or
@@ -100,6 +100,20 @@ pub enum StoredAudio {
     /// One file of a call recording.
     #[n(2)]
     Call(#[n(1)] Recording),
+    #[n(100, since = 5)]
+    Greeting(#[n(1)] RecordedGreeting),
+}
+
+/// A mailbox's greeting that a caller records.
+#[derive(Debug, Clone, PartialEq, Eq, Record)]
+pub struct RecordedGreeting {
+    /// Tells the recordings of one greeting apart.
+    #[n(1)]
+    pub id: String,
+    #[n(2)]
+    pub call: CallId,
+    #[n(3)]
+    pub file: Object,
 }
 
 impl StoredAudio {
@@ -107,6 +121,7 @@ impl StoredAudio {
         match self {
             StoredAudio::Message(message) => &message.id,
             StoredAudio::Call(recording) => &recording.id,
+            StoredAudio::Greeting(greeting) => &greeting.id,
         }
     }
 
@@ -115,13 +130,14 @@ impl StoredAudio {
         match self {
             StoredAudio::Message(message) => (message.call, message.time),
             StoredAudio::Call(recording) => (recording.call, recording.start),
+            StoredAudio::Greeting(greeting) => (greeting.call, greeting.file.created),
         }
     }
 
     /// The number of audio channels, one for each party.
     pub fn channels(&self) -> u8 {
         match self {
-            StoredAudio::Message(_) => 1,
+            StoredAudio::Message(_) | StoredAudio::Greeting(_) => 1,
             StoredAudio::Call(_) => 2,
         }
     }
@@ -134,6 +150,7 @@ impl StoredAudio {
                 StoredAudio::Message(VoicemailMessage { seconds, gaps, ..message })
             }
             StoredAudio::Call(recording) => StoredAudio::Call(Recording { seconds, ..recording }),
+            greeting @ StoredAudio::Greeting(_) => greeting,
         }
     }
 
@@ -143,6 +160,10 @@ impl StoredAudio {
         match self {
             StoredAudio::Message(message) => StoredAudio::Message(VoicemailMessage { sound, ..message }),
             StoredAudio::Call(recording) => StoredAudio::Call(Recording { sound, ..recording }),
+            StoredAudio::Greeting(mut greeting) => {
+                greeting.file.hash = sound;
+                StoredAudio::Greeting(greeting)
+            }
         }
     }
 }

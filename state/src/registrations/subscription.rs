@@ -121,6 +121,10 @@ impl Resource for Subscription {
         }
     }
 
+    fn takes_mailbox(&self, number: &str) -> bool {
+        self.package == EventPackage::Messages && number != self.by
+    }
+
     fn refers_to(&self) -> Vec<Reference> {
         let extension = |number: &String| Reference { kind: Kind::Extension, key: number.clone() };
         let mut both = vec![extension(&self.by), extension(&self.of)];

@@ -255,6 +255,11 @@ impl Resource for RingGroup {
     }
 
     /// Groups and call flows can lead to each other, so an overflow only mentions them.
+    fn takes_mailbox(&self, number: &str) -> bool {
+        matches!(&self.overflow, Some(RingOverflow::Mailbox(own)) if own == number)
+            && !self.members.iter().any(|member| member.to == number)
+    }
+
     fn refers_to(&self) -> Vec<Reference> {
         let overflow = match &self.overflow {
             Some(RingOverflow::Mailbox(key) | RingOverflow::Extension(key)) => Some((Kind::Extension, key)),

@@ -27,6 +27,7 @@ pub const fn of_resource(kind: Kind) -> Bound {
         Kind::Queue => Bound::Share(Share::Queues),
         Kind::RingGroup => Bound::Share(Share::RingGroups),
         Kind::Conference => Bound::Share(Share::Rooms),
+        Kind::SharedMailbox => Bound::Share(Share::Mailboxes),
         Kind::Location => Bound::Share(Share::Locations),
         Kind::NightMode => Bound::Share(Share::NightModes),
         Kind::HolidayList => Bound::Share(Share::HolidayLists),

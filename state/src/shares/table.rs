@@ -69,6 +69,7 @@ shares! {
     Queues "queues" 10_000 50 (None) 0 false "Queues",
     RingGroups "ring_groups" 10_000 50 (None) 0 false "Ring groups",
     Rooms "rooms" 50_000 50 (None) 0 false "Conference rooms",
+    Mailboxes "mailboxes" 10_000 50 (None) 0 false "Shared mailboxes",
     Locations "locations" 1_000 20 (None) 0 true "Emergency locations",
     NightModes "night_modes" 1_000 20 (None) 0 false "Night modes",
     HolidayLists "holiday_lists" 200 10 (None) 0 false "Holiday lists",

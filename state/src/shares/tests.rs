@@ -81,6 +81,7 @@ fn a_tenant_at_its_share_is_refused_with_an_event_and_another_is_not() {
     let secret = "0123456789abcdef";
     fill::<Callflow>(|n| json!({"name": format!("f{n}"), "start": "bye", "steps": {"bye": {"hangup": {}}}}));
     fill::<Conference>(|n| json!({"name": format!("r{n}")}));
+    fill::<SharedMailbox>(|n| json!({"number": format!("7{n}")}));
     fill::<ChatGroup>(|n| json!({"name": format!("g{n}")}));
     fill::<SmsOptOut>(|n| json!({"number": format!("+4930123{n}")}));
     fill::<Token>(|n| json!({"id": format!("t{n}")}));

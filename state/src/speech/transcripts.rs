@@ -235,7 +235,7 @@ impl Speech {
 impl Outbox {
     /// Whether the e-mail for this voicemail message still waits for the transcript.
     pub fn mail_awaits_transcript(&self, common: &Common, tenant: TenantId, message: &str) -> bool {
-        let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
+        let key = AudioKey::new(tenant, AudioKind::Voicemail, crate::config::Mail::voicemail_in(message));
         let waiting = self.transcript_status(&key).zip(common.speech_of(tenant));
         waiting.is_some_and(|(status, (_, service))| common.time.since_ms(status.since) < service.mail_wait.0)
     }

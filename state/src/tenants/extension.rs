@@ -110,7 +110,7 @@ pub struct Extension {
     #[n(18, since = 2)]
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub speed_dials: BTreeMap<String, String>,
-    /// PIN. 4 to 12 digits that the user enters for hot desking, and for outbound calls if `asks_pin` is set. If
+    /// PIN. 4 to 12 digits that the user enters for hot desking, for voicemail, and with `asks_pin` for calls. If
     /// omitted, an existing extension keeps its PIN; an empty string removes it. A new PIN clears a lockout.
     /// Example: `"4711"`.
     #[n(19, since = 2)]
@@ -169,6 +169,15 @@ pub struct Extension {
     #[n(60, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub dtmf_fallback: Option<DtmfFallback>,
+    /// Voicemail. The settings of the extension's mailbox. If omitted, an existing extension keeps them; an empty object
+    /// removes them.
+    #[n(100, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub voicemail: Option<Box<crate::config::MailboxSettings>>,
+    /// Wrong PINs that PSTN callers have entered for its mailbox.
+    #[n(101, since = 5)]
+    #[serde(skip)]
+    pub external_pin_failures: crate::tenants::PinFailures,
     /// Unlisted. The step `directory` (dial-by-name) does not offer the extension. A caller who knows its number can
     /// still dial it from a menu. If omitted, an existing extension keeps its setting.
     #[n(150, since = 5)]
@@ -243,7 +252,7 @@ impl Resource for Extension {
     const KEY: &'static str = "number";
     const SECRETS: &'static [&'static str] = &["password", "password_digest", "pin"];
     const PRIVATE: &'static [&'static str] =
-        &["forward", "refuses", "speed_dials", "mobile", "calendar", "calendar_error"];
+        &["forward", "refuses", "speed_dials", "mobile", "voicemail", "calendar", "calendar_error"];
     const STATS: &'static [StatField] = &[StatField {
         name: "registrations",
         description: "Registrations. The number of contacts that are currently registered. Example: `2`.",
@@ -331,6 +340,7 @@ impl Resource for Extension {
                 reason!(Required, "requires a `pin`", was = "wants a `pin`"),
             ));
         }
+        self.check_mailbox()?;
         self.calendar.as_deref().map_or(Ok(()), Calendar::check)?;
         self.pbx.as_deref().map_or(Ok(()), Pbx::check)?;
         self.forward.as_deref().map_or(Ok(()), |forward| forward.check(&self.number))?;
@@ -356,6 +366,8 @@ impl Resource for Extension {
         self.dtmf_fallback =
             DtmfFallback::complete(self.dtmf_fallback, former.and_then(|one| one.dtmf_fallback));
         self.unlisted = self.unlisted.or_else(|| former?.unlisted).filter(|is_unlisted| *is_unlisted);
+        let voicemail = self.voicemail.take().or_else(|| former?.voicemail.clone());
+        self.voicemail = voicemail.filter(|settings| **settings != crate::config::MailboxSettings::default());
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         if let Some(pbx) = &mut self.pbx {
             pbx.address =
@@ -393,6 +405,7 @@ impl Resource for Extension {
         // A new PIN clears the lockout.
         if self.pin == former.pin {
             (self.pin_failures, self.remote_pin_failures) = (former.pin_failures, former.remote_pin_failures);
+            self.external_pin_failures = former.external_pin_failures;
         }
     }
 

@@ -171,7 +171,7 @@ impl<'a> CodeTable<'a> {
     }
 
     fn is_internal(self, number: &str) -> bool {
-        self.common.extension(self.tenant, number).is_some()
+        self.common.mailbox(self.tenant, number).is_some()
             || self.common.find::<Number>(self.tenant, number).is_some()
     }
 }

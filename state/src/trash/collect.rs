@@ -79,6 +79,7 @@ fn kept(kind: Kind) -> Kept {
         | Kind::ResalePrice
         | Kind::Retention
         | Kind::RingGroup
+        | Kind::SharedMailbox
         | Kind::SignupPage
         | Kind::SmsGateway
         | Kind::SpeechService
@@ -170,7 +171,7 @@ fn collect(state: &State, tenant: &str, kind: Kind, key: &str) -> Option<(TrashE
     };
     resources.retain(|one| kept(one.kind()) != Kept::Never);
     // Every other type is listed after the types that it refers to.
-    resources.sort_by_key(|one| one.audio().is_some());
+    resources.sort_by_key(|one| one.audio().is_some() || one.greeting_of().is_some());
     let items: Vec<TrashItem> = resources.into_iter().map(|one| TrashItem::new(state, owner, one)).collect();
     let size = items
         .iter()

@@ -111,6 +111,12 @@ impl DeletedResource {
         }
     }
 
+    /// The mailbox whose greeting this is.
+    pub(super) fn greeting_of(&self) -> Option<&str> {
+        let Self::Object(file) = self else { return None };
+        Object::mailbox_in(&file.name)
+    }
+
     pub(crate) fn audio_key(&self, tenant: TenantId) -> Option<AudioKey> {
         match self {
             Self::VoicemailMessage(message) => Some(AudioKey::new(tenant, AudioKind::Voicemail, &message.id)),
@@ -126,6 +132,7 @@ impl DeletedResource {
             Self::User(user) => user.extension.as_deref().is_some_and(|number| person.is_in(number)),
             Self::Contact(contact) => contact.numbers.iter().any(|one| person.is_in(&one.number)),
             Self::VoicemailMessage(message) => person.has_message(message),
+            Self::Object(file) => person.has_greeting(file),
             _ => false,
         }
     }

@@ -99,6 +99,19 @@ fn commands() -> Vec<Command> {
             json!({"name": "door", "start": "pin", "steps": {"bye": {"hangup": {}},
                 "pin": {"menu": {"prompt": "welcome", "secret": true}, "then": {"4711": "bye"}}}}),
         ),
+        put::<tandem_state::config::SharedMailbox>(
+            "acme",
+            json!({"number": "290", "pin": "258046", "members": ["101"], "emails": ["desk@acme.example"],
+                "reception": "101", "remote_access": true}),
+        ),
+        put::<Number>("acme", json!({"number": "291", "to": {"mailbox": "290"}})),
+        IntegrationAction::TryMailboxPin(Box::new(tandem_state::messaging::PinAttempt {
+            tenant: TenantId(1),
+            mailbox: "290".into(),
+            is_external: true,
+            is_correct: false,
+        }))
+        .into(),
         IntegrationAction::NoteRecovery.into(),
         create_location("york"),
         create_location("york"),

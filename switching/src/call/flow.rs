@@ -310,7 +310,9 @@ impl FlowRunner {
         match action {
             Action::Play(prompts) => {
                 running.wake_ms = None;
-                running.play(prompts.iter().map(Prompt::name).map(str::to_owned), false);
+                let sources: Vec<String> =
+                    prompts.iter().filter_map(|one| running.source_of(legs, one)).collect();
+                running.play(sources.into_iter(), false);
                 return Some(FlowOutput::Answer);
             }
             Action::PlayLoop(prompts) => {
@@ -332,7 +334,7 @@ impl FlowRunner {
                 running.play([format!("{prefix}{}", utterance.text)].into_iter(), false);
                 return Some(FlowOutput::Answer);
             }
-            Action::Mailbox(mail) => self.perform_mailbox_action(legs, mail),
+            Action::Mailbox(mail) => self.perform_mailbox_action(legs, now, mail),
             Action::StopPlayback => running.clip = None,
             Action::SetTimer(Span(ms)) => running.wake_ms = Some(now.steady_ms.saturating_add(ms)),
             Action::Dial { to, ring, is_screened: requires_confirmation, plays_ringback } => {

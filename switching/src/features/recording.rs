@@ -7,7 +7,7 @@ use tandem_media::audio::{self, RATE, SECONDS_MAX};
 use tandem_media::track::Track;
 use tandem_state::bounds::{FILE_MAX, KEY_KEPT_MS};
 use tandem_state::command::IdempotencyKey;
-use tandem_state::config::{ConfigChange, Mail, StoredAudio, VoicemailMessage};
+use tandem_state::config::{ConfigChange, StoredAudio};
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
 
 /// The state machine version from which a conference's recording lists its participants.
@@ -53,7 +53,7 @@ fn merged_metadata(chunks: &Chunks) -> Option<StoredAudio> {
     if let StoredAudio::Call(recording) = &mut metadata {
         let listed = chunks.values().flat_map(|chunk| match &chunk.metadata {
             StoredAudio::Call(own) => own.participants.as_slice(),
-            StoredAudio::Message(_) => &[],
+            StoredAudio::Message(_) | StoredAudio::Greeting(_) => &[],
         });
         recording.participants = BTreeSet::from_iter(listed).into_iter().cloned().collect();
     }
@@ -64,14 +64,17 @@ fn merged_metadata(chunks: &Chunks) -> Option<StoredAudio> {
 /// message of more than half an hour would not fit, and is stored in narrowband.
 pub fn assemble(chunks: Chunks) -> Option<(StoredAudio, Vec<u8>)> {
     let owners: BTreeSet<CallEpoch> = chunks.keys().map(|(epoch, _)| *epoch).collect();
-    let metadata = merged_metadata(&chunks)?;
+    let mut metadata = merged_metadata(&chunks)?;
     let track = Track::join(&chunks.into_values().map(|chunk| chunk.audio).collect::<Vec<Track>>());
     let channels = metadata.channels();
     let seconds = u32::try_from(track.narrow.len()).unwrap_or(u32::MAX) / (RATE * u32::from(channels));
     let (band, octets) = track.best(OCTETS_MAX);
-    let file = || audio::encode_wav(octets.get(..OCTETS_MAX).unwrap_or(octets), band, channels);
+    let file = audio::encode_wav(octets.get(..OCTETS_MAX).unwrap_or(octets), band, channels);
     let gaps = u32::try_from(owners.len() - 1).unwrap_or(u32::MAX);
-    (seconds >= SECONDS_MIN).then(|| (metadata.with_duration(seconds, gaps), file()))
+    if let StoredAudio::Greeting(greeting) = &mut metadata {
+        greeting.file.bytes = u64::try_from(file.len()).unwrap_or(u64::MAX);
+    }
+    (seconds >= SECONDS_MIN).then(|| (metadata.with_duration(seconds, gaps), file))
 }
 
 /// Whether the chunks of each call epoch have no gaps.
@@ -107,18 +110,10 @@ pub fn store_command(
     let key = IdempotencyKey { key: format!("message {tenant}/{}", metadata.id()), body_hash: [0; 32] };
     let changes = match metadata {
         StoredAudio::Call(recording) => vec![ConfigChange::put(tenant, recording)],
-        StoredAudio::Message(message) => {
-            let mail =
-                email_notification(state, id, &message).map(|mail| ConfigChange::put(tenant.clone(), mail));
-            [ConfigChange::put(tenant, message)].into_iter().chain(mail).collect()
-        }
+        StoredAudio::Greeting(greeting) => vec![ConfigChange::put(tenant, greeting.file)],
+        StoredAudio::Message(message) => state.message_delivery(id, message),
     };
     Some((Principal::Token(PRINCIPAL.to_owned()), key, Command::Configure { changes }))
-}
-
-fn email_notification(state: &State, tenant: TenantId, message: &VoicemailMessage) -> Option<Mail> {
-    let to = state.extension(tenant, &message.extension)?.email.clone();
-    (!to.is_empty()).then(|| Mail { message: message.id.clone(), to })
 }
 
 #[cfg(test)]
@@ -127,6 +122,7 @@ mod tests {
     use tandem_media::audio::Audio;
     use tandem_media::band::Band;
     use tandem_state::config::Recording;
+    use tandem_state::config::VoicemailMessage;
 
     fn chunk(octet: u8, length: usize) -> Chunk {
         let message =

@@ -1,7 +1,7 @@
 //! The requests that a call's features make of the replicated state. The actors, the simulator and the transcripts all
 //! answer them with [`handle`], so a new request needs no change in any of them.
 
-use tandem_callflow::{ConferenceCommand, Event, Lookup, Setting};
+use tandem_callflow::{ConferenceCommand, Event, Lookup, MailboxRequest, Setting};
 use tandem_state::Command;
 use tandem_state::calls::{ControlAction, ControlOrder};
 use tandem_state::hours::Circumstances;
@@ -13,8 +13,11 @@ use crate::context::NodeContext;
 /// In each variant, `extension` is the caller's own; a caller on a trunk has none.
 #[derive(Debug, Clone, PartialEq)]
 pub enum Request {
-    /// Lists the voicemail of this extension; answered with [`Input::VoicemailList`].
-    ListVoicemail(String),
+    /// Lists the voicemail of the caller's extension, or of a mailbox whose PIN the caller has entered; answered with
+    /// [`Input::VoicemailList`].
+    ListVoicemail { mailbox: String, is_by_pin: bool },
+    /// Answered with [`Event::MailboxReply`]. `message` is the ID of the current one.
+    Mailbox { request: MailboxRequest, extension: Option<String>, message: Option<String> },
     /// Marks a voicemail as heard, or deletes it.
     UpdateVoicemail { id: String, is_deleted: bool },
     /// Looks up the caller's position in this queue, at this priority; answered with [`Input::QueueStatus`].
@@ -64,8 +67,12 @@ pub struct Commit {
 pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response {
     let (view, tenant, id) = (ctx.view, call.tenant(), call.id());
     match request {
-        Request::ListVoicemail(extension) => {
-            answer(Input::VoicemailList(voicemail::messages_of(view, tenant, &extension)))
+        Request::ListVoicemail { mailbox, is_by_pin } => {
+            answer(Input::VoicemailList(voicemail::list(view, tenant, &mailbox, is_by_pin)))
+        }
+        Request::Mailbox { request, extension, message } => {
+            let (extension, message) = (extension.as_deref(), message.as_deref());
+            voicemail::Visitor { state: view, tenant, extension, message }.ask(&request)
         }
         Request::UpdateVoicemail { id, is_deleted } => {
             propose(voicemail::update_command(view, tenant, &id, is_deleted))

@@ -44,7 +44,8 @@ pub(crate) fn messages_of<'a>(state: &'a State, tenant: TenantId, number: &str) 
 
 /// The IDs of the messages that a caller hears. A PIN opens one mailbox, because the shared ones have their own rules.
 pub(crate) fn list(state: &State, tenant: TenantId, mailbox: &str, is_by_pin: bool) -> Vec<String> {
-    let messages = if is_by_pin { messages_in(state, tenant, &[mailbox]) } else { messages_of(state, tenant, mailbox) };
+    let messages =
+        if is_by_pin { messages_in(state, tenant, &[mailbox]) } else { messages_of(state, tenant, mailbox) };
     messages.into_iter().map(|message| message.id.clone()).collect()
 }
 
@@ -84,7 +85,10 @@ fn answer(reply: Option<&str>) -> Response {
 
 /// Gives the reply once the command is applied.
 fn answer_after(command: Command, reply: Option<&str>) -> Response {
-    Response { input: None, commit: Some(Commit { command, on_success: input(reply), on_failure: input(None) }) }
+    Response {
+        input: None,
+        commit: Some(Commit { command, on_success: input(reply), on_failure: input(None) }),
+    }
 }
 
 impl<'a> Visitor<'a> {
@@ -113,7 +117,10 @@ impl<'a> Visitor<'a> {
         let is_correct = found.as_ref().is_some_and(|one| one.pin == pin);
         let tried = found.map(|one| one.number.to_owned()).unwrap_or_default();
         let attempt = PinAttempt { tenant: self.tenant, mailbox: tried, is_external, is_correct };
-        answer_after(IntegrationAction::TryMailboxPin(Box::new(attempt)).into(), is_correct.then_some(mailbox))
+        answer_after(
+            IntegrationAction::TryMailboxPin(Box::new(attempt)).into(),
+            is_correct.then_some(mailbox),
+        )
     }
 
     /// Whoever left the message has chosen its number, so that must be neither a feature code nor an emergency number.

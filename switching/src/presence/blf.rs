@@ -48,7 +48,8 @@ impl BusyExtensions {
         }
         let before = self.before.replace(Arc::clone(now)).unwrap_or_default();
         let busy = self.changed(&before, now).into_iter().map(|extension_key| (extension_key, false));
-        let messages = mwi::changed(&before.config().messages, &now.config().messages)
+        let messages = mwi::Mailboxes::of(now)
+            .changed_since(&mwi::Mailboxes::of(&before))
             .into_iter()
             .map(|extension_key| (extension_key, true));
         let affected = busy.chain(messages).flat_map(|(extension_key, messages)| {
@@ -359,7 +360,7 @@ pub fn build_notify(
         EventPackage::Messages => (
             "message-summary",
             "application/simple-message-summary",
-            bodies::messages(view, tenant, domain, &subscription.of),
+            bodies::messages(view, tenant, domain, &subscription.by, &subscription.of),
         ),
     };
     let event = match subscription.event_id.as_str() {

@@ -8,7 +8,7 @@ use imbl::ordmap::DiffItem;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::config::{Kind, Reference, Rows, VoicemailMessage as VoiceMessage};
+use tandem_state::config::{Kind, Reference, Rows, SharedMailbox, VoicemailMessage as VoiceMessage};
 use tandem_state::{Binding, State, TenantId};
 
 use crate::presence::blf::bodies;
@@ -21,7 +21,7 @@ const BRANCH_PREFIX: &str = "m";
 pub fn notify(state: &State, binding: &Binding, sent_by: &str, product: &str, token: u64) -> Option<Message> {
     let spec = &binding.spec;
     let domain = &state.tenant(spec.tenant)?.domain;
-    let body = bodies::messages(state, spec.tenant, domain, &spec.number);
+    let body = bodies::messages(state, spec.tenant, domain, &spec.number, &spec.number);
     nat_keepalive::request(Method::Notify, binding, sent_by, BRANCH_PREFIX, token)
         .header(Header::Contact, &format!("<sip:{sent_by}>"))
         .header(Header::Event, "message-summary")
@@ -32,22 +32,51 @@ pub fn notify(state: &State, binding: &Binding, sent_by: &str, product: &str, to
         .ok()
 }
 
-/// Whether the extension has any voicemail.
+/// Whether the extension has any voicemail, in its own mailbox or a shared one.
 pub fn is_needed(state: &State, tenant: TenantId, extension: &str) -> bool {
-    let own = Reference { kind: Kind::Extension, key: extension.to_owned() };
-    state.referring_to(tenant, &own).any(|by| by.kind == Kind::VoicemailMessage)
+    state.mailboxes_of(tenant, extension).any(|mailbox| {
+        let own = Reference { kind: Kind::Extension, key: mailbox.to_owned() };
+        state.referring_to(tenant, &own).any(|by| by.kind == Kind::VoicemailMessage)
+    })
 }
 
-/// The extensions whose voicemail messages have changed.
-pub fn changed(before: &Rows<VoiceMessage>, now: &Rows<VoiceMessage>) -> BTreeSet<(TenantId, String)> {
-    let owners = |((tenant, _), message): (&(TenantId, String), &std::sync::Arc<VoiceMessage>)| {
-        (*tenant, message.extension.clone())
-    };
-    let items = before.diff(now).map(|item| match item {
-        DiffItem::Add(row, message) | DiffItem::Remove(row, message) => owners((row, message)),
-        DiffItem::Update { new: (row, message), .. } => owners((row, message)),
-    });
-    items.collect()
+/// The tables from which MWI is computed.
+#[derive(Debug, Default)]
+pub struct Mailboxes {
+    messages: Rows<VoiceMessage>,
+    shared: Rows<SharedMailbox>,
+}
+
+impl Mailboxes {
+    pub fn of(state: &State) -> Mailboxes {
+        Mailboxes { messages: state.config().messages.clone(), shared: state.config().mailboxes.clone() }
+    }
+
+    pub fn is_current(&self, state: &State) -> bool {
+        self.messages.ptr_eq(&state.config().messages) && self.shared.ptr_eq(&state.config().mailboxes)
+    }
+
+    /// The mailboxes whose messages or members have changed, and their present and former members.
+    pub fn changed_since(&self, before: &Mailboxes) -> BTreeSet<(TenantId, String)> {
+        let with_messages = before.messages.diff(&self.messages).map(|item| match item {
+            DiffItem::Add(row, message)
+            | DiffItem::Remove(row, message)
+            | DiffItem::Update { new: (row, message), .. } => (row.0, message.extension.clone()),
+        });
+        let with_members = before.shared.diff(&self.shared).filter_map(|item| match item {
+            DiffItem::Add(..) | DiffItem::Remove(..) => None,
+            DiffItem::Update { old: (_, old), new: (row, new) } => {
+                (old.members != new.members).then(|| row.clone())
+            }
+        });
+        let mut changed: BTreeSet<(TenantId, String)> = with_messages.chain(with_members).collect();
+        for row in changed.clone() {
+            for shared in before.shared.get(&row).into_iter().chain(self.shared.get(&row)) {
+                changed.extend(shared.members.iter().map(|member| (row.0, member.clone())));
+            }
+        }
+        changed
+    }
 }
 
 #[cfg(test)]
@@ -58,20 +87,26 @@ mod tests {
     use tandem_state::config::Rows;
     use tandem_state::{ClusterTime, Revision};
 
-    fn left(id: &str, extension: &str, heard: bool) -> Rows<VoiceMessage> {
-        let message =
-            VoiceMessage { id: id.into(), extension: extension.into(), heard, ..VoiceMessage::default() };
-        [((TenantId(1), id.to_owned()), Arc::new(message))].into_iter().collect()
+    /// One message, and the shared mailbox 290 with one member.
+    fn left(mailbox: &str, heard: bool, member: &str) -> Mailboxes {
+        let message = VoiceMessage { extension: mailbox.into(), heard, ..VoiceMessage::default() };
+        let shared = SharedMailbox { members: vec![member.into()], ..SharedMailbox::default() };
+        Mailboxes {
+            messages: Rows::unit((TenantId(1), "1".to_owned()), Arc::new(message)),
+            shared: Rows::unit((TenantId(1), "290".to_owned()), Arc::new(shared)),
+        }
     }
 
     #[test]
-    fn an_extension_whose_voicemail_changed_is_notified() {
-        let none = Rows::new();
-        let of = |number: &str| BTreeSet::from([(TenantId(1), number.to_owned())]);
-        assert_eq!(changed(&none, &left("1", "101", false)), of("101"));
-        assert_eq!(changed(&left("1", "101", false), &left("1", "101", true)), of("101"));
-        assert_eq!(changed(&left("1", "102", true), &none), of("102"));
-        assert_eq!(changed(&left("1", "102", true), &left("1", "102", true)), BTreeSet::new());
+    fn the_readers_of_a_mailbox_are_notified_when_its_messages_or_members_change() {
+        let changed = |before: Mailboxes, now: Mailboxes| {
+            now.changed_since(&before).into_iter().map(|(_, number)| number).collect::<Vec<String>>()
+        };
+        assert_eq!(changed(Mailboxes::default(), left("101", false, "102")), ["101"]);
+        assert_eq!(changed(left("101", false, "102"), left("101", true, "102")), ["101"]);
+        assert!(changed(left("101", true, "102"), left("101", true, "102")).is_empty());
+        assert_eq!(changed(left("290", true, "102"), Mailboxes::default()), ["102", "290"]);
+        assert_eq!(changed(left("290", true, "102"), left("290", true, "103")), ["102", "103", "290"]);
     }
 
     #[test]

@@ -108,14 +108,17 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         |code: &String| settings::blf_state(known.view, user.tenant, &user.party.number, code).is_some();
     let code =
         meant.clone().filter(|code| package == EventPackage::Dialog && has_blf(code)).unwrap_or_default();
-    // An extension can subscribe only to its own MWI, feature keys and feature codes.
-    let of = if matches!(package, EventPackage::Messages | EventPackage::Features) || !code.is_empty() {
+    // An extension can subscribe only to its own feature keys and feature codes.
+    let of = if package == EventPackage::Messages {
+        Some(mailbox_of(known, user, meant)?)
+    } else if package == EventPackage::Features || !code.is_empty() {
         Some(user.party.number.clone())
     } else {
         meant
     };
-    let of =
-        of.filter(|of| known.view.extension(user.tenant, of).is_some()).ok_or_else(|| Answer::of(404))?;
+    let of = of
+        .filter(|of| package == EventPackage::Messages || known.view.extension(user.tenant, of).is_some())
+        .ok_or_else(|| Answer::of(404))?;
     let subscription = Subscription {
         // The prefix distinguishes this tag from a leg's.
         id: format!("w{}", known.generate_leg_id()),
@@ -135,6 +138,16 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         source: String::new(),
     };
     Ok(PlannedSubscription { subscription, expires_s, trigger: Trigger::Subscribed })
+}
+
+/// The mailbox of an MWI subscription. Many phones subscribe to their voicemail number or to a fixed name, which stands
+/// for their own mailbox.
+fn mailbox_of(known: &NodeContext<'_>, user: &User, meant: Option<String>) -> Result<String, Answer> {
+    match meant.filter(|number| known.view.mailbox(user.tenant, number).is_some()) {
+        None => Ok(user.party.number.clone()),
+        Some(number) if known.view.reads_mailbox(user.tenant, &user.party.number, &number) => Ok(number),
+        Some(_) => Err(Answer::of(403)),
+    }
 }
 
 /// The `id` parameter of the `Event` header (RFC 6665 section 8.2.1).

@@ -182,7 +182,7 @@ pub(crate) fn callback(view: &State, tenant: TenantId, did: &str) -> Option<Flow
         NumberTarget::Flow(name) => to.extend(first_in_flow(view, tenant, name).unwrap_or_default()),
         NumberTarget::RingGroup(name) => to.extend(first_members(view, tenant, name)),
         NumberTarget::Queue(name) => to.extend(available_agents(view, tenant, name)),
-        NumberTarget::Room(_) => {}
+        NumberTarget::Room(_) | NumberTarget::Mailbox(_) => {}
     }
     FlowPosition::emergency_callback(did, to)
 }

@@ -6,6 +6,7 @@ use tandem_state::{Cause, Party, State, TenantId};
 
 use super::targets::Destination;
 use crate::call::FlowPosition;
+use crate::features::voicemail::LOGIN_TARGET;
 
 /// The destination of a target such as `queue:support`. `None` if the target is a number.
 pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Option<Destination> {
@@ -16,13 +17,18 @@ pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Optio
             view.find::<RingGroup>(tenant, name).and_then(|_| FlowPosition::ring_group(name))
         }
         ROOM_TARGET => view.find::<Conference>(tenant, name).and_then(|_| FlowPosition::conference(name)),
-        VOICEMAIL_TARGET => view.extension(tenant, name).and_then(|_| FlowPosition::voicemail(name)),
+        VOICEMAIL_TARGET => view.mailbox(tenant, name).and_then(|_| FlowPosition::voicemail(name)),
+        LOGIN_TARGET => view.mailbox(tenant, name).and_then(|_| FlowPosition::mailbox_login(name)),
         FLOW_TARGET => flow(view, tenant, name),
         _ => return None,
     };
     // The number of a mailbox is its feature code, so that its attempt is not taken for the extension's.
     let code = CodeTable::of(view, tenant).code(Feature::LeaveVoicemail).unwrap_or(VOICEMAIL_TARGET);
-    let number = if prefix == VOICEMAIL_TARGET { format!("{code}{name}") } else { name.to_owned() };
+    let number = match prefix {
+        VOICEMAIL_TARGET => format!("{code}{name}"),
+        LOGIN_TARGET => target.to_owned(),
+        _ => name.to_owned(),
+    };
     let to = Party { number, name: String::new() };
     Some(match position.map(|position| position.within_plans(view, tenant)) {
         Some(Some(position)) => Destination::new(to, Vec::new(), Some(position)),

@@ -38,12 +38,15 @@ pub(super) fn add_to(table: &mut RouteTable) {
 
 /// List a tenant's files
 ///
-/// Returns the uploaded audio prompts and fax documents.
+/// Returns the uploaded audio prompts and fax documents, without the greetings of mailboxes.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/objects", tag = "objects",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<ObjectView>)))]
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
-        resources::list_with(session, session.tenant(&tenant)?.0, page, |one: &Object| ObjectView::from(one))
+        let is_listed = |one: &Object| Object::mailbox_in(&one.name).is_none();
+        resources::list_where(session, session.tenant(&tenant)?.0, page, is_listed, |one: &Object| {
+            ObjectView::from(one)
+        })
     })
     .await
 }

@@ -143,6 +143,7 @@ fn destination(view: &State, id: TenantId, tenant: &Tenant, dialled: &[String]) 
         NumberTarget::Queue(name) => ("queue", name),
         NumberTarget::RingGroup(name) => ("ring group", name),
         NumberTarget::Room(name) => ("conference", name),
+        NumberTarget::Mailbox(number) => ("mailbox", number),
         NumberTarget::Extension(_) => return None,
     };
     Some(format!("the call continues in the {noun} {name}"))

@@ -140,6 +140,7 @@ pub(crate) fn check_destination(
 ) -> Result<(), Problem> {
     let (noun, key, exists) = match to {
         NumberTarget::Extension(key) => ("extension", key, state.find::<Extension>(tenant, key).is_some()),
+        NumberTarget::Mailbox(key) => ("mailbox", key, state.mailbox(tenant, key).is_some()),
         NumberTarget::Flow(key) => ("call flow", key, state.find::<Callflow>(tenant, key).is_some()),
         NumberTarget::Queue(key) => ("queue", key, state.find::<Queue>(tenant, key).is_some()),
         NumberTarget::RingGroup(key) => {

@@ -43,7 +43,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Export a person's data
 ///
 /// Returns a ZIP file with the person's settings, contacts, CDRs, events, chat messages and SMS as JSON, and the
-/// voicemail, faxes, recordings and transcripts. An operator's export also has the audit records. The export itself is
+/// voicemail, greetings, faxes, recordings and transcripts.
+/// An operator's export also has the audit records. The export itself is
 /// audited, without the number.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/personal-data/export", tag = "personal_data",
     params(("tenant" = String, Path), PersonQuery, ReadConsistency),
@@ -101,6 +102,10 @@ impl Export<'_> {
             self.add_file(&format!("{folder}/{}.{kind}", message.id), message.sound)?;
             let key = AudioKey::new(tenant, AudioKind::Voicemail, &message.id);
             self.add_transcript(folder, &key, in_trash.get(&key).copied())?;
+        }
+        // The trash can hold earlier versions of a greeting.
+        for (nth, file) in held.greetings.iter().enumerate() {
+            self.add_file(&format!("greetings/{}-{nth}.wav", file.name.replace(':', "-")), file.hash)?;
         }
         for recording in &held.recordings {
             self.add_file(&format!("recordings/{}.wav", recording.id), recording.sound)?;
@@ -181,7 +186,7 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Exten
     let settings = |own: &Extension| {
         json!({"number": own.number, "name": own.name, "email": own.email, "mobile": own.mobile,
             "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
-            "refuses": own.refuses})
+            "refuses": own.refuses, "voicemail": own.voicemail})
     };
     let (extension, deleted) =
         (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));

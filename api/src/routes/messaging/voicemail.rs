@@ -4,6 +4,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use tandem_state::Command;
 use tandem_state::config::{ConfigChange, VoicemailMessage};
+use tandem_state::shares::has_mailbox_room;
 use utoipa::ToSchema;
 
 use crate::change::{JsonRequest, WriteRequest, execute};
@@ -30,6 +31,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
         ListKind::No,
     );
     table.route(handler!(put), Access::USER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(forward), Access::USER, BodyLimit::JSON, ListKind::No);
     table.route(handler!(remove), Access::USER, BodyLimit::None, ListKind::No);
 }
 
@@ -42,9 +44,18 @@ pub(crate) struct VoicemailUpdate {
     heard: Option<bool>,
 }
 
+/// The recipient of a message's copy.
+#[derive(Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct MessageForward {
+    /// Mailbox. The number of an extension or shared mailbox. Example: `"102"`.
+    to: String,
+}
+
 /// List a tenant's voicemail
 ///
-/// Returns the voicemail messages and received faxes of all extensions, oldest first. Users see only their own.
+/// Returns the voicemail messages and received faxes of all mailboxes, oldest first. Users see their own, and those
+/// of their shared mailboxes.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<VoicemailView>)))]
@@ -100,6 +111,32 @@ pub(crate) async fn put(
     let message = VoicemailMessage { heard: true, ..message };
     let view = VoicemailView::of(&session.view, session.tenant(&tenant)?.0, &message);
     let changes = vec![ConfigChange::put(tenant, message)];
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, view))
+}
+
+/// Forward a voicemail message
+///
+/// Puts a copy into another mailbox, where it is new, and mails it to that mailbox's addresses.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/messages/{id}/forward", tag = "messages",
+    params(("tenant" = String, Path), ("id" = String, Path)), request_body = MessageForward,
+    responses((status = 200, description = "The copy", body = VoicemailView)))]
+pub(crate) async fn forward(
+    api: Shared,
+    Path((tenant, id)): Path<(String, String)>,
+    JsonRequest { session, key, body }: JsonRequest<MessageForward>,
+) -> Result<JsonResponse<VoicemailView>, Problem> {
+    let message = resources::find::<VoicemailMessage>(&session, &tenant, &id)?;
+    let (tenant, _) = session.tenant(&tenant)?;
+    if body.to == message.extension || session.view.mailbox(tenant, &body.to).is_none() {
+        return Err(Problem::invalid("to", "give the number of another extension or shared mailbox"));
+    }
+    if !has_mailbox_room(&session.view, tenant) {
+        return Err(Problem::conflict("the tenant has no room for more voicemail; delete some messages"));
+    }
+    let copy = message.copy_for(&body.to);
+    let view = VoicemailView::of(&session.view, tenant, &copy);
+    let changes = session.view.message_delivery(tenant, copy);
     let done = execute(&api, &session, key, Command::Configure { changes }).await?;
     Ok(JsonResponse::ok(done.position, view))
 }

@@ -42,7 +42,7 @@ fn view_of(view: &State, task: &Task, status: &TaskStatus) -> TaskView {
         }
         Task::Mail(_, message) => match Mail::invoice_in(message) {
             Some(number) => (TaskKind::InvoiceMail, number.to_owned(), "e-mail"),
-            None => (TaskKind::VoicemailMail, message.clone(), "e-mail"),
+            None => (TaskKind::VoicemailMail, Mail::voicemail_in(message).to_owned(), "e-mail"),
         },
         Task::Transcript(audio) => {
             let service = view.speech_of(audio.tenant).map_or("", |(_, service)| service.name.as_str());

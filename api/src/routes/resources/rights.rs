@@ -42,6 +42,7 @@ served! {
     Queue: read Supervisor, write TenantAdmin, body JSON;
     ResalePrice: read Reseller, write Reseller, body JSON;
     RingGroup: read Supervisor, write TenantAdmin, body JSON;
+    SharedMailbox: read User, write TenantAdmin, body JSON;
     StreamToken: read TenantAdmin, write TenantAdmin, body JSON;
     User: read TenantAdmin, write TenantAdmin, body JSON;
     Webhook: read TenantAdmin, write TenantAdmin, body JSON;

@@ -1,6 +1,7 @@
-//! The JSON type for voicemail messages and received faxes.
+//! The JSON types for voicemail messages, received faxes and greetings.
 
 use serde::{Deserialize, Serialize};
+use tandem_callflow::GreetingKind;
 use tandem_state::config::VoicemailMessage;
 use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{State, TenantId};
@@ -15,8 +16,10 @@ use crate::views::audio::transcript::TranscriptSummaryView;
 pub struct VoicemailView {
     /// Message ID. IDs sort in chronological order. Example: `"01a2cf8b5400a7d6e5f4031221300"`.
     pub id: String,
-    /// Mailbox. The extension that the message is for. Example: `"101"`.
+    /// Mailbox. The extension or shared mailbox that the message is for. Example: `"101"`.
     pub extension: String,
+    /// Readers. The extension whose mailbox it is, or the members of the shared mailbox. Example: `["101"]`.
+    pub readers: Vec<String>,
     /// From. The caller's number. Example: `"+442079460000"`.
     pub from: String,
     /// Caller name. The display name that the caller presented. Example: `"Ben"`.
@@ -44,6 +47,10 @@ impl VoicemailView {
         VoicemailView {
             id: message.id.clone(),
             extension: message.extension.clone(),
+            readers: state
+                .mailbox(tenant, &message.extension)
+                .map(|one| one.readers.to_vec())
+                .unwrap_or_default(),
             from: message.from.clone(),
             name: message.name.clone(),
             time: rfc3339(message.time),
@@ -56,6 +63,40 @@ impl VoicemailView {
                 state,
                 &AudioKey::new(tenant, AudioKind::Voicemail, &message.id),
             ),
+        }
+    }
+}
+
+/// The greetings of a mailbox.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GreetingsView {
+    /// Mailbox. The number of the extension or shared mailbox. Example: `"101"`.
+    pub mailbox: String,
+    /// Away. Callers hear the away greeting, if one is recorded.
+    pub away: bool,
+    /// Greetings. Those that are recorded.
+    pub greetings: Vec<GreetingView>,
+}
+
+/// A greeting or the spoken name of a mailbox.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct GreetingView {
+    /// Kind. When the recording plays.
+    pub kind: GreetingKind,
+    /// Recorded. When it was recorded or uploaded.
+    #[schema(format = DateTime)]
+    pub recorded: String,
+}
+
+impl GreetingsView {
+    pub(crate) fn of(state: &State, tenant: TenantId, mailbox: &str) -> GreetingsView {
+        let recorded = |kind| {
+            Some(GreetingView { kind, recorded: rfc3339(state.greeting(tenant, mailbox, kind)?.created) })
+        };
+        GreetingsView {
+            mailbox: mailbox.to_owned(),
+            away: state.mailbox(tenant, mailbox).is_some_and(|found| found.away),
+            greetings: GreetingKind::ALL.into_iter().filter_map(recorded).collect(),
         }
     }
 }

@@ -95,9 +95,10 @@ impl Session {
             (_, Event::Started) => self.open(),
             (Stage::AskingRecipient | Stage::Forwarding, event) => self.forward(event),
             (Stage::CallingBack, event) => self.call_back(event),
-            (Stage::Opening | Stage::Listening | Stage::Choosing | Stage::Confirming | Stage::AtEnd, event) => {
-                self.listen(event)
-            }
+            (
+                Stage::Opening | Stage::Listening | Stage::Choosing | Stage::Confirming | Stage::AtEnd,
+                event,
+            ) => self.listen(event),
             (_, event) => self.edit_greetings(event),
         }
     }
@@ -171,9 +172,10 @@ impl Session {
             (_, Event::NextMessage(true)) => {
                 self.play_message(if is_first { "first-message" } else { "next-message" })
             }
-            (_, Event::NextMessage(false)) => {
-                self.play(Stage::AtEnd, &[if is_first { "mailbox-empty" } else { "mailbox-end" }, "greeting-offer"])
-            }
+            (_, Event::NextMessage(false)) => self.play(
+                Stage::AtEnd,
+                &[if is_first { "mailbox-empty" } else { "mailbox-end" }, "greeting-offer"],
+            ),
             (Stage::Listening, Event::Played) => {
                 [vec![Action::Mailbox(MailboxAction::MarkHeard)], self.offer_options("")].concat()
             }
@@ -245,18 +247,23 @@ impl Session {
     fn edit_greetings(&mut self, event: Event) -> Vec<Action> {
         match (self.stage, event) {
             (Stage::EnteringMenu, Event::MailboxReply(Some(result))) => self.offer_greetings(&result),
-            (Stage::EnteringMenu, Event::MailboxReply(None)) => self.play(Stage::Confirming, &["not-possible"]),
+            (Stage::EnteringMenu, Event::MailboxReply(None)) => {
+                self.play(Stage::Confirming, &["not-possible"])
+            }
             (Stage::GreetingsMenu, Event::Played) => vec![Action::SetTimer(TIMEOUT)],
             (Stage::GreetingsMenu, Event::TimerExpired) => self.play(Stage::Leaving, &["goodbye"]),
             (Stage::GreetingsMenu, Event::Digit(key)) => self.choose_greeting(key),
-            (Stage::Previewing, Event::Played | Event::Digit(_)) | (Stage::Announcing(_), Event::Digit('*')) => {
-                self.offer_greetings("")
+            (Stage::Previewing, Event::Played | Event::Digit(_))
+            | (Stage::Announcing(_), Event::Digit('*')) => self.offer_greetings(""),
+            (Stage::Announcing(kind), Event::Played) => {
+                [self.record(kind), vec![Action::Checkpoint]].concat()
             }
-            (Stage::Announcing(kind), Event::Played) => [self.record(kind), vec![Action::Checkpoint]].concat(),
-            (Stage::Recording(_), Event::Digit(_) | Event::TimerExpired) => {
-                [vec![Action::StopRecording], self.offer_greetings("greeting-saved"), vec![Action::Checkpoint]]
-                    .concat()
-            }
+            (Stage::Recording(_), Event::Digit(_) | Event::TimerExpired) => [
+                vec![Action::StopRecording],
+                self.offer_greetings("greeting-saved"),
+                vec![Action::Checkpoint],
+            ]
+            .concat(),
             _ => Vec::new(),
         }
     }
@@ -285,6 +292,9 @@ impl Session {
     fn record(&mut self, kind: GreetingKind) -> Vec<Action> {
         self.stage = Stage::Recording(kind);
         let longest = if kind == GreetingKind::Name { NAME_MAX } else { GREETING_MAX };
-        vec![Action::Mailbox(MailboxAction::RecordGreeting(self.mailbox.clone(), kind)), Action::SetTimer(longest)]
+        vec![
+            Action::Mailbox(MailboxAction::RecordGreeting(self.mailbox.clone(), kind)),
+            Action::SetTimer(longest),
+        ]
     }
 }

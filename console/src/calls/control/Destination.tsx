@@ -12,7 +12,7 @@ const KINDS = {
   queue: { label: t("Queue"), picker: "queue", needs: "GET /v1/tenants/{tenant}/queues" },
   flow: { label: t("Call flow"), picker: "flow", needs: "GET /v1/tenants/{tenant}/flows" },
   room: { label: t("Conference room"), picker: "conference", needs: "GET /v1/tenants/{tenant}/rooms" },
-  voicemail: { label: t("Voicemail"), picker: "extension", needs: "GET /v1/tenants/{tenant}/extensions" },
+  voicemail: { label: t("Voicemail"), picker: "mailbox", needs: "GET /v1/tenants/{tenant}/extensions" },
 } as const;
 
 type Kind = keyof typeof KINDS;

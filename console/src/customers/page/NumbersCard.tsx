@@ -11,6 +11,7 @@ const TARGETS: Record<string, string> = {
   queue: t("Queue"),
   ring_group: t("Ring group"),
   room: t("Conference"),
+  mailbox: t("Mailbox"),
 };
 
 const targetOf = ({ to }: Schemas["Number"]) =>

@@ -34,6 +34,7 @@ export function StepField({ field, value, error, onChange }: StepFieldProps) {
     case "greeting":
       return <GreetingField {...single} tenant={tenant} value={text(value ?? field.fallback)} />;
     case "extension":
+    case "mailbox":
     case "queue":
     case "ringGroup":
     case "flow":

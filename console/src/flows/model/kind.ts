@@ -12,7 +12,7 @@ export type Value = string | number | boolean | string[] | Pairs | null | undefi
 export type Values = Record<string, Value>;
 
 export type Control =
-  | { type: "greeting" | "extension" | "extensions" | "queue" | "conference" | "switch" | "time" }
+  | { type: "greeting" | "extension" | "extensions" | "mailbox" | "queue" | "conference" | "switch" | "time" }
   | { type: "hours" | "holidays" | "speech" | "sentence" | "variables" | "parameters" | "streamToken" }
   | { type: "ringGroup" | "flow" }
   | { type: "nightMode" | "holidayLists" | "callerGroups" }

@@ -9,7 +9,7 @@ import type { FlowProblem } from "./problems";
 /** For the server's name of a resource: the console's name, and the fields that refer to one. */
 const RESOURCES: Record<string, { noun: string; types: Field["type"][] }> = {
   prompt: { noun: t("greeting"), types: ["greeting", "speech"] },
-  extension: { noun: t("extension"), types: ["extension", "extensions"] },
+  extension: { noun: t("extension"), types: ["extension", "extensions", "mailbox"] },
   queue: { noun: t("queue"), types: ["queue"] },
   "ring group": { noun: t("ring group"), types: ["ringGroup"] },
   room: { noun: t("conference"), types: ["conference"] },

@@ -1,7 +1,7 @@
 // The options of each kind of picker.
 
 import { useDebouncedValue } from "@mantine/hooks";
-import { type ListPage, apiUrl, useGet, useSession, useTenant, useUrl } from "../../api";
+import { type ListPage, apiUrl, useAll, useGet, useSession, useTenant, useUrl } from "../../api";
 import { language } from "../../i18n";
 import { formatPhone } from "../format";
 import { withoutGrouping } from "../search";
@@ -14,6 +14,8 @@ export interface Option {
 
 const LISTS = {
   extension: "/v1/tenants/{tenant}/extensions",
+  // The shared mailboxes are listed before these.
+  mailbox: "/v1/tenants/{tenant}/extensions",
   number: "/v1/tenants/{tenant}/numbers",
   queue: "/v1/tenants/{tenant}/queues",
   ringGroup: "/v1/tenants/{tenant}/ring-groups",
@@ -84,8 +86,10 @@ export function usePickerOptions(kind: PickerKind, search: string, ownTenant?: s
   const canSearch = q !== "" && Boolean(first.data?.next_cursor);
   const found = useUrl<ListPage<Item>>(apiUrl(list, { query: { q } }), { enabled: canSearch, live: false });
   const offers = useGet("/v1/offers", { enabled: Boolean(offer), live: false });
+  const shared = useAll("/v1/tenants/{tenant}/mailboxes", { path, enabled: kind === "mailbox", live: false });
   if (!isRemote(kind)) return { options: fixed(kind), isLoading: false };
   const items = offer ? (offers.data?.[offer] ?? []) : [...(first.data?.items ?? []), ...(found.data?.items ?? [])];
+  const mailboxes: Item[] = kind === "mailbox" ? (shared.data ?? []) : [];
   const isLoading = first.isLoading || found.isLoading || offers.isLoading;
-  return { options: items.map((item) => toOption(item, kind)), isLoading };
+  return { options: [...mailboxes, ...items].map((item) => toOption(item, kind)), isLoading };
 }

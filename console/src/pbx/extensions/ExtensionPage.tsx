@@ -5,6 +5,7 @@ import { CallHandlingForm } from "../../desk/CallHandlingForm";
 import { t } from "../../i18n";
 import { Loaded, Page, PageTabs, tenantPath, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
+import { Greetings } from "../mailboxes/Greetings";
 import { EXTENSION, RegistrationBadge } from "./extension";
 import { ExtensionSettings } from "./ExtensionSettings";
 import { PhoneSetup } from "./PhoneSetup";
@@ -47,6 +48,7 @@ export default function ExtensionPage() {
                 label: t("Call handling"),
                 content: <CallHandlingForm tenant={tenant} extension={number} />,
               },
+              mayEdit && { value: "greetings", label: t("Greetings"), content: <Greetings mailbox={number} /> },
               { value: "phones", label: t("Phone setup"), content: <PhoneSetup extension={extension} /> },
             ]}
           />

@@ -10,6 +10,7 @@ import {
   SchemaFields,
   Section,
   SwitchField,
+  TagsField,
   TextField,
   useField,
   useForm,
@@ -17,6 +18,7 @@ import {
 import { formatPhone } from "../../kit";
 import { useFeatureCodes } from "../codes/useFeatureCodes";
 import { DtmfTonesSwitch } from "../DtmfTonesSwitch";
+import { AccessFields } from "../mailboxes/AccessFields";
 import { toNumber } from "../names";
 import { isDid } from "../routing/destination";
 import { useNumbers } from "../routing/numbers";
@@ -58,6 +60,8 @@ function Voicemail() {
         label={t("E-mail address")}
         description={t("Receives the extension's voicemail and faxes.")}
       />
+      <TagsField name="voicemail.emails" label={t("More addresses for voicemail")} placeholder={t("Add an address")} />
+      <AccessFields within="voicemail." />
     </Section>
   );
 }

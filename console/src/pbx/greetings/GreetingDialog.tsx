@@ -12,7 +12,7 @@ import { useRecorder } from "./useRecorder";
 
 const AUDIO_FILES = "audio/*,.wav,.mp3,.m4a,.ogg,.flac";
 const FILE_HELP = t("WAV, MP3, M4A, OGG or FLAC, up to 15 minutes.");
-const [UPLOAD, RECORD, TEXT] = [t("Upload a file"), t("Record"), t("Text to speech")];
+export const [UPLOAD, RECORD, TEXT] = [t("Upload a file"), t("Record"), t("Text to speech")];
 
 function Preview({ audio, autoPlay }: { audio: Blob; autoPlay?: boolean }) {
   const attach = useCallback(
@@ -73,7 +73,7 @@ interface SourceProps {
   onChange: (audio?: Blob) => void;
 }
 
-function Source({ source, allowPdf, onChange }: SourceProps) {
+export function Source({ source, allowPdf, onChange }: SourceProps) {
   const { value: audio, error } = useField<Blob>("body", { label: t("The file") });
   return (
     <>

@@ -52,7 +52,7 @@ function Target({ name, action, flow }: { name: string; action?: Action; flow?: 
     case "extension":
       return <PickerField name={name} kind="extension" label={t("Extension")} required />;
     case "voicemail":
-      return <PickerField name={name} kind="extension" label={t("Mailbox")} required />;
+      return <PickerField name={name} kind="mailbox" label={t("Mailbox")} required />;
     case "queue":
       return <PickerField name={name} kind="queue" label={t("Queue")} required />;
     case "room":

@@ -6,7 +6,7 @@ import { tenantPath } from "../../kit";
 
 export type Flow = Schemas["Callflow"];
 export type Destination = Schemas["NumberTarget"];
-export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "room";
+export type DestinationKind = "extension" | "flow" | "queue" | "ring_group" | "room" | "mailbox";
 
 export const firstStep = (flow: Flow) => flow.steps?.[flow.start ?? ""];
 /** A call flow that starts by ringing a list of extensions is shown as a ring group. */
@@ -45,6 +45,7 @@ const PAGES = {
   flow: { noun: t("Call flow"), page: "flows" },
   queue: { noun: t("Queue"), page: "queues" },
   room: { noun: t("Conference"), page: "conferences" },
+  mailbox: { noun: t("Mailbox"), page: "mailboxes" },
   ring_group: { noun: t("Ring group"), page: "ring-groups" },
   hours: { noun: t("Business hours"), page: "hours" },
   callers: { noun: t("Routing by caller"), page: "callers" },

@@ -23,11 +23,12 @@ const exists = (read: Promise<unknown>) =>
 
 export async function refuseUsedNumber(tenant: string, key: string) {
   const path = { tenant, key };
-  const [isExtension, isNumber] = await Promise.all([
+  const found = await Promise.all([
     exists(api.get("/v1/tenants/{tenant}/extensions/{key}", { path })),
     exists(api.get(NUMBER, { path })),
+    exists(api.get("/v1/tenants/{tenant}/mailboxes/{key}", { path })),
   ]);
-  if (isExtension || isNumber) throw new ApiError(409, t("{key} is already in use", { key }), "number");
+  if (found.includes(true)) throw new ApiError(409, t("{key} is already in use", { key }), "number");
 }
 
 /** The errors of the two fields that only a new resource has. */

@@ -233,7 +233,7 @@ impl Commerce {
 impl Common {
     pub(super) fn check_destination(&self, tenant: TenantId, one: &PortNumber) -> Result<(), Refusal> {
         let did = Number { to: one.to.clone().unwrap_or_default(), ..Number::default() };
-        if did.refers_to().iter().all(|to| self.has(tenant, to)) {
+        if did.refers_to().iter().all(|to| self.resolves(tenant, &did, to)) {
             return Ok(());
         }
         Err(invalid("to", reason!(UnknownReference, "of {} is missing, or does not exist", one.number)))

@@ -33,7 +33,8 @@ pub struct PinAttempt {
 /// Whether a PIN is short, or follows a pattern such as 123456, 121212, 112233 or 123321.
 pub(super) fn is_weak(pin: &str, mailbox: &str) -> bool {
     let digits = || pin.bytes().map(i16::from);
-    let mut steps: Vec<i16> = digits().zip(digits().skip(1)).map(|(one, next)| (next - one).rem_euclid(10)).collect();
+    let mut steps: Vec<i16> =
+        digits().zip(digits().skip(1)).map(|(one, next)| (next - one).rem_euclid(10)).collect();
     let runs = 1 + steps.iter().filter(|step| **step != 0).count();
     steps.dedup();
     let repeats_after = |period: usize| digits().skip(period).zip(digits()).all(|(one, other)| one == other);
@@ -47,7 +48,8 @@ pub(super) fn is_weak(pin: &str, mailbox: &str) -> bool {
 
 /// An extension's PIN has one count for all its uses from other phones.
 fn failures(common: &Common, tenant: TenantId, mailbox: &str, is_external: bool) -> PinFailures {
-    let own = common.extension(tenant, mailbox).map(|own| (own.remote_pin_failures, own.external_pin_failures));
+    let own =
+        common.extension(tenant, mailbox).map(|own| (own.remote_pin_failures, own.external_pin_failures));
     let shared = common.find::<SharedMailbox>(tenant, mailbox);
     let shared = shared.map(|one| (one.internal_pin_failures, one.external_pin_failures));
     let (internal, external) = own.or(shared).unwrap_or_default();

@@ -96,11 +96,14 @@ fn a_greeting_needs_version_5_and_its_mailbox_and_no_flow_can_hold_it() {
 
 #[test]
 fn access_from_outside_refuses_a_weak_pin() {
-    let weak = ["", "25804", "000000", "123456", "987654", "890123", "121212", "471471", "112233", "123321", "429017"];
+    let weak = [
+        "", "25804", "000000", "123456", "987654", "890123", "121212", "471471", "112233", "123321", "429017",
+    ];
     assert_eq!(weak.into_iter().find(|pin| !is_weak(pin, "290")), None);
     let voicemail = Some(Box::new(MailboxSettings { remote_access: true, ..Default::default() }));
     let with_pin = |pin: &str| {
-        let own = Extension { pin: Some(Secret(pin.into())), voicemail: voicemail.clone(), ..extension("101") };
+        let own =
+            Extension { pin: Some(Secret(pin.into())), voicemail: voicemail.clone(), ..extension("101") };
         own.check().map_err(|error| error.field)
     };
     assert_eq!([with_pin("4711"), with_pin("258046")], [Err("pin"), Ok(())]);

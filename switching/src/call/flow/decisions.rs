@@ -54,11 +54,11 @@ impl FlowPosition {
         Some(Decision::at(kind, step).with_target(to.first()?))
     }
 
-    /// The extension whose mailbox the current step records for.
-    fn mailbox_owner(&self) -> Option<&str> {
+    /// The mailbox that the current step records for.
+    pub(super) fn mailbox_owner(&self) -> Option<&str> {
         let step = self.flow.steps.get(self.progress.step()).filter(|step| step.kind() == "voicemail")?;
         step.references().into_iter().find_map(|named| match named {
-            ResourceRef::Extension(number) => Some(number),
+            ResourceRef::Mailbox(number) => Some(number),
             _ => None,
         })
     }

@@ -74,8 +74,9 @@ const PIN_PROTECTED: &str = "(guarded)";
 const FAX: &str = "(fax)";
 /// A wake-up call. The steps are numbered.
 const WAKE_UP: &str = "(wake-up)";
-/// Voicemail retrieval. The step ID is the same string.
+/// Voicemail retrieval. The step ID is the same string, or [`LOGIN_STEP_PREFIX`] and the mailbox, if it is known.
 const MAILBOX: &str = "(mailbox)";
+const LOGIN_STEP_PREFIX: &str = "login/";
 
 /// The ring timeout of an originated call.
 const ORIGINATE_RING_TIMEOUT: Span = Span::seconds(30);
@@ -232,7 +233,13 @@ impl FlowPosition {
 
     /// A flow that plays the caller's voicemail.
     pub(crate) fn mailbox() -> Option<FlowPosition> {
-        FlowPosition::built_in(MAILBOX, MAILBOX, Mailbox {}.into())
+        FlowPosition::built_in(MAILBOX, MAILBOX, Mailbox::default().into())
+    }
+
+    /// A flow that asks for the PIN of this mailbox, and first for the mailbox if that is empty.
+    pub(crate) fn mailbox_login(of: &str) -> Option<FlowPosition> {
+        let step = Mailbox { login: true, of: of.to_owned() };
+        FlowPosition::built_in(MAILBOX, &format!("{LOGIN_STEP_PREFIX}{of}"), step.into())
     }
 
     /// A flow that changes a setting of the caller's extension.
@@ -468,7 +475,9 @@ impl FlowPosition {
             return FlowPosition::voicemail(&step.id).map(|position| position.at_step_of(program));
         }
         if program.flow == MAILBOX {
-            return FlowPosition::mailbox();
+            let login = step.id.strip_prefix(LOGIN_STEP_PREFIX);
+            let position = login.map_or_else(FlowPosition::mailbox, FlowPosition::mailbox_login);
+            return position.map(|position| position.at_step_of(program));
         }
         if program.flow == SET || program.flow == PIN_PROTECTED {
             // Either the setting was already changed, and the confirmation is skipped, or the PIN has been removed.

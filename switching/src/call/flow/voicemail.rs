@@ -1,49 +1,101 @@
 //! Performs a call flow's mailbox actions, and records voicemail.
 
-use tandem_state::calls::{Decision, DecisionKind};
+use tandem_callflow::{GreetingKind, Mailbox, MailboxRequest, Voicemail};
+use tandem_state::calls::{Decision, DecisionKind, DiversionReason};
+use tandem_state::config::{Object, RecordedGreeting};
 
 use super::*;
+use crate::features::voicemail::greeting_source;
 
 /// A shorter message is discarded.
 const MESSAGE_MIN_MS: u64 = 1_000;
 
-impl FlowRunner {
-    pub(super) fn perform_mailbox_action(&mut self, legs: &mut Legs, mail: MailboxAction) {
-        let Some(running) = &mut self.running else { return };
-        let is_deleted = match mail {
-            MailboxAction::Next if running.messages.is_none() => {
-                // Use the current caller, who may not be the original one. A caller on a trunk has no mailbox, whatever
-                // its caller ID.
-                let of = legs.caller_extension().unwrap_or_default();
-                return legs.emit(Request::ListVoicemail(of));
-            }
-            MailboxAction::Next => return running.next_message(),
-            MailboxAction::MarkHeard => false,
-            MailboxAction::Delete => true,
+/// The mailbox that a step means. The current caller may not be the original one, and a caller on a trunk has no
+/// mailbox, whatever its caller ID.
+fn or_own(legs: &Legs, mailbox: String) -> String {
+    if mailbox.is_empty() { legs.caller_extension().unwrap_or_default() } else { mailbox }
+}
+
+impl FlowState {
+    /// The audio source for a step's prompt. `None` if the prompt is not for this caller.
+    pub(super) fn source_of(&self, legs: &Legs, prompt: &Prompt) -> Option<String> {
+        let name = prompt.name();
+        if name == Voicemail::DEFAULT_GREETING
+            && let Some(mailbox) = self.position.mailbox_owner()
+        {
+            let is_busy = match self.position.diverter() {
+                Some((_, reason)) => reason == DiversionReason::Busy,
+                None => matches!(self.cause, Some(Cause::Busy | Cause::Declined)),
+            };
+            return Some(greeting_source(mailbox, is_busy));
+        }
+        (name != Mailbox::CALL_BACK_PROMPT || legs.caller_extension().is_some()).then(|| name.to_owned())
+    }
+
+    fn ask_mailbox(&mut self, legs: &mut Legs, request: MailboxRequest) {
+        let extension = legs.caller_extension();
+        // Whoever has transferred or forwarded the caller to the mailbox does not pay for the returned call.
+        if request == MailboxRequest::CallBack && extension.is_some() {
+            self.position.payer = Some(truncate_party(&legs.caller.party));
+        }
+        let request = match request {
+            MailboxRequest::EditGreetings(mailbox) => MailboxRequest::EditGreetings(or_own(legs, mailbox)),
+            MailboxRequest::ToggleAway(mailbox) => MailboxRequest::ToggleAway(or_own(legs, mailbox)),
+            other => other,
         };
-        if let Some(id) = running.message.clone() {
+        legs.emit(Request::Mailbox { request, extension, message: self.message.clone() });
+    }
+
+    fn update_message(&self, legs: &mut Legs, is_deleted: bool) {
+        if let Some(id) = self.message.clone() {
             legs.emit(Request::UpdateVoicemail { id, is_deleted });
         }
     }
 
-    /// Starts recording a voicemail message for this extension.
+    /// Records the caller. `metadata` gets the ID under which the audio is stored.
+    fn record(&mut self, legs: &mut Legs, metadata: impl FnOnce(String) -> StoredAudio) {
+        let recording = legs.info.id.0.wrapping_add(self.recordings_done.into());
+        let id = VoiceMessage::id_of(legs.info.start, legs.info.id, self.recordings_done);
+        self.recording = Some(recording);
+        legs.emit(Effect::Record { recording, epoch: legs.info.epoch, metadata: Box::new(metadata(id)) });
+    }
+
+    fn record_greeting(&mut self, legs: &mut Legs, now: Now, mailbox: String, kind: GreetingKind) {
+        let (name, call) = (Object::greeting_name(&or_own(legs, mailbox), kind), legs.info.id);
+        let file = Object { name, created: now.cluster, ..Object::default() };
+        self.record(legs, |id| StoredAudio::Greeting(RecordedGreeting { id, call, file }));
+    }
+}
+
+impl FlowRunner {
+    pub(super) fn perform_mailbox_action(&mut self, legs: &mut Legs, now: Now, action: MailboxAction) {
+        let Some(running) = &mut self.running else { return };
+        match action {
+            MailboxAction::Open(mailbox) => {
+                (running.messages, running.message) = (None, None);
+                let (is_by_pin, mailbox) = (!mailbox.is_empty(), or_own(legs, mailbox));
+                legs.emit(Request::ListVoicemail { mailbox, is_by_pin });
+            }
+            MailboxAction::Next => running.next_message(),
+            MailboxAction::MarkHeard => running.update_message(legs, false),
+            MailboxAction::Delete => running.update_message(legs, true),
+            MailboxAction::PlayGreeting(mailbox) => {
+                running.wake_ms = None;
+                running.play([greeting_source(&or_own(legs, mailbox), false)].into_iter(), false);
+            }
+            MailboxAction::RecordGreeting(mailbox, kind) => running.record_greeting(legs, now, mailbox, kind),
+            MailboxAction::Ask(request) => running.ask_mailbox(legs, request),
+        }
+    }
+
+    /// Starts recording a voicemail message for this mailbox.
     pub(super) fn record_voicemail(&mut self, legs: &mut Legs, now: Now, extension: String) {
         let Some(running) = &mut self.running else { return };
-        let (recording, number) =
-            (legs.info.id.0.wrapping_add(running.recordings_done.into()), running.recordings_done);
-        (running.recording, running.mailbox) = (Some(recording), Some((extension.clone(), now.steady_ms)));
-        let Party { number: from, name } = truncate_party(&legs.caller.party);
-        let message = VoiceMessage {
-            id: VoiceMessage::id_of(legs.info.start, legs.info.id, number),
-            extension,
-            from,
-            name,
-            time: now.cluster,
-            call: legs.info.id,
-            ..VoiceMessage::default()
-        };
-        let metadata = Box::new(StoredAudio::Message(message));
-        legs.emit(Effect::Record { recording, epoch: legs.info.epoch, metadata });
+        running.mailbox = Some((extension.clone(), now.steady_ms));
+        let (Party { number: from, name }, call) = (truncate_party(&legs.caller.party), legs.info.id);
+        let message =
+            VoiceMessage { extension, from, name, time: now.cluster, call, ..VoiceMessage::default() };
+        running.record(legs, |id| StoredAudio::Message(VoiceMessage { id, ..message }));
     }
 
     /// Ends the recording. Its last second arrives after the media session has applied the new plan.

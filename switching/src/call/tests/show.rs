@@ -188,6 +188,7 @@ pub(super) fn effect(effect: &Effect) -> String {
             StoredAudio::Message(message) => {
                 format!("record for {}: message of {}", message.extension, message.from)
             }
+            StoredAudio::Greeting(greeting) => format!("record the greeting {}", greeting.file.name),
             StoredAudio::Call(recording) => {
                 let parties: Vec<&str> = recording.parties.iter().map(|one| one.number.as_str()).collect();
                 format!("record {}", parties.join(" and "))
@@ -217,7 +218,8 @@ pub(super) fn effect(effect: &Effect) -> String {
 
 fn feature(request: &Request) -> String {
     match request {
-        Request::ListVoicemail(of) => format!("look for messages of {of}"),
+        Request::ListVoicemail { mailbox, .. } => format!("look for messages of {mailbox}"),
+        Request::Mailbox { request, .. } => format!("ask the mailbox: {request:?}"),
         Request::UpdateVoicemail { id, is_deleted: true } => format!("message {id} is deleted"),
         Request::UpdateVoicemail { id, is_deleted: false } => format!("message {id} was heard"),
         Request::FindExtension(search) => format!("search the extensions for {search:?}"),

@@ -11,7 +11,8 @@ fn put(state: &mut State, change: ConfigChange) {
 
 fn set_reception(state: &mut State, edit: impl FnOnce(&mut SharedMailbox)) {
     let (number, members) = ("290".to_owned(), vec!["101".to_owned()]);
-    let mut shared = SharedMailbox { number, members, pin: Some(Secret("258046".into())), ..Default::default() };
+    let mut shared =
+        SharedMailbox { number, members, pin: Some(Secret("258046".into())), ..Default::default() };
     edit(&mut shared);
     put(state, ConfigChange::put("acme", shared));
 }
@@ -22,13 +23,20 @@ fn office() -> State {
     set_reception(&mut state, |_| ());
     for (id, mailbox, from) in [("a", "290", "+442079460123"), ("b", "101", "*42102")] {
         let (id, extension, from) = (id.into(), mailbox.into(), from.into());
-        put(&mut state, ConfigChange::put("acme", VoicemailMessage { id, extension, from, ..Default::default() }));
+        put(
+            &mut state,
+            ConfigChange::put("acme", VoicemailMessage { id, extension, from, ..Default::default() }),
+        );
     }
     state
 }
 
 /// The reply to a request whose command, if any, succeeds.
-fn ask(state: &mut State, (extension, message): (Option<&str>, &str), request: MailboxRequest) -> Option<String> {
+fn ask(
+    state: &mut State,
+    (extension, message): (Option<&str>, &str),
+    request: MailboxRequest,
+) -> Option<String> {
     let response = Visitor { state, tenant: ACME, extension, message: Some(message) }.ask(&request);
     let input = response.input.or_else(|| {
         let commit = response.commit?;
@@ -63,16 +71,16 @@ fn a_caller_from_outside_needs_remote_access_as_well_as_the_pin() {
 #[test]
 fn only_an_extension_calls_back_and_never_a_feature_code() {
     let state = &mut office();
-    let replies =
-        [(Some("101"), "a"), (None, "a"), (Some("101"), "b")].map(|by| ask(state, by, MailboxRequest::CallBack));
+    let replies = [(Some("101"), "a"), (None, "a"), (Some("101"), "b")]
+        .map(|by| ask(state, by, MailboxRequest::CallBack));
     assert_eq!(replies, [Some("+442079460123".to_owned()), None, None]);
 }
 
 #[test]
 fn a_forwarded_message_is_a_new_one_in_another_mailbox() {
     let state = &mut office();
-    let is_forwarded =
-        ["102", "102", "290", "555"].map(|to| ask(state, (None, "a"), MailboxRequest::Forward(to.into())).is_some());
+    let is_forwarded = ["102", "102", "290", "555"]
+        .map(|to| ask(state, (None, "a"), MailboxRequest::Forward(to.into())).is_some());
     assert_eq!(is_forwarded, [true, true, false, false]);
     assert_eq!(list(state, ACME, "102", true), ["ax102"]);
 }
@@ -91,13 +99,15 @@ fn keys_during_the_greeting_lead_on_only_if_they_are_set_up() {
 #[test]
 fn a_caller_hears_the_most_specific_greeting_that_is_recorded() {
     let heard = |state: &State| {
-        [false, true].map(|is_busy| greeting(state, ACME, &greeting_source("101", is_busy)).unwrap().join(" "))
+        [false, true]
+            .map(|is_busy| greeting(state, ACME, &greeting_source("101", is_busy)).unwrap().join(" "))
     };
     let record = |state: &mut State, kind| {
         let name = Object::greeting_name("101", kind);
         put(state, ConfigChange::put("acme", Object { name, ..Object::default() }));
     };
-    let toggle = |state: &mut State| ask(state, (None, ""), MailboxRequest::ToggleAway("101".into())).unwrap();
+    let toggle =
+        |state: &mut State| ask(state, (None, ""), MailboxRequest::ToggleAway("101".into())).unwrap();
     let state = &mut office();
     assert_eq!(heard(state), ["leave-a-message"; 2]);
     record(state, GreetingKind::Name);

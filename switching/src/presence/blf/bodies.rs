@@ -2,7 +2,6 @@
 
 use std::borrow::Cow;
 
-use tandem_state::config::VoicemailMessage as VoiceMessage;
 use tandem_state::{Call, LegDirection, LegRecord, Party, State, TenantId};
 
 use crate::call::invite_of;
@@ -95,15 +94,16 @@ pub(super) fn pidf(domain: &str, number: &str, is_available: bool, is_on_call: b
     )
 }
 
-/// The message summary of a mailbox: its new and old voicemail counts.
-pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, extension: &str) -> String {
-    let messages = voicemail::messages_of(state, tenant, extension);
-    let is_heard = |id: &&String| state.find::<VoiceMessage>(tenant, id).is_some_and(|one| one.heard);
-    let old = messages.iter().filter(is_heard).count();
+/// The message summary of a mailbox for the extension `by`: its new and old voicemail counts. A former member whose
+/// subscription has not expired yet sees none.
+pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, by: &str, mailbox: &str) -> String {
+    let may_read = state.reads_mailbox(tenant, by, mailbox);
+    let messages = if may_read { voicemail::messages_of(state, tenant, mailbox) } else { Vec::new() };
+    let old = messages.iter().filter(|message| message.heard).count();
     let new = messages.len() - old;
     let waiting = if new > 0 { "yes" } else { "no" };
     format!(
-        "Messages-Waiting: {waiting}\r\nMessage-Account: sip:{extension}@{domain}\r\nVoice-Message: {new}/{old}\r\n"
+        "Messages-Waiting: {waiting}\r\nMessage-Account: sip:{mailbox}@{domain}\r\nVoice-Message: {new}/{old}\r\n"
     )
 }
 

@@ -97,6 +97,7 @@ pub(crate) fn inbound_parties(view: &State, trunk: &Trunk, invite: &Message) -> 
         }
         NumberTarget::Extension(_)
         | NumberTarget::Flow(_)
+        | NumberTarget::Mailbox(_)
         | NumberTarget::Queue(_)
         | NumberTarget::RingGroup(_)
         | NumberTarget::Room(_) => &number.number,

@@ -8,9 +8,7 @@ use tandem_callflow::reason;
 use tandem_state::calls::{
     DTMF_DIGITS_MAX, FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET,
 };
-use tandem_state::config::{
-    Callflow, CodeTable, Conference, Extension, Number, Queue, ResourceTable, RingGroup,
-};
+use tandem_state::config::{Callflow, CodeTable, Conference, Number, Queue, ResourceTable, RingGroup};
 use tandem_state::{State, TenantId, e164};
 use utoipa::ToSchema;
 
@@ -89,7 +87,7 @@ pub(super) struct TransferBody {
     pub(super) flow: Option<String>,
     /// Conference room. The name of a conference room. Example: `"board"`.
     pub(super) room: Option<String>,
-    /// Voicemail. The extension for which the party leaves a message. Example: `"103"`.
+    /// Voicemail. The extension or shared mailbox for which the party leaves a message. Example: `"103"`.
     pub(super) voicemail: Option<String>,
     /// Consultation call. For an attended transfer: the ID of another call of the extension that leaves this one. The
     /// party takes the extension's place there. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130"`.
@@ -148,7 +146,12 @@ impl TransferBody {
             named::<Queue>(view, tenant, ("queue", QUEUE_TARGET), self.queue.as_deref()),
             named::<Callflow>(view, tenant, ("flow", FLOW_TARGET), self.flow.as_deref()),
             named::<Conference>(view, tenant, ("room", ROOM_TARGET), self.room.as_deref()),
-            named::<Extension>(view, tenant, ("voicemail", VOICEMAIL_TARGET), self.voicemail.as_deref()),
+            self.voicemail.as_deref().map(|number| match view.mailbox(tenant, number) {
+                Some(_) => Ok(format!("{VOICEMAIL_TARGET}{number}")),
+                None => {
+                    Err(Problem::invalid("voicemail", "the tenant has no such extension or shared mailbox"))
+                }
+            }),
         ];
         only_one(given, ONE_TARGET)
     }
@@ -189,7 +192,7 @@ fn is_routable(view: &State, tenant: TenantId, number: &str) -> bool {
     let rules = view.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
     number.contains('*')
         || CodeTable::of(view, tenant).find(number).is_some()
-        || view.extension(tenant, number).is_some()
+        || view.mailbox(tenant, number).is_some()
         || view.find::<Number>(tenant, number).is_some()
         || e164(rules, number).is_some()
 }

@@ -101,9 +101,12 @@ export const mailbox: Kind = {
   help: t("Plays the messages of the calling extension, new ones first."),
   icon: Inbox,
   initial: { mailbox: {} },
-  fields: [],
+  fields: [
+    { key: "login", label: t("Ask for a mailbox and its PIN"), type: "switch" },
+    { key: "of", label: t("Only this mailbox"), type: "mailbox", when: ({ login }) => Boolean(login) },
+  ],
   outcomes: DONE,
-  summary: () => t("The caller's own mailbox"),
+  summary: ({ login }) => (login ? t("Ask for a mailbox and its PIN") : t("The caller's own mailbox")),
 };
 
 export const supervise: Kind = {

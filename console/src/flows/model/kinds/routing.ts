@@ -5,7 +5,7 @@ import { t } from "../../../i18n";
 import { DONE, DONE_OR_FAILED, type Field, type Kind, list, pairs, splitList, text } from "../kind";
 import { VARIABLE } from "./input";
 
-const MAILBOX: Field = { key: "of", label: t("Mailbox"), type: "extension", required: t("Choose an extension.") };
+const MAILBOX: Field = { key: "of", label: t("Mailbox"), type: "mailbox", required: t("Choose a mailbox.") };
 
 export const schedule: Kind = {
   key: "schedule",
@@ -105,7 +105,7 @@ export const voicemail: Kind = {
   key: "voicemail",
   label: t("Voicemail"),
   name: "voicemail",
-  help: t("Plays a greeting and records a message for an extension."),
+  help: t("Plays a greeting and records a message for a mailbox."),
   icon: Voicemail,
   initial: { voicemail: {} },
   fields: [
@@ -121,7 +121,7 @@ export const fax: Kind = {
   key: "fax",
   label: t("Receive fax"),
   name: "fax",
-  help: t("Receives a fax into an extension's mailbox, and mails it as a PDF if the extension has an address."),
+  help: t("Receives a fax into a mailbox, and mails it as a PDF to the mailbox's addresses."),
   icon: Printer,
   initial: { fax: {} },
   fields: [
