@@ -19,6 +19,7 @@ mod http;
 mod idempotency;
 mod imports;
 mod isolation;
+mod ivr;
 mod ledger;
 mod limits;
 mod line_tests;

@@ -160,8 +160,7 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
         Share::SkippedDeliveries => (Some(2), Fill::Traffic(traffic::skipped_deliveries)),
         Share::InboundSmsPerMinute => (Some(3), Fill::Traffic(traffic::inbound_sms)),
         Share::IncompleteSms => (Some(2), Fill::Traffic(traffic::incomplete_sms)),
-        // A full list would keep the tenant from sending SMS, which no other share needs.
-        Share::SmsOptOuts => (Some(20), put("sms-opt-outs/+4930123#", json!({}))),
+        Share::SmsOptOuts => (Some(20), send("PUT", "sms-opt-outs/+4930123#", String::new(), false)),
         Share::Calls => (Some(2), Fill::Traffic(traffic::calls)),
         Share::Customers => {
             let customer = json!({"domain": "c#.example", "currency": "GBP", "reseller": "baker-ltd",

@@ -81,6 +81,8 @@ def prompts(api: Api) -> None:
     api.call("put_tenants_tenant_objects_name_display_name", TENANT, "our-menu", body=api.example("DisplayNameBody"))
     assert api.items("get_tenants_tenant_objects", TENANT)
     assert api.call("get_tenants_tenant_objects_name", TENANT, "our-menu").payload.read(4) == b"RIFF"
+    for music in ("our-menu", ""):
+        assert api.call("put_tenants_tenant_hold_music", TENANT, body={"hold_music": music})["hold_music"] == music
     api.call("delete_tenants_tenant_objects_name", TENANT, "our-menu")
     greeting = (TENANT, "101", "away")
     api.call("put_tenants_tenant_greetings_mailbox_greeting", *greeting, body=wav)

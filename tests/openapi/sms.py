@@ -19,5 +19,8 @@ def messages(api: Api) -> None:
     sent = api.call("post_tenants_tenant_sms", TENANT, body={"from": DIDS[0], "to": DIDS[1], "text": "Hello"})
     assert api.call("get_tenants_tenant_sms_id", TENANT, sent["id"])["state"] == "delivered"
     assert api.items("get_tenants_tenant_sms", TENANT)[0]["state"] == "received"
+    api.call("put_tenants_tenant_sms_opt_outs_number", TENANT, DIDS[1])
+    assert [entry["number"] for entry in api.items("get_tenants_tenant_sms_opt_outs", TENANT)] == [DIDS[1]]
+    api.call("delete_tenants_tenant_sms_opt_outs_number", TENANT, DIDS[1])
     for did in DIDS:
         api.call("delete_tenants_tenant_numbers_key", TENANT, did)

@@ -2,7 +2,7 @@
 //! file contains, so the API checks this.
 
 use tandem_state::config::{
-    AnyResource, Callflow, ConfigChange, Kind, Object, Queue, Reference, Resource, ScheduledCall,
+    AnyResource, ConfigChange, Kind, Object, Reference, Resource, ScheduledCall,
 };
 use tandem_state::{State, TenantId};
 
@@ -14,10 +14,16 @@ use crate::problem::Problem;
 pub(crate) async fn check_changes(api: &Api, view: &State, changes: &[ConfigChange]) -> Result<(), Problem> {
     for change in changes {
         let ConfigChange::Put { tenant, resource } = change else { continue };
+        let tenant = if let AnyResource::Tenant(config) = resource { &config.name } else { tenant };
         let Some(id) = view.index().by_name.get(tenant) else { continue };
         let (field, references, needs_document) = match resource {
             AnyResource::Callflow(flow) => ("steps", flow.refers_to(), false),
             AnyResource::Queue(queue) => ("music", queue.refers_to(), false),
+            AnyResource::RingGroup(group) => ("music", group.refers_to(), false),
+            AnyResource::Tenant(config) => {
+                let music = config.hold_music.clone().map(|key| Reference { kind: Kind::Object, key });
+                ("hold_music", Vec::from_iter(music), false)
+            }
             AnyResource::ScheduledCall(call) => ("to", call.refers_to(), true),
             _ => continue,
         };
@@ -52,8 +58,8 @@ pub(crate) fn check_upload(view: &State, tenant: TenantId, name: &str, is_pdf: b
     let is_played = || {
         Object::is_built_in_prompt(name)
             || Object::mailbox_in(name).is_some()
-            || view.all_of::<Callflow>(tenant).any(|flow| flow.refers_to().contains(&file))
-            || view.all_of::<Queue>(tenant).any(|queue| queue.refers_to().contains(&file))
+            || view.referring_to(tenant, &file).any(|by| by.kind != Kind::ScheduledCall)
+            || view.tenant(tenant).is_some_and(|config| config.hold_music.as_deref() == Some(name))
     };
     let is_faxed = || view.all_of::<ScheduledCall>(tenant).any(|call| call.refers_to().contains(&file));
     let why = match is_pdf {

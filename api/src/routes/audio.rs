@@ -1,5 +1,6 @@
 //! Prompts, recordings, speech and transcripts.
 
+mod hold_music;
 pub(crate) mod objects;
 pub(crate) mod prompt_sets;
 pub(crate) mod recordings;
@@ -9,6 +10,7 @@ pub(crate) mod transcripts;
 use crate::route_table::RouteTable;
 
 pub(super) fn add_to(table: &mut RouteTable) {
+    hold_music::add_to(table);
     objects::add_to(table);
     prompt_sets::add_to(table);
     recordings::add_to(table);

@@ -56,6 +56,11 @@ pub struct PersonalDataView {
     #[serde(default)]
     #[schema(required = true)]
     pub deleted_extensions: u64,
+    /// SMS opt-outs. Entries of the opt-out list. An erasure deletes them, so the tenant can send SMS to the number
+    /// again. Example: `0`.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub sms_opt_outs: u64,
 }
 
 /// The erasure of one person's data. It does not show who that was.

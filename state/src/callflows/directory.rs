@@ -1,6 +1,6 @@
 //! Finds a tenant's extensions by the keys that a caller presses, for the steps `directory` and `menu`.
 
-use tandem_callflow::{DirectoryEntry, ExtensionSearch, SearchResult};
+use tandem_callflow::{GreetingKind, DirectoryEntry, ExtensionSearch, SearchResult};
 
 use crate::config::{Common, Extension, Object};
 use crate::ids::TenantId;
@@ -27,7 +27,7 @@ pub fn find_extension(common: &Common, tenant: TenantId, search: ExtensionSearch
         }
     };
     let entry = found.map(|one| {
-        let file = format!("{}:name", one.number);
+        let file = Object::greeting_name(&one.number, GreetingKind::Name);
         let recording = common.find::<Object>(tenant, &file).map(|object| object.name.clone());
         DirectoryEntry { number: one.number.clone(), spelling: fold(&one.name), recording }
     });
@@ -108,7 +108,7 @@ mod tests {
             state.put_resource(ACME, one);
         }
         state.put_resource(TenantId(2), ann("204"));
-        let name = "201:name".to_owned();
+        let name = Object::greeting_name("201", GreetingKind::Name);
         state.put_resource(ACME, Object { name, ..Object::default() });
         state
     }

@@ -5,6 +5,7 @@ mod command;
 
 use std::collections::VecDeque;
 
+use tandem_callflow::ReasonCode;
 use tandem_sip::header::Header;
 use tandem_state::{Command, Outcome, Refusal};
 
@@ -65,6 +66,9 @@ fn answer_to(outcome: Option<Outcome>) -> Answer {
         // Accepted, but not yet delivered (RFC 3428 section 7).
         Some(Ok(_)) => Answer::of(202),
         Some(Err(Refusal::NoSuch(_) | Refusal::NoExtension(_) | Refusal::NoTenant(_))) => Answer::of(404),
+        Some(Err(Refusal::Invalid { why, .. })) if why.code() == Some(ReasonCode::OptedOut) => {
+            Answer { reason: Some("Recipient Has Opted Out"), ..Answer::of(403) }
+        }
         Some(Err(Refusal::Invalid { .. })) => Answer::of(400),
         // Not 503, which makes a phone leave the node.
         Some(Err(Refusal::LimitReached { .. })) => Answer::of(486).with(Header::RetryAfter, "60"),

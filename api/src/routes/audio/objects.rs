@@ -124,7 +124,7 @@ pub(crate) fn refusal(error: FileError) -> Problem {
 
 /// Delete a file
 ///
-/// Fails while a call flow refers to the file.
+/// Fails while a call flow, a queue or a ring group refers to the file, or while it is the music on hold.
 #[utoipa::path(delete, path = "/v1/tenants/{tenant}/objects/{name}", tag = "objects",
     params(("tenant" = String, Path), ("name" = String, Path)),
     responses((status = 204, description = "The file is deleted")))]

@@ -199,6 +199,7 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Exten
         "extension": extension, "users": Value::from_iter(users), "contacts": held.contacts,
         "scheduled_calls": held.scheduled_calls, "voicemail_and_faxes": Value::from_iter(messages),
         "recordings": Value::from_iter(recordings), "deleted_extensions": deleted,
+        "sms_opt_outs": held.sms_opt_outs,
     })
 }
 

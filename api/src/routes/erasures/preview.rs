@@ -80,6 +80,7 @@ fn of_state(view: &State, person: &Person) -> PersonalDataView {
         contacts: held.contacts.len() as u64,
         scheduled_calls: held.scheduled_calls.len() as u64,
         deleted_extensions: deleted.len() as u64,
+        sms_opt_outs: held.sms_opt_outs.len() as u64,
         ..PersonalDataView::default()
     }
 }

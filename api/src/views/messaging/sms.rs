@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::Counterpart;
-use tandem_state::config::SmsGateway;
+use tandem_state::config::{SmsGateway, SmsOptOut};
 use tandem_state::messaging::chat::{ChatMessage, ConversationKey, DeliveryState, MessageId, SmsDetails};
 use tandem_state::sms::segments::Segments;
 use tandem_state::sms::{NewSms, SmsEvent};
@@ -11,6 +11,7 @@ use utoipa::ToSchema;
 
 use super::chat::{ChatSmsState, ChatSmsView};
 use crate::time::rfc3339;
+use crate::views::non_empty;
 
 /// An SMS to or from one of a tenant's DIDs.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -43,6 +44,25 @@ pub struct SmsView {
     /// message"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
+}
+
+/// A number that gets no SMS from any of the tenant's DIDs.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct SmsOptOutView {
+    /// Number. The recipient, in E.164 form. Example: `"+447700900123"`.
+    number: String,
+    /// Time. When the number opted out.
+    #[schema(format = DateTime)]
+    at: String,
+    /// DID. The DID that received the STOP, or `null` if an administrator added the number.
+    /// Example: `"+442079460100"`.
+    did: Option<String>,
+}
+
+impl SmsOptOutView {
+    pub(crate) fn of(entry: &SmsOptOut) -> SmsOptOutView {
+        SmsOptOutView { number: entry.number.clone(), at: rfc3339(entry.time), did: non_empty(&entry.did) }
+    }
 }
 
 impl SmsView {

@@ -19,7 +19,8 @@ pub struct TimelineEntryView {
     /// Kind. `dialled`, `flow`, `schedule`, `night_mode`, `caller`,
     /// `menu`, `step`, `forward`, `skipped`, `queue`, `callback`, `conference`,
     /// `attempt`, `carrier`, `connected`, `consulted`, `pickup`, `transfer`, `parked`, `mailbox`, `message` or `ended`.
-    /// A ring group has `ring_group`. Later releases may add kinds. Example: `"menu"`.
+    /// A ring group has `ring_group`, and an extension that the caller chose has `directory` or `direct_dial`.
+    /// Later releases may add kinds. Example: `"menu"`.
     pub kind: String,
     /// Name. The call flow, step, ring group, queue, conference, parking slot or trunk. Example: `"main-menu"`.
     pub name: Option<String>,

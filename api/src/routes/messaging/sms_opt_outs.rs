@@ -1,0 +1,80 @@
+//! A tenant's SMS opt-out list.
+
+use tandem_state::config::{ConfigChange, Resource, SmsOptOut};
+use tandem_state::crm::ContactNumber;
+use tandem_state::{Command, e164};
+
+use crate::change::{WriteRequest, execute};
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::{List, PageQuery};
+use crate::problem::Problem;
+use crate::query::Path;
+use crate::response::{JsonResponse, NoContent};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, resources};
+use crate::session::Session;
+use crate::views::messaging::sms::SmsOptOutView;
+use crate::warnings::Warned;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(add), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+    table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
+}
+
+/// The E.164 form of a number as the tenant's users write it.
+fn normalised(session: &Session, tenant: &str, written: &str) -> Result<String, Problem> {
+    let (_, config) = session.tenant(tenant)?;
+    let plain = ContactNumber::plain(written);
+    Ok(e164(config.dial_rules.as_ref(), &plain).unwrap_or(plain))
+}
+
+/// List the SMS opt-outs
+///
+/// Returns the numbers that have sent STOP, or that an administrator has added. The tenant can send them no SMS.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/sms-opt-outs", tag = "chat",
+    params(("tenant" = String, Path), PageQuery, ReadConsistency),
+    responses((status = 200, body = List<SmsOptOutView>)))]
+async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
+    list.read(move |session, page| resources::list_with(session, session.tenant(&tenant)?.0, page, SmsOptOutView::of))
+        .await
+}
+
+/// Add an SMS opt-out
+///
+/// Lists a number that has opted out by other means than STOP. An existing entry stays as it is.
+#[utoipa::path(put, path = "/v1/tenants/{tenant}/sms-opt-outs/{number}", tag = "chat",
+    params(("tenant" = String, Path),
+        ("number" = String, Path, description = "The recipient's number.", example = "+447700900123")),
+    responses((status = 200, body = SmsOptOutView)))]
+async fn add(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    WriteRequest { session, key }: WriteRequest,
+) -> Result<JsonResponse<SmsOptOutView>, Problem> {
+    let (id, _) = session.tenant(&tenant)?;
+    let number = normalised(&session, &tenant, &number)?;
+    let listed = session.view.find::<SmsOptOut>(id, &number).cloned();
+    let entry = listed.unwrap_or_else(|| SmsOptOut { number, time: api.cluster.now(), did: String::new() });
+    entry.check()?;
+    let changes = vec![ConfigChange::put(tenant, entry.clone())];
+    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
+    Ok(JsonResponse::ok(done.position, SmsOptOutView::of(&entry)))
+}
+
+/// Remove an SMS opt-out
+///
+/// Lets the tenant send SMS to the number again. Do this only with the recipient's consent.
+#[utoipa::path(delete, path = "/v1/tenants/{tenant}/sms-opt-outs/{number}", tag = "chat",
+    params(("tenant" = String, Path),
+        ("number" = String, Path, description = "The recipient's number.", example = "+447700900123")),
+    responses((status = 204, description = "The number is off the list")))]
+async fn remove(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    order: WriteRequest,
+) -> Result<Warned<NoContent>, Problem> {
+    let number = normalised(&order.session, &tenant, &number)?;
+    resources::remove::<SmsOptOut>(&api, (tenant, number), order).await
+}
