@@ -56,6 +56,7 @@ specs! {
     hours: "hours" in start,
     line_test: "line-test" in start,
     media_faults: "media-faults" in start,
+    menus: "menus" in start,
     mobile: "mobile" in start,
     object_stores: "object-stores" in start,
     office: "office" in start,

@@ -30,8 +30,11 @@ function sizeError(text: string, isSms: boolean) {
   return new Blob([text]).size > TEXT_BYTES_MAX && t("The message is too long. Send it in several pieces.");
 }
 
-const sendError = (error: Error) =>
-  errorText(error, error instanceof ApiError && error.field === "to" ? t("This number") : undefined);
+function sendError(error: Error) {
+  if (error instanceof ApiError && error.reason === "opted_out")
+    return t("This number has opted out of your SMS. It can send START to get them again.");
+  return errorText(error, error instanceof ApiError && error.field === "to" ? t("This number") : undefined);
+}
 
 export function Composer({ conversation, onSent }: { conversation: Conversation; onSent: (id: string) => void }) {
   const tenant = useTenant();

@@ -6,6 +6,7 @@ export const FEATURES = Object.entries({
   voicemail: t("Voicemail"),
   mailbox: t("Voicemail by phone"),
   menu: t("IVR menus"),
+  directory: t("Dial by name"),
   dial: t("Ring groups"),
   queue: t("Queues"),
   room: t("Conferences"),

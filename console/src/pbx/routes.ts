@@ -3,6 +3,7 @@ import {
   Ban,
   CalendarClock,
   Clock,
+  Grid3x3,
   Hash,
   Headset,
   Inbox,
@@ -77,6 +78,11 @@ export const routes: PageRoute[] = [
     ...entry(24, t("Business hours"), Clock, isAdministrator, "schedule"),
   },
   ...named("hours", "flows", () => import("./hours/HoursPage")),
+  {
+    ...page("menus", "GET /v1/tenants/{tenant}/flows", () => import("./menus/MenuList")),
+    ...entry(25, t("IVR menus"), Grid3x3, isAdministrator, "menu"),
+  },
+  ...named("menus", "flows", () => import("./menus/MenuPage")),
   {
     ...page("callers", "GET /v1/tenants/{tenant}/flows", () => import("./callers/CallersList")),
     ...entry(25, t("Routing by caller"), Split, isAdministrator, "caller"),

@@ -1,6 +1,7 @@
 import { Button, Text } from "@mantine/core";
 import { MessageSquare, Send } from "lucide-react";
 import { useState } from "react";
+import { Link } from "wouter";
 import { type Schemas, useAll, useGet, useTenant } from "../api";
 import { t } from "../i18n";
 import { DataTable, NO_VALUE, Page, StatusBadge, TextLink } from "../kit";
@@ -54,7 +55,14 @@ export default function SmsLog() {
     <Page
       title="SMS"
       description={t("The messages to and from all of your DIDs. A failed message is free.")}
-      actions={send}
+      actions={
+        <>
+          <Button component={Link} href={tenantPath(path.tenant, "sms", "opt-outs")} variant="default">
+            {t("Opt-outs")}
+          </Button>
+          {send}
+        </>
+      }
     >
       <DataTable
         list="/v1/tenants/{tenant}/sms"

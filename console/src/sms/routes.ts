@@ -15,4 +15,5 @@ export const routes: PageRoute[] = [
     load: () => import("./SmsLog"),
     nav: { group: "calls", label: "SMS", icon: MessageSquare, order: 60 },
   },
+  { path: "/t/:tenant/sms/opt-outs", needs: "GET /v1/tenants/{tenant}/sms-opt-outs", load: () => import("./OptOuts") },
 ];

@@ -52,4 +52,10 @@ test("an administrator turns SMS on for a DID, and sends one", async ({ page, ap
   await page.getByRole("button", { name: "Send", exact: true }).click();
   await expect(page.getByRole("row", { name: /Your table is ready.*Delivered/ })).toBeVisible();
   await expect(page.getByRole("row", { name: /Your table is ready.*Received/ })).toBeVisible();
+
+  await api.post(`/v1/tenants/${tenant}/sms`, { from: other, to: own, text: "STOP" });
+  await page.getByRole("link", { name: "Opt-outs" }).click();
+  await page.getByRole("row", { name: "Sent STOP to" }).getByRole("button", { name: "Remove" }).click();
+  await page.getByRole("dialog").getByRole("button", { name: "Remove" }).click();
+  await expect(page.getByText("Nobody has opted out")).toBeVisible();
 });

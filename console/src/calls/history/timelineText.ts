@@ -44,6 +44,8 @@ export function describe(entry: Entry, party: (number?: string | null) => string
         value: /^[\d*#]$/.test(result) ? t("key {result}", { result }) : lower(result),
       }),
     ],
+    directory: [t("Chose {to} by name", { to })],
+    direct_dial: [t("Menu {name}: dialled {to}", { name, to })],
     step: [t("Step {name}: {result}", { name, result: lower(result) })],
     forward: [t("{who} forwarded the call to {to}{rule}", { who, to, rule })],
     skipped: [t("{who} was not rung{rule}", { who, rule }), "warning"],

@@ -6,20 +6,20 @@ import { type Flow, type Step, without, withThen } from "./flow";
 import { type Field, type Kind, type KindKey, list, text, type Value, type Values } from "./kind";
 import { dial, follow, queue, room, transfer } from "./kinds/connect";
 import { mailbox, set, supervise } from "./kinds/features";
-import { collect, hold, menu, play, say } from "./kinds/input";
+import { collect, directory, hold, menu, play, say } from "./kinds/input";
 import { caller, fax, hangup, http, night_mode, schedule, voicemail } from "./kinds/routing";
 import { stream } from "./kinds/stream";
 
 /** The type check fails here when the API gains a kind of step. */
 export const KINDS: Record<KindKey, Kind> = {
   ...{ night_mode, caller },
-  ...{ menu, play, collect, say, hold, schedule, http, hangup, dial },
+  ...{ menu, directory, play, collect, say, hold, schedule, http, hangup, dial },
   ...{ queue, transfer, follow, room, voicemail, fax, mailbox, set, supervise, stream },
 };
 
 export const GROUPS = [
   { label: t("Routing"), color: "orange", kinds: [schedule, night_mode, caller, menu, http, hangup] },
-  { label: t("Connect"), color: "teal", kinds: [dial, queue, transfer, follow, room, stream] },
+  { label: t("Connect"), color: "teal", kinds: [dial, directory, queue, transfer, follow, room, stream] },
   { label: t("Audio and input"), color: "blue", kinds: [play, hold, collect, say] },
   { label: t("Messages"), color: "grape", kinds: [voicemail, fax] },
   { label: t("Feature codes"), color: "gray", kinds: [mailbox, set, supervise] },

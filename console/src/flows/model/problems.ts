@@ -79,7 +79,9 @@ function combinedProblems(step: Step): FlowProblem[] {
     return stale.map((outcome) => ({ outcome, message: t("Disconnect this outcome: it cannot occur.") }));
   if (!step.menu) return [];
   const lengths = outcomesOf(step).flatMap(({ isCustom, key }) => (isCustom ? [key.length] : []));
-  if (lengths.length === 0) return [{ message: t("Add at least one choice to the menu.") }];
+  if (step.menu.direct_dial && step.menu.secret)
+    return [{ field: "direct_dial", message: t("A menu of PINs cannot dial extensions.") }];
+  if (lengths.length === 0) return step.menu.direct_dial ? [] : [{ message: t("Add at least one choice to the menu.") }];
   const longest = Math.max(...lengths);
   const isTooShort = (step.menu.digits ?? longest) < longest;
   return isTooShort ? [{ field: "digits", message: t("The longest choice has {longest} digits.", { longest }) }] : [];

@@ -128,6 +128,11 @@ export function ExtensionSettings({ extension }: { extension: Extension }) {
             description={t("The user moves a live call there with *40. The extension pays for that call.")}
             placeholder={t("None")}
           />
+          <SwitchField
+            name="unlisted"
+            label={t("Hide from dial-by-name")}
+            description={t("Callers who know the extension can still dial it.")}
+          />
         </Section>
         <EmergencySection saved={extension} />
         <Voicemail />

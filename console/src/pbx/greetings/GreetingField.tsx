@@ -1,12 +1,12 @@
 import { ActionIcon, Group, Select, Tooltip } from "@mantine/core";
 import { Play, Plus, Square } from "lucide-react";
 import { type ReactNode, Suspense, lazy, useEffect, useState } from "react";
-import { apiUrl, fetchBlob, useAll, useMay } from "../../api";
+import { apiUrl, fetchBlob, useAll, useGet, useMay } from "../../api";
 import { t } from "../../i18n";
 import { useAction } from "../../kit";
 import { isCachedSpeech, promptUrl, useSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
-import { BUILT_IN } from "./builtIn";
+import { BUILT_IN, HOLD_MUSIC } from "./builtIn";
 
 const GreetingDialog = lazy(() => import("./GreetingDialog"));
 
@@ -21,6 +21,8 @@ interface Props {
   placeholder?: string;
   required?: boolean;
   disabled?: boolean;
+  /** The field chooses what `hold-music` stands for, so it offers no other built-in prompt. */
+  isTenantsMusic?: boolean;
 }
 
 function PlayButton({ source }: { source?: () => Promise<string> }) {
@@ -47,8 +49,9 @@ function PlayButton({ source }: { source?: () => Promise<string> }) {
   );
 }
 
-function options(uploaded: string[], chosen?: string | null) {
-  const builtIn = BUILT_IN.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({
+function options(uploaded: string[], chosen?: string | null, isTenantsMusic = false) {
+  const offered = BUILT_IN.filter(({ name }) => !isTenantsMusic || name === HOLD_MUSIC);
+  const builtIn = offered.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({
     value: name,
     label,
   }));
@@ -60,14 +63,16 @@ function options(uploaded: string[], chosen?: string | null) {
 }
 
 /** Picks a built-in prompt or an uploaded greeting, plays it, and uploads or records a new one. */
-export function GreetingField({ tenant, value, onChange, ...input }: Props) {
+export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...input }: Props) {
   const files = useAll("/v1/tenants/{tenant}/objects", { path: { tenant }, live: false });
   const [isAdding, setAdding] = useState(false);
   const mayAdd = useMay()("PUT /v1/tenants/{tenant}/objects/{name}") && !input.disabled;
   const uploaded = (files.data ?? [])
     .map(({ name }) => name)
     .filter((name) => !isDocument(name) && !isCachedSpeech(name));
-  const name = value ?? "";
+  const isDefaultMusic = value === HOLD_MUSIC;
+  const config = useGet("/v1/tenants/{tenant}", { path: { tenant }, enabled: isDefaultMusic, live: false }).data;
+  const name = (isDefaultMusic && config?.hold_music) || value || "";
   const { language } = useSpeech(tenant);
   const url = uploaded.includes(name)
     ? apiUrl("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name } })
@@ -99,7 +104,7 @@ export function GreetingField({ tenant, value, onChange, ...input }: Props) {
         searchable
         allowDeselect={false}
         nothingFoundMessage={t("No matches")}
-        data={options(uploaded, value)}
+        data={options(uploaded, value, isTenantsMusic)}
         value={value || null}
         onChange={(next) => next && onChange(next)}
         inputContainer={withButtons}

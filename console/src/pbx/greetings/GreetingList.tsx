@@ -17,6 +17,7 @@ import { isCachedSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { explainInUse } from "../refusal";
 import GreetingDialog from "./GreetingDialog";
+import { HoldMusic } from "./HoldMusic";
 
 const FILE = "/v1/tenants/{tenant}/objects/{name}";
 
@@ -81,9 +82,10 @@ export default function GreetingList() {
   return (
     <Page
       title={t("Greetings and music")}
-      description={t("Audio for IVR menus, voicemail and queues. A file named hold-music replaces the default music.")}
+      description={t("Audio for IVR menus, voicemail, queues and music on hold.")}
       actions={add}
     >
+      <HoldMusic />
       <DataTable
         list="/v1/tenants/{tenant}/objects"
         label={t("Greetings")}

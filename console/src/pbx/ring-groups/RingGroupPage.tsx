@@ -6,6 +6,7 @@ import { rangeError, toOptions } from "../fields";
 import { BranchFields } from "../routing/BranchFields";
 import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
 import { FlowGroupPage } from "./FlowGroupPage";
+import { GroupMusic } from "./GroupMusic";
 import { Members, externalError } from "./Members";
 import { MEMBERS_MAX, RING_GROUP, type RingGroup, STRATEGIES, membersFor, toBranch, toOverflow } from "./ringGroup";
 
@@ -52,6 +53,7 @@ function RingGroupForm({ group }: { group: RingGroup }) {
           label={t("Ignore call forwarding")}
           description={t("The members' own phones always ring.")}
         />
+        <GroupMusic />
       </Section>
       <Section title={t("Fallback")}>
         <BranchFields name="overflow" label={t("If nobody answers")} saved={saved} isOverflow />

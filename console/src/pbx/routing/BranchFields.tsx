@@ -14,6 +14,7 @@ const ACTIONS: { value: Action; label: string }[] = [
   { value: "voicemail", label: t("Send to voicemail") },
   { value: "number", label: t("Forward to a phone number") },
   { value: "room", label: t("Join a conference") },
+  { value: "directory", label: t("Dial by name") },
   { value: "play", label: t("Play an announcement and hang up") },
 ];
 const DEFAULT_GREETINGS: Partial<Record<Action, string>> = { voicemail: VOICEMAIL_GREETING, play: "not-available" };
@@ -85,7 +86,7 @@ export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow }
   const options = [
     ...(saved.action === "steps" ? [{ value: "steps", label: t("Continue in the call flow") }] : []),
     ...(noneLabel ? [{ value: "none", label: noneLabel }] : []),
-    ...ACTIONS.filter((one) => !isOverflow || one.value !== "play"),
+    ...ACTIONS.filter((one) => !isOverflow || !["play", "directory"].includes(one.value)),
     { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: t("Hang up") },
   ];
   const choose = (next: Action) =>

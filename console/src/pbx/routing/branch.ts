@@ -9,7 +9,17 @@ type Step = Schemas["Step"];
 
 /** `none`: the outcome has no next step. `steps`: it continues with steps that only the flow editor can show. */
 export type Action =
-  "none" | "steps" | "hangup" | "extension" | "flow" | "queue" | "room" | "voicemail" | "number" | "play";
+  | "none"
+  | "steps"
+  | "hangup"
+  | "extension"
+  | "flow"
+  | "queue"
+  | "room"
+  | "voicemail"
+  | "number"
+  | "play"
+  | "directory";
 
 export interface Branch {
   action: Action;
@@ -38,6 +48,7 @@ function fromStep(step: Step, numbers: Schemas["Number"][]): Branch {
   if (room) return { action: "room", target: room };
   if (voicemail) return { action: "voicemail", target: voicemail.of, greeting: voicemail.greeting };
   if (play) return { action: "play", greeting: play.prompt };
+  if (step.directory) return { action: "directory" };
   return { action: hangup ? "hangup" : "steps" };
 }
 
@@ -51,6 +62,7 @@ function toStep({ action, target = "", greeting }: Branch, before?: Step): Step 
   const [kind, name] = target.split(":");
   const steps: Partial<Record<Action, Step>> = {
     hangup: { hangup: {} },
+    directory: { directory: { ...before?.directory } },
     extension: { dial: { ...(before?.dial?.to?.length === 1 && before.dial), to: [target] } },
     flow: kind === "ring_group" ? { dial: { ring_group: name } } : { transfer: { flow: name } },
     number: { transfer: { to: toNumber(target) } },
@@ -74,6 +86,12 @@ export function withStep(flow: Flow, at: string, changes: Step): Flow {
 
 export const withFirstStep = (flow: Flow, changes: Step): Flow => withStep(flow, flow.start ?? "", changes);
 
+/** A step's name cannot have `*` or `#`. */
+const stepName = (outcome: string) =>
+  /^[\d*#]+$/.test(outcome)
+    ? `key-${outcome.replaceAll("*", "star").replaceAll("#", "hash")}`
+    : outcome.replace("_", "-");
+
 /** Points `outcomes` at one new step, and drops the steps that only the old branch used. */
 export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch: Branch, at = flow.start ?? ""): Flow {
   if (branch.action === "steps") return flow;
@@ -85,7 +103,7 @@ export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch:
   const kept = Object.entries(unlinked.steps ?? {}).filter(([name]) => after.has(name) || !before.has(name));
   const steps = Object.fromEntries(kept);
   if (!step) return { ...flow, steps };
-  const base = outcomes[0].replace("_", "-");
+  const base = stepName(outcomes[0]);
   let name = base;
   for (let suffix = 2; name in steps; suffix++) name = `${base}-${suffix}`;
   for (const outcome of outcomes) then[outcome] = name;
@@ -110,6 +128,7 @@ export function branchLabel({ action, target }: Branch): string {
     voicemail: t("Voicemail of {target}", { target }),
     number: t("Forward to {target}", { target }),
     play: t("Announcement"),
+    directory: t("Dial by name"),
   };
   return labels[action];
 }

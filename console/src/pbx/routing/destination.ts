@@ -19,13 +19,16 @@ export function dayStart(flow: Flow): string {
 /** Business hours are a call flow that starts with a schedule, or with a night mode before one. */
 export const isHours = (flow: Flow) => Boolean(flow.steps?.[dayStart(flow)]?.schedule);
 export const isByCaller = (flow: Flow) => Boolean(firstStep(flow)?.caller);
+/** A menu of PINs is no IVR menu. */
+export const isMenu = (flow: Flow) => Boolean(firstStep(flow)?.menu) && !firstStep(flow)?.menu?.secret;
 
 /** Whether only the single final steps that the ring group and business hours pages offer follow the first step. */
 function isPlain(flow: Flow): boolean {
   return Object.entries(flow.steps ?? {}).every(([name, step]) => {
     const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
     const dials = dial?.to?.length === 1 || Boolean(dial?.ring_group);
-    const isOffered = dials || typeof queue === "string" || transfer || room || voicemail || play || hangup;
+    const connects = dials || typeof queue === "string" || transfer || room || step.directory;
+    const isOffered = connects || voicemail || play || hangup;
     return name === flow.start || name === dayStart(flow) || (isOffered && Object.keys(then ?? {}).length === 0);
   });
 }
@@ -48,6 +51,7 @@ const PAGES = {
   mailbox: { noun: t("Mailbox"), page: "mailboxes" },
   ring_group: { noun: t("Ring group"), page: "ring-groups" },
   hours: { noun: t("Business hours"), page: "hours" },
+  menu: { noun: t("IVR menu"), page: "menus" },
   callers: { noun: t("Routing by caller"), page: "callers" },
 };
 
@@ -56,6 +60,6 @@ export function describe(tenant: string, destination: Destination | undefined, f
   const [kind, key] = split(destination);
   const flow = kind === "flow" ? flows.find((one) => one.name === key && isPlain(one)) : undefined;
   const shape = flow && (isRingGroup(flow) ? "ring_group" : isHours(flow) ? "hours" : isByCaller(flow) && "callers");
-  const { noun, page } = PAGES[shape || kind];
+  const { noun, page } = PAGES[flow && isMenu(flow) ? "menu" : shape || kind];
   return { noun, key, href: tenantPath(tenant, page, key) };
 }

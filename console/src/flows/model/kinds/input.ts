@@ -1,6 +1,6 @@
 // The steps that play audio to the caller or read DTMF.
 
-import { Grid3x3, Hash, Music, Speech, Volume2 } from "lucide-react";
+import { BookUser, Grid3x3, Hash, Music, Speech, Volume2 } from "lucide-react";
 import { t } from "../../../i18n";
 import { describeDuration } from "../duration";
 import { DONE, DONE_OR_FAILED, type Field, type Kind, text } from "../kind";
@@ -18,6 +18,7 @@ const RETRIES: Field[] = [
   { key: "tries", label: t("Tries"), type: "integer", min: 1, max: 10, fallback: 3 },
 ];
 const NO_INPUT = { timeout: t("No input"), invalid: t("Invalid") };
+const UNANSWERED = { no_answer: t("Extension unanswered") };
 
 export const menu: Kind = {
   key: "menu",
@@ -28,6 +29,12 @@ export const menu: Kind = {
   initial: { menu: {}, then: { "1": "" } },
   fields: [
     GREETING,
+    {
+      key: "direct_dial",
+      label: t("Callers can dial an extension"),
+      help: t("Without a next step for an unanswered extension, the menu plays again."),
+      type: "switch",
+    },
     ...RETRIES,
     {
       key: "digits",
@@ -44,7 +51,8 @@ export const menu: Kind = {
       type: "switch",
     },
   ],
-  outcomes: NO_INPUT,
+  outcomes: { ...NO_INPUT, ...UNANSWERED },
+  impossible: (values) => (values.direct_dial ? [] : ["no_answer"]),
   custom: {
     label: t("New choice"),
     placeholder: t("Key, such as 2"),
@@ -53,6 +61,18 @@ export const menu: Kind = {
     isDtmf: true,
   },
   summary: ({ prompt }) => text(prompt),
+};
+
+export const directory: Kind = {
+  key: "directory",
+  label: t("Dial by name"),
+  name: "directory",
+  help: t("Callers find a person by the first letters of a first or last name."),
+  icon: BookUser,
+  initial: { directory: {} },
+  fields: [{ key: "prompt", label: t("Greeting"), type: "greeting", fallback: "directory-enter" }, ...RETRIES],
+  outcomes: { operator: t("Press {key}", { key: "0" }), ...NO_INPUT, ...UNANSWERED },
+  summary: ({ prompt }) => text(prompt) || "directory-enter",
 };
 
 export const play: Kind = {

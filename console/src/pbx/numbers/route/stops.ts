@@ -77,6 +77,10 @@ const WORDINGS: Wording[] = [
     ([numbers = ""], name) => t("Logged out: {phones}.", { phones: numbers.split(", ").map(name).join(", ") }),
   ],
   [/^no member answers, so the ring group .+ overflows$/, () => t("No member of the ring group answers.")],
+  [
+    /^the directory finds extension (\S+)$/,
+    ([person = ""], name) => t("The directory offers {person}.", { person: name(person) }),
+  ],
   [/^the caller joins the conference$/, () => t("The caller joins the conference."), KINDS.room],
   [/^the caller hears (.+?)(?: in a loop)?$/, ([audio]) => t("The caller hears {audio}.", { audio })],
   [/^the night mode is on$/, () => t("The night mode is on.")],

@@ -1,0 +1,34 @@
+import { Grid3x3 } from "lucide-react";
+import { t } from "../../i18n";
+import { Page } from "../../kit";
+import { FeatureHint } from "../../shop/features";
+import { branchLabel } from "../routing/branch";
+import { type FlowProps, FlowTable } from "../routing/flowViews";
+import { AddButton } from "../routing/RoutedPage";
+import { MENU, readMenu } from "./menu";
+
+const choicesText = (row: FlowProps) =>
+  readMenu(row)
+    .choices.map(({ key, branch }) => `${key}: ${branchLabel(branch)}`)
+    .join(", ");
+
+export default function MenuList() {
+  return (
+    <Page
+      title={MENU.title}
+      description={t("Callers choose with their keypad where their call goes.")}
+      actions={<AddButton type={MENU} />}
+    >
+      <FeatureHint feature="menu" subject={MENU.title} />
+      <FlowTable
+        type={MENU}
+        columns={[{ header: t("Choices"), cell: choicesText }]}
+        empty={{
+          icon: Grid3x3,
+          title: t("No menus yet"),
+          description: t("Offer your departments on keys, or let callers find a person by name or extension."),
+        }}
+      />
+    </Page>
+  );
+}
