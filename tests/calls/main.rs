@@ -14,6 +14,7 @@ mod console_tasks;
 mod consultations;
 mod credit;
 mod dialects;
+mod directory;
 mod edge;
 mod emergency;
 mod faulty_carriers;

@@ -105,4 +105,7 @@ fn a_phone_takes_part(demo: &Demo, smsc: &Smsc) {
     assert_eq!(phone.send_message("07700900106", "From my desk").status(), Some(202));
     let part = eventually(PATIENCE, "the submission", || smsc.submissions("+447700900106").pop());
     assert_eq!([&part["from"], &part["text"]], ["447700900500", "From my desk"]);
+
+    assert_eq!(smsc.deliver("+447700900106", json!({"short_message": "Stop"})), 0);
+    assert_eq!(phone.send_message("07700900106", "Why?").status(), Some(403));
 }
