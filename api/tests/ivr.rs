@@ -64,7 +64,10 @@ async fn a_stop_bars_the_sender_until_it_is_taken_off_the_list() {
     assert_eq!(put(&node, &entry, Value::Null).await.body["did"], own, "the first entry stays");
     assert_eq!(put(&node, "sms-opt-outs/+44-7700-900123", Value::Null).await.body["did"], Value::Null);
     assert_eq!(send(&node, "PUT", "sms-opt-outs/101", Value::Null).await.status, 422);
-    assert_eq!(send(&node, "GET", "sms-opt-outs", Value::Null).await.column("number"), [other, "+447700900123"]);
+    assert_eq!(
+        send(&node, "GET", "sms-opt-outs", Value::Null).await.column("number"),
+        [other, "+447700900123"]
+    );
     assert!(node.get("/v1/tenants/globex/sms-opt-outs").await.column("number").is_empty());
 
     assert_eq!(send(&node, "DELETE", &entry, Value::Null).await.status, 204);

@@ -83,14 +83,20 @@ async fn a_pdf_is_no_prompt_and_audio_is_no_fax() {
 #[tokio::test]
 async fn the_music_on_hold_is_an_audio_file_that_stays_while_it_is_chosen() {
     let node = Node::with_tenants().await;
-    let choose = async |name: &str| send(&node, "PUT", "/v1/tenants/acme/hold-music", json!({"hold_music": name})).await;
-    let delete = async || node.request("DELETE", "/v1/tenants/acme/objects/jazz", &node.operator, None, &[]).await;
+    let choose = async |name: &str| {
+        send(&node, "PUT", "/v1/tenants/acme/hold-music", json!({"hold_music": name})).await
+    };
+    let delete =
+        async || node.request("DELETE", "/v1/tenants/acme/objects/jazz", &node.operator, None, &[]).await;
     upload(&node, "offer", &pdf(1, "")).await;
     upload(&node, "jazz", MP3).await;
     assert_refused(&choose("rock").await, "upload it first");
     assert_refused(&choose("offer").await, "is a PDF document");
     let group = json!({"music": "offer"});
-    assert_refused(&send(&node, "PUT", "/v1/tenants/acme/ring-groups/front", group).await, "is a PDF document");
+    assert_refused(
+        &send(&node, "PUT", "/v1/tenants/acme/ring-groups/front", group).await,
+        "is a PDF document",
+    );
 
     assert_eq!(choose("jazz").await.status, 200);
     assert_eq!(node.get("/v1/tenants/acme").await.field("hold_music"), "jazz");

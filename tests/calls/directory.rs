@@ -13,13 +13,16 @@ const DID: &str = "+442075866688";
 fn office(demo: &Demo) -> (Phone, Account, Phone) {
     let (caller, zoe) = (demo.account(), demo.account());
     let menu = json!({"menu": {"prompt": "welcome", "direct_dial": true}, "then": {"9": "names"}});
-    let flow = json!({"name": "attendant", "start": "menu", "steps": {"menu": menu, "names": {"directory": {}}}});
+    let flow =
+        json!({"name": "attendant", "start": "menu", "steps": {"menu": menu, "names": {"directory": {}}}});
     let group = json!({"name": "front", "members": [{"to": zoe.number}], "music": "hold-music"});
     let to = json!({"flow": "attendant"});
     let numbers = json!([{"number": "650", "to": to}, {"number": DID, "to": to},
         {"number": "651", "to": {"ring_group": "front"}}]);
-    demo.apply(&json!({"tenants": [{"name": "acme", "flows": [flow], "ring_groups": [group], "numbers": numbers,
-        "extensions": [{"number": zoe.number, "name": "Zoë Quist"}]}]}));
+    demo.apply(
+        &json!({"tenants": [{"name": "acme", "flows": [flow], "ring_groups": [group], "numbers": numbers,
+        "extensions": [{"number": zoe.number, "name": "Zoë Quist"}]}]}),
+    );
     let phones = (Phone::registered(demo, &caller, 1), Phone::registered(demo, &zoe, 2));
     (1..=3).for_each(|node| demo.await_registrations(node, &zoe, 1));
     demo.await_applied();

@@ -1,9 +1,7 @@
 //! Keeps PDFs from being used as prompts, and audio from being sent as a fax. The replicated state does not know what a
 //! file contains, so the API checks this.
 
-use tandem_state::config::{
-    AnyResource, ConfigChange, Kind, Object, Reference, Resource, ScheduledCall,
-};
+use tandem_state::config::{AnyResource, ConfigChange, Kind, Object, Reference, Resource, ScheduledCall};
 use tandem_state::{State, TenantId};
 
 use super::is_document;

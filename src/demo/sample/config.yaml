@@ -137,8 +137,9 @@ tenants:
             schedule: {open: ["Mon-Fri 08:30-17:30"], holidays: ["12-25", "01-01"]}
             then: {open: menu, closed: voicemail, holiday: voicemail}
           menu:
-            menu: {prompt: welcome}
-            then: {"1": support, "2": voicemail, timeout: reception}
+            menu: {prompt: welcome, direct_dial: true}
+            then: {"1": support, "2": voicemail, "9": names, timeout: reception}
+          names: {directory: {}, then: {operator: reception}}
           support: {queue: support, then: {timeout: voicemail, full: voicemail}}
           reception: {dial: {to: ["101", "102"], ring: 20s}, then: {busy: voicemail, no_answer: voicemail}}
           voicemail: {voicemail: {of: "103"}}

@@ -1,6 +1,6 @@
 //! Finds a tenant's extensions by the keys that a caller presses, for the steps `directory` and `menu`.
 
-use tandem_callflow::{GreetingKind, DirectoryEntry, ExtensionSearch, SearchResult};
+use tandem_callflow::{DirectoryEntry, ExtensionSearch, GreetingKind, SearchResult};
 
 use crate::config::{Common, Extension, Object};
 use crate::ids::TenantId;

@@ -42,7 +42,10 @@ async fn put(
     let change = |session: &Session| -> Result<Tenant, Problem> {
         let (id, config) = session.tenant(&tenant)?;
         if file.as_ref().is_some_and(|name| session.view.find::<Object>(id, name).is_none()) {
-            return Err(Problem::invalid("hold_music", "the music must be one of the tenant's files; upload it first"));
+            return Err(Problem::invalid(
+                "hold_music",
+                "the music must be one of the tenant's files; upload it first",
+            ));
         }
         Ok(Tenant { hold_music: file.clone(), ..config.clone() })
     };

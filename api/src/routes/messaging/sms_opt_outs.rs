@@ -37,8 +37,10 @@ fn normalised(session: &Session, tenant: &str, written: &str) -> Result<String, 
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
     responses((status = 200, body = List<SmsOptOutView>)))]
 async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| resources::list_with(session, session.tenant(&tenant)?.0, page, SmsOptOutView::of))
-        .await
+    list.read(move |session, page| {
+        resources::list_with(session, session.tenant(&tenant)?.0, page, SmsOptOutView::of)
+    })
+    .await
 }
 
 /// Add an SMS opt-out
