@@ -3,7 +3,7 @@ use serde_json::{Value, json};
 
 use super::public_holidays::YEARS;
 use super::*;
-use crate::config::{ConfigChange, DialRules, Resource, Tenant};
+use crate::config::{CodeTable, ConfigChange, DialRules, Resource, Tenant};
 use crate::fixture::{FakeEnv, started, tenant};
 use crate::tables::State;
 
@@ -197,4 +197,17 @@ fn a_code_is_unique_among_night_modes_and_feature_codes() {
     for code in ["*281", "*97", "*51", "281", "*2", "*28a"] {
         assert!(!is_accepted("lunch", code), "{code}");
     }
+}
+
+#[test]
+fn no_table_of_codes_takes_a_night_modes_code_and_nobody_is_transferred_to_it() {
+    let mut state = started();
+    state.apply_version = 5;
+    state.put_resource(ACME, night_mode("main", "*281"));
+    let is_accepted = |code: &str| {
+        let feature_codes = serde_json::from_value(json!({"codes": {"voicemail": code}})).unwrap();
+        state.check_changes([ConfigChange::tenant(Tenant { feature_codes, ..tenant("acme") })].iter()).is_ok()
+    };
+    assert_eq!(["*282", "*281"].map(is_accepted), [true, false]);
+    assert_eq!(["*282", "*281"].map(|code| CodeTable::of(&state, ACME).is_personal(code)), [false, true]);
 }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use crate::config::{Common, Number, is_number};
+use crate::config::{Common, NightMode, Number, is_number};
 use crate::ids::TenantId;
 
 pub(crate) use collisions::{check, check_against_state, warnings};
@@ -133,8 +133,11 @@ impl<'a> CodeTable<'a> {
         Some((feature, rest.strip_prefix('0').filter(|_| is_padded).unwrap_or(rest)))
     }
 
-    /// Whether the keys change a setting of whoever dials them.
+    /// Whether the keys change a setting of whoever dials them, or with that extension's rights.
     pub fn is_personal(self, dialled: &str) -> bool {
+        if NightMode::with_code(self.common, self.tenant, dialled).is_some() {
+            return true;
+        }
         self.find(dialled).is_some_and(|(feature, rest)| match feature {
             Feature::SpeedDial => rest.contains('*'),
             other => other.is_personal(),

@@ -5,7 +5,7 @@ use tandem_callflow::reason;
 use super::presets::{Feature, ROWS, Row, SAMPLES, Takes, is_digits};
 use super::{CodeTable, DIGIT_CODE_MAX, FeatureCodes};
 use crate::bounds::excerpt;
-use crate::config::{Common, Number, Tenant, ValidationError};
+use crate::config::{Common, NightMode, Number, Tenant, ValidationError};
 use crate::emergency::numbers;
 use crate::ids::TenantId;
 
@@ -132,7 +132,12 @@ pub(crate) fn check_against_state(
         return Ok(());
     }
     let config = wanted.feature_codes.as_deref().unwrap_or(&super::DEFAULT_CODES);
-    refuse(config.internal_collisions(common, tenant))
+    let mut collisions = config.internal_collisions(common, tenant);
+    for NightMode { name, code, .. } in common.all_of::<NightMode>(tenant).filter(|mode| !mode.code.is_empty()) {
+        let taken = config.feature_at(code).map(Feature::name);
+        collisions.extend(taken.map(|feature| format!("{feature} collides with the night mode {name} ({code})")));
+    }
+    refuse(collisions)
 }
 
 /// The codes that an internal number hides, and the caller IDs that the tenant does not have.
