@@ -26,6 +26,7 @@ mod follow_me;
 mod forwarding;
 mod g729;
 mod gateways;
+mod hours;
 mod inbound;
 mod invoices;
 mod ipv6;

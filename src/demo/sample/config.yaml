@@ -129,12 +129,30 @@ tenants:
         members: [{to: "108"}, {to: "109"}, {to: "110", delay: 5s}]
         overflow: {mailbox: "108"}
         caller_name_prefix: "Sales: "
+    night_modes:
+      - {name: main, display_name: Close early, code: "*281", auto_off: "07:00"}
+    holiday_lists:
+      - name: england
+        display_name: Bank holidays
+        country: GB
+        region: ENG
+        days: [{name: Staff training, date: first Wednesday of October}]
     flows:
-      - name: main-menu
-        start: hours
+      - name: by-caller
+        display_name: Key accounts
+        start: caller
         steps:
+          caller:
+            caller: {groups: {key-accounts: ["+44113496*", "+447700900123"]}}
+            then: {key-accounts: sales, other: menu}
+          sales: {dial: {ring_group: sales}}
+          menu: {transfer: {flow: main-menu}}
+      - name: main-menu
+        start: night
+        steps:
+          night: {night_mode: {name: main}, then: {active: voicemail, inactive: hours}}
           hours:
-            schedule: {open: ["Mon-Fri 08:30-17:30"], holidays: ["12-25", "01-01"]}
+            schedule: {open: ["Mon-Fri 08:30-17:30"], holiday_lists: [england]}
             then: {open: menu, closed: voicemail, holiday: voicemail}
           menu:
             menu: {prompt: welcome, direct_dial: true}
@@ -148,6 +166,7 @@ tenants:
       - {number: "+442079460601", to: {queue: support}}
       - {number: "+442079460602", to: {ring_group: sales}}
       - {number: "+442079460603", to: {extension: "103"}}
+      - {number: "601", to: {flow: by-caller}}
       - {number: "610", to: {ring_group: sales}}
       - {number: "620", to: {queue: support}}
       - {number: "630", to: {room: board}}
