@@ -130,13 +130,17 @@ fn a_known_caller_gets_through_on_a_holiday_and_the_history_says_why() {
     let path = format!("/v1/tenants/acme/interactions/{}", call["id"].as_str().expect("an ID"));
     let detail: Value = serde_json::from_str(&demo.get(1, &path).expect("the node answers").1).expect("JSON");
     let entries = detail["timeline"].as_array().expect("a timeline").iter();
-    let is_routing = |one: &&Value| ["caller", "night_mode", "schedule"].iter().any(|kind| one["kind"] == *kind);
-    let decisions: Vec<Value> = entries.filter(is_routing).map(|one| json!([one["kind"], one["result"]])).collect();
+    let is_routing =
+        |one: &&Value| ["caller", "night_mode", "schedule"].iter().any(|kind| one["kind"] == *kind);
+    let decisions: Vec<Value> =
+        entries.filter(is_routing).map(|one| json!([one["kind"], one["result"]])).collect();
     let expected = json!([["caller", "other"], ["night_mode", "inactive"], ["schedule", "holiday"]]);
     assert_eq!(json!(decisions), expected, "{detail}");
 
     let explained = demo.json(1, &["explain", "call", "--tenant", "acme", "--from", &a.number, "--to", DID]);
-    for line in ["who: the caller matches no pattern", "night: the night mode is off", "hours: ends with holiday"] {
+    for line in
+        ["who: the caller matches no pattern", "night: the night mode is off", "hours: ends with holiday"]
+    {
         assert!(explained.to_string().contains(line), "{line} in {explained}");
     }
 }

@@ -37,6 +37,11 @@ impl Generator {
         if is_unused && generator.random.chance(150) {
             generator.add(Setting::Blocked { of });
         }
+        if generator.random.chance(400) {
+            for of in numbers(focus, Kind::Group).chain(numbers(focus, Kind::Menu)) {
+                generator.add(Setting::Hours { of });
+            }
+        }
         generator
     }
 

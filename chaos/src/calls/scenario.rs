@@ -93,6 +93,8 @@ lines! {
         "greeting" Greeting { group: Number },
         /// The queue or voicemail that gets the calls which the group does not answer.
         "overflow" Overflow { group: Number, to: Target },
+        /// The call flow first checks the caller, a night mode and a holiday list. A wrong answer hangs up.
+        "hours" Hours { of: Number },
         "ring-all" RingAll { queue: Number },
         /// The target of the menu's key 1.
         "menu-key" MenuKey { menu: Number, to: Target },

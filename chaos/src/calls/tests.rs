@@ -124,8 +124,9 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         "room" => Some("conference".to_owned()),
         "hold" => Some("park".to_owned()),
         "supervise" => Some("monitor".to_owned()),
+        "caller" | "night_mode" | "schedule" => Some("hours".to_owned()),
         // These involve no second party.
-        "hangup" | "mailbox" | "schedule" | "collect" | "say" | "http" | "set" | "wait" => None,
+        "hangup" | "mailbox" | "collect" | "say" | "http" | "set" | "wait" => None,
         "follow" | "fax" | "stream" => None,
         _ => panic!("the generator does not know the step {step}"),
     };

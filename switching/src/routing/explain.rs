@@ -58,7 +58,9 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         steps.push(("guest", format!("{from} is hot desking at {phone}, so {from} is the caller")));
     }
     let night_mode = tandem_state::config::NightMode::with_code(ctx.view, tenant, dialled);
-    steps.extend(night_mode.map(|mode| ("feature", format!("{dialled} toggles the night mode {}", mode.name))));
+    steps.extend(
+        night_mode.map(|mode| ("feature", format!("{dialled} toggles the night mode {}", mode.name))),
+    );
     let code = CodeTable::of(ctx.view, tenant).find(dialled).filter(|_| night_mode.is_none());
     steps.extend(
         code.map(|(feature, _)| ("feature", format!("{dialled} has the code of `{}`", feature.name()))),

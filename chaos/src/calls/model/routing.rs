@@ -345,6 +345,7 @@ impl Model {
     fn enter_flow(&mut self, call: &mut Call, number: Number) {
         let kind = kind_of(number);
         (call.history, call.redirector) = (call.history.with(Hop::Flow(number)), None);
+        call.features.add_any(&self.setup, &[Setting::Hours { of: number }]);
         let has_greeting = self.setup.has(&Setting::Greeting { group: number });
         if kind != Kind::Group || has_greeting {
             self.answer_locally(call);

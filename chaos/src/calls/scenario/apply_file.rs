@@ -50,7 +50,9 @@ impl Setup {
             }],
             "queues": each(Kind::Queue, &|number| self.queue(number)),
             "rooms": each(Kind::Room, &room),
-            "flows": ([each(Kind::Group, &|n| self.group(n)), each(Kind::Menu, &|n| self.menu(n))].concat()),
+            "night_modes": [{"name": "on", "active": true}, {"name": "off"}],
+            "holiday_lists": [{"name": "past", "days": [{"date": "1969-07-21"}]}],
+            "flows": ([each(Kind::Group, &|n| self.gated(n, self.group(n))), each(Kind::Menu, &|n| self.gated(n, self.menu(n)))].concat()),
             "numbers": numbers_of(tenant).flat_map(routes).collect::<Vec<_>>(),
         })
     }
@@ -109,6 +111,26 @@ impl Setup {
             steps.insert("greet".to_owned(), json!({"play": {"prompt": "beep"}, "then": {"done": "ring"}}));
         }
         json!({"name": name(group), "start": if greets { "greet" } else { "ring" }, "steps": steps})
+    }
+
+    /// Puts the steps of [`Setting::Hours`] before a call flow.
+    fn gated(&self, of: Number, mut flow: Value) -> Value {
+        let Some(Value::String(start)) =
+            flow.get("start").cloned().filter(|_| self.has(&Setting::Hours { of }))
+        else {
+            return flow;
+        };
+        let always = json!({"open": ["Mon-Sun 00:00-24:00"], "holiday_lists": ["past"]});
+        let gates = [
+            ("who", json!({"caller": {"groups": {"uk": ["+44*"]}}, "then": {"uk": "on", "other": "off"}})),
+            ("on", json!({"night_mode": {"name": "on"}, "then": {"active": "hours"}})),
+            ("off", json!({"night_mode": {"name": "off"}, "then": {"inactive": "hours"}})),
+            ("hours", json!({"schedule": always, "then": {"open": start}})),
+        ];
+        if let Some(Value::Object(steps)) = flow.get_mut("steps") {
+            steps.extend(gates.map(|(name, step)| (name.to_owned(), step)));
+        }
+        json!({"name": name(of), "start": "who", "steps": flow.get("steps")})
     }
 
     fn menu(&self, menu: Number) -> Value {

@@ -133,9 +133,12 @@ pub(crate) fn check_against_state(
     }
     let config = wanted.feature_codes.as_deref().unwrap_or(&super::DEFAULT_CODES);
     let mut collisions = config.internal_collisions(common, tenant);
-    for NightMode { name, code, .. } in common.all_of::<NightMode>(tenant).filter(|mode| !mode.code.is_empty()) {
+    for NightMode { name, code, .. } in
+        common.all_of::<NightMode>(tenant).filter(|mode| !mode.code.is_empty())
+    {
         let taken = config.feature_at(code).map(Feature::name);
-        collisions.extend(taken.map(|feature| format!("{feature} collides with the night mode {name} ({code})")));
+        collisions
+            .extend(taken.map(|feature| format!("{feature} collides with the night mode {name} ({code})")));
     }
     refuse(collisions)
 }
