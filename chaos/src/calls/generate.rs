@@ -9,6 +9,11 @@ const STEPS: (u64, u64) = (8, 18);
 /// Per mille of the steps.
 const FAULTS: u64 = 45;
 
+/// The shared mailbox takes the place of one extension's.
+fn voicemail_for(of: Number) -> Target {
+    Target::Voicemail(if of % 100 == 3 { mailbox_of(tenant_of(of)) } else { of })
+}
+
 pub struct Generator {
     random: Random,
     pub setup: Setup,
@@ -87,7 +92,7 @@ impl Generator {
             2..=3 => Target::Outside(Party::Mobile(self.extension(tenant))),
             4..=5 => Target::Did(self.any_number(3 - tenant)),
             6 => Target::Did(self.any_number(tenant)),
-            7 => Target::Voicemail(self.extension(tenant)),
+            7 => voicemail_for(self.extension(tenant)),
             _ => Target::Internal(self.any_number(tenant)),
         }
     }
@@ -138,7 +143,7 @@ impl Generator {
             19 => Setting::Greeting { group },
             20 => Setting::Overflow {
                 group,
-                to: self.pick([Target::Internal(queue), Target::Voicemail(phone)]),
+                to: self.pick([Target::Internal(queue), voicemail_for(phone)]),
             },
             21 => Setting::RingAll { queue },
             22 => match self.target(tenant) {

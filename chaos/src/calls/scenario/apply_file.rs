@@ -31,6 +31,8 @@ impl Setup {
             |kind, entry: &dyn Fn(Number) -> Value| numbers(tenant, kind).map(entry).collect::<Vec<_>>();
         let blocked = Party::all().into_iter().filter(|of| self.has(&Setting::Blocked { of: *of }));
         let extension = |number| self.extension(network, number);
+        let members: Vec<String> = numbers(tenant, Kind::Extension).map(|of| of.to_string()).collect();
+        let mailbox = json!({"number": mailbox_of(tenant).to_string(), "members": members});
         let room = |of| json!({"name": name(of), "record": self.has(&Setting::Record { of })});
         json!({
             "name": tenant_name(tenant),
@@ -48,6 +50,7 @@ impl Setup {
                 "role": "supervisor",
                 "extension": supervisor_of(tenant).to_string(),
             }],
+            "mailboxes": [mailbox],
             "queues": each(Kind::Queue, &|number| self.queue(number)),
             "rooms": each(Kind::Room, &room),
             "night_modes": [{"name": "on", "active": true}, {"name": "off"}],

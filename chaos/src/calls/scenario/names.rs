@@ -65,6 +65,11 @@ pub fn numbers(tenant: Tenant, kind: Kind) -> impl Iterator<Item = Number> {
     numbers_of(tenant).filter(move |number| kind_of(*number) == kind)
 }
 
+/// The number of the tenant's shared mailbox, which has no DID.
+pub fn mailbox_of(tenant: Tenant) -> Number {
+    tenant * 100 + 90
+}
+
 pub fn supervisor_of(tenant: Tenant) -> Number {
     tenant * 100 + 4
 }
@@ -144,7 +149,7 @@ pub enum Target {
     Did(Number),
     /// `p1` or `m101`.
     Outside(Party),
-    /// `vm102`: the voicemail of that extension.
+    /// `vm102`: the voicemail of that extension, or the shared mailbox with that number.
     Voicemail(Number),
     /// `*51`: the parking slot.
     Slot,
