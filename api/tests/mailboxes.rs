@@ -49,10 +49,15 @@ async fn only_members_see_a_shared_message_until_one_forwards_it() {
     let mailboxes = get(&node, &member, "mailboxes").await;
     assert!(mailboxes.column("number") == ["290"] && !mailboxes.text.contains("258046"));
     for path in ["messages/a1", "mailboxes/290", "greetings/290", "greetings/101"] {
-        assert_eq!([get(&node, &member, path).await.status, get(&node, &other, path).await.status], [200, 404]);
+        assert_eq!(
+            [get(&node, &member, path).await.status, get(&node, &other, path).await.status],
+            [200, 404]
+        );
     }
     let forward = format!("{ACME}/messages/a1/forward");
-    for (token, to, status) in [(&other, "102", 404), (&member, "290", 422), (&member, "555", 422), (&member, "102", 200)] {
+    for (token, to, status) in
+        [(&other, "102", 404), (&member, "290", 422), (&member, "555", 422), (&member, "102", 200)]
+    {
         assert_eq!(node.send("POST", &forward, token, json!({"to": to})).await.status, status, "{to}");
     }
     assert_eq!(get(&node, &other, "messages").await.column("extension"), ["102"]);
@@ -65,7 +70,10 @@ async fn a_members_greeting_returns_from_the_trash_with_its_mailbox() {
     assert_eq!(upload(&node, &other, "290/away", MP3).await, 404);
     assert_eq!(upload(&node, &member, "290/away", b"%PDF-1.4").await, 422);
     assert_eq!(upload(&node, &member, "290/away", MP3).await, 200);
-    assert_eq!(node.send("PUT", &format!("{ACME}/greetings/290"), &member, json!({"away": true})).await.status, 200);
+    assert_eq!(
+        node.send("PUT", &format!("{ACME}/greetings/290"), &member, json!({"away": true})).await.status,
+        200
+    );
     assert!(get(&node, &node.operator, "objects").await.column("name").is_empty());
 
     let removed = node.request("DELETE", &format!("{ACME}/mailboxes/290"), &node.operator, None, &[]).await;
@@ -75,7 +83,10 @@ async fn a_members_greeting_returns_from_the_trash_with_its_mailbox() {
     let restored = node.request("POST", &restore, &node.operator, None, &[]).await;
     assert_eq!(restored.status, 200, "{}", restored.text);
     let greetings = get(&node, &member, "greetings/290").await.body;
-    assert_eq!([&greetings["away"], &greetings["greetings"][0]["kind"]], [&Value::Bool(true), &json!("away")]);
+    assert_eq!(
+        [&greetings["away"], &greetings["greetings"][0]["kind"]],
+        [&Value::Bool(true), &json!("away")]
+    );
     assert_eq!(get(&node, &member, "messages/a1").await.status, 200);
     node.stop().await;
 }
@@ -84,7 +95,8 @@ async fn a_members_greeting_returns_from_the_trash_with_its_mailbox() {
 async fn an_erasure_takes_the_spoken_name_and_the_address_in_a_shared_mailbox() {
     let (node, [member, _]) = office().await;
     assert_eq!(upload(&node, &member, "101/name", MP3).await, 200);
-    let erased = node.send("POST", &format!("{ACME}/erasures"), &node.operator, json!({"number": "101"})).await;
+    let erased =
+        node.send("POST", &format!("{ACME}/erasures"), &node.operator, json!({"number": "101"})).await;
     assert_eq!(erased.status / 100, 2, "{}", erased.text);
     let view = node.cluster.view();
     assert!(view.config().objects.is_empty());

@@ -24,6 +24,7 @@ mod ledger;
 mod limits;
 mod line_tests;
 mod lists;
+mod mailboxes;
 mod node;
 mod objects;
 mod password_links;

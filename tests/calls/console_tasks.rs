@@ -55,6 +55,7 @@ specs! {
     history: "history" in start_with_sample_data,
     hours: "hours" in start,
     line_test: "line-test" in start,
+    mailboxes: "mailboxes" in start,
     media_faults: "media-faults" in start,
     menus: "menus" in start,
     mobile: "mobile" in start,

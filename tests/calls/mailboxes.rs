@@ -32,7 +32,12 @@ fn await_logins(demo: &Demo, result: &str) {
 }
 
 /// Presses a key until the messages satisfy the predicate, because the step ignores keys while it opens the mailbox.
-fn press_until(demo: &Demo, (phone, call): (&mut Phone, &mut Call), key: char, is_done: fn(&[Value]) -> bool) {
+fn press_until(
+    demo: &Demo,
+    (phone, call): (&mut Phone, &mut Call),
+    key: char,
+    is_done: fn(&[Value]) -> bool,
+) {
     eventually(SOON, "the key has its effect", || {
         phone.send_dtmf(call, key);
         is_done(&demo.items(2, MESSAGES)).then_some(())
@@ -87,9 +92,12 @@ fn a_pstn_caller_reaches_reception_and_with_the_pin_records_a_greeting_but_place
     let (desk, colleague) = (demo.account(), demo.account());
     let mailbox = json!({"number": "8290", "pin": "258046", "remote_access": true, "reception": desk.number});
     let numbers = json!([{"number": DID, "to": {"mailbox": "8290"}}]);
-    let mut pstn =
-        add_carrier(&demo, json!({"tenants": [{"name": "acme", "mailboxes": [mailbox], "numbers": numbers}]}));
-    let (mut desk, mut colleague) = (Phone::registered(&demo, &desk, 1), Phone::registered(&demo, &colleague, 1));
+    let mut pstn = add_carrier(
+        &demo,
+        json!({"tenants": [{"name": "acme", "mailboxes": [mailbox], "numbers": numbers}]}),
+    );
+    let (mut desk, mut colleague) =
+        (Phone::registered(&demo, &desk, 1), Phone::registered(&demo, &colleague, 1));
     let uri = format!("sip:{DID}@carrier.example");
 
     let mut call = pstn.call_unauthenticated(&uri);
@@ -119,7 +127,9 @@ fn a_pstn_caller_reaches_reception_and_with_the_pin_records_a_greeting_but_place
     audio.send_for(Duration::from_secs(8));
     press(&mut pstn, &mut call, "#");
     let path = "/v1/tenants/acme/greetings/8290/standard";
-    eventually(SOON * 2, "the greeting", || demo.get(3, "/v1/tenants/acme/greetings/8290").ok().filter(|(_, text)| text.contains("standard")));
+    eventually(SOON * 2, "the greeting", || {
+        demo.get(3, "/v1/tenants/acme/greetings/8290").ok().filter(|(_, text)| text.contains("standard"))
+    });
     assert!(demo.download(3, path).starts_with(b"RIFF"));
     pstn.hang_up(&mut call);
 }

@@ -141,10 +141,7 @@ impl Generator {
             17 => Setting::InTurn { group },
             18 => Setting::IgnoreForwarding { group },
             19 => Setting::Greeting { group },
-            20 => Setting::Overflow {
-                group,
-                to: self.pick([Target::Internal(queue), voicemail_for(phone)]),
-            },
+            20 => Setting::Overflow { group, to: self.pick([Target::Internal(queue), voicemail_for(phone)]) },
             21 => Setting::RingAll { queue },
             22 => match self.target(tenant) {
                 to if to.within(tenant).is_some_and(|number| kind_of(number) == Kind::Menu) => return,

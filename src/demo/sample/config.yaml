@@ -221,6 +221,8 @@ tenants:
       - {number: "301", name: "Reception", password: "$PASSWORD"}
       - {number: "302", name: "Dr Amara Singh", password: "$PASSWORD"}
       - {number: "303", name: "Dr Tom Reilly", password: "$PASSWORD"}
+    mailboxes:
+      - {number: "390", name: Appointments, members: ["301", "302"], reception: "301"}
     users:
       - {email: amara@harbour-dental.example, name: "Amara Singh (sample)", role: tenant_admin, extension: "302"}
     devices:
