@@ -113,8 +113,9 @@ async fn a_reseller_gets_the_entries_of_its_own_time_and_no_others() {
 async fn a_change_of_issuer_warns_of_its_invoice() {
     let (node, _) = start().await;
     let by = |issuer: &str| {
+        let account = json!({"rate_deck": "retail", "credit_limit": "50", "invoices": {"issuer": issuer}});
         json!({"issuers": [{"name": issuer, "address": ["Provider Ltd"]}],
-            "tenants": [{"name": "shop", "account": {"rate_deck": "retail", "invoices": {"issuer": issuer}}}]})
+            "tenants": [{"name": "shop", "account": account}]})
     };
     for (issuer, is_warned) in [("us", false), ("them", true)] {
         let applied = post(&node, "/v1/config", by(issuer)).await;
