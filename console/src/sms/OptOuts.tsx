@@ -59,7 +59,8 @@ export default function OptOuts() {
           { header: t("Time"), sort: "at", secondary: true, cell: ({ at }) => formatDateTime(at) },
           {
             header: t("Reason"),
-            cell: ({ did }) => (did ? t("Sent STOP to {did}", { did: formatPhone(did) }) : t("Added by an administrator")),
+            cell: ({ did }) =>
+              did ? t("Sent STOP to {did}", { did: formatPhone(did) }) : t("Added by an administrator"),
           },
           { header: "", cell: ({ number }) => remove(number) },
         ]}

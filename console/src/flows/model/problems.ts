@@ -81,8 +81,8 @@ function combinedProblems(step: Step): FlowProblem[] {
   const lengths = outcomesOf(step).flatMap(({ isCustom, key }) => (isCustom ? [key.length] : []));
   if (step.menu.direct_dial && step.menu.secret)
     return [{ field: "direct_dial", message: t("A menu of PINs cannot dial extensions.") }];
-  if (lengths.length === 0) return step.menu.direct_dial ? [] : [{ message: t("Add at least one choice to the menu.") }];
-  const longest = Math.max(...lengths);
+  if (lengths.length === 0 && !step.menu.direct_dial) return [{ message: t("Add at least one choice to the menu.") }];
+  const longest = Math.max(0, ...lengths);
   const isTooShort = (step.menu.digits ?? longest) < longest;
   return isTooShort ? [{ field: "digits", message: t("The longest choice has {longest} digits.", { longest }) }] : [];
 }

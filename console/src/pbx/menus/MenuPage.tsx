@@ -82,7 +82,12 @@ function MenuForm(saved: FlowProps) {
       </Section>
       <Choices before={before} flow={flow} />
       <Section title={t("Fallback")}>
-        <BranchFields name="otherwise" label={t("If the caller makes no choice")} saved={before.otherwise} flow={flow} />
+        <BranchFields
+          name="otherwise"
+          label={t("If the caller makes no choice")}
+          saved={before.otherwise}
+          flow={flow}
+        />
       </Section>
     </RoutedForm>
   );

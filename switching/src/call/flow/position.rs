@@ -393,7 +393,8 @@ impl FlowPosition {
         let name = self.name();
         let is_open = !name.starts_with('(')
             || [FORWARDED, DIRECTORY, RING_GROUP, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
-        let progress = Progress::at(&self.flow.steps, self.progress.step(), None).filter(|_| is_open)?;
+        let chosen = Some(self.progress.step_state()).filter(|state| state.rings_chosen_extension()).cloned();
+        let progress = Progress::at(&self.flow.steps, self.progress.step(), chosen).filter(|_| is_open)?;
         Some(FlowPosition { progress, recordings_done: 0, ..self })
     }
 

@@ -54,6 +54,21 @@ fn resolved(state: &State, request: &ResolveRequest) -> Vec<String> {
 }
 
 #[test]
+fn a_callers_choice_is_an_extension_or_nothing() {
+    let state = crate::fixture::state();
+    let node = crate::fixture::Node::default();
+    let ctx = node.context(&state, 2_000);
+    let request = ResolveRequest { is_callers_choice: true, ..ResolveRequest::default() };
+    let resolver = Resolver { ctx: &ctx, tenant: TenantId(1), request: &request };
+    for number in ["*97", "*99101", "voicemail:101", "+442079460000"] {
+        let Destination { resolved, targets } = resolver.resolve(number);
+        assert!(targets.is_empty() && resolved.position.is_none(), "{number}");
+        assert_eq!(resolved.cause, Cause::UnknownNumber, "{number}");
+    }
+    assert_ne!(resolver.resolve("101").resolved.cause, Cause::UnknownNumber);
+}
+
+#[test]
 fn a_ring_group_follows_forwards_that_apply_at_once() {
     let state = office(&[
         ("101", json!({"forward": {"no_answer": "103"}})),
