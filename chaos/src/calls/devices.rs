@@ -156,6 +156,7 @@ impl Devices {
             Action::DtmfTransfer { to, .. } => digits = format!("*2{}#", to.dialled().replace("+44", "0")),
             Action::ToggleRecording { .. } => digits = "*1".to_owned(),
             Action::Press { key, .. } => digits = key.to_string(),
+            Action::DirectDial { of, .. } => digits = format!("8{of}"),
             _ => {}
         }
         let method = device.dtmf;

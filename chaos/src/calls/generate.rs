@@ -228,6 +228,7 @@ impl Generator {
             (14, Action::ToggleRecording { by }),
             (70, Action::Monitor { by, of }),
             (150, Action::Press { by, key: self.pick([1, 1, 1, 1, 2, 2, 3, 3, 4]) }),
+            (100, Action::DirectDial { by, of }),
             (1, Action::ApiOriginate { from: of, to }),
             (3, Action::ApiHold { party }),
             (25, Action::ApiResume { party }),
@@ -263,7 +264,9 @@ impl Generator {
         let is_chosen =
             |(weight, _): &(u64, Action)| left.checked_sub(*weight).map(|rest| left = rest).is_none();
         let (_, action) = actions.into_iter().find(is_chosen)?;
-        Some(Step { action, fault: self.random.chance(FAULTS).then(|| self.fault()) })
+        // A takeover amid the digits restarts the menu, where the rest of them is a wrong number.
+        let may_fail = !matches!(action, Action::DirectDial { .. });
+        Some(Step { action, fault: (may_fail && self.random.chance(FAULTS)).then(|| self.fault()) })
     }
 
     /// Half of the faults strike while the action's messages are under way.

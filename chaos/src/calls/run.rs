@@ -80,9 +80,10 @@ impl<'a, S: System> Run<'a, S> {
         self.system.begin(step).map_err(|detail| self.failure(Violation { check: "api", detail }))?;
         let ms = match step.action {
             _ if step.fault.is_some() => FAULT_STEP_MS,
-            Action::DtmfTransfer { .. } | Action::ToggleRecording { .. } | Action::Press { .. } => {
-                DTMF_STEP_MS
-            }
+            Action::DtmfTransfer { .. }
+            | Action::ToggleRecording { .. }
+            | Action::Press { .. }
+            | Action::DirectDial { .. } => DTMF_STEP_MS,
             _ => STEP_MS,
         };
         self.compare(step, ms)?;

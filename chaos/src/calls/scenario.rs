@@ -152,6 +152,8 @@ lines! {
         "monitor" Monitor { by: Party, of: Number },
         /// A key in a menu, for an answer confirmation or for a supervisor's mode.
         "press" Press { by: Party, key: u16 },
+        /// 8 in a menu, and then the number of an extension.
+        "direct-dial" DirectDial { by: Party, of: Number },
         "api-originate" ApiOriginate { from: Number, to: Target },
         "api-hold" ApiHold { party: Party },
         "api-resume" ApiResume { party: Party },
@@ -188,7 +190,7 @@ impl Action {
                 Some(*by)
             }
             PickUp { by, .. } | GroupPickUp { by } | Pull { by } | ToggleRecording { by } => Some(*by),
-            Monitor { by, .. } | Press { by, .. } => Some(*by),
+            Monitor { by, .. } | Press { by, .. } | DirectDial { by, .. } => Some(*by),
             _ => None,
         }
     }

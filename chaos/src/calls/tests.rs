@@ -121,6 +121,8 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         "dial" => Some("group".to_owned()),
         "play" => Some("greeting".to_owned()),
         "transfer" => Some("menu-key".to_owned()),
+        // It finds the extension in another way, and rings it by the same code.
+        "directory" => Some("direct-dial".to_owned()),
         "room" => Some("conference".to_owned()),
         "hold" => Some("park".to_owned()),
         "supervise" => Some("monitor".to_owned()),

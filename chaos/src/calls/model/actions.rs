@@ -225,6 +225,9 @@ impl Model {
                 Stage::Monitor { call, .. } => call.is_some() && (1..=4).contains(&key),
                 _ => (1..=2).contains(&key) && line.call.rings.iter().any(|ring| ring.leg.id == line.leg.id),
             }),
+            Action::DirectDial { by, of } => self.key_receiver(by).is_some_and(|line| {
+                matches!(line.call.stage, Stage::Menu(_)) && line.call.tenant == tenant_of(of)
+            }),
             Action::ApiOriginate { from, to } => {
                 let is_ready = |phone| {
                     self.lines(phone).next().is_none()
@@ -282,7 +285,7 @@ impl Model {
             }
             Action::Dial { .. } | Action::Monitor { .. } => None,
             Action::Pull { .. } => self.conversation_of(party.extension()?),
-            Action::Press { .. } => self.key_receiver(party),
+            Action::Press { .. } | Action::DirectDial { .. } => self.key_receiver(party),
             Action::HangUp { .. } => self.line(party, &[Connected, Calling, Holding]),
             Action::Resume { .. } | Action::AttendedTransfer { .. } | Action::SemiAttendedTransfer { .. } => {
                 self.line(party, &[Holding])
@@ -374,6 +377,10 @@ impl Model {
             Action::ApiRecord { .. } => call.request_recording(true),
             Action::ApiPauseRecording { .. } => call.request_recording(false),
             Action::Press { key, .. } => self.on_key(call, leg, key),
+            Action::DirectDial { of, .. } => {
+                call.payer = Payer::Tenant;
+                self.dial(call, Target::Internal(of));
+            }
             Action::ApiHold { .. } => call.party_mut(leg).is_held = true,
             Action::ApiResume { .. } => {
                 call.party_mut(leg).is_held = false;

@@ -139,7 +139,9 @@ impl Setup {
     fn menu(&self, menu: Number) -> Value {
         let choose = json!({"prompt": "beep", "timeout": format!("{MENU_TIMEOUT_S}s"), "tries": 1});
         json!({"name": name(menu), "start": "choose", "steps": {
-            "choose": {"menu": choose, "then": {"1": "chosen"}},
+            "choose": {"menu": choose, "then": {"1": "chosen", "8": "extension"}},
+            "extension": {"menu": {"prompt": "beep", "direct_dial": true}, "then": {"no_answer": "bye"}},
+            "bye": {"hangup": {}},
             "chosen": {"transfer": {"to": self.menu_key(menu).dialled()}},
         }})
     }

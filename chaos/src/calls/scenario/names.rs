@@ -23,7 +23,7 @@ pub enum Kind {
     Group,
     /// 21 and 22.
     Queue,
-    /// 31, a call flow with a menu whose key 1 transfers the caller.
+    /// 31, a call flow with a menu whose key 1 transfers the caller. After key 8, the caller dials an extension.
     Menu,
     /// 41, a conference.
     Room,
