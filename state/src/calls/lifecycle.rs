@@ -161,7 +161,7 @@ impl State {
         change: &CallChange,
     ) -> Outcome {
         let former = self.calls.owned_call(step, id, epoch)?;
-        let (legs_max, attempts_max) = crate::bounds::call_limits(state.apply_version);
+        let (_, attempts_max) = crate::bounds::call_limits(self.apply_version);
         check::attempts(&change.attempts, attempts_max)?;
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
@@ -208,7 +208,8 @@ pub(crate) fn validate_change(
     change: &CallChange,
     now: ClusterTime,
 ) -> Result<ChangedCall, Refusal> {
-    check::attempts(&change.attempts)?;
+    let (legs_max, attempts_max) = crate::bounds::call_limits(state.apply_version);
+    check::attempts(&change.attempts, attempts_max)?;
     let (former, mut call) = (call, call.clone());
     let mut legs = Vec::with_capacity(change.legs.len().min(legs_max));
     for leg in &change.legs {
