@@ -59,9 +59,14 @@ trunks:
     codecs: [PCMU, PCMA]
 
 plans:
-  - {name: starter-sample, currency: GBP, monthly: "15.00"}
-  - {name: business-sample, currency: GBP, monthly: "49.00"}
-  - {name: uk-1000-sample, currency: GBP, monthly: "29.00", free_minutes: 1000, free_classes: [domestic]}
+  - {name: starter-sample, title: Starter (sample), currency: GBP, monthly: "15.00"}
+  - {name: business-sample, title: Business (sample), currency: GBP, monthly: "49.00"}
+  - name: uk-1000-sample
+    title: UK 1000 (sample)
+    currency: GBP
+    monthly: "29.00"
+    free_minutes: 1000
+    free_classes: [domestic]
 
 issuers:
   - name: provider-sample
@@ -79,6 +84,7 @@ users:
 
 tenants:
   - name: acme
+    display_name: Acme Ltd (sample)
     dial_rules: {country: "44", international: "00", national: "0", emergency: ["999", "112"]}
     recording: {at_once: 10, minutes_monthly: 1000, keep: 90d}
     blocklist: ["+44870*", "+441632960999"]
@@ -120,9 +126,13 @@ tenants:
       - {mac: "00:00:5e:00:53:02", vendor: snom, model: d785, extension: "102", keys: ["105", "106", "107"]}
       - {mac: "00:00:5e:00:53:03", vendor: yealink, model: t54w}
     queues:
-      - {name: support, agents: ["105", "106", {extension: "107", tier: 1}], announce: 60s, record: true}
+      - name: support
+        display_name: Support
+        agents: ["105", "106", {extension: "107", tier: 1}]
+        announce: 60s
+        record: true
     rooms:
-      - {name: board, moderators: ["101"]}
+      - {name: board, display_name: Board room, moderators: ["101"]}
     ring_groups:
       - name: sales
         display_name: Sales
@@ -148,6 +158,7 @@ tenants:
           sales: {dial: {ring_group: sales}}
           menu: {transfer: {flow: main-menu}}
       - name: main-menu
+        display_name: Main menu
         start: night
         steps:
           night: {night_mode: {name: main}, then: {active: voicemail, inactive: hours}}
@@ -172,6 +183,7 @@ tenants:
       - {number: "630", to: {room: board}}
 
   - name: city-cabs-sample
+    display_name: City Cabs (sample)
     domain: city-cabs.example
     feature_codes: {preset: freepbx}
     timezone: Europe/London
@@ -197,13 +209,14 @@ tenants:
     devices:
       - {mac: "00:00:5e:00:53:11", vendor: grandstream, model: grp2614, extension: "205"}
     queues:
-      - {name: dispatch, agents: ["201", "202", "203"], strategy: round_robin, wrap_up: 5s}
+      - {name: dispatch, display_name: Dispatch, agents: ["201", "202", "203"], strategy: round_robin, wrap_up: 5s}
     numbers:
       - {number: "+441614960600", to: {queue: dispatch}}
       - {number: "+441614960605", to: {extension: "205"}}
       - {number: "620", to: {queue: dispatch}}
 
   - name: harbour-dental-sample
+    display_name: Harbour Dental (sample)
     domain: harbour-dental.example
     timezone: Europe/London
     currency: GBP
@@ -231,6 +244,7 @@ tenants:
       - {number: "+441134960600", to: {extension: "301"}}
 
   - name: bright-telecom-sample
+    display_name: Bright Telecom (sample)
     domain: bright-telecom.example
     timezone: Europe/London
     currency: GBP
@@ -245,6 +259,7 @@ tenants:
         tax_percent: "20"
 
   - name: oak-legal-sample
+    display_name: Oak Legal (sample)
     domain: oak-legal.example
     timezone: Europe/London
     currency: GBP
