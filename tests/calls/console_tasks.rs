@@ -64,6 +64,7 @@ specs! {
     pages: "pages" in start,
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,
+    people: "people" in start,
     phone: "phone" in start,
     privacy: "privacy" in start,
     quality_reports: "quality-reports" in start_with_sample_data,

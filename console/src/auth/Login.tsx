@@ -110,8 +110,7 @@ export default function Login({ notice, started, onLogin }: Props) {
           <TextField
             name="code"
             label={t("Authentication code")}
-            description={t("Enter the six digits from your authenticator app.")}
-            inputMode="numeric"
+            description={t("Enter the six digits from your authenticator app, or a recovery code.")}
             autoComplete="one-time-code"
             autoFocus
             {...required}

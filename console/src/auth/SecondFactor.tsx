@@ -1,11 +1,14 @@
-import { Button, Center, Text } from "@mantine/core";
+import { Button, Center, Group, Text } from "@mantine/core";
 import { useState } from "react";
-import { type Schemas, api } from "../api";
+import { type Schemas, api, useGet } from "../api";
 import { t } from "../i18n";
-import { CopyField, FormDialog, QrCode, SecretField, Section, TextField, useAction, useForm } from "../kit";
+import { CopyField, FormDialog, QrCode, SecretField, Section, StatusBadge, TextField } from "../kit";
+import { useAction, useForm } from "../kit";
 import { NO_PASSWORD_HINT } from "./NewPassword";
+import { RecoveryCodes } from "./RecoveryCodes";
 
 type Body = Schemas["FactorBody"];
+type Codes = Schemas["RecoveryCodesView"];
 
 const CODE_INPUT = { inputMode: "numeric", autoComplete: "one-time-code" } as const;
 
@@ -23,12 +26,29 @@ const PasswordField = () => (
   />
 );
 
-function SetUpDialog({ factor, onClose }: { factor: Schemas["SecondFactorView"]; onClose: () => void }) {
-  const form = useForm<Body>({
-    initial: { secret: factor.secret },
+const PresentField = ({ label = t("Authentication code") }: { label?: string }) => (
+  <TextField
+    name="present"
+    label={label}
+    description={t("A recovery code works too.")}
+    autoComplete="one-time-code"
+    required
+  />
+);
+
+interface DialogProps {
+  onClose: () => void;
+  /** The server gives no codes while it is being upgraded. */
+  onDone: (codes?: Codes) => void;
+}
+
+function SetUpDialog(props: DialogProps & { factor: Schemas["SecondFactorView"]; replaces: boolean }) {
+  const { factor, replaces, onClose, onDone } = props;
+  const form = useForm<Body, Codes | undefined>({
+    initial: { secret: factor.secret, recovery_codes: true },
     onSubmit: save,
     success: t("Two-factor authentication is on. Your next login asks for a code."),
-    onSuccess: onClose,
+    onSuccess: onDone,
   });
   return (
     <FormDialog
@@ -45,12 +65,7 @@ function SetUpDialog({ factor, onClose }: { factor: Schemas["SecondFactorView"];
       <CopyField label={t("Setup key")} value={factor.secret} />
       <TextField name="code" label={t("Authentication code")} required {...CODE_INPUT} />
       <PasswordField />
-      <TextField
-        name="present"
-        label={t("Code from your previous app")}
-        description={t("Only needed if you replace an earlier setup.")}
-        {...CODE_INPUT}
-      />
+      {replaces && <PresentField label={t("Code from your previous app")} />}
     </FormDialog>
   );
 }
@@ -69,34 +84,73 @@ function TurnOffDialog({ onClose }: { onClose: () => void }) {
       submitLabel={t("Turn off")}
       worksWhenFrozen
     >
-      <TextField name="present" label={t("Authentication code")} required {...CODE_INPUT} />
+      <PresentField />
+      <PasswordField />
+    </FormDialog>
+  );
+}
+
+function RenewDialog({ onClose, onDone }: DialogProps) {
+  const form = useForm<Schemas["RecoveryCodesBody"], Codes>({
+    initial: { present: "" },
+    onSubmit: ({ present, password }) =>
+      api.post("/v1/session/recovery-codes", { body: { present: present.replaceAll(" ", ""), password } }),
+    onSuccess: onDone,
+  });
+  return (
+    <FormDialog {...{ form, onClose }} title={t("New recovery codes")} submitLabel={t("Create codes")} worksWhenFrozen>
+      <Text size="sm">{t("Your earlier recovery codes stop working.")}</Text>
+      <PresentField />
       <PasswordField />
     </FormDialog>
   );
 }
 
 export function SecondFactorSection() {
+  const session = useGet("/v1/session", { live: false }).data;
+  const { second_factor: isOn = false, recovery_codes: count = 0 } = session ?? {};
   const [factor, setFactor] = useState<Schemas["SecondFactorView"]>();
-  const [isTurningOff, setTurningOff] = useState(false);
+  const [dialog, setDialog] = useState<"off" | "renew">();
+  const [codes, setCodes] = useState<Codes>();
   const start = useAction(() => api.post("/v1/session/second-factor"), { onSuccess: setFactor });
-  const actions = (
-    <>
-      <Button variant="default" loading={start.isPending} onClick={() => start.run()}>
-        {t("Set up")}
-      </Button>
-      <Button variant="subtle" onClick={() => setTurningOff(true)}>
-        {t("Turn off")}
-      </Button>
-    </>
-  );
+  const onDone = (next?: Codes) => {
+    setFactor(undefined);
+    setDialog(undefined);
+    setCodes(next);
+  };
+  const onClose = () => onDone();
   return (
     <Section
       title={t("Two-factor authentication")}
       description={t("With it, each login also asks for a code from an authenticator app.")}
-      actions={actions}
+      actions={session && <StatusBadge tone={isOn ? "good" : "neutral"}>{isOn ? t("On") : t("Off")}</StatusBadge>}
     >
-      {factor && <SetUpDialog factor={factor} onClose={() => setFactor(undefined)} />}
-      {isTurningOff && <TurnOffDialog onClose={() => setTurningOff(false)} />}
+      {isOn && (
+        <Text size="sm">
+          {t("You have {count, plural, one {# unused recovery code} other {# unused recovery codes}}.", { count })}
+        </Text>
+      )}
+      {session && (
+        <Group gap="xs">
+          <Button variant="default" loading={start.isPending} onClick={() => start.run()}>
+            {isOn ? t("Change the app") : t("Set up")}
+          </Button>
+          {isOn && (
+            <>
+              <Button variant="default" onClick={() => setDialog("renew")}>
+                {t("New recovery codes")}
+              </Button>
+              <Button variant="subtle" onClick={() => setDialog("off")}>
+                {t("Turn off")}
+              </Button>
+            </>
+          )}
+        </Group>
+      )}
+      {factor && <SetUpDialog {...{ factor, onClose, onDone }} replaces={isOn} />}
+      {dialog === "off" && <TurnOffDialog onClose={onClose} />}
+      {dialog === "renew" && <RenewDialog {...{ onClose, onDone }} />}
+      {codes && <RecoveryCodes codes={codes.codes} onClose={onClose} />}
     </Section>
   );
 }

@@ -4,6 +4,7 @@ import { Group } from "@mantine/core";
 import { type Schemas, api, apiUrl, download, useMay } from "../api";
 import { t } from "../i18n";
 import { AudioPlayer, type Column, ConfirmButton, formatDateTime, formatDuration } from "../kit";
+import { NameOf } from "../kit/names";
 import { DownloadButton } from "../customers/DownloadButton";
 import { Transcript } from "../speech/Transcript";
 import { partyText } from "./display";
@@ -58,7 +59,7 @@ function Actions({ tenant, recording }: { tenant: string; recording: Recording }
 export const recordingColumns = (tenant: string): Column<Recording>[] => [
   { header: t("Time"), sort: "start", cell: (one) => formatDateTime(one.start) },
   { header: t("Parties"), cell: (one) => <Parties tenant={tenant} recording={one} /> },
-  { header: t("Queue"), sort: "queue", secondary: true, cell: (one) => one.queue },
+  { header: t("Queue"), sort: "queue", secondary: true, cell: (one) => <NameOf kind="queue" name={one.queue} /> },
   { header: t("Length"), sort: "duration_s", align: "right", cell: (one) => formatDuration(one.duration_s) },
   { header: "", cell: (one) => <Actions tenant={tenant} recording={one} /> },
 ];

@@ -1,6 +1,7 @@
 import { ShoppingCart } from "lucide-react";
 import type { Schemas } from "../api";
 import { DataTable, Page, StatusBadge, formatAmount, formatDateTime, formatMoney, tenantPath } from "../kit";
+import { tenantName } from "../kit/names";
 import { ORDER_STATES, OrderBadge, stateOptions } from "../shop/states";
 
 type Order = Schemas["OrderView"];
@@ -25,7 +26,7 @@ export default function Orders() {
         rowHref={(order) => tenantPath(order.tenant, "orders", order.id)}
         columns={[
           { header: "Items", cell: (order) => order.summary },
-          { header: "Customer", sort: "tenant", cell: (order) => order.tenant },
+          { header: "Customer", sort: "tenant", cell: (order) => tenantName(order.tenant) },
           { header: "Status", sort: "state", cell: stateOf },
           { header: "Placed", sort: "created", cell: (order) => formatDateTime(order.created) },
           { header: "Once", align: "right", secondary: true, cell: (one) => formatAmount(one.setup, one.currency) },

@@ -2,6 +2,7 @@ import { PackageCheck } from "lucide-react";
 import type { Schemas } from "../api";
 import { DataTable, Page, StatusBadge, formatDateTime, formatMac, tenantPath } from "../kit";
 import { addressLine } from "../kit/form/AddressFields";
+import { tenantName } from "../kit/names";
 
 type Order = Schemas["OrderView"];
 
@@ -22,7 +23,7 @@ export default function Shipments() {
         rowHref={(order) => tenantPath(order.tenant, "orders", order.id)}
         columns={[
           { header: "Handsets", cell: handsetsOf },
-          { header: "Customer", sort: "tenant", cell: (order) => order.tenant },
+          { header: "Customer", sort: "tenant", cell: (order) => tenantName(order.tenant) },
           { header: "Delivery address", cell: addressOf },
           { header: "Placed", sort: "created", cell: (order) => formatDateTime(order.created) },
         ]}

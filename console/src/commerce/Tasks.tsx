@@ -4,6 +4,7 @@ import { Text } from "@mantine/core";
 import { CircleCheck } from "lucide-react";
 import { type Schemas, errorText } from "../api";
 import { DataTable, Page, StatusBadge, formatMac, formatPhone, formatRelative, tenantPath, useNow } from "../kit";
+import { tenantName } from "../kit/names";
 import { toOptions } from "./fields";
 
 type Task = Schemas["TaskView"];
@@ -71,7 +72,7 @@ export default function Tasks() {
         columns={[
           { header: "Task", cell: titleOf },
           { header: "Status", cell: statusOf },
-          { header: "Customer", sort: "tenant", cell: (task) => task.tenant },
+          { header: "Customer", sort: "tenant", cell: (task) => tenantName(task.tenant) },
           { header: "Destination", sort: "destination", secondary: true, cell: (task) => task.destination },
           { header: "Queued", sort: "since", cell: (task) => formatRelative(task.since, now) },
           { header: "Last error", cell: lastError },

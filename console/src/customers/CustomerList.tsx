@@ -5,7 +5,8 @@ import { Building2, Plus, ShieldCheck, Wallet } from "lucide-react";
 import { Link } from "wouter";
 import { type Schemas, useAll, useSession } from "../api";
 import { DataTable, Page, PageTabs, StatusBadge, formatAmount, formatNumber, humanize, tenantPath } from "../kit";
-import { type Customer, balanceTone } from "./account";
+import { labelOf, tenantName } from "../kit/names";
+import { type Customer, balanceTone, usePlanTitle } from "./account";
 import { BLOCK_COLUMNS } from "./blocks";
 import { StandingBadge } from "./standing/StandingBadge";
 
@@ -34,6 +35,7 @@ function Customers() {
   const { role, tenant } = useSession();
   const accounts = new Map(useAll("/v1/accounts").data?.map((account) => [account.tenant, account]));
   const blocked = new Set(useAll("/v1/blocks").data?.map((block) => block.tenant));
+  const planTitle = usePlanTitle();
   const amount = (field: "balance" | "spent_this_month") => (customer: Customer) =>
     formatAmount(accounts.get(customer.name ?? "")?.[field], customer.currency);
   const status = ({ name = "", ...customer }: Customer) => (
@@ -46,14 +48,19 @@ function Customers() {
       search="Name, domain or plan"
       defaultSort="name"
       query={{ filter: role === "reseller" ? `reseller:${tenant}` : undefined }}
-      csv={["name", "domain", "timezone", "currency", "reseller", "account.rate_deck", "account.plans"]}
+      csv={["name", "domain", "timezone", "currency", "reseller", "account.rate_deck", "account.plans", "display_name"]}
       rowKey={(customer) => customer.name}
       rowHref={(customer) => tenantPath(customer.name ?? "")}
       columns={[
-        { header: "Customer", sort: "name", cell: (customer) => customer.name },
+        { header: "Customer", sort: "name", cell: labelOf },
         { header: "Status", cell: status },
-        { header: "Plan", secondary: true, cell: (customer) => customer.account?.plans?.join(", ") },
-        role === "operator" && { header: "Reseller", sort: "reseller", secondary: true, cell: (one) => one.reseller },
+        { header: "Plan", secondary: true, cell: (customer) => customer.account?.plans?.map(planTitle).join(", ") },
+        role === "operator" && {
+          header: "Reseller",
+          sort: "reseller",
+          secondary: true,
+          cell: (one) => tenantName(one.reseller),
+        },
         {
           header: "Phones",
           sort: "registrations",
@@ -105,7 +112,7 @@ const Balances = () => (
     rowKey={(account) => account.tenant}
     rowHref={(account) => tenantPath(account.tenant)}
     columns={[
-      { header: "Customer", sort: "tenant", cell: (account) => account.tenant },
+      { header: "Customer", sort: "tenant", cell: (account) => tenantName(account.tenant) },
       {
         header: "Standing",
         sort: "standing",
@@ -136,7 +143,7 @@ const Blocks = () => (
     defaultSort="-since"
     rowKey={(block) => `${block.tenant} ${block.extension}`}
     rowHref={(block) => tenantPath(block.tenant)}
-    columns={[{ header: "Customer", sort: "tenant", cell: (block) => block.tenant }, ...BLOCK_COLUMNS]}
+    columns={[{ header: "Customer", sort: "tenant", cell: (block) => tenantName(block.tenant) }, ...BLOCK_COLUMNS]}
     empty={{
       icon: ShieldCheck,
       title: "No extension is blocked",

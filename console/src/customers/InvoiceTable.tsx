@@ -5,6 +5,7 @@ import type { ReactNode } from "react";
 import { useGet } from "../api";
 import { locale, t } from "../i18n";
 import { DataTable, TextLink, formatAmount, formatDate, tenantPath } from "../kit";
+import { tenantName } from "../kit/names";
 import { InvoiceActions } from "../shop/billing/InvoiceActions";
 import { type Invoice, PAYMENT_SETTINGS } from "../shop/billing/payment";
 import { Detail } from "../shop/Detail";
@@ -57,7 +58,7 @@ const taxes = ({ net, tax, tax_percent: rate, currency }: Invoice) =>
 
 const customer = ({ tenant, issuer }: Invoice) => (
   <>
-    <TextLink href={tenantPath(tenant)}>{tenant}</TextLink>
+    <TextLink href={tenantPath(tenant)}>{tenantName(tenant)}</TextLink>
     <Detail>{issuer && t("Issued by {issuer}", { issuer })}</Detail>
   </>
 );

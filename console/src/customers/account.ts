@@ -61,3 +61,9 @@ export function balanceTone(account: Schemas["AccountView"], customer?: Customer
   if (balance + Number(account.credit_limit) <= 0) return "bad";
   return balance < Number(customer?.account?.warn_below ?? -Infinity) ? "warning" : undefined;
 }
+
+/** Gives the title of a plan that the provider or reseller may assign, and otherwise its name. */
+export function usePlanTitle(): (name: string) => string {
+  const { data } = useGet("/v1/offers", { enabled: isProvider(useSession()) });
+  return (name) => data?.plans.find((plan) => plan.name === name)?.title || name;
+}

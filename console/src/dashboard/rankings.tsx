@@ -13,6 +13,7 @@ import {
   formatPercent,
   tenantPath,
 } from "../kit";
+import { tenantName } from "../kit/names";
 import { Amounts } from "./Amounts";
 import type { Period } from "./period";
 import { formatPdd, totalsByKey, useTraffic } from "./traffic";
@@ -65,7 +66,7 @@ export function TopCustomers({ period }: { period: Period }) {
             rowKey={({ key }) => key}
             rowHref={({ key }) => tenantPath(key)}
             columns={[
-              { header: "Customer", cell: ({ key }) => key },
+              { header: "Customer", cell: ({ key }) => tenantName(key) },
               { header: "Minutes", align: "right", cell: ({ minutes }) => formatNumber(minutes, 0) },
               { header: "Call revenue", align: "right", cell: ({ revenue }) => <Amounts amounts={revenue} /> },
               { header: "Margin", align: "right", cell: ({ margin }) => <Amounts amounts={margin} /> },

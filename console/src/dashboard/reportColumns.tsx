@@ -1,15 +1,17 @@
+import type { ReactNode } from "react";
 import { destinationOf } from "../carriers/destination";
 import { t } from "../i18n";
 import { type Column, formatBytes, formatDate, formatDateTime, formatDuration } from "../kit";
 import { formatAmount, formatNumber, formatPercent } from "../kit";
+import { tenantName } from "../kit/names";
 import { Amounts } from "./Amounts";
 import { startOf } from "./period";
 import { type Dimension, type TrafficRow, formatPdd, sum } from "./traffic";
 
-export const DIMENSIONS: Record<Dimension, { label: string; name: (key: string) => string }> = {
+export const DIMENSIONS: Record<Dimension, { label: string; name: (key: string) => ReactNode }> = {
   day: { label: t("Day"), name: (key) => formatDate(startOf(key)) },
   hour: { label: t("Hour"), name: (key) => formatDateTime(startOf(key)) },
-  tenant: { label: t("Customer"), name: (key) => key },
+  tenant: { label: t("Customer"), name: tenantName },
   trunk: { label: t("Trunk"), name: (key) => key || t("No trunk") },
   destination: { label: t("Destination"), name: (key) => (key ? `${destinationOf(key) ?? ""} ${key}` : t("Other")) },
   account_code: { label: t("Account code"), name: (key) => key || t("None") },

@@ -1,6 +1,7 @@
 import type { Schemas } from "../api";
 import { t } from "../i18n";
 import { DescriptionList, Section, StatusBadge, formatPhone } from "../kit";
+import { useName } from "../kit/names";
 import { fullAddress } from "./address";
 import { LocationField } from "./fields";
 
@@ -24,6 +25,7 @@ const missing = (text: string) => <StatusBadge tone="warning">{text}</StatusBadg
 /** The `location` of the surrounding form, and what an emergency call of the saved extension would present. */
 export function EmergencySection({ saved }: { saved: Schemas["Extension"] }) {
   const { callback, address, location, located_by } = (saved.emergency ?? {}) as Presented;
+  const place = useName("location", location ?? "");
   const rule = LOCATED_BY[located_by ?? ""];
   return (
     <Section
@@ -38,7 +40,7 @@ export function EmergencySection({ saved }: { saved: Schemas["Extension"] }) {
         items={[
           { label: t("Presented number"), value: callback ? formatPhone(callback) : missing(t("No DID")) },
           { label: t("Address"), value: fullAddress(address) || missing(t("No address")) },
-          !!location && { label: t("Location in use"), value: rule ? `${location} (${rule})` : location },
+          !!location && { label: t("Location in use"), value: rule ? `${place} (${rule})` : place },
         ]}
       />
     </Section>

@@ -3,7 +3,8 @@ import { type Schemas, api, useGet, useTenant } from "../api";
 import { t } from "../i18n";
 import { FieldRow, TagsField, TextField, formatPhone } from "../kit";
 import { AddressFields } from "../kit/form/AddressFields";
-import { NAME_HELP, nameError, toName } from "../pbx/names";
+import { labelOf } from "../kit/names";
+import { nameError, toDisplayName, toKey } from "../pbx/names";
 import { explainInUse } from "../pbx/refusal";
 import { ResourceTable } from "../system/ResourceTable";
 import { fullAddress } from "./address";
@@ -33,7 +34,7 @@ function Fields({ values, isNew }: FieldsProps) {
   return (
     <>
       <FieldRow>
-        {isNew && <TextField name="name" label={t("Name")} description={NAME_HELP} required data-autofocus />}
+        <TextField name="display_name" label={t("Name")} placeholder={values.name} required={isNew} data-autofocus />
         <DidField
           name="callback"
           label={t("Callback number")}
@@ -62,8 +63,10 @@ function Fields({ values, isNew }: FieldsProps) {
 export function Locations() {
   const tenant = useTenant();
   const save = (values: Location, isNew: boolean) => {
-    const name = toName(values.name);
-    return (isNew ? api.create : api.put)(LOCATION, { path: { tenant, key: name }, body: { ...values, name } });
+    const name = values.name ?? toKey(values.display_name ?? "");
+    const body = { ...values, name, display_name: toDisplayName(name, values.display_name ?? "") };
+    const request = { path: { tenant, key: name }, body };
+    return isNew ? api.create(LOCATION, request, "display_name") : api.put(LOCATION, request);
   };
   return (
     <ResourceTable<Location>
@@ -83,8 +86,9 @@ export function Locations() {
       )}
       icon={MapPin}
       keyOf={({ name }) => name}
+      labelOf={labelOf}
       columns={[
-        { header: t("Location"), sort: "name", cell: ({ name }) => name },
+        { header: t("Location"), sort: "name", cell: labelOf },
         { header: t("Callback number"), cell: ({ callback }) => formatPhone(callback) },
         { header: t("Address"), cell: ({ address }) => fullAddress(address) },
         { header: t("At the carrier"), cell: (location) => <RegistrationBadge of={location} /> },
@@ -93,7 +97,7 @@ export function Locations() {
       ]}
       blank={{}}
       fields={(values, isNew) => <Fields values={values} isNew={isNew} />}
-      validate={({ name }) => ({ name: nameError(name) })}
+      validate={({ name, display_name }) => ({ display_name: !name && nameError(toKey(display_name ?? "")) })}
       save={save}
       remove={(key) => api.delete(LOCATION, { path: { tenant, key } }).catch(explainInUse)}
       removal={t("Phones in its networks then use their extension's location, or the default.")}

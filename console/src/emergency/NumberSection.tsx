@@ -2,6 +2,7 @@ import { Text } from "@mantine/core";
 import { type Schemas, useTenant } from "../api";
 import { rich, t } from "../i18n";
 import { Section, TextLink, tenantPath, useFormContext } from "../kit";
+import { labelOf } from "../kit/names";
 import { EMERGENCY_HELP, EmergencyFields } from "../shop/EmergencyFields";
 import { fullAddress } from "./address";
 import { RegistrationStatus, useLocationOfDid } from "./registration";
@@ -14,7 +15,7 @@ export function AddressSection({ saved }: { saved: Did }) {
   const { hasAddress, emergency_address } = useFormContext().values as Did & { hasAddress: boolean };
   const location = useLocationOfDid()(saved.number);
   if (location) {
-    const link = <TextLink href={tenantPath(tenant, "emergency")}>{location.name}</TextLink>;
+    const link = <TextLink href={tenantPath(tenant, "emergency")}>{labelOf(location)}</TextLink>;
     return (
       <Section
         title={t("Emergency address")}

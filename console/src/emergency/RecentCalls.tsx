@@ -2,6 +2,7 @@ import { useTenant } from "../api";
 import { causeOf } from "../calls/causes";
 import { t } from "../i18n";
 import { Section, SimpleTable, StatusBadge, formatPhone, formatTime, tenantPath } from "../kit";
+import { NameOf } from "../kit/names";
 import { fullAddress } from "./address";
 import type { Emergency } from "./queries";
 
@@ -30,7 +31,7 @@ export function RecentCalls({ calls }: Pick<Emergency, "calls">) {
           { header: t("Extension"), cell: ({ extension }) => extension },
           { header: t("Dialled"), cell: ({ dialled }) => dialled },
           { header: t("Presented number"), cell: ({ callback }) => formatPhone(callback) },
-          { header: t("Location"), cell: ({ location }) => location },
+          { header: t("Location"), cell: ({ location }) => <NameOf kind="location" name={location} /> },
           { header: t("Address"), cell: ({ address }) => fullAddress(address) },
           { header: t("Result"), cell: ({ failure }) => <Result failure={failure} /> },
         ]}

@@ -6,6 +6,7 @@ import { useState } from "react";
 import { type Schemas, useMay, useTenant } from "../api";
 import { t } from "../i18n";
 import { DataTable, NO_VALUE, Page, StatusBadge, tenantPath, TextLink } from "../kit";
+import { labelOf } from "../kit/names";
 import { describe } from "../pbx/routing/destination";
 import { KindIcon } from "./editor/KindIcon";
 import { listDrafts } from "./editor/storage";
@@ -38,7 +39,7 @@ function Name({ flow }: { flow: Schemas["Callflow"] }) {
   const hasOwnPage = href.split("/")[3] !== "flows";
   return (
     <Group gap="xs" component="span">
-      {flow.name}
+      {labelOf(flow)}
       {hasOwnPage && <StatusBadge>{noun}</StatusBadge>}
       {Boolean(flow.last_error) && <StatusBadge tone="bad">{t("Stream failed")}</StatusBadge>}
     </Group>
@@ -51,9 +52,9 @@ function Drafts({ tenant }: { tenant: string }) {
   return (
     <Alert role="status" title={t("Unsaved drafts in this browser")}>
       <Group gap="md">
-        {drafts.map(({ flow: { name } }) => (
+        {drafts.map(({ flow: { name, display_name } }) => (
           <TextLink key={name} href={tenantPath(tenant, "flows", name)}>
-            {name}
+            {display_name || name}
           </TextLink>
         ))}
       </Group>

@@ -26,16 +26,13 @@ function useOptions(tenant: string) {
   const rooms = useAll("/v1/tenants/{tenant}/rooms", read).data ?? [];
   const mailboxes = useAll("/v1/tenants/{tenant}/mailboxes", read).data ?? [];
   const extensions = useAll("/v1/tenants/{tenant}/extensions", read).data ?? [];
-  const named = (kind: string, { name = "" }) => ({
+  const named = (kind: string, { name = "", display_name }: { name?: string; display_name?: string | null }) => ({
     value: `${kind}:${name}`,
-    label: `${describe(tenant, join(kind, name), flows).noun} ${name}`,
+    label: `${describe(tenant, join(kind, name), flows).noun} ${display_name || name}`,
   });
   const routes = [
     ...flows.map((flow) => named("flow", flow)),
-    ...groups.map(({ name, display_name }) => ({
-      value: `ring_group:${name}`,
-      label: `${t("Ring group")} ${display_name || name}`,
-    })),
+    ...groups.map((group) => named("ring_group", group)),
     ...queues.map((queue) => named("queue", queue)),
     ...rooms.map((room) => named("room", room)),
   ];

@@ -32,3 +32,6 @@ export const phoneNumberError = (typed?: string) =>
 
 /** The API does not say which files are fax documents, so the console keeps `.pdf` in their names. */
 export const isDocument = (name: string) => name.toLowerCase().endsWith(".pdf");
+
+/** The `display_name` to send with a key. An empty one removes the stored name. */
+export const toDisplayName = (key: string, typed = "") => (typed.trim() === key ? "" : typed.trim());

@@ -52,6 +52,7 @@ export const routes: PageRoute[] = [
     ...page("extensions", "GET /v1/tenants/{tenant}/extensions", () => import("./extensions/ExtensionList")),
     ...entry(10, t("Extensions"), Phone),
   },
+  page("import-people", "POST /v1/tenants/{tenant}/people/import", () => import("./people/ImportPeople")),
   page("extensions/:number", "GET /v1/tenants/{tenant}/extensions/{key}", () => import("./extensions/ExtensionPage")),
   {
     ...page("numbers", "GET /v1/tenants/{tenant}/numbers", () => import("./numbers/NumberList")),

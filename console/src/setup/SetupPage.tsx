@@ -7,8 +7,8 @@ import { useTenant } from "../api";
 import { useEmergency } from "../emergency/queries";
 import { t } from "../i18n";
 import { Page, Section, StatusBadge, tenantPath } from "../kit";
-import { NewExtension } from "../pbx/extensions/NewExtension";
 import { NEW } from "../pbx/names";
+import { PeopleButtons } from "../pbx/people/PeopleButtons";
 import { MainNumber } from "./MainNumber";
 import { type Progress, progressText, useProgress } from "./progress";
 
@@ -50,7 +50,7 @@ function useSteps(): Step[] {
       description: t("Give each colleague an extension."),
       content: (
         <Group>
-          <DialogButton label={t("Add extension")} dialog={(onClose) => <NewExtension onClose={onClose} />} />
+          <PeopleButtons />
           <PageButton parts={["ring-groups", NEW]}>{t("Add ring group")}</PageButton>
         </Group>
       ),

@@ -5,6 +5,7 @@ import { useState } from "react";
 import { useLocation } from "wouter";
 import { isProvider, useGet, useSession } from "../api";
 import { t } from "../i18n";
+import { NameOf, useName } from "../kit/names";
 import { activeEntry, navEntries } from "./registry";
 
 const ALL = "*";
@@ -23,7 +24,7 @@ function Switcher({ tenant }: { tenant?: string }) {
     enabled: combobox.dropdownOpened,
     keepPrevious: true,
   });
-  const names = (data?.items ?? []).map(({ name = "" }) => name);
+  const shown = useName("tenant", tenant) || t("All customers");
   const choose = (name: string) => {
     combobox.closeDropdown();
     combobox.focusTarget();
@@ -48,14 +49,14 @@ function Switcher({ tenant }: { tenant?: string }) {
           px={10}
           miw={0}
           maw={240}
-          aria-label={t("Switch customer: {tenant}", { tenant: tenant ?? t("All customers") })}
+          aria-label={t("Switch customer: {tenant}", { tenant: shown })}
           aria-expanded={combobox.dropdownOpened}
           leftSection={<Building2 size={15} />}
           rightSection={<ChevronsUpDown size={14} />}
           onClick={() => combobox.toggleDropdown()}
         >
           <Text span inherit truncate lh={1.5}>
-            {tenant ?? t("All customers")}
+            {shown}
           </Text>
         </Button>
       </Combobox.Target>
@@ -68,9 +69,9 @@ function Switcher({ tenant }: { tenant?: string }) {
         />
         <Combobox.Options aria-label={t("Customers")} tabIndex={0} mah={320} style={{ overflowY: "auto" }}>
           {!search && <Combobox.Option value={ALL}>{t("All customers")}</Combobox.Option>}
-          {names.map((name) => (
+          {data?.items.map(({ name = "", display_name }) => (
             <Combobox.Option key={name} value={name} fw={name === tenant ? 650 : undefined}>
-              {name}
+              {display_name || name}
             </Combobox.Option>
           ))}
           {data?.items.length === 0 && <Combobox.Empty>{t("No customers found")}</Combobox.Empty>}
@@ -88,7 +89,7 @@ export function TenantSwitcher({ tenant }: { tenant?: string }) {
     <Group gap={8} wrap="nowrap" miw={0}>
       <Building2 size={15} />
       <Text size="sm" fw={600} truncate>
-        {tenant}
+        {tenant && <NameOf kind="tenant" name={tenant} />}
       </Text>
     </Group>
   );

@@ -1,7 +1,7 @@
 import { Avatar, Menu, Text, UnstyledButton, useMantineColorScheme } from "@mantine/core";
 import { BookOpen, Check, Headset, Languages, LogOut, Monitor, Moon, Sun, UserRound } from "lucide-react";
 import { Link } from "wouter";
-import { activeNode, isProvider, useSession } from "../api";
+import { activeNode, api, isProvider, useSession } from "../api";
 import { logOut } from "../api/session";
 import { t } from "../i18n";
 import { LANGUAGES, type Language, chooseLanguage, language } from "../i18n/language";
@@ -14,6 +14,12 @@ const SCHEMES = [
 ] as const;
 
 function LanguageItems() {
+  const { email } = useSession();
+  // The choice also applies to the user's e-mails. The console changes its language even if that cannot be stored.
+  const choose = async (code: Language) => {
+    if (email) await api.put("/v1/session/language", { body: { language: code } }).catch(() => undefined);
+    chooseLanguage(code);
+  };
   return (
     <>
       <Menu.Divider />
@@ -22,7 +28,7 @@ function LanguageItems() {
           key={code}
           leftSection={<Languages size={15} />}
           rightSection={code === language && <Check size={15} role="img" aria-label={t("selected")} />}
-          onClick={() => chooseLanguage(code as Language)}
+          onClick={() => void choose(code as Language)}
         >
           <span lang={code}>{name}</span>
         </Menu.Item>

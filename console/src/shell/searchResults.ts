@@ -5,17 +5,22 @@ import {
   Building2,
   Cable,
   Hash,
+  Headset,
   History,
   type LucideIcon,
   Phone,
   PhoneCall,
+  Presentation,
   Smartphone,
   UserRound,
+  UsersRound,
+  Workflow,
 } from "lucide-react";
 import { type Schemas, type Session, isProvider, useGet, useSession } from "../api";
 import { t } from "../i18n";
 import { formatPhone } from "../kit/format";
 import { tenantPath } from "../kit/hooks";
+import { useTenantNames } from "../kit/names";
 import { matchesSearch, withoutGrouping } from "../kit/search";
 import { navEntries } from "./registry";
 
@@ -37,6 +42,10 @@ const KINDS = {
   user: { kind: t("User"), icon: UserRound, list: "users" },
   trunk: { kind: t("Trunk"), icon: Cable, list: "trunks" },
   call: { kind: t("Call"), icon: PhoneCall, list: "calls" },
+  flow: { kind: t("Call flow"), icon: Workflow, list: "flows" },
+  queue: { kind: t("Queue"), icon: Headset, list: "queues" },
+  ring_group: { kind: t("Ring group"), icon: UsersRound, list: "ring-groups" },
+  room: { kind: t("Conference"), icon: Presentation, list: "conferences" },
 };
 
 function hrefOf({ kind, tenant, key }: Hit, session: Session): string {
@@ -71,8 +80,9 @@ export function useSearchResults(text: string, tenant?: string) {
   const session = useSession();
   const [q] = useDebouncedValue(text, 150);
   const query = useGet("/v1/search", { query: { q: withoutGrouping(q) }, enabled: q !== "", live: false });
+  const tenantName = useTenantNames();
   const hits = (q === text ? (query.data?.items ?? []) : []).map((hit) => {
-    const owner = isProvider(session) && hit.kind !== "tenant" && hit.tenant;
+    const owner = isProvider(session) && hit.kind !== "tenant" && hit.tenant && tenantName(hit.tenant);
     const detail = [owner, hit.detail].filter(Boolean).join(" · ");
     return { ...KINDS[hit.kind], href: hrefOf(hit, session), label: formatPhone(hit.label), detail };
   });

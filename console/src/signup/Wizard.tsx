@@ -3,7 +3,7 @@
 import { Button, Group } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, errorText } from "../api";
-import { rich, t } from "../i18n";
+import { language, rich, t } from "../i18n";
 import { Form, type FormErrors, toast, useAction, useForm } from "../kit";
 import { DetailsFields } from "./DetailsFields";
 import { Frame, type Step, stepsOf } from "./Frame";
@@ -27,7 +27,7 @@ const TEXTS = {
 /** The steps that show a field which the server can refuse later. */
 const STEP_OF_FIELD: Record<string, Step> = { plan: "plan", number: "number" };
 
-const send = (values: SignupRequest) => ask("/v1/signup", { ...values, company: values.address?.name });
+const send = (values: SignupRequest) => ask("/v1/signup", { ...values, company: values.address?.name, language });
 
 function detailErrors(offer: Offer, { email, accepts_terms }: SignupRequest): FormErrors {
   return {

@@ -85,7 +85,7 @@ function Settings({ tenant, saved }: { tenant: string; saved: Speech }) {
     <Form form={form} submitLabel={t("Save")} readOnly={!may(`PUT ${PATH}`)}>
       <Section
         title={t("Built-in prompts")}
-        description={t("Callers hear prompts, numbers, dates and amounts in this language.")}
+        description={t("Callers hear prompts and numbers in this language. E-mails and new invoices use it too.")}
       >
         <SelectField
           name="language"

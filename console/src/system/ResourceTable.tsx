@@ -26,6 +26,8 @@ interface Props<Row, Values> {
   icon: LucideIcon;
   columns: Column<Row>[];
   keyOf: (row: Row) => string | undefined;
+  /** The name in dialogs, if it is not the key. */
+  labelOf?: (row: Row) => string;
   /** The values of a new item. A row is the values of an existing one. */
   blank: Values;
   fields: (values: Values, isNew: boolean, form: FormState<Values>) => ReactNode;
@@ -57,7 +59,7 @@ function Editor<Row extends Values, Values extends object>(
     success: texts.saved,
     onSuccess: onClose,
   });
-  const title = row ? texts.edit(props.keyOf(row)) : texts.add;
+  const title = row ? texts.edit((props.labelOf ?? props.keyOf)(row)) : texts.add;
   return (
     <FormDialog form={form} title={title} size="lg" onClose={onClose}>
       {props.fields(form.values, !row, form)}
@@ -78,7 +80,7 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
   const remove = (row: Row) => (
     <ConfirmButton
       size="xs"
-      title={texts.confirmDelete(keyOf(row))}
+      title={texts.confirmDelete((props.labelOf ?? keyOf)(row))}
       message={props.removal}
       success={texts.deleted}
       onConfirm={() => props.remove(keyOf(row) ?? "")}

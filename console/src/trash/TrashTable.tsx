@@ -5,6 +5,7 @@ import { useSearch } from "wouter";
 import { apiUrl, fetchAll, useIsFrozen, useSession } from "../api";
 import { t } from "../i18n";
 import { type Column, ConfirmButton, UrlTable, formatDateTime, formatNumber, useAction } from "../kit";
+import { tenantName } from "../kit/names";
 import { RestoreButton } from "./RestoreButton";
 import { type Actions, type Entry, nameOf, purgeAll, restoreAll, typeOf } from "./entries";
 
@@ -57,7 +58,7 @@ export function TrashTable({ url, actions, showsTenant = false }: Props) {
   );
   const columns: (Column<Entry> | false)[] = [
     { header: t("Name"), cell: checkbox },
-    showsTenant && { header: t("Tenant"), cell: (entry) => entry.tenant ?? t("Provider") },
+    showsTenant && { header: t("Tenant"), cell: ({ tenant }) => (tenant ? tenantName(tenant) : t("Provider")) },
     { header: t("Type"), cell: typeOf },
     { header: t("Audio files"), secondary: true, cell: (entry) => formatNumber(entry.audio_files) },
     { header: t("Deleted"), secondary: true, cell: (entry) => formatDateTime(entry.deleted) },

@@ -5,6 +5,7 @@ import { CircleCheck } from "lucide-react";
 import { type Schemas, errorText, fetchAll, request, useIsFrozen } from "../api";
 import { t } from "../i18n";
 import { type Column, ConfirmButton, Page, StatusBadge, UrlTable, formatDateTime, useAction } from "../kit";
+import { tenantName } from "../kit/names";
 import { useOwnedList } from "./owner";
 
 type Item = Schemas["SkippedDeliveryView"];
@@ -84,7 +85,11 @@ const lastError = ({ retrying, error }: Item) =>
     </Text>
   );
 
-const OWNER: Column<Item> = { header: t("Customer"), sort: "tenant", cell: (item) => item.tenant ?? t("Provider") };
+const OWNER: Column<Item> = {
+  header: t("Customer"),
+  sort: "tenant",
+  cell: ({ tenant }) => (tenant ? tenantName(tenant) : t("Provider")),
+};
 
 export default function SkippedDeliveries() {
   const { tenant, url } = useOwnedList("skipped-deliveries");

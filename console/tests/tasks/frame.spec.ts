@@ -47,6 +47,15 @@ test("a user logs in, turns on two-factor authentication, and then needs a code"
   await field(page, "Authentication code").fill(totp(secret));
   await button(page, "Turn on").click();
   await expect(page.getByText("Two-factor authentication is on")).toBeVisible();
+  const [recovery = ""] = (await page.getByRole("dialog").locator("pre").innerText()).split("\n");
+  await button(page, "Done").click();
+  await expect(page.getByText("You have 10 unused recovery codes.")).toBeVisible();
+  await expect(button(page, "Set up")).toBeHidden();
+
+  await chooseFromMenu(page, "Log out");
+  await submitLogin(page, email, PASSWORD);
+  await field(page, "Authentication code").fill(recovery);
+  await button(page, "Log in").click();
 
   await chooseFromMenu(page, "Log out");
   await submitLogin(page, email, PASSWORD);

@@ -143,8 +143,8 @@ test("uploads a greeting, plays it, and records another", async ({ page, api, ma
   await expect(page.getByLabel("File", { exact: true })).toHaveAttribute("aria-invalid", "true");
   await chooseFile(page, "File", GREETING);
   await click(page, "Save greeting");
-  await click(page, "Play Our-menu");
-  const player = page.getByRole("row").getByLabel("Our-menu", { exact: true });
+  await click(page, "Play Our menu");
+  const player = page.getByRole("row").getByLabel("Our menu", { exact: true });
   await expect.poll(() => player.evaluate((audio: HTMLAudioElement) => audio.duration)).toBeGreaterThan(0.2);
 
   await click(page, "Add greeting");

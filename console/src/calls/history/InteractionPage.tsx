@@ -5,6 +5,7 @@ import { type Schemas, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { type Column, DescriptionList, Loaded, Page, Section, SimpleTable, useParam } from "../../kit";
 import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tenantPath } from "../../kit";
+import { useNames } from "../../kit/names";
 import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Recordings } from "../call/CallRecordings";
 import { type Cdr, Outcome, Party, partyText } from "../display";
@@ -28,6 +29,7 @@ const LEG_COLUMNS: Column<Cdr>[] = [
 ];
 
 function Decisions({ call }: { call: Detail }) {
+  const resources = useNames();
   const names = new Map([[call.from, call.from_name]]);
   for (const cdr of call.cdrs) if (cdr.to_name) names.set(cdr.to, cdr.to_name);
   const party = (number?: string | null) => partyText(number ?? "", names.get(number ?? ""));
@@ -38,7 +40,7 @@ function Decisions({ call }: { call: Detail }) {
     >
       <Timeline bulletSize={12} lineWidth={2}>
         {call.timeline.map((entry, index) => {
-          const { text, tone } = describe(entry, party);
+          const { text, tone } = describe(entry, party, resources);
           const itemBullet = { background: `var(--tone-${tone})`, border: 0 };
           return (
             <Timeline.Item key={index} title={text} fz="sm" styles={{ itemBullet }}>

@@ -3,6 +3,7 @@
 import type { Schemas } from "../../api";
 import { t, uncapitalize } from "../../i18n";
 import { type Tone, humanize } from "../../kit";
+import type { Names } from "../../kit/names";
 import { causeOf } from "../causes";
 import { sipStatus } from "../sipCodes";
 
@@ -24,9 +25,17 @@ const RULES: Record<string, string> = {
 /** An exit that could be a PIN or data has no name. */
 const lower = (name: string) => (name ? uncapitalize(humanize(name)) : t("other input"));
 
+/** The kinds of entry that name a resource of another kind. */
+const NAMED: Record<string, string> = { callback: "queue", conference: "room" };
+
 /** `party` names a number. A newer node may report a kind that is missing here. */
-export function describe(entry: Entry, party: (number?: string | null) => string): { text: string; tone: Tone } {
-  const [who, to, name, result] = [party(entry.party), party(entry.to), `“${entry.name ?? ""}”`, entry.result ?? ""];
+export function describe(
+  entry: Entry,
+  party: (number?: string | null) => string,
+  names: Names,
+): { text: string; tone: Tone } {
+  const label = names(NAMED[entry.kind] ?? entry.kind, entry.name ?? "");
+  const [who, to, name, result] = [party(entry.party), party(entry.to), `“${label}”`, entry.result ?? ""];
   const rule = result && ` (${RULES[result] ?? lower(result)})`;
   const texts: Record<string, Wording> = {
     dialled: [t("{who} dialled {to}", { who, to }), "info"],

@@ -10,6 +10,7 @@ import { PeriodSwitch, usePeriod } from "../../dashboard/period";
 import { formatPdd, sum, useTraffic } from "../../dashboard/traffic";
 import { DataTable, Loaded, Section, Stat, StatGrid, formatDateTime, formatDuration } from "../../kit";
 import { formatNumber, formatPercent, formatPhone, humanize } from "../../kit";
+import { tenantName } from "../../kit/names";
 
 export function TrunkTraffic({ name }: { name: string }) {
   const report = useTraffic("trunk", usePeriod());
@@ -53,7 +54,7 @@ export function RecentCalls({ name }: { name: string }) {
         rowHref={(cdr) => `/calls/${cdr.call}`}
         columns={[
           { header: "Time", cell: (cdr) => formatDateTime(cdr.start) },
-          { header: "Customer", secondary: true, cell: (cdr) => cdr.tenant },
+          { header: "Customer", secondary: true, cell: (cdr) => tenantName(cdr.tenant) },
           { header: "Direction", secondary: true, cell: (cdr) => humanize(cdr.direction) },
           { header: "From", cell: (cdr) => formatPhone(cdr.from) },
           { header: "To", cell: (cdr) => formatPhone(cdr.to) },

@@ -4,6 +4,7 @@ import { Alert } from "@mantine/core";
 import { Info, TriangleAlert } from "lucide-react";
 import { DescriptionList, FieldRow, PickerField, Section, TagsField, TextField, TextLink, tenantPath } from "../../kit";
 import { sentence, useField } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { NationalCloud } from "../../microsoft/NationalCloud";
 import { NameField } from "../fields";
 import type { Trunk } from "./model";
@@ -75,7 +76,10 @@ export function TeamsDetails({ trunk: { teams, proxy, backup_proxies = [], from,
       )}
       <DescriptionList
         items={[
-          { label: "Customer", value: <TextLink href={tenantPath(tenant, "microsoft")}>{tenant}</TextLink> },
+          {
+            label: "Customer",
+            value: <TextLink href={tenantPath(tenant, "microsoft")}>{tenantName(tenant)}</TextLink>,
+          },
           { label: "SBC name", value: teams?.fqdn },
           { label: "Hosts", value: hosts.join(", ") },
           { label: "Source addresses", value: from?.join(", ") },

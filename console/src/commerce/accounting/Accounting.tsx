@@ -14,6 +14,7 @@ import {
   useAction,
   useUrlState,
 } from "../../kit";
+import { tenantName } from "../../kit/names";
 
 type Aged = Schemas["AgedReceivableView"];
 
@@ -52,7 +53,7 @@ function Journal({ query }: { query: Query }) {
       }
       rowKey={(entry) => entry.id}
       columns={[
-        { header: "Customer", cell: (entry) => entry.tenant },
+        { header: "Customer", cell: (entry) => tenantName(entry.tenant) },
         { header: "Date", cell: (entry) => formatDate(entry.time) },
         { header: "Kind", cell: (entry) => humanize(entry.kind) },
         { header: "Debit", secondary: true, cell: (entry) => entry.debit },
@@ -75,8 +76,8 @@ function Balances({ query }: { query: Query }) {
       live={false}
       rowKey={(row) => row.tenant}
       columns={[
-        { header: "Customer", sort: "tenant", cell: (row) => row.tenant },
-        { header: "Reseller", secondary: true, cell: (row) => row.reseller },
+        { header: "Customer", sort: "tenant", cell: (row) => tenantName(row.tenant) },
+        { header: "Reseller", secondary: true, cell: (row) => tenantName(row.reseller) },
         {
           header: "Balance at the period's end",
           sort: "balance",
@@ -111,7 +112,7 @@ function Receivables({ query }: { query: Query }) {
         query={query}
         search="Customer"
         rowKey={(row) => row.tenant}
-        columns={[{ header: "Customer", sort: "tenant", cell: (row) => row.tenant }, ...ages]}
+        columns={[{ header: "Customer", sort: "tenant", cell: (row) => tenantName(row.tenant) }, ...ages]}
         empty={{ icon: ReceiptText, title: "No customer owes anything" }}
       />
     </>

@@ -5,6 +5,7 @@ import { Link } from "wouter";
 import { type Schemas, api, useAll, useCurrent } from "../../api";
 import { ConfirmButton, DataTable, FormDialog, Page, PageTabs, SelectField, StatusBadge } from "../../kit";
 import { type Option, TextField, TextLink, formatDate, formatMac, tenantPath, useForm } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { labelOf } from "../fields";
 import { AddHandsets } from "./AddHandsets";
 import { RedirectServices } from "./RedirectServices";
@@ -44,7 +45,7 @@ const remove = ({ mac = "", tenant }: Handset) =>
 
 const holder = ({ tenant }: Handset) =>
   typeof tenant === "string" ? (
-    <TextLink href={tenantPath(tenant, "phones")}>{tenant}</TextLink>
+    <TextLink href={tenantPath(tenant, "phones")}>{tenantName(tenant)}</TextLink>
   ) : (
     <StatusBadge tone="good">In stock</StatusBadge>
   );

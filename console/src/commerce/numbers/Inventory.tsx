@@ -4,6 +4,7 @@ import { Link } from "wouter";
 import { type Schemas, api } from "../../api";
 import { ConfirmButton, DataTable, Page, PageTabs, StatusBadge, TextLink, type Tone } from "../../kit";
 import { formatDate, formatMoney, formatPhone, tenantPath } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { stateOptions } from "../../shop/states";
 import { SetupSteps } from "../SetupSteps";
 import { InventoryReport } from "./InventoryReport";
@@ -29,7 +30,7 @@ function stateOf({ state, aging_until: until }: Entry) {
 function customerOf({ tenant, state, number }: Entry) {
   if (!tenant) return undefined;
   const page = state === "in_service" ? ["numbers", number] : state.startsWith("port") ? ["port-orders"] : ["orders"];
-  return <TextLink href={tenantPath(tenant, ...page)}>{tenant}</TextLink>;
+  return <TextLink href={tenantPath(tenant, ...page)}>{tenantName(tenant)}</TextLink>;
 }
 
 const endAging = ({ number, state, range }: Entry) =>

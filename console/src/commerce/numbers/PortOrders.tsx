@@ -10,6 +10,7 @@ import {
   tenantPath,
   useNow,
 } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { PORT_STATES, StateBadge, stateOptions } from "../../shop/states";
 import { toOptions } from "../fields";
 
@@ -41,7 +42,7 @@ export default function PortOrders() {
         rowHref={(port) => tenantPath(port.tenant, "port-orders", port.id)}
         columns={[
           { header: "Numbers", cell: numbersOf },
-          { header: "Customer", sort: "tenant", cell: (port) => port.tenant },
+          { header: "Customer", sort: "tenant", cell: (port) => tenantName(port.tenant) },
           { header: "Direction", secondary: true, cell: (port) => DIRECTIONS[port.direction] },
           { header: "Status", sort: "state", cell: stateOf },
           isOperator && { header: "Supplier", sort: "supplier", secondary: true, cell: (port) => port.supplier },

@@ -2,6 +2,7 @@ import { Group, Text } from "@mantine/core";
 import { CreditCard } from "lucide-react";
 import { type Schemas, useMay } from "../../api";
 import { DataTable, Page, StatusBadge, TextLink, formatAmount, formatDateTime, tenantPath } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { PAYMENT_STATES, StateBadge, stateOptions } from "../../shop/states";
 import { toOptions } from "../fields";
 
@@ -49,7 +50,7 @@ export default function Payments() {
         rowKey={(payment) => payment.id}
         rowHref={(payment) => `${tenantPath(payment.tenant, "billing")}?tab=payments`}
         columns={[
-          { header: "Customer", sort: "tenant", cell: (payment) => payment.tenant },
+          { header: "Customer", sort: "tenant", cell: (payment) => tenantName(payment.tenant) },
           { header: "Time", sort: "created", cell: (payment) => formatDateTime(payment.created) },
           { header: "For", secondary: true, cell: purposeOf },
           { header: "Method", secondary: true, cell: (payment) => METHODS[payment.method] },

@@ -3,6 +3,7 @@ import { Plus, UserPlus } from "lucide-react";
 import { Link } from "wouter";
 import { type Schemas, api } from "../../api";
 import { ConfirmButton, CopyButton, DataTable, Page, formatMoney, plural } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { SetupSteps } from "../SetupSteps";
 
 type SignupPage = Schemas["SignupPage"];
@@ -54,7 +55,7 @@ export default function SignupPages() {
         columns={[
           { header: "Name", sort: "name", cell: (page) => page.name },
           { header: "Link", cell: (page) => <PublicLink url={page.url} /> },
-          { header: "Reseller", secondary: true, cell: (page) => page.reseller },
+          { header: "Reseller", secondary: true, cell: (page) => tenantName(page.reseller) },
           { header: "Currency", secondary: true, cell: (page) => page.currency },
           { header: "Probation", secondary: true, cell: probationOf },
           { header: "", cell: remove },

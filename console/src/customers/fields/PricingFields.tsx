@@ -21,7 +21,10 @@ export const nameOptions = (items: { name?: string }[]) => items.map(({ name = "
 export function PricingFields({ customer: { currency, account } }: { customer: Customer }) {
   const { decks, plans, isLoaded } = useOffers(currency);
   const may = useMay();
-  const planOptions = plans.map((plan) => ({ value: plan.name ?? "", label: `${plan.name} (${planSummary(plan)})` }));
+  const planOptions = plans.map((plan) => ({
+    value: plan.name ?? "",
+    label: `${plan.title || plan.name} (${planSummary(plan)})`,
+  }));
   const noDeck = (
     <>
       {t("There is no rate deck in {currency}.", { currency })}{" "}

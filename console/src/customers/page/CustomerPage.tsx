@@ -5,6 +5,7 @@ import { Suspense, lazy, useState } from "react";
 import { type Schemas, isProvider, useGet, useSession, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { Loaded, Loading, Page, PageTabs, Stat, StatGrid, TextLink, formatAmount, tenantPath } from "../../kit";
+import { labelOf, useName } from "../../kit/names";
 import { InvoiceTable } from "../InvoiceTable";
 import { type Customer, balanceTone, useManages } from "../account";
 import { StandingBadge, useStanding } from "../standing/StandingBadge";
@@ -148,14 +149,15 @@ export default function CustomerPage() {
   const read = useGet("/v1/tenants/{tenant}/account", { path: { tenant }, enabled: Boolean(terms) });
   const account = terms ? read.data : undefined;
   const standing = useStanding(tenant)?.standing ?? "active";
+  const seller = useName("tenant", reseller);
   const facts = [
     domain,
     timezone?.replaceAll("_", " "),
-    session.role === "operator" && reseller && t("Resold by {reseller}", { reseller }),
+    session.role === "operator" && reseller && t("Resold by {reseller}", { reseller: seller }),
   ];
   return (
     <Page
-      title={tenant}
+      title={labelOf(customer.data ?? { name: tenant })}
       badge={standing !== "active" && <StandingBadge standing={standing} />}
       description={facts.filter(Boolean).join(" · ")}
       breadcrumbs={isProvider(session) ? [{ label: t("Customers"), href: "/customers" }] : undefined}

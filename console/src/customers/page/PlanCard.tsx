@@ -1,8 +1,9 @@
 import { Button } from "@mantine/core";
 import { useState } from "react";
-import { api } from "../../api";
+import { api, useGet, useMay } from "../../api";
 import { t } from "../../i18n";
 import { DescriptionList, FormDialog, Section, formatMoney, useForm } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { CLASS_OPTIONS, type Customer, DEFAULT_CLASSES, useManages, useOffers } from "../account";
 import { PricingFields, planSummary } from "../fields/PricingFields";
 import { useStanding } from "../standing/StandingBadge";
@@ -15,7 +16,7 @@ function PlanDialog({ customer, onClose }: { customer: Customer; onClose: () => 
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={t("Change the plan of {name}", { name: customer.name })} onClose={onClose}>
+    <FormDialog form={form} title={t("Change the plan of {name}", { name: labelOf(customer) })} onClose={onClose}>
       <PricingFields customer={form.values} />
     </FormDialog>
   );
@@ -27,10 +28,14 @@ export function PlanCard({ customer }: { customer: Customer }) {
   const probation = useStanding(customer.name ?? "")?.probation;
   const note = probation ? t("The limits of the probation apply as well.") : undefined;
   const { plans } = useOffers(currency);
+  const path = { tenant: customer.name ?? "" };
+  const enabled = useMay()("GET /v1/tenants/{tenant}/subscriptions") && Boolean(account);
+  const held = useGet("/v1/tenants/{tenant}/subscriptions", { path, enabled, live: false }).data;
+  const titleOf = (name: string) => held?.items.find((one) => one.kind === "plan" && one.name === name)?.title ?? name;
   const [isOpen, setOpen] = useState(false);
   const describe = (name: string) => {
     const plan = plans.find((one) => one.name === name);
-    return <div key={name}>{plan ? `${name} (${planSummary(plan)})` : name}</div>;
+    return <div key={name}>{plan ? `${plan.title || name} (${planSummary(plan)})` : titleOf(name)}</div>;
   };
   const limit = (amount?: string | null) => (amount ? formatMoney(amount, currency) : t("No limit"));
   const allowed = CLASS_OPTIONS.filter(({ value }) => (account?.allow ?? DEFAULT_CLASSES).some((one) => one === value));

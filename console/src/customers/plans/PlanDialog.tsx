@@ -31,7 +31,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
   const isResold = Boolean(prefix || plan.reseller);
   const included = bases.find((one) => one.name === base)?.features ?? [];
   return (
-    <FormDialog form={form} size="lg" title={isNew ? "Add plan" : `Plan ${plan.name}`} onClose={onClose}>
+    <FormDialog form={form} size="lg" title={isNew ? "Add plan" : `Plan ${plan.title || plan.name}`} onClose={onClose}>
       <FieldRow>
         <TextField name="name" label="Name" placeholder="business" disabled={!isNew} required data-autofocus />
         <PickerField name="currency" kind="currency" label="Currency" required />
@@ -47,7 +47,7 @@ export function PlanDialog({ plan, onClose }: { plan: Plan; onClose: () => void 
           label="Base plan"
           description="The provider charges this plan's wholesale prices for each customer, and all calls."
           placeholder="None"
-          options={bases.map(({ name = "" }) => ({ value: name, label: name }))}
+          options={bases.map(({ name = "", title }) => ({ value: name, label: title || name }))}
           clearable
         />
       )}

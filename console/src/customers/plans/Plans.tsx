@@ -18,7 +18,7 @@ function extensionPrice({ per_extension: price, included_extensions: included, c
 }
 
 const COLUMNS: Column<Plan>[] = [
-  { header: "Plan", sort: "name", cell: (plan) => plan.name },
+  { header: "Plan", sort: "name", cell: (plan) => plan.title || plan.name },
   { header: "Monthly fee", sort: "monthly", align: "right", cell: (plan) => formatMoney(plan.monthly, plan.currency) },
   { header: "Per extension", align: "right", secondary: true, cell: extensionPrice },
   {

@@ -5,12 +5,16 @@ import { api, useGet, useMay, useSession, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FieldRow, Form, type FormErrors, Loaded, Page, PickerField, Section, TextField } from "../../kit";
 import { useField, useForm } from "../../kit";
+import { labelOf } from "../../kit/names";
+import { RenameButton } from "../../pbx/RenameButton";
 import { type Customer, amountError, useManages } from "../account";
 import { dialRuleErrors } from "../fields/DialRuleFields";
 import { invoiceErrors } from "../fields/InvoiceFields";
 import { DeleteCustomer } from "./DeleteCustomer";
 import { AccountSection, DialRulesSection, FraudSection, InvoicesSection } from "./sections";
 import { LimitsSection, RecordingSection, fraudErrors } from "./sections";
+
+const NAME = "/v1/tenants/{tenant}/display-name";
 
 type Values = Customer & { isDomainConfirmed?: boolean };
 
@@ -78,8 +82,13 @@ export default function CustomerSettings() {
   const [tenant, may] = [useTenant(), useMay()];
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant } });
   const description = useManages(tenant) ? undefined : t("Only your provider can change these settings.");
+  const name = labelOf(customer.data ?? { name: tenant });
+  const rename = may(`PUT ${NAME}`) && (
+    <RenameButton name={name} save={(body) => api.put(NAME, { path: { tenant }, body })} />
+  );
   return (
     <Page title={t("Account settings")} description={description} width="narrow">
+      <Section title={name} description={t("The console and e-mails show this name.")} actions={rename} />
       <Loaded query={customer}>{(saved) => <SettingsForm tenant={tenant} saved={saved} />}</Loaded>
       {customer.data && may("DELETE /v1/tenants/{tenant}") && <DeleteCustomer tenant={tenant} />}
     </Page>

@@ -2,6 +2,7 @@ import { Select, TextInput } from "@mantine/core";
 import { useDebouncedValue } from "@mantine/hooks";
 import { useGet, useSession } from "../../api";
 import { FieldRow, type FormState, PickerField, Section, TextField, useField } from "../../kit";
+import { toKey } from "../../pbx/names";
 import { COUNTRIES } from "../countries";
 import { rulesOf } from "../fields/DialRuleFields";
 import type { Answers } from "./values";
@@ -27,8 +28,9 @@ function useIsTaken(typed: string, isCreated: boolean): boolean {
   return !isCreated && Boolean(found?.items.some((one) => one.name === typed));
 }
 
-function NameField({ form }: { form: FormState<Answers> }) {
-  const { value, error, onChange } = useField<string>("name", { label: "Customer name", required: true });
+function NameFields({ form }: { form: FormState<Answers> }) {
+  const shown = useField<string>("display_name", { label: "Customer name", required: true });
+  const { value, error, onChange } = useField<string>("name", { label: "Short name", required: true });
   const isCreated = form.values.created.length > 0;
   const isTaken = useIsTaken(value ?? "", isCreated);
   const rename = (typed: string) => {
@@ -36,17 +38,32 @@ function NameField({ form }: { form: FormState<Answers> }) {
     if (form.values.domain === suggestedDomain(value)) form.set("domain", suggestedDomain(name));
     onChange(name);
   };
+  const type = (typed: string) => {
+    if (!isCreated && (value ?? "") === toKey(shown.value)) rename(toKey(typed));
+    shown.onChange(typed);
+  };
   return (
-    <TextInput
-      required
-      autoComplete="off"
-      label="Customer name"
-      description="Lower-case letters, digits and hyphens. It cannot be changed."
-      disabled={isCreated}
-      error={error ?? (isTaken && "A customer with this name exists already.")}
-      value={value ?? ""}
-      onChange={(event) => rename(event.currentTarget.value)}
-    />
+    <FieldRow>
+      <TextInput
+        required
+        autoComplete="off"
+        label="Customer name"
+        description="The console, e-mails and invoices show it."
+        error={shown.error}
+        value={shown.value ?? ""}
+        onChange={(event) => type(event.currentTarget.value)}
+      />
+      <TextInput
+        required
+        autoComplete="off"
+        label="Short name"
+        description="For links and the API. It cannot be changed."
+        disabled={isCreated}
+        error={error ?? (isTaken && "A customer with this name exists already.")}
+        value={value ?? ""}
+        onChange={(event) => rename(event.currentTarget.value)}
+      />
+    </FieldRow>
   );
 }
 
@@ -62,10 +79,8 @@ export function CompanyStep({ form }: { form: FormState<Answers> }) {
   };
   return (
     <Section title="Company">
-      <FieldRow>
-        <NameField form={form} />
-        <TextField name="domain" label="SIP domain" description="The customer's phones register with it." required />
-      </FieldRow>
+      <NameFields form={form} />
+      <TextField name="domain" label="SIP domain" description="The customer's phones register with it." required />
       <Select
         required
         searchable

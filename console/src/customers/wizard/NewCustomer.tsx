@@ -21,7 +21,7 @@ export default function NewCustomer() {
       </Button>
     );
     return (
-      <Page title={`${result.tenant} is ready`} breadcrumbs={BREADCRUMBS} width="narrow" actions={open}>
+      <Page title={`${result.displayName} is ready`} breadcrumbs={BREADCRUMBS} width="narrow" actions={open}>
         <Created result={result} />
       </Page>
     );

@@ -3,10 +3,12 @@
 import { ApiError, type Schemas, api, randomHex } from "../../api";
 import { toE164 } from "../../kit";
 import { EXTENSION, TO_VOICEMAIL } from "../../pbx/extensions/extension";
+import { toDisplayName } from "../../pbx/names";
 import { type Answers, STEP, extensionPart, listedExtension } from "./values";
 
 export interface Provisioned {
   tenant: string;
+  displayName: string;
   domain: string;
   phones: { number: string; name: string; password: string }[];
   admin?: string;
@@ -28,7 +30,8 @@ export interface Progress {
 
 function tenantPart(answers: Answers, tenant: string): Part {
   const { domain, timezone, currency, dial_rules, account, reseller } = answers;
-  const body: Schemas["Tenant"] = { domain: domain?.trim(), timezone, currency, dial_rules, account, reseller };
+  const names = { display_name: toDisplayName(tenant, answers.display_name ?? ""), domain: domain?.trim() };
+  const body: Schemas["Tenant"] = { ...names, timezone, currency, dial_rules, account, reseller };
   const write = answers.created.includes("customer") ? api.put : api.create;
   return {
     key: "customer",
@@ -88,6 +91,7 @@ export const invite = (tenant: string, key: string) =>
 export async function provision(answers: Answers, progress: Progress): Promise<Provisioned> {
   const result = {
     tenant: answers.name ?? "",
+    displayName: answers.display_name?.trim() || (answers.name ?? ""),
     domain: answers.domain?.trim().toLowerCase() ?? "",
     phones: answers.extensions.map(({ number = "", name = "" }) => ({ number, name, password: randomHex(12) })),
     admin: answers.admin.email?.trim().toLowerCase(),

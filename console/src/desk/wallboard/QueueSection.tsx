@@ -3,6 +3,7 @@ import type { ReactElement } from "react";
 import { type Schemas, useGet } from "../../api";
 import { t } from "../../i18n";
 import { Section, Stat, StatGrid, StatusBadge, formatDuration, formatPercent } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { partyLabel } from "../../phone";
 import { Timer } from "../../phone/Timer";
 import { type Caller, callbacksOf, waitingOf } from "../liveFields";
@@ -50,7 +51,7 @@ export function QueueSection({ tenant, name, agents, today, days }: Props): Reac
     : undefined;
   return (
     <Section
-      title={name}
+      title={labelOf(queue ?? { name })}
       description={t("{available} of {count, plural, one {# agent} other {# agents}} available", {
         available,
         count: members.length,

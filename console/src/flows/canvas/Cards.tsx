@@ -5,6 +5,7 @@ import { Handle, type Node, type NodeProps, Position } from "@xyflow/react";
 import { PhoneIncoming } from "lucide-react";
 import { memo } from "react";
 import { t } from "../../i18n";
+import { useNames } from "../../kit/names";
 import { KindIcon } from "../editor/KindIcon";
 import { ProblemIcon } from "../editor/ProblemList";
 import { kindOf, summaryOf } from "../model/catalogue";
@@ -22,7 +23,7 @@ export type EntryNode = Node<{ numbers: string[] }, "entry">;
 function StepCardView({ id, data, selected, isConnectable }: NodeProps<StepNode>) {
   const { step, ports, problem, trace } = data;
   const kind = kindOf(step);
-  const summary = summaryOf(step) || t("Not set up yet");
+  const summary = summaryOf(step, useNames()) || t("Not set up yet");
   const isNamedByKind = id.replaceAll("-", " ") === kind.label.toLowerCase().replaceAll("-", " ");
   return (
     <div

@@ -1,9 +1,11 @@
 // The panel for the whole flow: its first step, its problems, and the numbers that lead to it.
 
-import { Alert, Divider, Group, Select, Text } from "@mantine/core";
+import { Alert, Divider, Group, Select, Text, TextInput } from "@mantine/core";
 import { useGet, useMay } from "../../api";
 import { t } from "../../i18n";
 import { StatusBadge, tenantPath, TextLink } from "../../kit";
+import { labelOf } from "../../kit/names";
+import { toDisplayName } from "../../pbx/names";
 import { orderedSteps } from "../model/flow";
 import { sentence } from "../model/refusal";
 import { FLOW } from "../queries";
@@ -31,6 +33,15 @@ export function Overview({ numbers }: { numbers: string[] }) {
                 "step ends the call.",
             )}
       </Text>
+      <TextInput
+        key={labelOf(flow)}
+        label={t("Call flow name")}
+        defaultValue={labelOf(flow)}
+        readOnly={isReadOnly}
+        onBlur={({ currentTarget: { value } }) => {
+          if (value !== labelOf(flow)) actions.replace({ ...flow, display_name: toDisplayName(flow.name, value) });
+        }}
+      />
       <Select
         label={t("First step")}
         data={orderedSteps(flow).map(([name]) => name)}

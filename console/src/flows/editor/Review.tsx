@@ -5,6 +5,7 @@ import { useState } from "react";
 import { type Schemas, apiUrl, request, unchangedSinceNow } from "../../api";
 import { t } from "../../i18n";
 import { ErrorAlert, Loaded, NO_VALUE, StatusBadge, toast } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { kindOf } from "../model/catalogue";
 import { type Difference, type StepChange, stepChanges } from "../model/changes";
 import { type Flow, fromStored, isSame } from "../model/flow";
@@ -54,6 +55,7 @@ function ChangedStep({ name, step, status, differences }: StepChange) {
 function Changes({ saved }: { saved?: Flow }) {
   const { flow, base } = useEditor();
   const changes = stepChanges(saved, flow);
+  const isRenamed = saved !== undefined && labelOf(saved) !== labelOf(flow);
   const isStartChanged = saved?.start !== flow.start;
   return (
     <Stack gap="xs">
@@ -64,8 +66,11 @@ function Changes({ saved }: { saved?: Flow }) {
             : t("Somebody deleted it. Saving creates it again.")}
         </Alert>
       )}
-      {changes.length === 0 && !isStartChanged && (
+      {changes.length === 0 && !isStartChanged && !isRenamed && (
         <Text size="sm">{t("Nothing differs from the saved call flow.")}</Text>
+      )}
+      {saved && isRenamed && (
+        <Differences rows={[{ label: t("Name"), before: labelOf(saved), after: labelOf(flow) }]} isNew={false} />
       )}
       {isStartChanged && flow.start && (
         <Differences rows={[{ label: t("First step"), before: saved?.start, after: flow.start }]} isNew={!saved} />

@@ -4,6 +4,7 @@ import { Button, Group, Menu, Paper, Stack, Text } from "@mantine/core";
 import { Plus } from "lucide-react";
 import { t } from "../../i18n";
 import { StatusBadge } from "../../kit";
+import { useNames } from "../../kit/names";
 import { kindOf, summaryOf } from "../model/catalogue";
 import { orderedSteps } from "../model/flow";
 import { outcomesOf } from "../model/outcomes";
@@ -15,6 +16,7 @@ import { useEditor } from "./useEditor";
 
 export function StepList() {
   const { flow, problems, actions, isReadOnly } = useEditor();
+  const names = useNames();
   return (
     <Stack gap="xs" component="section" aria-label={t("Steps")}>
       {orderedSteps(flow).map(([name, step]) => {
@@ -29,7 +31,7 @@ export function StepList() {
                   {name}
                 </Text>
                 <Text size="xs" c="dimmed" lineClamp={2}>
-                  {[kindOf(step).label, summaryOf(step)].filter(Boolean).join(" · ")}
+                  {[kindOf(step).label, summaryOf(step, names)].filter(Boolean).join(" · ")}
                 </Text>
               </Stack>
               {name === flow.start && <StatusBadge tone="info">{t("First step")}</StatusBadge>}

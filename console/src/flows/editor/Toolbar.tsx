@@ -7,6 +7,7 @@ import { Suspense, useState } from "react";
 import { api } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmDialog, RESTORABLE, tenantPath, useNavigate } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { errorsOf } from "../model/problems";
 import { fetchFlow, FLOW } from "../queries";
 import { NewFlowDialog } from "./onDemand";
@@ -60,7 +61,7 @@ function MoreMenu({ numbers }: { numbers: string[] }) {
       />
       <ConfirmDialog
         opened={dialog === "delete"}
-        title={t("Delete call flow {name}?", { name: flow.name })}
+        title={t("Delete call flow {name}?", { name: labelOf(flow) })}
         message={
           numbers.length > 0
             ? t("First route these numbers elsewhere: {numbers}.", { numbers: numbers.join(", ") })

@@ -5,6 +5,7 @@ import { useMediaQuery } from "@mantine/hooks";
 import { Suspense, useEffect, useMemo, useState } from "react";
 import { t } from "../../i18n";
 import { Loading, Page, StatusBadge, tenantPath } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { type Flow, own } from "../model/flow";
 import type { Visit } from "../model/transcript";
 import { useNumbersByFlow } from "../queries";
@@ -64,7 +65,7 @@ export function Workspace() {
   );
   const breadcrumbs = [{ label: t("Call flows"), href: tenantPath(tenant, "flows") }];
   const page = (
-    <Page title={flow.name} width="full" breadcrumbs={breadcrumbs} badge={<SaveState />} actions={toolbar}>
+    <Page title={labelOf(flow)} width="full" breadcrumbs={breadcrumbs} badge={<SaveState />} actions={toolbar}>
       {isWide ? (
         <div className={classes.workspace}>
           {!isReadOnly && <Palette onPick={(kind) => actions.add(kind)} />}

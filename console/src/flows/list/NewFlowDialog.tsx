@@ -4,7 +4,8 @@ import { Group, Radio, SimpleGrid, Text } from "@mantine/core";
 import { ApiError, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, tenantPath, TextField, useForm, useNavigate } from "../../kit";
-import { NAME_HELP, nameError, toName } from "../../pbx/names";
+import { labelOf } from "../../kit/names";
+import { nameError, toDisplayName, toKey } from "../../pbx/names";
 import { forgetFlow, readDraft, writeDraft } from "../editor/storage";
 import type { Flow } from "../model/flow";
 import { TEMPLATES } from "../model/templates";
@@ -38,23 +39,24 @@ export function NewFlowDialog({ original, onClose }: { original?: Flow; onClose:
   const tenant = useTenant();
   const navigate = useNavigate();
   const form = useForm({
-    initial: { name: original ? `${original.name}-copy` : "", template: TEMPLATES[0]?.label ?? "" },
-    validate: ({ name }) => ({ name: nameError(name) }),
+    initial: { name: original ? `${labelOf(original)}-copy` : "", template: TEMPLATES[0]?.label ?? "" },
+    validate: ({ name }) => ({ name: nameError(toKey(name)) }),
     onSubmit: async ({ name: typed, template }) => {
-      const name = toName(typed);
+      const name = toKey(typed);
       const isTaken = readDraft(tenant, name) ?? (await fetchFlow(tenant, name));
       if (isTaken) throw new ApiError(409, t("A call flow or a draft already has this name."), "name");
       const { start = "", steps = {} } = original ?? TEMPLATES.find(({ label }) => label === template) ?? {};
       forgetFlow(tenant, name);
-      const isKept = writeDraft(tenant, name, { flow: { name, start, steps } });
+      const display_name = toDisplayName(name, typed) || undefined;
+      const isKept = writeDraft(tenant, name, { flow: { name, display_name, start, steps } });
       if (!isKept) throw new Error(t("The browser cannot store the draft. Allow this site to store data."));
     },
-    onSuccess: (_, { name }) => navigate(tenantPath(tenant, "flows", toName(name))),
+    onSuccess: (_, { name }) => navigate(tenantPath(tenant, "flows", toKey(name))),
   });
   const title = original ? t("Duplicate call flow") : t("Add call flow");
   return (
     <FormDialog form={form} title={title} size="lg" submitLabel={t("Open editor")} onClose={onClose}>
-      <TextField name="name" label={t("Name")} description={NAME_HELP} required data-autofocus />
+      <TextField name="name" label={t("Name")} required data-autofocus />
       {!original && <Templates value={form.values.template} onChange={(label) => form.set("template", label)} />}
     </FormDialog>
   );

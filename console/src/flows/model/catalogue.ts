@@ -2,6 +2,7 @@
 
 import { CircleHelp } from "lucide-react";
 import { t } from "../../i18n";
+import type { Names } from "../../kit/names";
 import { type Flow, type Step, without, withThen } from "./flow";
 import { type Field, type Kind, type KindKey, list, text, type Value, type Values } from "./kind";
 import { dial, follow, queue, room, transfer } from "./kinds/connect";
@@ -62,8 +63,23 @@ export function fieldsOf(step: Step): Field[] {
   return kindOf(step).fields.filter((field) => field.when?.(values) ?? true);
 }
 
-export function summaryOf(step: Step): string {
-  return kindOf(step).summary(valuesOf(step));
+/** The kind of resource that a type of field refers to. */
+const NAMED: Partial<Record<Field["type"], string>> = {
+  greeting: "prompt",
+  queue: "queue",
+  conference: "room",
+  ringGroup: "ring_group",
+  flow: "flow",
+  nightMode: "night_mode",
+};
+
+export function summaryOf(step: Step, names: Names): string {
+  const values = { ...valuesOf(step) };
+  for (const { key, type } of fieldsOf(step)) {
+    const [kind, value] = [NAMED[type], values[key]];
+    if (kind && typeof value === "string") values[key] = names(kind, value);
+  }
+  return kindOf(step).summary(values);
 }
 
 /** The variables that the flow's steps set. */

@@ -7,7 +7,7 @@ export type StoredFlow = Schemas["Callflow"];
 export type Step = Schemas["Step"];
 
 /** In the editor, `then` maps an outcome to "" while a menu choice or webhook outcome has no next step yet. */
-export type Flow = Required<Pick<StoredFlow, "name" | "start" | "steps">>;
+export type Flow = Required<Pick<StoredFlow, "name" | "start" | "steps">> & { display_name?: string };
 
 export const STEPS_MAX = 200;
 
@@ -20,8 +20,8 @@ export function without<T>(record: Record<string, T>, key: string): Record<strin
   return Object.fromEntries(Object.entries(record).filter(([other]) => other !== key));
 }
 
-export function fromStored({ name = "", start = "", steps = {} }: StoredFlow): Flow {
-  return { name, start, steps };
+export function fromStored({ name = "", display_name, start = "", steps = {} }: StoredFlow): Flow {
+  return { name, display_name: display_name ?? undefined, start, steps };
 }
 
 /** Compares JSON values regardless of the order of their keys. */

@@ -63,12 +63,15 @@ const isRemote = (kind: PickerKind): kind is keyof typeof LISTS => kind in LISTS
 interface Item {
   number?: string;
   name?: string;
+  display_name?: string | null;
+  title?: string;
   currency?: string;
 }
 
-function toOption({ number, name = "", currency }: Item, kind: PickerKind): Option {
+function toOption({ number, name = "", display_name, title, currency }: Item, kind: PickerKind): Option {
   if (number) return { value: number, label: name ? `${number} – ${name}` : formatPhone(number) };
-  return { value: name, label: currency && kind !== "tenant" ? `${name} (${currency})` : name };
+  const label = display_name || title || name;
+  return { value: name, label: currency && kind !== "tenant" ? `${label} (${currency})` : label };
 }
 
 const PAGE_SIZE = 100;

@@ -1,6 +1,7 @@
 import { Split } from "lucide-react";
 import { t } from "../../i18n";
 import { Page } from "../../kit";
+import { useNames } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
 import { FlowTable, type FlowProps } from "../routing/flowViews";
@@ -13,6 +14,7 @@ const groupsText = (row: FlowProps) =>
     .join(", ");
 
 export default function CallersList() {
+  const names = useNames();
   return (
     <Page
       title={CALLERS.title}
@@ -24,7 +26,7 @@ export default function CallersList() {
         type={CALLERS}
         columns={[
           { header: t("Groups of callers"), cell: groupsText },
-          { header: t("Other callers"), secondary: true, cell: (row) => branchLabel(readCallers(row).other) },
+          { header: t("Other callers"), secondary: true, cell: (row) => branchLabel(readCallers(row).other, names) },
         ]}
         empty={{
           icon: Split,

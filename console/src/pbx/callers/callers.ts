@@ -18,7 +18,6 @@ export const CALLERS: FlowType = {
   },
   title: t("Routing by caller"),
   page: "callers",
-  hasDisplayName: true,
   matches: isByCaller,
   blank: { start: "caller", steps: { caller: { caller: { groups: {} } } } },
 };

@@ -2,6 +2,7 @@ import { Presentation } from "lucide-react";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, tenantPath } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { AddButton } from "../routing/RoutedPage";
@@ -25,7 +26,7 @@ export default function ConferenceList() {
         search={t("Name")}
         csv={["name", "moderators", "members", "pages"]}
         columns={[
-          { header: t("Name"), sort: "name", cell: ({ name }) => name },
+          { header: t("Name"), sort: "name", cell: labelOf },
           { header: t("Numbers"), cell: ({ name = "" }) => numbersOf(numbers, { room: name }).join(", ") },
           { header: t("Type"), cell: ({ pages }) => (pages ? t("Paging group") : t("Conference")) },
           { header: t("Moderators"), secondary: true, cell: ({ moderators }) => moderators?.join(", ") },

@@ -4,6 +4,7 @@ import { useState } from "react";
 import { useMay, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, formatPhone, tenantPath } from "../../kit";
+import { PeopleButtons } from "../people/PeopleButtons";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { EXTENSION, type Extension, RegistrationBadge } from "./extension";
 import { NewExtension } from "./NewExtension";
@@ -19,9 +20,12 @@ export default function ExtensionList() {
   const numbers = useNumbers().data;
   const [isAdding, setAdding] = useState(false);
   const add = useMay()(`PUT ${EXTENSION}`) && (
-    <Button leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
-      {t("Add extension")}
-    </Button>
+    <>
+      <Button variant="default" leftSection={<Plus size={16} />} onClick={() => setAdding(true)}>
+        {t("Add extension")}
+      </Button>
+      <PeopleButtons />
+    </>
   );
   return (
     <Page title={t("Extensions")} description={t("The SIP accounts of your people and phones.")} actions={add}>

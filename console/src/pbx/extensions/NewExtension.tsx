@@ -20,7 +20,7 @@ interface Credentials {
 type Values = Pick<Extension, "number" | "name" | "email" | "location"> & { voicemail: boolean };
 
 /** The first free number after the lowest extension. */
-function useFreeNumber(): string | undefined {
+export function useFreeNumber(): string | undefined {
   const [names, numbers] = [useExtensionNames(), useNumbers().data];
   if (!names || !numbers) return undefined;
   const used = new Set([...names.keys(), ...numbers.map(({ number }) => number)]);

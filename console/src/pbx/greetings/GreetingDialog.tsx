@@ -5,9 +5,10 @@ import { Mic, Play, Square, Upload } from "lucide-react";
 import { useCallback, useState } from "react";
 import { ApiError, api, fetchAll, apiUrl, type Schemas } from "../../api";
 import { t } from "../../i18n";
-import { FormDialog, TextAreaField, TextField, formatDuration, useAction, useField, useForm } from "../../kit";
+import { FormDialog, TextAreaField, TextField, formatDuration, toast, useAction, useField, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { previewSpeech, slowRequest, useSpeech } from "../../speech/shared";
-import { NAME_HELP, isDocument, nameError, toName } from "../names";
+import { isDocument, nameError, toDisplayName, toKey, toName } from "../names";
 import { useRecorder } from "./useRecorder";
 
 const AUDIO_FILES = "audio/*,.wav,.mp3,.m4a,.ogg,.flac";
@@ -96,14 +97,12 @@ export function Source({ source, allowPdf, onChange }: SourceProps) {
   );
 }
 
-function suggestName({ name }: File): string {
-  const base = isDocument(name) ? name : name.replace(/\.\w+$/, "");
-  return base
-    .normalize("NFD")
-    .replace(/\p{M}/gu, "")
-    .replace(/[^\w.]+/g, "-")
-    .slice(-63)
-    .replace(/^-|-(?=\.|$)/g, "");
+const suggestName = ({ name }: File) => (isDocument(name) ? name : name.replace(/\.\w+$/, ""));
+
+/** A name that can be a key stays as it is, because a file replaces the built-in prompt of its name. */
+function keyOf(typed = ""): string {
+  if (!nameError(typed)) return toName(typed);
+  return isDocument(typed.trim()) ? `${toKey(typed.trim().slice(0, -4)).slice(0, 59)}.pdf` : toKey(typed);
 }
 
 async function refuseExisting(tenant: string, name: string) {
@@ -126,23 +125,31 @@ interface Props {
 export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClose, onSaved }: Props) {
   const sources = useSpeech(tenant).speaks ? [UPLOAD, RECORD, TEXT] : [UPLOAD, RECORD];
   const [chosen, setSource] = useState(text ? TEXT : UPLOAD);
+  const replaced = useName("prompt", replaces);
   const source = sources.includes(chosen) ? chosen : UPLOAD;
   const form = useForm<{ name?: string; body?: Blob; text?: string }, Schemas["ObjectView"]>({
     initial: { name: replaces, text },
     validate: (values) => ({
       body: source !== TEXT && !values.body && t("Choose a file or make a recording."),
       text: source === TEXT && !values.text?.trim() && t("Enter the text to speak."),
-      name: nameError(values.name),
+      name: nameError(keyOf(values.name)),
     }),
     onSubmit: async (values) => {
-      const name = toName(values.name);
-      if (!replaces) await refuseExisting(tenant, name);
-      if (source === TEXT) {
-        const url = apiUrl("/v1/tenants/{tenant}/objects/{name}/text", { path: { tenant, name } });
-        return slowRequest<Schemas["ObjectView"]>("PUT", url, { text: values.text });
-      }
+      const path = { tenant, name: keyOf(values.name) };
+      if (!replaces) await refuseExisting(tenant, path.name);
+      const spoken = apiUrl("/v1/tenants/{tenant}/objects/{name}/text", { path });
       const body = new Blob([values.body ?? ""], { type: "application/octet-stream" });
-      return api.put("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name }, body });
+      const saved = await (source === TEXT
+        ? slowRequest<Schemas["ObjectView"]>("PUT", spoken, { text: values.text })
+        : api.put("/v1/tenants/{tenant}/objects/{name}", { path, body }));
+      const display_name = toDisplayName(path.name, values.name);
+      // The file exists by now, so the form must not be submitted again. The list can rename it.
+      if (display_name) {
+        await api
+          .put("/v1/tenants/{tenant}/objects/{name}/display-name", { path, body: { display_name } })
+          .catch((error: unknown) => toast.error(error));
+      }
+      return saved;
     },
     success: t("Greeting saved"),
     onSuccess: ({ name }) => {
@@ -157,7 +164,7 @@ export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClo
   return (
     <FormDialog
       form={form}
-      title={replaces ? t("Replace {replaces}", { replaces }) : t("Add greeting")}
+      title={replaces ? t("Replace {replaces}", { replaces: replaced }) : t("Add greeting")}
       submitLabel={t("Save greeting")}
       onClose={onClose}
     >
@@ -167,7 +174,7 @@ export default function GreetingDialog({ tenant, replaces, text, allowPdf, onClo
       ) : (
         <Source source={source} allowPdf={allowPdf} onChange={choose} />
       )}
-      {!replaces && <TextField name="name" label={t("Name")} description={NAME_HELP} required />}
+      {!replaces && <TextField name="name" label={t("Name")} required />}
     </FormDialog>
   );
 }

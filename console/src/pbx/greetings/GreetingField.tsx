@@ -3,7 +3,8 @@ import { Play, Plus, Square } from "lucide-react";
 import { type ReactNode, Suspense, lazy, useEffect, useState } from "react";
 import { apiUrl, fetchBlob, useAll, useGet, useMay } from "../../api";
 import { t } from "../../i18n";
-import { useAction } from "../../kit";
+import { type Option, useAction } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { isCachedSpeech, promptUrl, useSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { BUILT_IN, HOLD_MUSIC } from "./builtIn";
@@ -49,7 +50,8 @@ function PlayButton({ source }: { source?: () => Promise<string> }) {
   );
 }
 
-function options(uploaded: string[], chosen?: string | null, isTenantsMusic = false) {
+function options(own: Option[], chosen?: string | null, isTenantsMusic = false) {
+  const uploaded = own.map(({ value }) => value);
   const offered = BUILT_IN.filter(({ name }) => !isTenantsMusic || name === HOLD_MUSIC);
   const builtIn = offered.filter(({ name }) => !uploaded.includes(name)).map(({ name, label }) => ({
     value: name,
@@ -57,7 +59,7 @@ function options(uploaded: string[], chosen?: string | null, isTenantsMusic = fa
   }));
   const isListed = !chosen || uploaded.includes(chosen) || builtIn.some(({ value }) => value === chosen);
   return [
-    { group: t("Your greetings"), items: uploaded },
+    { group: t("Your greetings"), items: own },
     { group: t("Built in"), items: isListed ? builtIn : [{ value: chosen, label: chosen }, ...builtIn] },
   ];
 }
@@ -68,13 +70,13 @@ export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...inpu
   const [isAdding, setAdding] = useState(false);
   const mayAdd = useMay()("PUT /v1/tenants/{tenant}/objects/{name}") && !input.disabled;
   const uploaded = (files.data ?? [])
-    .map(({ name }) => name)
-    .filter((name) => !isDocument(name) && !isCachedSpeech(name));
+    .filter(({ name }) => !isDocument(name) && !isCachedSpeech(name))
+    .map((file) => ({ value: file.name, label: labelOf(file) }));
   const isDefaultMusic = value === HOLD_MUSIC;
   const config = useGet("/v1/tenants/{tenant}", { path: { tenant }, enabled: isDefaultMusic, live: false }).data;
   const name = (isDefaultMusic && config?.hold_music) || value || "";
   const { language } = useSpeech(tenant);
-  const url = uploaded.includes(name)
+  const url = uploaded.some((file) => file.value === name)
     ? apiUrl("/v1/tenants/{tenant}/objects/{name}", { path: { tenant, name } })
     : promptUrl(language, name);
   const source = name ? async () => URL.createObjectURL(await fetchBlob(url)) : undefined;

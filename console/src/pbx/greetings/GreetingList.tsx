@@ -13,18 +13,20 @@ import {
   formatDateTime,
   useAction,
 } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { isCachedSpeech } from "../../speech/shared";
 import { isDocument } from "../names";
 import { explainInUse } from "../refusal";
+import { RenameButton } from "../RenameButton";
 import GreetingDialog from "./GreetingDialog";
 import { HoldMusic } from "./HoldMusic";
 
 const FILE = "/v1/tenants/{tenant}/objects/{name}";
 
-function Name({ file: { name, text } }: { file: Schemas["ObjectView"] }) {
+function Name({ file: { name, display_name, text } }: { file: Schemas["ObjectView"] }) {
   return (
     <>
-      {isCachedSpeech(name) ? t("Spoken by a call flow") : name}
+      {isCachedSpeech(name) ? t("Spoken by a call flow") : display_name || name}
       {text && (
         <Text size="xs" c="dimmed" maw={420} lineClamp={2}>
           {text}
@@ -34,29 +36,33 @@ function Name({ file: { name, text } }: { file: Schemas["ObjectView"] }) {
   );
 }
 
-function Actions({ name, onReplace }: { name: string; onReplace?: () => void }) {
+function Actions({ file, onReplace }: { file: Schemas["ObjectView"]; onReplace?: () => void }) {
+  const [name, label] = [file.name, labelOf(file)];
   const path = { tenant: useTenant(), name };
   const url = apiUrl(FILE, { path });
   const saving = useAction(() => download(url, isDocument(name) ? name : `${name}.wav`));
   return (
     <Group gap="xs" justify="flex-end">
-      {!isDocument(name) && <AudioPlayer url={url} label={name} />}
+      {!isDocument(name) && <AudioPlayer url={url} label={label} />}
       <Button size="xs" variant="default" loading={saving.isPending} onClick={() => saving.run()}>
         {t("Download")}
       </Button>
       {onReplace && (
         <>
           {!isCachedSpeech(name) && (
-            <Button size="xs" variant="default" onClick={onReplace}>
-              {t("Replace")}
-            </Button>
+            <>
+              <RenameButton size="xs" name={label} save={(body) => api.put(`${FILE}/display-name`, { path, body })} />
+              <Button size="xs" variant="default" onClick={onReplace}>
+                {t("Replace")}
+              </Button>
+            </>
           )}
           <ConfirmButton
             size="xs"
             title={
               isCachedSpeech(name)
                 ? t("Delete this audio? The next call creates it again.")
-                : t("Delete {name}?", { name })
+                : t("Delete {name}?", { name: label })
             }
             message={RESTORABLE}
             success={t("File deleted")}
@@ -98,8 +104,11 @@ export default function GreetingList() {
           { header: t("Uploaded"), sort: "created", secondary: true, cell: ({ created }) => formatDateTime(created) },
           {
             header: "",
-            cell: ({ name, text }) => (
-              <Actions name={name} onReplace={mayEdit ? () => setDialog({ replaces: name, text }) : undefined} />
+            cell: (file) => (
+              <Actions
+                file={file}
+                onReplace={mayEdit ? () => setDialog({ replaces: file.name, text: file.text }) : undefined}
+              />
             ),
           },
         ]}

@@ -1,6 +1,7 @@
 import { Clock } from "lucide-react";
 import { t } from "../../i18n";
 import { Page } from "../../kit";
+import { useNames } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
 import { FlowTable } from "../routing/flowViews";
@@ -9,6 +10,7 @@ import { HOURS, readHours } from "./hours";
 import { HolidayLists, NightModes } from "./SharedSections";
 
 export default function HoursList() {
+  const names = useNames();
   return (
     <Page
       title={t("Business hours")}
@@ -20,8 +22,8 @@ export default function HoursList() {
         type={HOURS}
         columns={[
           { header: t("Opening hours"), cell: (row) => readHours(row).periods.join(", ").replaceAll("-", "–") },
-          { header: t("When open"), secondary: true, cell: (row) => branchLabel(readHours(row).open) },
-          { header: t("When closed"), secondary: true, cell: (row) => branchLabel(readHours(row).closed) },
+          { header: t("When open"), secondary: true, cell: (row) => branchLabel(readHours(row).open, names) },
+          { header: t("When closed"), secondary: true, cell: (row) => branchLabel(readHours(row).closed, names) },
         ]}
         empty={{
           icon: Clock,

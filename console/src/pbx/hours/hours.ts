@@ -17,7 +17,6 @@ export const HOURS: FlowType = {
   },
   title: t("Business hours"),
   page: "hours",
-  hasDisplayName: true,
   matches: isHours,
   blank: { start: "hours", steps: { hours: { schedule: { open: ["Mon-Fri 09:00-17:00"] } } } },
 };

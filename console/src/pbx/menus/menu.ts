@@ -17,7 +17,6 @@ export const MENU: FlowType = {
   },
   title: t("IVR menus"),
   page: "menus",
-  hasDisplayName: true,
   matches: isMenu,
   blank: { start: "menu", steps: { menu: { menu: {} } } },
 };

@@ -1,8 +1,9 @@
 import { useAll, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { TextLink, useField } from "../../kit";
+import { useNames } from "../../kit/names";
 import { DestinationField } from "../DestinationField";
-import { type Destination, describe } from "../routing/destination";
+import { type Destination, describe, split } from "../routing/destination";
 
 /** The `to` of the surrounding form. */
 export function BoundDestination() {
@@ -14,5 +15,6 @@ export function DestinationLink({ to }: { to?: Destination }) {
   const tenant = useTenant();
   const flows = useAll("/v1/tenants/{tenant}/flows", { path: { tenant }, live: false }).data;
   const { noun, key, href } = describe(tenant, to, flows);
-  return <TextLink href={href}>{`${noun} ${key}`}</TextLink>;
+  const names = useNames();
+  return <TextLink href={href}>{`${noun} ${names(split(to)[0], key)}`}</TextLink>;
 }

@@ -10,7 +10,7 @@ import { ColumnMapping, ImportPreview } from "./ImportPreview";
 import { FIELDS, type ImportOptions, type Report, sendList } from "./importing";
 import { ModelFields } from "./ModelFields";
 
-const TABLE_FILES = ".csv,.tsv,.txt,.xlsx,.xlsm,.zip,text/csv";
+export const TABLE_FILES = ".csv,.tsv,.txt,.xlsx,.xlsm,.zip,text/csv";
 
 function ListFile({ onChange }: { onChange: (file: File | null) => void }) {
   const { value, error } = useField<File>("file");
@@ -29,7 +29,7 @@ function ListFile({ onChange }: { onChange: (file: File | null) => void }) {
 }
 
 /** Help for a file that the server could not read, and whose columns are therefore unknown. */
-function ReadingHelp() {
+export function ReadingHelp({ fields = FIELDS }: { fields?: Record<string, string> }) {
   return (
     <>
       <Section
@@ -37,7 +37,7 @@ function ReadingHelp() {
         description={t("Enter a column's header or number if the import does not recognize it.")}
       >
         <FieldRow>
-          {Object.entries(FIELDS).map(([field, label]) => (
+          {Object.entries(fields).map(([field, label]) => (
             <TextField
               key={field}
               name={`typed.${field}`}

@@ -12,11 +12,13 @@ const SHOWN_ROWS = 20;
 
 interface MappingProps {
   columns: Column[];
+  /** The label of each field. */
+  fields?: Record<string, string>;
   chosen?: Record<string, string>;
   onChange: (chosen: Record<string, string>) => void;
 }
 
-export function ColumnMapping({ columns, chosen = {}, onChange }: MappingProps) {
+export function ColumnMapping({ columns, fields = FIELDS, chosen = {}, onChange }: MappingProps) {
   const fieldOf = ({ number, field }: Column) => chosen[number] ?? field ?? IGNORE;
   // A field has one column, so the column that had it is skipped.
   const choose = (number: number, field: string) => {
@@ -26,7 +28,7 @@ export function ColumnMapping({ columns, chosen = {}, onChange }: MappingProps) 
   const picker = (column: Column) => (
     <NativeSelect
       aria-label={t("Import {header} as", { header: column.header || t("column {number}", { number: column.number }) })}
-      data={toOptions({ [IGNORE]: t("Skip this column"), ...FIELDS })}
+      data={toOptions({ [IGNORE]: t("Skip this column"), ...fields })}
       value={fieldOf(column)}
       onChange={(event) => choose(column.number, event.currentTarget.value)}
     />

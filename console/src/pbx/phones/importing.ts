@@ -22,7 +22,7 @@ export interface ImportOptions {
   reader?: Record<string, string | undefined>;
 }
 
-function mapping({ columns = {}, typed, reader }: ImportOptions): string {
+export function mapping({ columns = {}, typed, reader }: ImportOptions): string {
   const chosen = Object.entries(columns).map(([column, field]) => [field, column]);
   const written = Object.entries({ ...typed, ...reader }).filter(
     ([name, value]) => value && !Object.values(columns).includes(name),
@@ -31,10 +31,10 @@ function mapping({ columns = {}, typed, reader }: ImportOptions): string {
 }
 
 /** The API's advice names command-line flags, for which this page has fields. */
-export const withoutFlags = (text: string) =>
+export const withoutFlags = (text: string, fields: object = FIELDS) =>
   text
     .replace(/--map (\w+)=("[^"]*"|[^\s,;]+)/g, (_, name: string) =>
-      name in FIELDS ? t("“Column names”") : t("“Reading options”"),
+      name in fields ? t("“Column names”") : t("“Reading options”"),
     )
     .replace(/(“[^”]+”)(,? (or |and )?\1)+/g, "$1")
     .replace(
@@ -53,7 +53,7 @@ export async function sendList(tenant: string, options: ImportOptions, isPreview
     if (!(error instanceof ApiError)) throw error;
     const faults = error.errors.length > 0 ? error.errors : [error.message];
     const more = faults.length > SHOWN_FAULTS ? [t("{count} more", { count: faults.length - SHOWN_FAULTS })] : [];
-    const text = [...faults.slice(0, SHOWN_FAULTS).map(withoutFlags), ...more].join("; ");
+    const text = [...faults.slice(0, SHOWN_FAULTS).map((fault) => withoutFlags(fault)), ...more].join("; ");
     throw new ApiError(error.status, t("The list cannot be imported: {text}", { text }), "file");
   }
 }

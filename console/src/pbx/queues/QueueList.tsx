@@ -2,6 +2,7 @@ import { Headset } from "lucide-react";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, durationMs, formatDuration, tenantPath } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { numbersOf, useNumbers } from "../routing/numbers";
 import { AddButton } from "../routing/RoutedPage";
@@ -24,7 +25,7 @@ export default function QueueList() {
         rowHref={({ name }) => tenantPath(tenant, "queues", name)}
         search={t("Name")}
         columns={[
-          { header: t("Name"), sort: "name", cell: ({ name }) => name },
+          { header: t("Name"), sort: "name", cell: labelOf },
           { header: t("Numbers"), cell: ({ name = "" }) => numbersOf(numbers, { queue: name }).join(", ") },
           {
             header: t("Strategy"),

@@ -3,6 +3,7 @@ import { Search, SearchX, UsersRound } from "lucide-react";
 import { type Schemas, useAll, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
 import { Loaded, Page, SimpleTable, formatPhone, matchesSearch, tenantPath, useUrlState } from "../../kit";
+import { labelOf, useNames } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { type Branch, branchLabel } from "../routing/branch";
 import { type Destination, type Flow, isRingGroup } from "../routing/destination";
@@ -35,7 +36,7 @@ function toRows(tenant: string, groups: RingGroup[], flows: Flow[], numbers: Sch
   const others = flows.filter(isRingGroup).map((flow) => {
     const [name, { members, strategy, unanswered }] = [flow.name ?? "", readGroup({ flow, numbers })];
     const href = tenantPath(tenant, groups.some((group) => group.name === name) ? "flows" : "ring-groups", name);
-    return { name, href, to: { flow: name }, members, strategy: FLOW_STRATEGIES[strategy], unanswered };
+    return { name: labelOf(flow), href, to: { flow: name }, members, strategy: FLOW_STRATEGIES[strategy], unanswered };
   });
   return [...own, ...others].sort((a, b) => a.name.localeCompare(b.name));
 }
@@ -46,6 +47,7 @@ function membersText({ members }: Row): string {
 }
 
 function GroupTable({ rows, numbers }: { rows: Row[]; numbers: Schemas["Number"][] }) {
+  const names = useNames();
   const [search, setSearch] = useUrlState("q");
   const numbersText = ({ to }: Row) => numbersOf(numbers, to).map(formatPhone).join(", ");
   const isFound = (row: Row) => matchesSearch(`${row.name}, ${numbersText(row)}`, search);
@@ -77,7 +79,7 @@ function GroupTable({ rows, numbers }: { rows: Row[]; numbers: Schemas["Number"]
         { header: t("Numbers"), cell: numbersText },
         { header: t("Members"), cell: membersText },
         { header: t("Strategy"), secondary: true, cell: ({ strategy }) => strategy },
-        { header: t("If nobody answers"), secondary: true, cell: ({ unanswered }) => branchLabel(unanswered) },
+        { header: t("If nobody answers"), secondary: true, cell: ({ unanswered }) => branchLabel(unanswered, names) },
       ]}
       empty={rows.length > 0 ? { icon: SearchX, title: t("No matches") } : none}
     />

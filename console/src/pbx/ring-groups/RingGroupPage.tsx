@@ -1,6 +1,6 @@
 import { isNotFound, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
-import { DurationField, FieldRow, Loaded, Section, SelectField, SwitchField, TextField, toE164 } from "../../kit";
+import { DurationField, FieldRow, Loaded, Section, SelectField, SwitchField, toE164 } from "../../kit";
 import { CallLabelSection } from "../CallLabelSection";
 import { rangeError, toOptions } from "../fields";
 import { BranchFields } from "../routing/BranchFields";
@@ -41,7 +41,6 @@ function RingGroupForm({ group }: { group: RingGroup }) {
   return (
     <RoutedForm type={RING_GROUP} form={form}>
       <Section title={t("Ringing")}>
-        {group.name && <TextField name="display_name" label={t("Name")} placeholder={group.name} />}
         <Members isAtOnce={isAtOnce} rules={rules} />
         <FieldRow>
           <SelectField name="strategy" label={t("Strategy")} options={toOptions(STRATEGIES)} required />
@@ -74,7 +73,7 @@ export default function RingGroupPage() {
     return <FlowGroupPage />;
   }
   return (
-    <RoutedPage type={RING_GROUP} title={query.data?.display_name}>
+    <RoutedPage type={RING_GROUP}>
       {name ? (
         <Loaded query={query}>{(group) => <RingGroupForm group={group} />}</Loaded>
       ) : (

@@ -15,7 +15,6 @@ export const RING_GROUP: Routed = {
   texts: FLOW_GROUP.texts,
   title: FLOW_GROUP.title,
   page: FLOW_GROUP.page,
-  hasDisplayName: true,
 };
 
 export const STRATEGIES: Record<Schemas["RingStrategy"], string> = {

@@ -4,6 +4,7 @@ import { Select, Text } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { FieldRow, PickerField, TextField, TextLink, tenantPath, useField } from "../../kit";
+import { labelOf } from "../../kit/names";
 import { GreetingField } from "../greetings/GreetingField";
 import { type Action, type Branch, VOICEMAIL_GREETING } from "./branch";
 
@@ -32,8 +33,8 @@ function FlowTarget({ name, except }: { name: string; except?: string }) {
   const groups = useAll("/v1/tenants/{tenant}/ring-groups", read).data ?? [];
   const flows = useAll("/v1/tenants/{tenant}/flows", read).data ?? [];
   const choices = [
-    ...groups.map((group) => ({ value: `ring_group:${group.name}`, label: group.display_name || `${group.name}` })),
-    ...flows.map((flow) => ({ value: `flow:${flow.name}`, label: `${flow.name}` })),
+    ...groups.map((group) => ({ value: `ring_group:${group.name}`, label: labelOf(group) })),
+    ...flows.map((flow) => ({ value: `flow:${flow.name}`, label: labelOf(flow) })),
   ];
   return (
     <Select

@@ -5,8 +5,9 @@ import { useState } from "react";
 import { api, useMay, useTenant } from "../../api";
 import { t, uncapitalize } from "../../i18n";
 import { FormDialog, Section, TextLink, formatPhone, tenantPath, useField, useForm } from "../../kit";
+import { useNames } from "../../kit/names";
 import { digitsError, toNumber } from "../names";
-import { type Destination, describe, isDid, isSame } from "./destination";
+import { type Destination, describe, isDid, isSame, split } from "./destination";
 import { NUMBER, numbersOf, refuseUsedNumber, useNumbers } from "./numbers";
 
 function NumberChoice({ choices }: { choices: string[] }) {
@@ -34,6 +35,7 @@ function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void })
     onSuccess: onClose,
   });
   const taken = find(form.values.number);
+  const names = useNames();
   const current = taken && describe(tenant, taken.to);
   return (
     <FormDialog form={form} title={t("Assign a number")} submitLabel={t("Assign")} onClose={onClose}>
@@ -42,7 +44,7 @@ function AssignDialog({ to, onClose }: { to: Destination; onClose: () => void })
         <Text size="sm">
           {t("Its calls will come here, and not go to {noun} {key}.", {
             noun: uncapitalize(current.noun),
-            key: current.key,
+            key: names(split(taken?.to)[0], current.key),
           })}
         </Text>
       )}

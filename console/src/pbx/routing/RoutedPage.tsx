@@ -4,11 +4,11 @@ import { Button } from "@mantine/core";
 import { Plus } from "lucide-react";
 import type { ReactNode } from "react";
 import { Link } from "wouter";
-import { api, useMay, useTenant } from "../../api";
+import { api, apiUrl, useMay, useTenant, useUrl } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, FieldRow, Form, type FormErrors, type FormState, Page, Section, TextField } from "../../kit";
 import { tenantPath, useForm, useNavigate, useParam } from "../../kit";
-import { NAME_HELP, NEW, toKey, toName } from "../names";
+import { NEW, toDisplayName, toKey } from "../names";
 import { join } from "./destination";
 import { createWithNumber, deleteWithNumbers, identityErrors } from "./numbers";
 import { NumbersSection } from "./NumbersSection";
@@ -29,13 +29,18 @@ export interface Routed {
   title: string;
   /** The list's path below the tenant. */
   page: string;
-  /** The form's name is the resource's `display_name`, from which its key is derived. */
-  hasDisplayName?: boolean;
 }
 
 /** The name in the page's path, or undefined on the page that creates a resource. */
 export function useSavedName(): string | undefined {
   return useParam("name") || undefined;
+}
+
+/** The display name of the saved resource, which the page loads anyway. Without one, it is the key. */
+function useSavedLabel({ kind }: Routed): string | undefined {
+  const path = { tenant: useTenant(), key: useSavedName() };
+  const { data } = useUrl<{ display_name?: string }>(apiUrl(PATHS[kind], { path }), { enabled: Boolean(path.key) });
+  return path.key && (data?.display_name || path.key);
 }
 
 export function AddButton({ type }: { type: Routed }) {
@@ -50,13 +55,12 @@ export function AddButton({ type }: { type: Routed }) {
 
 interface PageProps {
   type: Routed;
-  /** The saved resource's display name. */
-  title?: string;
   actions?: ReactNode;
   children: ReactNode;
 }
 
-export function RoutedPage({ type, title, actions, children }: PageProps) {
+export function RoutedPage({ type, actions, children }: PageProps) {
+  const title = useSavedLabel(type);
   const [tenant, name, navigate] = [useTenant(), useSavedName(), useNavigate()];
   const list = tenantPath(tenant, type.page);
   const remove = async (key: string) => {
@@ -78,7 +82,7 @@ export function RoutedPage({ type, title, actions, children }: PageProps) {
   return (
     <Page
       width="narrow"
-      title={title || name || type.texts.untitled}
+      title={title || type.texts.untitled}
       breadcrumbs={[{ label: type.title, href: list }]}
       actions={
         name && (
@@ -103,17 +107,17 @@ interface Options<Values> {
 
 export function useRoutedForm<Values extends object>(type: Routed, { initial, validate, toBody }: Options<Values>) {
   const [tenant, saved, navigate] = [useTenant(), useSavedName(), useNavigate()];
-  const keyOf = type.hasDisplayName ? toKey : toName;
+  const label = useSavedLabel(type);
   return useForm<Values & { name?: string; number?: string }, string>({
-    initial,
+    initial: { ...initial, name: label },
     draft: `${type.page}/${tenant}/${saved ?? NEW}`,
     validate: (values) => ({
-      ...(!saved && identityErrors({ name: keyOf(values.name), number: values.number })),
+      ...(!saved && identityErrors({ name: toKey(values.name), number: values.number })),
       ...validate?.(values),
     }),
     onSubmit: async ({ number, ...values }) => {
-      const key = saved ?? keyOf(values.name);
-      const shown = !saved && type.hasDisplayName && { display_name: values.name?.trim() };
+      const key = saved ?? toKey(values.name);
+      const shown = { display_name: toDisplayName(key, values.name) };
       const request = { path: { tenant, key }, body: { ...toBody(values as Values), ...shown, name: key } };
       const create = () => api.create(PATHS[type.kind], request);
       await (saved
@@ -135,6 +139,9 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
       <>
         <NumbersSection to={join(type.kind, name)} />
         <Form form={form} readOnly={readOnly}>
+          <Section>
+            <TextField name="name" label={t("Name")} required />
+          </Section>
           {children}
         </Form>
       </>
@@ -144,7 +151,7 @@ export function RoutedForm(props: { type: Routed; form: FormState; children: Rea
     <Form form={form} submitLabel={type.texts.create} onCancel={() => navigate(tenantPath(tenant, type.page))}>
       <Section>
         <FieldRow>
-          <TextField name="name" label={t("Name")} description={!type.hasDisplayName && NAME_HELP} required />
+          <TextField name="name" label={t("Name")} required />
           <TextField
             name="number"
             label={t("Internal number")}

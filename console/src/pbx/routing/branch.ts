@@ -2,6 +2,7 @@
 
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
+import type { Names } from "../../kit/names";
 import { phoneNumberError, toNumber } from "../names";
 import { type Flow, isDid, split } from "./destination";
 
@@ -116,15 +117,16 @@ export const isChanged = (a: Branch, b: Branch) =>
 export const branchError = (branch: Branch, saved: Branch) =>
   branch.action === "number" && isChanged(branch, saved) && phoneNumberError(branch.target);
 
-export function branchLabel({ action, target }: Branch): string {
+export function branchLabel({ action, target }: Branch, names: Names): string {
+  const [kind = "", key = ""] = target?.split(":") ?? [];
   const labels: Record<Action, string> = {
     none: t("Hang up"),
     hangup: t("Hang up"),
     steps: t("Further call flow steps"),
     extension: t("Extension {target}", { target }),
-    flow: target?.split(":")[1] ?? "",
-    queue: t("Queue {target}", { target }),
-    room: t("Conference {target}", { target }),
+    flow: names(kind, key),
+    queue: t("Queue {target}", { target: names("queue", target ?? "") }),
+    room: t("Conference {target}", { target: names("room", target ?? "") }),
     voicemail: t("Voicemail of {target}", { target }),
     number: t("Forward to {target}", { target }),
     play: t("Announcement"),

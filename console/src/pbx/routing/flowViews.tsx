@@ -51,7 +51,7 @@ export function FlowPage({ type, children }: { type: FlowType; children: (props:
     </Button>
   );
   return (
-    <RoutedPage type={type} title={saved.data?.display_name ?? undefined} actions={editor}>
+    <RoutedPage type={type} actions={editor}>
       {name ? <Loaded query={saved}>{show}</Loaded> : show(type.blank)}
     </RoutedPage>
   );

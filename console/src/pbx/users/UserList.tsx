@@ -1,9 +1,10 @@
 import { Button } from "@mantine/core";
-import { UserPlus, Users } from "lucide-react";
+import { Users } from "lucide-react";
 import { useState } from "react";
 import { useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DataTable, Page, ROLE_LABELS, StatusBadge, tenantPath } from "../../kit";
+import { PeopleButtons } from "../people/PeopleButtons";
 import { InviteDialog } from "./InviteDialog";
 import { ROLES } from "./user";
 
@@ -11,9 +12,12 @@ export default function UserList() {
   const tenant = useTenant();
   const [isInviting, setInviting] = useState(false);
   const add = (
-    <Button leftSection={<UserPlus size={16} />} onClick={() => setInviting(true)}>
-      {t("Invite user")}
-    </Button>
+    <>
+      <Button variant="default" onClick={() => setInviting(true)}>
+        {t("Invite user")}
+      </Button>
+      <PeopleButtons />
+    </>
   );
   return (
     <Page title={t("Users")} description={t("The people who log in to this console.")} actions={add}>
@@ -40,7 +44,7 @@ export default function UserList() {
             header: t("Two-factor"),
             secondary: true,
             cell: ({ second_factors }) =>
-              second_factors ? <StatusBadge tone="good">On</StatusBadge> : <StatusBadge>{t("Off")}</StatusBadge>,
+              second_factors ? <StatusBadge tone="good">{t("On")}</StatusBadge> : <StatusBadge>{t("Off")}</StatusBadge>,
           },
         ]}
         empty={{

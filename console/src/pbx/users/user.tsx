@@ -1,7 +1,9 @@
 import { Alert, Radio, Stack } from "@mantine/core";
 import { type Role, type Schemas, api, errorText } from "../../api";
 import { t } from "../../i18n";
-import { CopyField, MultiPickerField, PickerField, ROLE_LABELS, TextField, useField } from "../../kit";
+import { LANGUAGES } from "../../i18n/language";
+import { CopyField, MultiPickerField, PickerField, ROLE_LABELS, SelectField, TextField, useField } from "../../kit";
+import { toOptions } from "../fields";
 
 export type User = Schemas["User"];
 export const USER = "/v1/tenants/{tenant}/users/{key}";
@@ -12,8 +14,22 @@ export const ROLES: [Role, string][] = [
   ["tenant_admin", t("Also manages extensions, numbers, call flows, phones and users.")],
 ];
 
-/** Only a supervisor can have queues. */
-export const toBody = (user: User): User => ({ ...user, queues: user.role === "supervisor" ? user.queues : undefined });
+/** Only a supervisor can have queues. The API keeps an omitted language, and removes an empty one. */
+export const toBody = (user: User): User => ({
+  ...user,
+  queues: user.role === "supervisor" ? user.queues : undefined,
+  language: user.language ?? "",
+});
+
+export const LanguageField = () => (
+  <SelectField
+    name="language"
+    label={t("Language of e-mails")}
+    placeholder={t("The company's language")}
+    options={toOptions(LANGUAGES)}
+    clearable
+  />
+);
 
 export function UserFields() {
   const role = useField<string>("role", { label: t("Role") });
@@ -34,6 +50,7 @@ export function UserFields() {
         description={t("Gives the user a browser phone and voicemail.")}
         placeholder={t("None")}
       />
+      <LanguageField />
       {role.value === "supervisor" && (
         <MultiPickerField
           name="queues"

@@ -3,6 +3,7 @@ import { Ellipsis, UserPlus, Users } from "lucide-react";
 import { useState } from "react";
 import { type Schemas, api, errorText, useSession } from "../../api";
 import { ConfirmDialog, CopyField, DataTable, Page, ROLE_LABELS, StatusBadge, useAction } from "../../kit";
+import { tenantName } from "../../kit/names";
 import { StaffDialog, type User } from "./StaffDialog";
 
 type Invitation = Schemas["UserInvitationView"] & { email: string };
@@ -94,7 +95,7 @@ export default function Staff() {
           { header: "E-mail address", sort: "email", cell: (user) => user.email },
           { header: "Name", sort: "name", cell: (user) => user.name },
           { header: "Role", sort: "role", cell: (user) => ROLE_LABELS[user.role ?? "user"] },
-          { header: "Customer", sort: "tenant", secondary: true, cell: (user) => user.tenant },
+          { header: "Customer", sort: "tenant", secondary: true, cell: (user) => tenantName(user.tenant) },
           { header: "Two-factor", cell: twoFactor },
           { header: "Sessions", align: "right", secondary: true, cell: (user) => user.sessions },
           { header: "", cell: (user) => <RowMenu user={user} invite={invite.run} /> },

@@ -9,6 +9,7 @@ import { send } from "../../../api/transport";
 import { causeOf } from "../../../calls/causes";
 import { t } from "../../../i18n";
 import { Loaded, Section, StatusBadge, formatPhone } from "../../../kit";
+import { useNames } from "../../../kit/names";
 import { type Flow, split } from "../../routing/destination";
 import { useNumbers } from "../../routing/numbers";
 import { useExtensionNames } from "../../useExtensionLabel";
@@ -60,7 +61,7 @@ interface PresentProps {
 /** The route at this moment, with forwards and with the phones that are offline. */
 function Present({ number, from, passed = [] }: PresentProps): ReactNode {
   const query = useGet("/v1/tenants/{tenant}/explain", { path: { tenant: useTenant() }, query: { from, to: number } });
-  const [{ flow }, name] = [useDestination(number), namingOf(useExtensionNames())];
+  const [{ flow }, name] = [useDestination(number), namingOf(useExtensionNames(), useNames())];
   const draw = ({ steps, decision: { outcome, target, cause } }: Schemas["ExplainedView"]) => {
     const stops = stopsOf(steps, flow?.steps, name);
     const next = stops.at(-1)?.continuesAt;
@@ -88,7 +89,7 @@ function Present({ number, from, passed = [] }: PresentProps): ReactNode {
 /** The route through a call flow at another time, or when nobody answers. */
 function Simulated({ number, flow, script }: { number: string; flow: Flow; script: Script }): ReactNode {
   const url = apiUrl(SIMULATION, { path: { tenant: useTenant(), key: flow.name ?? "" } });
-  const name = namingOf(useExtensionNames());
+  const name = namingOf(useExtensionNames(), useNames());
   // `api.post` counts as a write, after which this query would run again.
   const queryFn = async (): Promise<Schemas["RehearsalView"]> =>
     (await send(url, { method: "POST", body: script })).json();

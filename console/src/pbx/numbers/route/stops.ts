@@ -9,6 +9,7 @@ import { outcomeLabel } from "../../../flows/model/outcomes";
 import { sentence } from "../../../flows/model/refusal";
 import { t } from "../../../i18n";
 import { formatDate, formatPhone, humanize } from "../../../kit";
+import type { Names } from "../../../kit/names";
 
 type Finding = Schemas["StepView"];
 
@@ -29,8 +30,8 @@ export interface Stop extends Look {
   continuesAt?: string;
 }
 
-/** Names an extension, and groups a phone number. */
-type Naming = (number: string) => string;
+/** Names an extension, and groups a phone number. `of` names a resource. */
+type Naming = ((number: string) => string) & { of: Names };
 type Wording = [pattern: RegExp, word: (parts: string[], name: Naming) => string, look?: Look];
 
 const FORWARD = { label: t("Call forwarding"), icon: PhoneForwarded };
@@ -49,12 +50,12 @@ const WORDINGS: Wording[] = [
   ],
   [
     /^the caller waits in the queue ([^\s,]+)/,
-    ([queue]) => t("The caller waits in the queue {queue}.", { queue }),
+    ([queue = ""], name) => t("The caller waits in the queue {queue}.", { queue: name.of("queue", queue) }),
     KINDS.queue,
   ],
   [
     /^the call reaches the ring group (\S+)$/,
-    ([name]) => t("The call reaches the group {name}.", { name }),
+    ([group = ""], name) => t("The call reaches the group {name}.", { name: name.of("ring_group", group) }),
     KINDS.dial,
   ],
   [
@@ -82,7 +83,10 @@ const WORDINGS: Wording[] = [
     ([person = ""], name) => t("The directory offers {person}.", { person: name(person) }),
   ],
   [/^the caller joins the conference$/, () => t("The caller joins the conference."), KINDS.room],
-  [/^the caller hears (.+?)(?: in a loop)?$/, ([audio]) => t("The caller hears {audio}.", { audio })],
+  [
+    /^the caller hears (.+?)(?: in a loop)?$/,
+    ([audio = ""], name) => t("The caller hears {audio}.", { audio: name.of("prompt", audio) }),
+  ],
   [/^the night mode is on$/, () => t("The night mode is on.")],
   [/^the night mode is off$/, () => t("The night mode is off.")],
   [
@@ -145,7 +149,7 @@ export function stopsOf(findings: Finding[], steps: Record<string, Step> | undef
     } else if (kind === "flow") {
       const { label, icon } = step ? kindOf(step) : { label: humanize(id), icon: Workflow };
       const isSame = last?.step === id && !last.outcome;
-      const stop = isSame ? last : { label, icon, step: id, summary: step && summaryOf(step), lines: [] };
+      const stop = isSame ? last : { label, icon, step: id, summary: step && summaryOf(step, name.of), lines: [] };
       if (!isSame) stops.push(stop);
       addLine(stop, text, step, name);
     }
@@ -153,7 +157,8 @@ export function stopsOf(findings: Finding[], steps: Record<string, Step> | undef
   return stops;
 }
 
-export const namingOf =
-  (extensions?: Map<string, string>): Naming =>
-  (number) =>
+export function namingOf(extensions: Map<string, string> | undefined, of: Names): Naming {
+  const name = (number: string) =>
     extensions?.get(number) ? `${extensions.get(number)} (${number})` : formatPhone(number);
+  return Object.assign(name, { of });
+}

@@ -1,0 +1,28 @@
+import { Button } from "@mantine/core";
+import { Upload, UserPlus } from "lucide-react";
+import { type ReactNode, Suspense, lazy, useState } from "react";
+import { Link } from "wouter";
+import { useMay, useTenant } from "../../api";
+import { t } from "../../i18n";
+import { tenantPath } from "../../kit";
+
+const AddPerson = lazy(() => import("./AddPerson"));
+
+/** The two ways to add people. */
+export function PeopleButtons(): ReactNode {
+  const [tenant, may] = [useTenant(), useMay()];
+  const [isAdding, setAdding] = useState(false);
+  if (!may("POST /v1/tenants/{tenant}/people")) return null;
+  const href = tenantPath(tenant, "import-people");
+  return (
+    <>
+      <Button component={Link} href={href} variant="default" leftSection={<Upload size={16} />}>
+        {t("Import people")}
+      </Button>
+      <Button leftSection={<UserPlus size={16} />} onClick={() => setAdding(true)}>
+        {t("Add person")}
+      </Button>
+      <Suspense>{isAdding && <AddPerson onClose={() => setAdding(false)} />}</Suspense>
+    </>
+  );
+}

@@ -1,0 +1,53 @@
+import { List, Text } from "@mantine/core";
+import type { ReactNode } from "react";
+import { type Schemas, errorText } from "../../api";
+import { t } from "../../i18n";
+import { CopyButton, SimpleTable, StatusBadge, formatMac, formatPhone } from "../../kit";
+
+type Person = Schemas["AddedPersonView"];
+
+function Status({ person }: { person: Person }): ReactNode {
+  const { name, new_extension, notes, mailed, mail_error, link } = person;
+  return (
+    <>
+      {!new_extension && <StatusBadge tone="info">{t("Existing extension")}</StatusBadge>}
+      {mailed && <StatusBadge tone="good">{t("Welcome e-mail sent")}</StatusBadge>}
+      {mail_error && <StatusBadge tone="warning">{t("No e-mail was sent")}</StatusBadge>}
+      {[...notes, ...(mail_error ? [mail_error] : [])].map((note) => (
+        <Text key={note} size="xs" c="dimmed">
+          {errorText(note)}
+        </Text>
+      ))}
+      {link && <CopyButton value={link} label={t("Copy the invitation link of {name}", { name })} />}
+    </>
+  );
+}
+
+/** The people of an import, before or after it. */
+export function PeopleTable({ report: { people, notes } }: { report: Schemas["PeopleImportView"] }): ReactNode {
+  return (
+    <>
+      {notes.length > 0 && (
+        <List size="sm">
+          {notes.map((note) => (
+            <List.Item key={note}>{errorText(note)}</List.Item>
+          ))}
+        </List>
+      )}
+      <SimpleTable
+        label={t("People")}
+        rows={people}
+        rowKey={({ extension }) => extension}
+        columns={[
+          { header: t("Extension"), cell: ({ extension }) => extension },
+          { header: t("Name"), cell: ({ name }) => name },
+          { header: t("E-mail address"), cell: ({ email }) => email },
+          { header: t("Desk phone"), secondary: true, cell: ({ mac, phone }) => mac && `${formatMac(mac)} ${phone}` },
+          { header: t("Direct number"), secondary: true, cell: ({ did }) => did && formatPhone(did) },
+          { header: t("Location"), secondary: true, cell: ({ location }) => location },
+          { header: t("Status"), cell: (person) => <Status person={person} /> },
+        ]}
+      />
+    </>
+  );
+}

@@ -1,0 +1,51 @@
+// Adding people by form and by import, and display names.
+
+import type { Page } from "@playwright/test";
+import { expect, openPage, test, unique } from "../fixtures.ts";
+
+const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
+const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).last();
+
+async function preview(page: Page, rows: string[]): Promise<void> {
+  const buffer = Buffer.from(["Ext.;Name;E-mail", ...rows].join("\r\n"));
+  const file = { name: `${unique("staff")}.csv`, mimeType: "text/csv", buffer };
+  await page.locator("input[type=file]").setInputFiles(file);
+  await button(page, "Preview").click();
+}
+
+test("one form adds a person with extension, voicemail and login", async ({ page, api, makeTenant, logIn }) => {
+  const [tenant, email] = [await makeTenant(), `${unique("priya")}@example.com`];
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+  await button(page, "Add person").click();
+  await field(page, "Name").fill("Priya Shah");
+  await field(page, "Extension number").fill("231");
+  await field(page, "E-mail address").fill(email);
+  await page.getByRole("dialog").getByRole("button", { name: "Add person" }).click();
+  await expect(page.getByText("Extension 231 is ready, with voicemail.")).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}/users/${email}`)).toMatchObject({ extension: "231" });
+});
+
+test("an import names each bad row, and shows a preview", async ({ page, api, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+  await page.getByRole("link", { name: "Import people" }).click();
+  const good = `301;Jörg Müller;${unique("jorg")}@example.com`;
+  await preview(page, [good, "301;Twin;", "302;Zoé;nowhere"]);
+  await expect(page.getByText('Line 3: the extension "301" is also in an earlier row')).toBeVisible();
+  await expect(page.getByText('Line 4: the e-mail address "nowhere" is not valid')).toBeVisible();
+
+  await preview(page, [good, "302;Kitchen;"]);
+  await button(page, "Import 2 people").click();
+  await expect(page.getByRole("heading", { name: "Imported 2 people" })).toBeVisible();
+  expect(await api.get(`/v1/tenants/${tenant}/extensions/301`)).toMatchObject({ name: "Jörg Müller" });
+});
+
+test("an administrator renames the company, and the header shows the name", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}` });
+  await openPage(page, "Account settings");
+  await button(page, "Rename").click();
+  await field(page, "Name").fill("Müller & Söhne Dental Ltd");
+  await button(page, "Save").click();
+  await expect(page.getByRole("banner")).toContainText("Müller & Söhne Dental Ltd");
+});
