@@ -1,5 +1,5 @@
 use super::*;
-use crate::config::{ConfigChange, DialRules, Resource, Tenant};
+use crate::config::{ConfigChange, DialRules, NightMode, Resource, Tenant};
 use crate::fixture::{configure, put_extension, started, tenant};
 use crate::tables::State;
 
@@ -69,6 +69,15 @@ fn a_refusal_names_both_sides_of_a_collision() {
     );
     let table = CodeTable::of(&state, ACME);
     assert_eq!(["*281", "*71"].map(|code| table.collision(code)), [None, Some(Feature::SpeedDial)]);
+}
+
+#[test]
+fn a_table_cannot_take_the_code_of_a_night_mode() {
+    let mut state = state_with(CodePreset::Tandem, Vec::new());
+    state.put_resource(ACME, NightMode { name: "main".into(), code: "*22".into(), ..NightMode::default() });
+    let error = acme(CodePreset::Fusionpbx, &[]).check_against_state(&state, ACME).unwrap_err();
+    assert!(error.why.contains("queue_toggle collides with the night mode main (*22)"), "{}", error.why);
+    assert_eq!(acme(CodePreset::Freepbx, &[]).check_against_state(&state, ACME), Ok(()));
 }
 
 #[test]
