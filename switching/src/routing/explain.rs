@@ -101,13 +101,15 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         Some(_) if is_emergency => {
             steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
             explain_location(ctx, &mut steps, tenant, phone);
-            explain_trunks(ctx, &mut steps, tenant, from, dialled);
+            explain_trunks(ctx, &mut steps, tenant, from, rated_call(ctx, tenant, from, dialled));
         }
         Some(number) => {
             steps.push(("number", format!("{dialled} is the external number {number}")));
             explain_options(ctx, &mut steps, tenant, from, options);
-            explain_rating(ctx, &mut steps, tenant, from, &number);
-            explain_trunks(ctx, &mut steps, tenant, from, &number);
+            let chosen = options.caller_id.and_then(|key| trunks::chosen_caller_id(ctx.view, tenant, key));
+            let call = rated_call(ctx, tenant, chosen.unwrap_or(from), &number);
+            explain_rating(ctx, &mut steps, tenant, from, call);
+            explain_trunks(ctx, &mut steps, tenant, from, call);
         }
         None => steps.push(("number", own(ctx, tenant, dialled))),
     }
@@ -254,8 +256,9 @@ fn outcome_of_route(
     }
     if let Some(number) = instead.and_then(|number| routing::external_number(ctx.view, tenant, number)) {
         steps.push(("forward", format!("{} forwards the call to {number} and pays for it", payer.number)));
-        explain_rating(ctx, steps, tenant, &payer.number, &number);
-        explain_trunks(ctx, steps, tenant, &payer.number, &number);
+        let call = rated_call(ctx, tenant, &payer.number, &number);
+        explain_rating(ctx, steps, tenant, &payer.number, call);
+        explain_trunks(ctx, steps, tenant, &payer.number, call);
         return match decide(ctx, tenant, caller, &number) {
             Ok(route) => outcome_of_route(ctx, tenant, steps, payer, &route),
             Err(cause) => Outcome::Refused(cause, refusal::response_for(cause).status),
@@ -301,7 +304,7 @@ fn explain_indirect_target(
     }
 }
 
-/// A call from an extension, with its caller ID.
+/// A call with the caller ID of `from`, which is an extension or a chosen DID.
 fn rated_call<'a>(ctx: &NodeContext<'a>, tenant: TenantId, from: &str, to: &'a str) -> RatedCall<'a> {
     RatedCall {
         from: tandem_state::numbers::caller_id::presented(ctx.view, tenant, from).unwrap_or_default(),
@@ -320,9 +323,9 @@ fn explain_rating(
     steps: &mut Vec<(&'static str, String)>,
     tenant: TenantId,
     from: &str,
-    number: &str,
+    call: RatedCall<'_>,
 ) {
-    let call = rated_call(ctx, tenant, from, number);
+    let number = call.to;
     if number.starts_with("+1") {
         steps.push((
             "jurisdiction",
@@ -399,13 +402,13 @@ fn explain_trunks(
     steps: &mut Vec<(&'static str, String)>,
     tenant: TenantId,
     from: &str,
-    number: &str,
+    call: RatedCall<'_>,
 ) {
+    let number = call.to;
     if let Some((owner, _)) = ctx.view.numbers.find_hosted_did(&ctx.view.common, number) {
         let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
         return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
     }
-    let call = rated_call(ctx, tenant, from, number);
     let charge = rating::charge(ctx, tenant, from, call).ok().flatten();
     let presented = Party { number: call.from.to_owned(), name: String::new() };
     let caller = Caller { own: Some(&presented), ..Caller::default() };

@@ -106,6 +106,22 @@ fn options_change_the_caller_id_and_add_an_account_code() {
 }
 
 #[test]
+fn explain_shows_the_options_and_the_entry_that_blocks_a_caller() {
+    use crate::routing::explain::{Outcome, explain};
+    let (mut state, node) = (state(CodePreset::Tandem), Node::default());
+    let acme = Tenant { blocklist: Some(vec!["+44870*".into()]), ..state.tenant(ACME).unwrap().clone() };
+    fixture::apply(&mut state, 2_000, Command::Configure { changes: vec![ConfigChange::tenant(acme)] });
+    let ctx = node.context(&state, 3_000);
+    let steps = explain(&ctx, ACME, "101", "*67*651*01134960000*6347").steps;
+    assert!(steps.contains(&("caller_id", format!("{SALES}, withheld from the callee"))), "{steps:?}");
+    assert!(steps.contains(&("account_code", "47".to_owned())), "{steps:?}");
+    assert_eq!(
+        explain(&ctx, ACME, "+448701234567", MAIN).outcome,
+        Outcome::Refused(Cause::CallerBlocked, 603)
+    );
+}
+
+#[test]
 fn an_emergency_call_has_no_options() {
     let state = state(CodePreset::Tandem);
     for dialled in ["*67999", "*67*79", "*653*999", "999*6347"] {
