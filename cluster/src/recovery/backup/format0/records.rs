@@ -78,7 +78,7 @@ structs! {
     Flow { node, transport, local, remote, connection }
     Tenant {
         name, domain, timezone, currency, limits, dial_rules; account, reseller, recording, brand, language, speech,
-        display_name,
+        display_name, hold_music,
         main_number, default_location, feature_codes, blocklist, caller_ids, shares
     }
     Limits {
