@@ -1,18 +1,20 @@
 import { Grid3x3 } from "lucide-react";
 import { t } from "../../i18n";
 import { Page } from "../../kit";
+import { type Names, useNames } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
 import { type FlowProps, FlowTable } from "../routing/flowViews";
 import { AddButton } from "../routing/RoutedPage";
 import { MENU, readMenu } from "./menu";
 
-const choicesText = (row: FlowProps) =>
+const choicesText = (row: FlowProps, names: Names) =>
   readMenu(row)
-    .choices.map(({ key, branch }) => `${key}: ${branchLabel(branch)}`)
+    .choices.map(({ key, branch }) => `${key}: ${branchLabel(branch, names)}`)
     .join(", ");
 
 export default function MenuList() {
+  const names = useNames();
   return (
     <Page
       title={MENU.title}
@@ -22,7 +24,7 @@ export default function MenuList() {
       <FeatureHint feature="menu" subject={MENU.title} />
       <FlowTable
         type={MENU}
-        columns={[{ header: t("Choices"), cell: choicesText }]}
+        columns={[{ header: t("Choices"), cell: (row) => choicesText(row, names) }]}
         empty={{
           icon: Grid3x3,
           title: t("No menus yet"),
