@@ -335,13 +335,16 @@ fn a_held_caller_is_taken_off_hold_for_voicemail() {
 }
 
 #[test]
-fn the_target_of_a_semi_attended_transfer_stops_ringing_if_the_consultations_node_fails() {
+fn the_target_of_a_semi_attended_transfer_rings_again_if_the_consultations_node_fails() {
     let mut office = Office::open(|_| json!({}));
     let ring = transfer_while_ringing(&mut office);
     office.await_link();
     office.demo.kill(2);
     let cancel = office.carla.await_request("CANCEL");
     assert_eq!(cancel.get("Call-ID"), ring.invite.get("Call-ID"));
-    let cdr = office.demo.cdr(&office.ben.account, &office.carla.account.number);
-    assert_eq!(cdr["cause"], "node_lost");
+    let mut again = office.carla.ring_incoming();
+    office.carla.answer(&mut again, 200, "OK");
+    await_connected_line(&mut office.ann, &office.carla.account.number);
+    office.ann.hang_up(&mut office.calls.0);
+    office.carla.await_bye(&again);
 }
