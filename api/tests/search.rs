@@ -73,6 +73,7 @@ async fn searches_find_display_names_without_their_accents() {
     assert_eq!(node.send("PUT", queue, admin, json!({})).await.field("display_name"), "Réception");
     assert_eq!(search(&node, admin, "sohne").await, ["tenant acme acme"]);
     assert_eq!(search(&node, admin, "RECEPTION").await, ["queue acme desk"]);
+    assert_eq!(node.get("/v1/tokens?q=sohne").await.column("tenant"), ["acme"]);
     assert_eq!(node.get("/v1/tenants?q=muller").await.column("name"), ["acme"]);
     node.stop().await;
 }

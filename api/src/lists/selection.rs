@@ -5,7 +5,7 @@ use std::ops::Range;
 use axum::http::Uri;
 use serde::Deserialize;
 use serde_json::Value;
-use tandem_state::ClusterTime;
+use tandem_state::{ClusterTime, Common};
 
 use super::routes::ListRoute;
 use super::rows::Row;
@@ -37,6 +37,8 @@ pub(super) type FieldPath = Vec<String>;
 pub(super) struct Selection {
     /// Empty matches every item.
     text: String,
+    /// The field that names an item's tenant, whose display name the text also finds.
+    owner: Option<FieldPath>,
     /// Fields and the values that they must have, in lower case.
     filters: Vec<(FieldPath, String)>,
     /// The field with an item's time, and the period that it must be in.
@@ -60,6 +62,7 @@ impl Selection {
             is_descending: sort.starts_with('-'),
             columns: given.columns(route)?,
             text: if route.adds("q") { given.q.trim().to_owned() } else { String::new() },
+            owner: route.field("q", "tenant").ok(),
             filters: given.filters(route)?,
             period: given.period(route)?,
         })
@@ -69,9 +72,9 @@ impl Selection {
         !self.text.is_empty() || !self.filters.is_empty() || self.period.is_some()
     }
 
-    pub(super) fn matcher(&self) -> Matcher<'_> {
+    pub(super) fn matcher<'a>(&'a self, state: &'a Common) -> Matcher<'a> {
         let needle = (!self.text.is_empty()).then(|| Needle::new(&self.text));
-        Matcher { selection: self, needle, json: Vec::new(), text: String::new() }
+        Matcher { selection: self, state, needle, json: Vec::new(), text: String::new() }
     }
 }
 
@@ -129,6 +132,7 @@ fn lowercase(text: &str) -> String {
 /// Applies a [`Selection`] to rows, with buffers that it reuses.
 pub(super) struct Matcher<'a> {
     selection: &'a Selection,
+    state: &'a Common,
     needle: Option<Needle>,
     json: Vec<u8>,
     text: String,
@@ -141,7 +145,14 @@ impl Matcher<'_> {
             && selection.period.as_ref().is_none_or(|(field, period)| {
                 parse_rfc3339(self.text_of(row, field)).is_some_and(|time| period.contains(&time))
             })
-            && self.needle.as_mut().is_none_or(|needle| row.has_text(needle))
+            && (self.needle.as_mut().is_none_or(|needle| row.has_text(needle)) || self.finds_owner(row))
+    }
+
+    fn finds_owner(&mut self, row: &dyn Row) -> bool {
+        let (selection, state) = (self.selection, self.state);
+        let Some(field) = &selection.owner else { return false };
+        let name = state.tenant_by_name(self.text_of(row, field)).and_then(|(_, one)| one.display_name.as_deref());
+        name.zip(self.needle.as_mut()).is_some_and(|(name, needle)| needle.is_in(name))
     }
 
     /// The text that the row is sorted by.
