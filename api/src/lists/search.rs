@@ -96,8 +96,10 @@ impl Search {
 
     /// The matches among the `limit` rows after a cursor of the route.
     pub(super) fn matches_after(&self, cursor: Option<String>, limit: usize) -> Result<Rendered, Problem> {
-        let (page, mut matcher) =
-            ((self.read)(&self.session, &PageQuery::at(cursor, limit))?, self.selection.matcher(&self.session.view));
+        let (page, mut matcher) = (
+            (self.read)(&self.session, &PageQuery::at(cursor, limit))?,
+            self.selection.matcher(&self.session.view),
+        );
         let items = page.rows().filter(|row| matcher.matches(*row)).map(|row| row.json()).collect();
         Ok(Rendered { items, next_cursor: page.next_cursor, total: None })
     }
@@ -118,7 +120,8 @@ impl Search {
     }
 
     pub(super) fn all(&self) -> Result<Matches<'_>, Problem> {
-        let (mut order, mut matcher) = (Order::new(self.selection.is_descending), self.selection.matcher(&self.session.view));
+        let (mut order, mut matcher) =
+            (Order::new(self.selection.is_descending), self.selection.matcher(&self.session.view));
         let (mut earlier, mut cursor) = (Vec::new(), None);
         loop {
             self.check_deadline()?;

@@ -151,7 +151,8 @@ impl Matcher<'_> {
     fn finds_owner(&mut self, row: &dyn Row) -> bool {
         let (selection, state) = (self.selection, self.state);
         let Some(field) = &selection.owner else { return false };
-        let name = state.tenant_by_name(self.text_of(row, field)).and_then(|(_, one)| one.display_name.as_deref());
+        let name =
+            state.tenant_by_name(self.text_of(row, field)).and_then(|(_, one)| one.display_name.as_deref());
         name.zip(self.needle.as_mut()).is_some_and(|(name, needle)| needle.is_in(name))
     }
 

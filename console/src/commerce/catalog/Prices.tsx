@@ -6,6 +6,7 @@ import { useState } from "react";
 import { type Schemas, api, isNotFound, useAll, useGet, useMay, useTenant } from "../../api";
 import { amountErrors } from "../../customers/account";
 import { FormDialog, Loaded, MoneyField, Page, SimpleTable, formatMoney, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { type Fee, type Item, planItem, productItem } from "./priceItems";
 
 const PATH = "/v1/tenants/{tenant}/prices/{key}";
@@ -115,8 +116,9 @@ function PriceList({ tenant, currency = "" }: { tenant: string; currency?: strin
 
 export default function Prices() {
   const tenant = useTenant();
+  const who = useName("tenant", tenant);
   const reseller = useGet("/v1/tenants/{tenant}", { path: { tenant } });
-  const description = `The customers that ${tenant} resells to pay these prices. Select an item to change them.`;
+  const description = `The customers that ${who} resells to pay these prices. Select an item to change them.`;
   return (
     <Page title="Resale prices" description={description}>
       <Loaded query={reseller}>{({ currency }) => <PriceList tenant={tenant} currency={currency} />}</Loaded>

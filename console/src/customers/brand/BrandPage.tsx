@@ -2,6 +2,7 @@
 
 import { type Schemas, api, reloadAtLiveNode, useGet, useSession, useTenant } from "../../api";
 import { Form, Loaded, Page, Section, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { BrandFields, brandErrors, tidied } from "./BrandFields";
 import { Preview } from "./Preview";
 
@@ -30,8 +31,9 @@ function BrandForm({ tenant, saved }: { tenant: string; saved: Schemas["Brand"] 
 
 export default function BrandPage() {
   const tenant = useTenant();
+  const who = useName("tenant", tenant);
   const brand = useGet("/v1/tenants/{tenant}/brand", { path: { tenant } });
-  const description = `The users of ${tenant} and of its customers see this brand in the console and in invitations.`;
+  const description = `The users of ${who} and of its customers see this brand in the console and in invitations.`;
   return (
     <Page title="Branding" description={description} width="narrow">
       <Loaded query={brand}>{(saved) => <BrandForm tenant={tenant} saved={saved} />}</Loaded>

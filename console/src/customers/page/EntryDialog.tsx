@@ -3,6 +3,7 @@
 import { Text } from "@mantine/core";
 import { type Schemas, api, useGet } from "../../api";
 import { DescriptionList, FormDialog, MoneyField, TextField, formatAmount, toast, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { amountError } from "../account";
 
 export const ENTRY_KINDS = {
@@ -25,6 +26,7 @@ interface Props {
 }
 
 export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
+  const who = useName("tenant", tenant);
   const { verb, help, example } = ENTRY_KINDS[entry.kind];
   const account = useGet("/v1/tenants/{tenant}/account", { path: { tenant } }).data;
   const errorOf = (amount: string) =>
@@ -35,14 +37,14 @@ export function EntryDialog({ tenant, currency, entry, onClose }: Props) {
     validate: ({ amount }) => ({ amount: errorOf(amount) }),
     onSubmit: (body) => api.post("/v1/tenants/{tenant}/ledger", { path: { tenant }, body }),
     onSuccess: ({ balance }) => {
-      toast.success(`The balance of ${tenant} is ${formatAmount(balance, currency)}`);
+      toast.success(`The balance of ${who} is ${formatAmount(balance, currency)}`);
       onClose();
     },
   });
   const { amount } = form.values;
   const after = account && amount && !errorOf(amount) ? Number(account.balance) + Number(amount) : undefined;
   return (
-    <FormDialog form={form} title={`${verb} ${tenant}`} submitLabel={verb} onClose={onClose}>
+    <FormDialog form={form} title={`${verb} ${who}`} submitLabel={verb} onClose={onClose}>
       <Text size="sm" c="dimmed">
         {help} A ledger entry cannot be changed afterwards.
       </Text>

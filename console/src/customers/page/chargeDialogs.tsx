@@ -4,6 +4,7 @@ import { Text } from "@mantine/core";
 import { type Schemas, api, useGet } from "../../api";
 import { t } from "../../i18n";
 import { FormDialog, MoneyField, SelectField, TextField, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { amountError } from "../account";
 import { CHARGE_KINDS } from "../fields/TaxFields";
 
@@ -14,6 +15,7 @@ interface Props {
 }
 
 export function ChargeDialog({ tenant, currency, onClose }: Props) {
+  const who = useName("tenant", tenant);
   const customer = useGet("/v1/tenants/{tenant}", { path: { tenant }, live: false }).data;
   const basis =
     customer?.account?.invoices?.pricing === "net"
@@ -27,7 +29,7 @@ export function ChargeDialog({ tenant, currency, onClose }: Props) {
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={t("Charge {tenant}", { tenant })} submitLabel={t("Add charge")} onClose={onClose}>
+    <FormDialog {...{ form, onClose }} title={t("Charge {tenant}", { tenant: who })} submitLabel={t("Add charge")}>
       <Text size="sm" c="dimmed">
         {t("The amount is debited at once, and becomes a line of the next invoice. A negative amount is a discount.")}
       </Text>
@@ -47,6 +49,7 @@ export function ChargeDialog({ tenant, currency, onClose }: Props) {
 
 /** Without an invoice, it writes off the account's debt. */
 export function WriteOffDialog({ tenant, currency, invoice, onClose }: Props & { invoice?: string }) {
+  const who = useName("tenant", tenant);
   const form = useForm<Schemas["WriteOffBody"]>({
     initial: { reason: "", invoice },
     validate: ({ amount }) => ({ amount: amountError(amount) }),
@@ -56,7 +59,7 @@ export function WriteOffDialog({ tenant, currency, invoice, onClose }: Props & {
   });
   const title = invoice
     ? t("Write off invoice {invoice}", { invoice })
-    : t("Write off the debt of {tenant}", { tenant });
+    : t("Write off the debt of {tenant}", { tenant: who });
   return (
     <FormDialog form={form} title={title} submitLabel={t("Write off")} onClose={onClose}>
       <Text size="sm" c="dimmed">

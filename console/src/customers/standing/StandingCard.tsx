@@ -4,6 +4,7 @@ import { Button, Group } from "@mantine/core";
 import { type ReactNode, useState } from "react";
 import { api, useSession } from "../../api";
 import { ConfirmButton, DescriptionList, Section, formatAmount, formatDate, humanize, plural } from "../../kit";
+import { useName } from "../../kit/names";
 import { StandingBadge, type StandingView } from "./StandingBadge";
 import { HOLDS, HoldDialog, PostponeDialog, postponeDunning } from "./dialogs";
 
@@ -27,6 +28,7 @@ const Line = ({ text, children }: { text: string; children: ReactNode }) => (
 );
 
 function HoldButtons({ tenant, view: { hold } }: Props) {
+  const who = useName("tenant", tenant);
   const [open, setOpen] = useState<keyof typeof HOLDS>();
   const actions = (["restrict", "suspend", "terminate"] as const).filter(
     (action) => hold?.standing !== "terminated" && HOLDS[action].done !== hold?.standing,
@@ -37,7 +39,7 @@ function HoldButtons({ tenant, view: { hold } }: Props) {
         <ConfirmButton
           size="xs"
           danger={false}
-          title={`Resume ${tenant}?`}
+          title={`Resume ${who}?`}
           message="Calls and orders work again, unless an overdue invoice restricts them."
           success="Customer resumed"
           onConfirm={() => api.post("/v1/tenants/{tenant}/standing/resume", { path: { tenant } })}
@@ -61,6 +63,7 @@ function HoldButtons({ tenant, view: { hold } }: Props) {
 }
 
 function Freeze({ tenant, view: { freeze, frozen } }: Props) {
+  const who = useName("tenant", tenant);
   const [isOpen, setOpen] = useState(false);
   const mayLift = useSession().role === "operator" || !freeze?.by_operator;
   if (!freeze) {
@@ -81,7 +84,7 @@ function Freeze({ tenant, view: { freeze, frozen } }: Props) {
         <ConfirmButton
           size="xs"
           danger={false}
-          title={`Unfreeze ${tenant}?`}
+          title={`Unfreeze ${who}?`}
           message="The customer can change its settings again, unless it is terminated."
           success="Customer unfrozen"
           onConfirm={() => api.post("/v1/tenants/{tenant}/standing/unfreeze", { path: { tenant } })}
@@ -127,12 +130,13 @@ function probationText({ probation }: StandingView): string {
 }
 
 function Probation({ tenant, view }: Props) {
+  const who = useName("tenant", tenant);
   return (
     <Line text={probationText(view)}>
       <ConfirmButton
         size="xs"
         danger={false}
-        title={`Lift the probation of ${tenant}?`}
+        title={`Lift the probation of ${who}?`}
         message="Only the limits in the account settings apply from then on. This cannot be undone."
         success="Probation lifted"
         onConfirm={() => api.post("/v1/tenants/{tenant}/standing/lift-probation", { path: { tenant } })}

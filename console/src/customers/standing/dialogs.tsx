@@ -3,6 +3,7 @@
 import { Text } from "@mantine/core";
 import { api } from "../../api";
 import { FormDialog, TextField, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { EFFECTS, FROZEN } from "./StandingBadge";
 
 export const HOLDS = {
@@ -24,6 +25,7 @@ interface Props {
 }
 
 export function HoldDialog({ tenant, action, onClose }: Props & { action: keyof typeof HOLDS }) {
+  const who = useName("tenant", tenant);
   const { verb, done, effect } = HOLDS[action];
   const isFinal = action === "terminate";
   const form = useForm<{ reason?: string; confirmation?: string }>({
@@ -35,7 +37,7 @@ export function HoldDialog({ tenant, action, onClose }: Props & { action: keyof 
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`${verb} ${tenant}?`} submitLabel={verb} danger={isFinal} onClose={onClose}>
+    <FormDialog form={form} title={`${verb} ${who}?`} submitLabel={verb} danger={isFinal} onClose={onClose}>
       <Text size="sm">{effect}</Text>
       <TextField name="reason" label="Reason" description="The customer's administrators can read it." data-autofocus />
       {isFinal && <TextField name="confirmation" label="Type the customer's name to confirm" placeholder={tenant} />}
@@ -47,6 +49,7 @@ export const postponeDunning = (tenant: string, until: string | null) =>
   api.post("/v1/tenants/{tenant}/standing/postpone-dunning", { path: { tenant }, body: { until } });
 
 export function PostponeDialog({ tenant, onClose }: Props) {
+  const who = useName("tenant", tenant);
   const startOf = (day?: string) => new Date(`${day}T00:00`);
   const form = useForm<{ until?: string }>({
     initial: {},
@@ -56,7 +59,7 @@ export function PostponeDialog({ tenant, onClose }: Props) {
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Postpone the dunning of ${tenant}`} submitLabel="Postpone" onClose={onClose}>
+    <FormDialog form={form} title={`Postpone the dunning of ${who}`} submitLabel="Postpone" onClose={onClose}>
       <Text size="sm">A restriction for overdue invoices is lifted, and no step is taken before this date.</Text>
       <TextField name="until" label="Postpone until" type="date" required data-autofocus />
     </FormDialog>

@@ -6,6 +6,7 @@ import { useState } from "react";
 import { type Schemas, api, useIsFrozen, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, DataTable, Page, ROLE_LABELS, formatDate } from "../../kit";
+import { useName } from "../../kit/names";
 import { NewTokenDialog } from "./NewTokenDialog";
 
 function accessOf({ provisioning, role, user, extension }: Schemas["TokenView"]): string {
@@ -30,6 +31,7 @@ function Revoke({ tenant, id }: { tenant: string; id: string }) {
 
 export default function Tokens() {
   const tenant = useTenant();
+  const who = useName("tenant", tenant);
   const [isOpen, setOpen] = useState(false);
   const isFrozen = useIsFrozen();
   const actions = (
@@ -45,7 +47,7 @@ export default function Tokens() {
   return (
     <Page
       title={t("API tokens")}
-      description={t("A token lets a program use the HTTP API for {tenant}.", { tenant })}
+      description={t("A token lets a program use the HTTP API for {tenant}.", { tenant: who })}
       actions={actions}
     >
       <DataTable

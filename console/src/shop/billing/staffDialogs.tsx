@@ -3,6 +3,7 @@
 import { Text } from "@mantine/core";
 import { type Schemas, api } from "../../api";
 import { FormDialog, MoneyField, TextField, decimalsOf, formatAmount, useForm } from "../../kit";
+import { useName } from "../../kit/names";
 import { amountError } from "../money";
 import type { Invoice, Payment } from "./payment";
 
@@ -14,6 +15,7 @@ interface TransferProps {
 }
 
 export function TransferDialog({ tenant, currency, invoice, onClose }: TransferProps) {
+  const who = useName("tenant", tenant);
   const form = useForm<Schemas["BankTransferBody"]>({
     initial: { amount: invoice?.open, invoice: invoice?.number },
     validate: ({ amount }) => ({ amount: amountError(amount ?? undefined, currency) }),
@@ -25,7 +27,7 @@ export function TransferDialog({ tenant, currency, invoice, onClose }: TransferP
   return (
     <FormDialog
       form={form}
-      title={`Enter a bank transfer from ${tenant}`}
+      title={`Enter a bank transfer from ${who}`}
       submitLabel="Book transfer"
       onClose={onClose}
     >
@@ -43,6 +45,7 @@ export function TransferDialog({ tenant, currency, invoice, onClose }: TransferP
 
 export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: () => void }) {
   const { tenant, id, currency, refundable, method } = payment;
+  const who = useName("tenant", tenant);
   const form = useForm({
     initial: { amount: refundable, reason: "" },
     validate: ({ amount }) => ({ amount: amountError(amount, currency, { max: refundable }) }),
@@ -51,7 +54,7 @@ export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: 
     onSuccess: onClose,
   });
   return (
-    <FormDialog form={form} title={`Refund a payment of ${tenant}`} submitLabel="Refund" onClose={onClose}>
+    <FormDialog form={form} title={`Refund a payment of ${who}`} submitLabel="Refund" onClose={onClose}>
       <Text size="sm">
         The amount is taken from the balance
         {method === "bank_transfer" ? ". Transfer it back at your bank." : ", and goes back to the card."} This cannot
@@ -75,6 +78,7 @@ export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: 
 
 export function CreditNoteDialog({ invoice, onClose }: { invoice: Invoice; onClose: () => void }) {
   const { tenant, number, currency, total, credited } = invoice;
+  const who = useName("tenant", tenant);
   const left = (Number(total) - Number(credited)).toFixed(decimalsOf(currency));
   const form = useForm({
     initial: { amount: left, reason: "" },
@@ -86,7 +90,7 @@ export function CreditNoteDialog({ invoice, onClose }: { invoice: Invoice; onClo
   });
   return (
     <FormDialog form={form} title={`Credit invoice ${number}`} submitLabel="Issue credit note" onClose={onClose}>
-      <Text size="sm">The amount is added to the balance of {tenant}. An issued credit note cannot be changed.</Text>
+      <Text size="sm">The amount is added to the balance of {who}. An issued credit note cannot be changed.</Text>
       <MoneyField
         name="amount"
         label="Amount"
