@@ -3,6 +3,7 @@
 
 mod account;
 mod device;
+mod label;
 mod line;
 mod sdp;
 mod wire;

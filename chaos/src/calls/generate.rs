@@ -47,7 +47,16 @@ impl Generator {
                 generator.add(Setting::Hours { of });
             }
         }
+        generator.vary_groups(Random::new(!seed));
         generator
+    }
+
+    /// These settings change little that the model sees. Their own random numbers leave a seed's other choices alone.
+    fn vary_groups(&mut self, mut random: Random) {
+        for group in TENANTS.into_iter().flat_map(|tenant| numbers(tenant, Kind::Group)) {
+            let settings = [Setting::RingGroup { group }, Setting::Label { group }];
+            self.setup.0.extend(settings.into_iter().filter(|_| random.chance(400)));
+        }
     }
 
     fn pick<T: Clone>(&mut self, all: impl IntoIterator<Item = T>) -> T {

@@ -95,6 +95,10 @@ lines! {
         "overflow" Overflow { group: Number, to: Target },
         /// The call flow first checks the caller, a night mode and a holiday list. A wrong answer hangs up.
         "hours" Hours { of: Number },
+        /// The group is a resource of `ring_groups`, and not a list in a `dial` step.
+        "ring-group" RingGroup { group: Number },
+        /// The numbers of the group, and its resource, have a caller name prefix and a distinctive ring.
+        "label" Label { group: Number },
         "ring-all" RingAll { queue: Number },
         /// The target of the menu's key 1.
         "menu-key" MenuKey { menu: Number, to: Target },

@@ -214,6 +214,7 @@ impl Device {
 
     fn on_invite(&mut self, invite: &Datagram) {
         let (message, tag) = (&invite.message, self.wire.new_id());
+        self.errors.extend(super::label::fault(self.party, message));
         if let Some(second) = self.second_host.filter(|second| *second != invite.to) {
             let contact = format!("<sip:{}@{second}>", self.party.number());
             return self.wire.respond(invite, 302, &tag, Content::default().header("Contact", &contact));

@@ -240,6 +240,8 @@ impl Model {
         };
         to.within(call.tenant).is_some_and(|number| {
             let has_overflowed = self.setup.overflow(number) == Some(Target::Internal(own))
+                // The overflow of a ring group leaves it, whereas a call flow goes on.
+                && !self.setup.has(&Setting::RingGroup { group: number })
                 && call.history.count(Hop::Flow(number)) > 0;
             own == number || has_overflowed || [own, number].map(kind_of) == [Kind::Queue; 2]
         })
@@ -380,6 +382,7 @@ impl Model {
     pub(super) fn ring_group(&mut self, call: &mut Call, group: Number, member: usize) {
         call.features.add("group");
         call.features.add_members(&self.setup, group);
+        call.features.add_any(&self.setup, &[Setting::RingGroup { group }, Setting::Label { group }]);
         let options =
             [Setting::InTurn { group }, Setting::IgnoreForwarding { group }, Setting::Greeting { group }];
         call.features.add_any(&self.setup, &options);

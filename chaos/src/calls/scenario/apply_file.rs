@@ -55,8 +55,9 @@ impl Setup {
             "rooms": each(Kind::Room, &room),
             "night_modes": [{"name": "on", "active": true}, {"name": "off"}],
             "holiday_lists": [{"name": "past", "days": [{"date": "1969-07-21"}]}],
+            "ring_groups": Vec::from_iter(numbers(tenant, Kind::Group).filter_map(|n| self.ring_group(n))),
             "flows": ([each(Kind::Group, &|n| self.gated(n, self.group(n))), each(Kind::Menu, &|n| self.gated(n, self.menu(n)))].concat()),
-            "numbers": numbers_of(tenant).flat_map(routes).collect::<Vec<_>>(),
+            "numbers": numbers_of(tenant).flat_map(|n| self.routes(n)).collect::<Vec<_>>(),
         })
     }
 
@@ -94,6 +95,45 @@ impl Setup {
         })
     }
 
+    fn ring_group(&self, group: Number) -> Option<Value> {
+        let overflow = self.overflow(group).map(|to| match to {
+            Target::Internal(queue) => json!({"queue": name(queue)}),
+            to => json!({"mailbox": to.dialled().trim_start_matches("*99")}),
+        });
+        let members = self.members(group).into_iter().map(|member| json!({"to": member.to_string()}));
+        let resource = json!({
+            "name": name(group),
+            "strategy": if self.has(&Setting::InTurn { group }) { "in_turn" } else { "at_once" },
+            "members": Vec::from_iter(members),
+            "ring": format!("{GROUP_RING_S}s"),
+            "overflow": overflow,
+            "ignore_forwarding": self.has(&Setting::IgnoreForwarding { group }),
+            "caller_name_prefix": self.prefix(group),
+        });
+        self.has(&Setting::RingGroup { group }).then_some(resource)
+    }
+
+    /// It names the tenant, so that a device can tell whether it may see it.
+    fn prefix(&self, group: Number) -> Option<String> {
+        self.has(&Setting::Label { group }).then(|| format!("[{} {group}] ", tenant_name(tenant_of(group))))
+    }
+
+    /// The entries of `routes`, which lead straight to a ring group that has no steps before it.
+    fn routes(&self, group: Number) -> Vec<Value> {
+        let mut routes = routes(group);
+        let has_steps = self.has(&Setting::Greeting { group }) || self.has(&Setting::Hours { of: group });
+        for route in routes.iter_mut().filter_map(Value::as_object_mut) {
+            if self.has(&Setting::RingGroup { group }) && !has_steps {
+                route.insert("to".to_owned(), json!({"ring_group": name(group)}));
+            }
+            if let Some(prefix) = self.prefix(group) {
+                route.insert("caller_name_prefix".to_owned(), prefix.into());
+                route.insert("alert_info".to_owned(), "dr2".into());
+            }
+        }
+        routes
+    }
+
     fn group(&self, group: Number) -> Value {
         let mut steps = Map::new();
         let overflow = self.overflow(group).map(|to| match to {
@@ -109,6 +149,9 @@ impl Setup {
         let then = if overflow.is_some() { json!({"no_answer": "overflow"}) } else { json!({}) };
         steps.insert("ring".to_owned(), json!({"dial": dial, "then": then}));
         steps.extend(overflow.map(|step| ("overflow".to_owned(), step)));
+        if self.has(&Setting::RingGroup { group }) {
+            steps = Map::from_iter([("ring".to_owned(), json!({"dial": {"ring_group": name(group)}}))]);
+        }
         let greets = self.has(&Setting::Greeting { group });
         if greets {
             steps.insert("greet".to_owned(), json!({"play": {"prompt": "beep"}, "then": {"done": "ring"}}));
