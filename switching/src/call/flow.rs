@@ -50,7 +50,7 @@ pub(super) struct FlowRunner {
     resolving: u8,
     /// The first step after a transfer is starting, or a step that only routes the call there.
     follows_transfer: bool,
-    /// The current step waits for the answer to [`Action::LookUp`].
+    /// The current step waits for the answer to [`Action::LookUp`] or [`Action::RequestTurn`].
     awaits_fact: bool,
 }
 
@@ -368,6 +368,7 @@ impl FlowRunner {
             Action::RequestTurn(wanted) => {
                 // A group in which nobody is logged in ends without any dial.
                 running.cause.get_or_insert(Cause::NotRegistered);
+                self.awaits_fact = true;
                 legs.emit(Request::RingTurn(wanted));
             }
             Action::NoteMembers { confirming, .. } => running.confirming.extend(confirming),
@@ -500,7 +501,7 @@ impl Call {
     pub(super) fn run_step(&mut self, now: Now, event: Event) {
         let Some(running) = &mut self.flow.running else { return };
         let before = running.media_state();
-        self.flow.awaits_fact &= !matches!(event, Event::Fact(_) | Event::Started);
+        self.flow.awaits_fact &= !matches!(event, Event::Fact(_) | Event::RingTurn(_) | Event::Started);
         running.event = Some(event);
         while let Some((running, event)) = self.flow.running.as_mut().and_then(|running| {
             let event = running.event.take()?;
