@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use sha2::{Digest, Sha256};
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_state::commerce::recipients;
 use tandem_state::config::{
     Brand, ConfigChange, Kind, MailRelay, Number, NumberTarget, Reference, Tenant, Token, User,
@@ -86,7 +86,7 @@ impl Purpose {
     /// `more` has the paragraphs that stand before the link.
     fn subject_and_text(
         self,
-        t: Translator,
+        t: Locale,
         service: &str,
         more: &str,
         email: &str,
@@ -131,7 +131,7 @@ fn account_name(view: &State, (id, tenant): (TenantId, &Tenant), to: &str) -> St
 }
 
 /// A paragraph that names the tenant into which a login leads. Empty for the provider's users.
-pub(crate) fn account_paragraph(t: Translator, view: &State, owner: TenantId, to: &str) -> String {
+pub(crate) fn account_paragraph(t: Locale, view: &State, owner: TenantId, to: &str) -> String {
     let Some(tenant) = view.tenant(owner) else { return String::new() };
     let text = t.tr_with(
         "This login belongs to the account \"{account}\", whose administrators can see and change everything that you \
@@ -142,7 +142,7 @@ pub(crate) fn account_paragraph(t: Translator, view: &State, owner: TenantId, to
 }
 
 /// A paragraph for a link that ends a provisional login with the same address. Empty if there is none.
-pub(crate) fn displacement_paragraph(t: Translator, view: &State, email: &str) -> String {
+pub(crate) fn displacement_paragraph(t: Locale, view: &State, email: &str) -> String {
     let holder = view.provisional_login(email).and_then(|(tenant, _)| view.tenant_by_name(tenant));
     let Some(holder) = holder else { return String::new() };
     let text = t.tr_with(
@@ -154,7 +154,7 @@ pub(crate) fn displacement_paragraph(t: Translator, view: &State, email: &str) -
 }
 
 /// A paragraph that tells an invited user the own extension, and its DID. Empty if there is no extension.
-fn extension_paragraph(t: Translator, view: &State, owner: TenantId, user: &User) -> String {
+fn extension_paragraph(t: Locale, view: &State, owner: TenantId, user: &User) -> String {
     let Some(extension) = &user.extension else { return String::new() };
     let own = Reference { kind: Kind::Extension, key: extension.clone() };
     let is_direct = |did: &&Number| matches!(&did.to, NumberTarget::Extension(to) if to == extension);
@@ -194,7 +194,7 @@ impl PasswordLink {
         let url = format!("{}/#reset={secret}", node.api_url);
         let brand = TokenIdentity::of(view, owner, &token).brand(view);
         let sender = brand.map_or(PRODUCT, |Brand { name, .. }| name).to_owned();
-        let t = Translator::of_recipient(view, owner, &user.email);
+        let t = Locale::of_recipient(view, owner, &user.email);
         let mut more = String::new();
         more.extend((purpose == Purpose::Invitation).then(|| extension_paragraph(t, view, owner, user)));
         more.push_str(&account_paragraph(t, view, owner, &user.email));

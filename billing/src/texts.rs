@@ -24,30 +24,30 @@ static CATALOGUES: LazyLock<BTreeMap<Language, Catalogue>> = LazyLock::new(|| {
 
 /// Writes texts, days and amounts in one language. The default is English.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
-pub struct Translator {
+pub struct Locale {
     /// `None` for English.
     language: Option<Language>,
 }
 
-impl Translator {
-    pub fn new(language: Option<Language>) -> Translator {
-        Translator { language: language.filter(|language| CATALOGUES.contains_key(language)) }
+impl Locale {
+    pub fn new(language: Option<Language>) -> Locale {
+        Locale { language: language.filter(|language| CATALOGUES.contains_key(language)) }
     }
 
     /// For an ISO 639-1 code. Any other text gives English.
-    pub fn of_code(code: &str) -> Translator {
-        Translator::new(Language::try_from(code.to_owned()).ok())
+    pub fn of_code(code: &str) -> Locale {
+        Locale::new(Language::try_from(code.to_owned()).ok())
     }
 
-    pub fn of_tenant(state: &Common, tenant: TenantId) -> Translator {
-        Translator::new(state.tenant(tenant).and_then(|tenant| tenant.language))
+    pub fn of_tenant(state: &Common, tenant: TenantId) -> Locale {
+        Locale::new(state.tenant(tenant).and_then(|tenant| tenant.language))
     }
 
     /// In the language of the owner's user who has this e-mail address, or else in the tenant's.
-    pub fn of_recipient(state: &Common, owner: TenantId, to: &str) -> Translator {
+    pub fn of_recipient(state: &Common, owner: TenantId, to: &str) -> Locale {
         let user = state.find::<User>(owner, &User::normalize_key(to));
         let own = user.and_then(|user| user.language.as_deref());
-        own.map_or_else(|| Translator::of_tenant(state, owner), Translator::of_code)
+        own.map_or_else(|| Locale::of_tenant(state, owner), Locale::of_code)
     }
 
     /// `None` for English.
@@ -61,9 +61,9 @@ impl Translator {
         catalogue.and_then(|texts| texts.get(english)).map_or(english, String::as_str)
     }
 
-    /// Like [`Translator::tr`], and replaces each `{name}` with its value.
+    /// Like [`Locale::tr`], and replaces each `{name}` with its value.
     pub fn tr_with(self, english: &'static str, values: &[(&str, &dyn Display)]) -> String {
-        let mut parts = Translator::tr(self, english).split('{');
+        let mut parts = Locale::tr(self, english).split('{');
         let mut text = parts.next().unwrap_or_default().to_owned();
         for (name, rest) in parts.filter_map(|part| part.split_once('}')) {
             text.extend(values.iter().find(|(known, _)| *known == name).map(|(_, value)| value.to_string()));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
 use tandem_state::commerce::recipients;
@@ -149,7 +149,7 @@ fn shown_to(view: &State, call: &EmergencyCall, to: &str) -> EmergencyCall {
 }
 
 fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
-    let t = Translator::of_recipient(view, call.tenant, to);
+    let t = Locale::of_recipient(view, call.tenant, to);
     let location =
         view.find::<Location>(call.tenant, &call.location).map_or(&*call.location, Location::label);
     let place = match location {
@@ -175,7 +175,7 @@ fn mail(view: &State, call: &EmergencyCall, to: &str) -> TextMail {
     TextMail { id, sender, to: to.to_owned(), subject, text: text(t, view, call, location) }
 }
 
-fn text(t: Translator, view: &State, call: &EmergencyCall, location: &str) -> String {
+fn text(t: Locale, view: &State, call: &EmergencyCall, location: &str) -> String {
     let zone = view.tenant(call.tenant).map_or("UTC", |tenant| &tenant.timezone);
     let at = i64::try_from(call.at.0)
         .ok()

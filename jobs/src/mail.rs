@@ -11,7 +11,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::config::{Invoice, Mail, MailRelay, VoicemailMessage};
@@ -173,7 +173,7 @@ async fn compose(
     tenant: TenantId,
     mail: &Mail,
 ) -> Result<Option<Content>, String> {
-    let t = Translator::of_recipient(view, tenant, &mail.to);
+    let t = Locale::of_recipient(view, tenant, &mail.to);
     let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
     if let Some((invoice, config)) = invoice.zip(view.tenant(tenant)) {
         return invoice::compose(cluster, invoice, &config.domain, t).await.map(Some);

@@ -10,7 +10,7 @@ mod reader;
 
 use std::time::Duration;
 
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::{PortDocument, Topic, Work, recipients};
@@ -67,10 +67,10 @@ fn is_for_supplier(topic: &Topic) -> bool {
 fn compose(reader: &Reader<'_>, id: u64, topic: &Topic) -> Option<TextMail> {
     let to = recipient(reader, topic)?;
     let t = match is_for_supplier(topic) {
-        true => Translator::default(),
-        false => Translator::of_recipient(reader.view, reader.id, to),
+        true => Locale::default(),
+        false => Locale::of_recipient(reader.view, reader.id, to),
     };
-    let Notice { subject, paragraphs } = notice(&reader.with_translator(t), topic)?;
+    let Notice { subject, paragraphs } = notice(&reader.with_locale(t), topic)?;
     let sender = if is_for_supplier(topic) { provider_name(reader) } else { reader.brand().to_owned() };
     let text = format!("{}\n\n{}\n\n{sender}\n", t.tr("Hello,"), paragraphs.join("\n\n"));
     Some(TextMail { id: format!("notice-{id}"), sender, to: to.to_owned(), subject, text })

@@ -80,7 +80,7 @@ impl Statement {
         let taxes: Vec<TaxLine> = self.tax_lines().into_iter().map(reversed_tax).collect();
         let total = Amount::rounded(amount.negated(), places);
         let net = taxes.iter().fold(total, |rest, one| rest.minus(one.tax));
-        let detail = self.translator().tr_with("Corrects invoice {number}", &[("number", &number)]);
+        let detail = self.locale().tr_with("Corrects invoice {number}", &[("number", &number)]);
         let line = Line::new(LineKind::Correction, reason.to_owned(), detail, amount);
         let lines = self.reversed_lines(&Line { corrects: Some(number.to_owned()), ..line }, total, net);
         let converted = self.converted_tax.clone();

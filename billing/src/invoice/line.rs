@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 use super::amount::{Amount, trimmed};
 use super::charges::{Charges, LineKey, Subject, Sum};
 use super::{day, printed_name};
-use crate::texts::Translator;
+use crate::texts::Locale;
 
 /// A group of phone numbers up to this size is listed in its line.
 const LISTED_NUMBERS_MAX: usize = 20;
@@ -96,7 +96,7 @@ pub(super) struct MonthLines<'a> {
     pub(super) currency: &'a str,
     /// That of the monthly fees.
     pub(super) treatment: &'a Arc<Treatment>,
-    pub(super) t: Translator,
+    pub(super) t: Locale,
 }
 
 impl MonthLines<'_> {
@@ -244,7 +244,7 @@ fn average_units(fee: &Fee) -> Money {
 }
 
 /// A message that failed in the month after it was sent is refunded on the later invoice.
-fn sms(t: Translator, Sum { charged, refunded, cost, .. }: Sum) -> Line {
+fn sms(t: Locale, Sum { charged, refunded, cost, .. }: Sum) -> Line {
     let detail = match refunded {
         0 => String::new(),
         _ => t.tr_with(

@@ -79,7 +79,7 @@ pub(super) fn lay_out(fonts: &Fonts, statement: &Statement, number: Option<&str>
     let footer = setter.block(FULL_WIDTH, SMALL, &statement.foot);
     let bottom = PAGE_NUMBER_TOP - footer.height() - 4.0 * GAP;
     let mut layout = Layout { statement, setter, full: Vec::new(), page: Page::default(), y: TOP, bottom };
-    let preview = || statement.translator().tr("Invoice preview").to_owned();
+    let preview = || statement.locale().tr("Invoice preview").to_owned();
     let title = number.map_or_else(preview, |number| statement.heading(number));
     layout.addresses();
     layout.heading(&title);
@@ -94,7 +94,7 @@ fn line_taxes(statement: &Statement, taxes: &[usize]) -> String {
     if statement.lines.iter().all(|line| line.taxes == taxes) {
         return String::new();
     }
-    let t = statement.translator();
+    let t = statement.locale();
     let name = |one: &TaxLine| {
         if one.percent.is_zero() { category_title(t, one.category).to_owned() } else { one.label_in(t) }
     };
@@ -103,7 +103,7 @@ fn line_taxes(statement: &Statement, taxes: &[usize]) -> String {
 
 /// One row for each tax, with its base unless that is the whole net amount.
 fn tax_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
-    let t = statement.translator();
+    let t = statement.locale();
     let row = |one: TaxLine| {
         let label = match statement.pricing {
             Pricing::Gross if one.name == GENERAL_TAX => {
@@ -121,7 +121,7 @@ fn tax_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
 /// The rows below the table.
 fn sum_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
     let Statement { currency, net, total, prepaid, brought_forward, .. } = statement;
-    let t = statement.translator();
+    let t = statement.locale();
     let total = vec![(t.tr_with("Total {currency}", &[("currency", currency)]), STRONG, *total)];
     let (net, taxes) = (vec![(t.tr("Net amount").to_owned(), TEXT, *net)], tax_rows(statement));
     let mut rows = match statement.pricing {
@@ -145,7 +145,7 @@ fn sum_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
 /// Says why lines have no tax, and states the tax in the issuer's currency.
 fn tax_notes(statement: &Statement) -> Vec<String> {
     let (rows, currency) = (statement.tax_lines(), &statement.currency);
-    let t = statement.translator();
+    let t = statement.locale();
     let exemption = |one: &TaxLine| {
         let text = one.exemption_in(t)?;
         let scope = t.tr_with("This applies to {amount}.", &[("amount", &t.money(currency, &one.net))]);
@@ -205,7 +205,7 @@ impl Layout<'_> {
         for line in lines.iter().skip(1) {
             block = block.above(self.setter.block(column, TEXT, line));
         }
-        let t = self.statement.translator();
+        let t = self.statement.locale();
         let details = [
             (t.tr("VAT ID"), &*party.vat_id),
             (t.tr("Registration number"), &party.registration_number),
@@ -231,7 +231,7 @@ impl Layout<'_> {
         let Statement { issued, from, until, due, buyer_reference, corrects, .. } = self.statement;
         self.texts([(FULL_WIDTH, TITLE, title)]);
         self.y += GAP;
-        let t = self.statement.translator();
+        let t = self.statement.locale();
         let (first, last) = (t.day(from), t.day(until));
         let corrected = corrects.as_ref().map(|one| {
             t.tr_with("Invoice {number} of {day}", &[("number", &one.number), ("day", &t.day(&one.issued))])
@@ -255,7 +255,7 @@ impl Layout<'_> {
     }
 
     fn table_head(&mut self) {
-        let t = self.statement.translator();
+        let t = self.statement.locale();
         let amount = t.tr_with("Amount ({currency})", &[("currency", &self.statement.currency)]);
         self.texts([
             (DESCRIPTION, STRONG, t.tr("Description")),
@@ -266,7 +266,7 @@ impl Layout<'_> {
     }
 
     fn table(&mut self) {
-        let t = self.statement.translator();
+        let t = self.statement.locale();
         self.table_head();
         for Line { description, detail, quantity, amount, taxes, .. } in &self.statement.lines {
             let subject = self.setter.block(DESCRIPTION, TEXT, description);
@@ -285,7 +285,7 @@ impl Layout<'_> {
     }
 
     fn totals(&mut self) {
-        let t = self.statement.translator();
+        let t = self.statement.locale();
         let sums = sum_rows(self.statement);
         self.make_room(sums.iter().map(|(_, style, _)| style.line_height() + GAP / 2.0).sum());
         for (label, style, amount) in sums {
@@ -302,7 +302,7 @@ impl Layout<'_> {
             self.y += GAP / 2.0;
         }
         if self.setter.has_replaced {
-            let t = self.statement.translator();
+            let t = self.statement.locale();
             let note = t.tr("Characters that this document's font lacks are shown as Unicode code points.");
             self.texts([(FULL_WIDTH, SMALL, note)]);
         }
@@ -310,7 +310,7 @@ impl Layout<'_> {
 
     fn finish(mut self, title: &str, footer: &Block) -> (Vec<Page>, bool) {
         self.full.push(self.page);
-        let t = self.statement.translator();
+        let t = self.statement.locale();
         let count = self.full.len();
         for (nth, page) in (1_usize..).zip(&mut self.full) {
             page.place(PAGE_NUMBER_TOP - footer.height() - GAP, footer.clone());

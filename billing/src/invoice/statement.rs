@@ -12,7 +12,7 @@ use super::amount::{Amount, trimmed};
 use super::charges::Subject;
 use super::line::{Line, MonthLines};
 use super::{Charges, ConvertedTax, Document, PlanLine, TaxLine, Usage, day, printed_name};
-use crate::texts::Translator;
+use crate::texts::Locale;
 
 /// The content of an invoice or credit note, without its number. Its JSON has every field of a [`Document`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -117,7 +117,7 @@ impl Statement {
     pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, charges: &Charges) -> Option<Statement> {
         let (config, period) = (state.tenant(tenant)?, month.period.as_ref()?);
         let (zone, currency) = (zone_of(state, tenant), config.currency.as_str());
-        let t = Translator::new(config.language);
+        let t = Locale::new(config.language);
         let builder = MonthLines { state, month, zone: &zone, currency, treatment: &period.treatment, t };
         let mut statement = Statement {
             address: vec![printed_name(config).to_owned()],
@@ -264,21 +264,21 @@ impl Statement {
     }
 
     /// Writes in the document's language.
-    pub fn translator(&self) -> Translator {
-        Translator::new(self.language)
+    pub fn locale(&self) -> Locale {
+        Locale::new(self.language)
     }
 
     /// The title and the number, in the document's language.
     pub fn heading(&self, number: &str) -> String {
         match self.is_credit_note() {
-            true => self.translator().tr_with("Credit note {number}", &[("number", &number)]),
-            false => self.translator().tr_with("Invoice {number}", &[("number", &number)]),
+            true => self.locale().tr_with("Credit note {number}", &[("number", &number)]),
+            false => self.locale().tr_with("Invoice {number}", &[("number", &number)]),
         }
     }
 
     /// A sentence that says whether and when the recipient has to pay.
     pub fn payment_terms(&self) -> String {
-        let (t, amount) = (self.translator(), self.balance_due());
+        let (t, amount) = (self.locale(), self.balance_due());
         let money = |amount: Amount| t.money(&self.currency, &amount);
         match &self.due {
             _ if amount.value() < Money(0) => {
@@ -302,7 +302,7 @@ impl Statement {
 
     /// Replaces the payment terms in the mail to a customer whose saved card is charged. `None` if nothing is due.
     pub fn collection_notice(&self, last4: &str) -> Option<String> {
-        let (t, amount) = (self.translator(), self.balance_due());
+        let (t, amount) = (self.locale(), self.balance_due());
         (self.due.is_some() && amount.value() > Money(0)).then(|| {
             t.tr_with(
                 "We will charge {amount} to your saved card ending in {digits}. You do not need to do anything. If \
@@ -316,7 +316,7 @@ impl Statement {
     pub fn transfer_details(&self, number: &str) -> Option<String> {
         let is_payable = self.due.is_some() && self.balance_due().value() > Money(0) && !self.iban.is_empty();
         let bic = if self.bic.is_empty() { String::new() } else { format!(", BIC {}", self.bic) };
-        let (t, account) = (self.translator(), format!("IBAN {}{bic}", self.iban));
+        let (t, account) = (self.locale(), format!("IBAN {}{bic}", self.iban));
         is_payable.then(|| {
             t.tr_with(
                 "Bank transfer: {account}, reference {number}.",

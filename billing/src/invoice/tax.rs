@@ -11,7 +11,7 @@ use utoipa::ToSchema;
 use super::Statement;
 use super::amount::{Amount, WHOLE, trimmed};
 use super::line::Item;
-use crate::texts::Translator;
+use crate::texts::Locale;
 
 /// One tax at one rate. The lines without tax have a row that has no name.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -49,20 +49,20 @@ pub struct ConvertedTax {
 impl TaxLine {
     /// The name and the rate, such as `Tax, 20 %`.
     pub fn label(&self) -> String {
-        self.label_in(Translator::default())
+        self.label_in(Locale::default())
     }
 
-    pub(super) fn label_in(&self, t: Translator) -> String {
+    pub(super) fn label_in(&self, t: Locale) -> String {
         let name = if self.name == GENERAL_TAX { t.tr("Tax") } else { self.name.as_str() };
         format!("{name}, {} %", t.number(&trimmed(self.percent)))
     }
 
     /// The sentences that say why there is no tax. `None` for the standard category.
     pub fn exemption(&self) -> Option<String> {
-        self.exemption_in(Translator::default())
+        self.exemption_in(Locale::default())
     }
 
-    pub(super) fn exemption_in(&self, t: Translator) -> Option<String> {
+    pub(super) fn exemption_in(&self, t: Locale) -> Option<String> {
         let (title, reason) =
             (category_title(t, self.category), self.exemption_reason.trim().trim_end_matches('.'));
         let text = if reason.is_empty() { format!("{title}.") } else { format!("{title}: {reason}.") };
@@ -84,7 +84,7 @@ impl TaxLine {
 }
 
 /// Why lines of this category have no tax.
-pub(super) fn category_title(t: Translator, category: TaxCategory) -> &'static str {
+pub(super) fn category_title(t: Locale, category: TaxCategory) -> &'static str {
     match category {
         TaxCategory::Standard => t.tr("No tax"),
         TaxCategory::ZeroRated => t.tr("Zero-rated"),

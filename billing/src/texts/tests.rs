@@ -57,7 +57,7 @@ fn each_catalogue_has_exactly_the_texts_of_the_code_and_their_placeholders() {
 #[test]
 fn days_and_amounts_follow_the_language_and_an_unknown_one_gets_english() {
     let sample = |code: &str| {
-        let t = Translator::of_code(code);
+        let t = Locale::of_code(code);
         format!("{} {}", t.day("2026-12-31"), t.money("EUR", &"3.10"))
     };
     let expected = ["31.12.2026 3,10 EUR", "31/12/2026 3,10 EUR", "2026-12-31 EUR 3.10"];
@@ -66,6 +66,6 @@ fn days_and_amounts_follow_the_language_and_an_unknown_one_gets_english() {
 
 #[test]
 fn braces_in_a_value_are_not_replaced() {
-    let text = Translator::default().tr_with("{a} and {b}", &[("a", &"{b}"), ("b", &2)]);
+    let text = Locale::default().tr_with("{a} and {b}", &[("a", &"{b}"), ("b", &2)]);
     assert_eq!(text, "{b} and 2");
 }

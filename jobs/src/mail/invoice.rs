@@ -1,7 +1,7 @@
 //! The e-mail with an invoice or a credit note.
 
 use tandem_billing::invoice::{Document, Statement, StoredDocument};
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_state::FileHash;
 use tandem_state::config::Invoice;
@@ -14,7 +14,7 @@ pub(super) async fn compose(
     cluster: &Cluster,
     invoice: &Invoice,
     domain: &str,
-    t: Translator,
+    t: Locale,
 ) -> Result<Content, String> {
     let (number, id) = (invoice.number.clone(), format!("<invoice-{}@{domain}>", invoice.number));
     let stored = StoredDocument::from_bytes(&read(cluster, invoice.document).await?);
@@ -53,7 +53,7 @@ fn rounded(
     card: Option<&str>,
 ) -> Content {
     let Statement { from, until, currency, total, .. } = statement;
-    let (t, subject) = (statement.translator(), statement.heading(number));
+    let (t, subject) = (statement.locale(), statement.heading(number));
     let file = format!("{} {number}", statement.title()).to_lowercase().replace(' ', "-");
     let mut attachments: Vec<Attachment> = vec![(format!("{file}.pdf"), "application/pdf", pdf)];
     attachments.extend(ubl.map(|xml| (format!("{file}.xml"), "application/xml", xml)));

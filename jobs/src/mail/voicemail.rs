@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_integrations::speech::{plain_text, read_segments};
 use tandem_state::config::{CodeTable, Feature, VoicemailMessage};
@@ -25,7 +25,7 @@ pub(super) struct Notification {
 
 /// Composes the notification. Returns `None` if the tenant has been deleted.
 pub(super) fn compose(
-    t: Translator,
+    t: Locale,
     state: &State,
     id: TenantId,
     message: &VoicemailMessage,
@@ -59,7 +59,7 @@ pub(super) fn compose(
 
 /// The subject and the body. `code` is the feature code that plays the message.
 fn of_voicemail(
-    t: Translator,
+    t: Locale,
     message: &VoicemailMessage,
     caller: &str,
     time: &str,
@@ -77,7 +77,7 @@ fn of_voicemail(
 }
 
 /// The subject and the body.
-fn of_fax(t: Translator, message: &VoicemailMessage, caller: &str, time: &str) -> (String, String) {
+fn of_fax(t: Locale, message: &VoicemailMessage, caller: &str, time: &str) -> (String, String) {
     let mut pages = match message.pages {
         1 => t.tr("1 page").to_owned(),
         count => t.tr_with("{count} pages", &[("count", &count)]),
@@ -94,7 +94,7 @@ fn of_fax(t: Translator, message: &VoicemailMessage, caller: &str, time: &str) -
 
 /// The paragraph with a message's transcript. It is empty if there is none, or if nobody speaks.
 pub(super) async fn transcript(
-    t: Translator,
+    t: Locale,
     cluster: &Cluster,
     state: &State,
     tenant: TenantId,

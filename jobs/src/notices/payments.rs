@@ -1,6 +1,6 @@
 //! The texts about payments and dunning.
 
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_state::commerce::{DunningAction, Payment, PaymentMethod, Standing};
 
 use super::reader::{Notice, Reader, labelled, list};
@@ -35,7 +35,7 @@ pub(super) fn failed(reader: &Reader<'_>, payment: &Payment) -> Notice {
     Notice::new(t.tr_with("Payment of {amount} failed", &[("amount", &amount)]), paragraphs)
 }
 
-fn purpose(t: Translator, payment: &Payment) -> String {
+fn purpose(t: Locale, payment: &Payment) -> String {
     match payment.request.invoice.as_str() {
         "" => String::new(),
         invoice => t.tr_with(" for invoice {number}", &[("number", &invoice)]),
@@ -68,7 +68,7 @@ pub(super) fn dunning(reader: &Reader<'_>, action: DunningAction) -> Option<Noti
     Some(Notice::new(subject, [opening, invoices, consequence.to_owned(), link]))
 }
 
-fn dunning_step(t: Translator, action: DunningAction) -> (&'static str, &'static str) {
+fn dunning_step(t: Locale, action: DunningAction) -> (&'static str, &'static str) {
     match action {
         DunningAction::Remind => (
             t.tr("Payment reminder"),

@@ -1,6 +1,6 @@
 //! The texts about port orders, for the customer and for a supplier without an API.
 
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_state::commerce::{
     PortComment, PortDirection, PortDocumentKind, PortHolder, PortNumber, PortOrder, PortState,
     RemainingNumbers,
@@ -28,7 +28,7 @@ pub(super) fn commented(reader: &Reader<'_>, port: &PortOrder, comment: &PortCom
     Notice::new(subject, [opening, comment.text.clone(), link(reader, port)])
 }
 
-fn subject(t: Translator, port: &PortOrder, news: &str) -> String {
+fn subject(t: Locale, port: &PortOrder, news: &str) -> String {
     t.tr_with("Port order {id}: {news}", &[("id", &port.id), ("news", &news)])
 }
 
@@ -37,7 +37,7 @@ fn link(reader: &Reader<'_>, port: &PortOrder) -> String {
 }
 
 /// The change for a subject. An outcome that only some of the numbers have is marked as partial.
-fn summary(t: Translator, state: PortState, numbers: impl Iterator<Item = PortState>) -> String {
+fn summary(t: Locale, state: PortState, numbers: impl Iterator<Item = PortState>) -> String {
     let is_outcome = matches!(state, PortState::Rejected | PortState::Completed);
     let mut wanted = numbers.filter(|one| *one != PortState::Cancelled);
     match is_outcome && wanted.any(|one| one != state) {
@@ -46,7 +46,7 @@ fn summary(t: Translator, state: PortState, numbers: impl Iterator<Item = PortSt
     }
 }
 
-fn label(t: Translator, state: PortState) -> &'static str {
+fn label(t: Locale, state: PortState) -> &'static str {
     match state {
         PortState::Draft => t.tr("draft"),
         PortState::ActionRequired => t.tr("action required"),
@@ -58,7 +58,7 @@ fn label(t: Translator, state: PortState) -> &'static str {
     }
 }
 
-fn advice(t: Translator, direction: PortDirection, state: PortState) -> &'static str {
+fn advice(t: Locale, direction: PortDirection, state: PortState) -> &'static str {
     match (direction, state) {
         (PortDirection::In, PortState::ActionRequired) => {
             t.tr("Please correct the order and submit it again.")
@@ -149,14 +149,14 @@ fn documents(port: &PortOrder) -> String {
 #[cfg(test)]
 mod tests {
     use super::PortState::{Rejected, Submitted};
-    use super::{Translator, summary};
+    use super::{Locale, summary};
 
     #[test]
     fn the_subject_says_if_only_some_numbers_are_rejected() {
         assert_eq!(
-            summary(Translator::default(), Rejected, [Submitted, Rejected].into_iter()),
+            summary(Locale::default(), Rejected, [Submitted, Rejected].into_iter()),
             "partly rejected"
         );
-        assert_eq!(summary(Translator::default(), Rejected, [Rejected, Rejected].into_iter()), "rejected");
+        assert_eq!(summary(Locale::default(), Rejected, [Rejected, Rejected].into_iter()), "rejected");
     }
 }

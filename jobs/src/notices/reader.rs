@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::recipients;
 use tandem_state::config::Tenant;
@@ -31,7 +31,7 @@ pub(super) struct Reader<'a> {
     pub(super) view: &'a State,
     pub(super) id: TenantId,
     pub(super) tenant: &'a Tenant,
-    pub(super) t: Translator,
+    pub(super) t: Locale,
     /// The URL of the console.
     console: &'a str,
 }
@@ -44,11 +44,11 @@ impl<'a> Reader<'a> {
             .signup_page_of(&view.common, id)
             .map(|page| page.url.as_str())
             .filter(|url| !url.is_empty());
-        let (tenant, t) = (view.tenant(id)?, Translator::default());
+        let (tenant, t) = (view.tenant(id)?, Locale::default());
         Some(Reader { view, id, tenant, t, console: page.unwrap_or(node_url) })
     }
 
-    pub(super) fn with_translator(&self, t: Translator) -> Reader<'a> {
+    pub(super) fn with_locale(&self, t: Locale) -> Reader<'a> {
         Reader { t, ..*self }
     }
 

@@ -10,7 +10,7 @@ use tandem_state::billing::{GENERAL_TAX, TaxCategory};
 use super::PLACES_MAX;
 use crate::invoice::tax::category_title;
 use crate::invoice::{Amount, Line, LineKind, Statement, TaxLine};
-use crate::texts::Translator;
+use crate::texts::Locale;
 
 /// A VAT category and its rate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -63,7 +63,7 @@ impl Breakdown {
     pub(super) fn reason(&self, vat: Vat) -> String {
         match vat.category {
             TaxCategory::Standard | TaxCategory::ZeroRated => String::new(),
-            _ if self.reasons.is_empty() => category_title(Translator::default(), vat.category).to_owned(),
+            _ if self.reasons.is_empty() => category_title(Locale::default(), vat.category).to_owned(),
             _ => self.reasons.iter().map(String::as_str).collect::<Vec<_>>().join(" "),
         }
     }

@@ -1,7 +1,7 @@
 //! Checks the details that a visitor has entered.
 
 use tandem_billing::invoice::check_printable;
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_state::bounds::{DISPLAY_NAME_MAX, NAME_MAX};
 use tandem_state::config::{PostalAddress, Resource, SignupPage, User, check_email, check_vat_id};
 use tandem_state::{Language, State};
@@ -47,7 +47,7 @@ fn normalized(request: SignupRequest) -> SignupRequest {
             ..request.address
         },
         vat_id: request.vat_id.trim().to_ascii_uppercase(),
-        language: Translator::of_code(&request.language).language().map(Language::code).unwrap_or_default(),
+        language: Locale::of_code(&request.language).language().map(Language::code).unwrap_or_default(),
         ..request
     }
 }

@@ -2,7 +2,7 @@
 //! whose address is not confirmed, and any node accepts the link.
 
 use subtle::ConstantTimeEq as _;
-use tandem_billing::texts::Translator;
+use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
 use tandem_encoding::{ApplyVersion, Record, decode, encode};
 use tandem_state::bounds::DAY_MS;
@@ -82,10 +82,10 @@ pub(super) fn mail(
     let (console, to) = (console_url(api, Some(page)), request.email.clone());
     let holder = view.user_in_reach(TenantId::PROVIDER, &to).filter(|_| has_user(view, &to));
     let (subject, text) = if let Some((owner, _)) = holder {
-        let t = Translator::of_recipient(view, owner, &to);
+        let t = Locale::of_recipient(view, owner, &to);
         account_exists(t, &sender, &account_paragraph(t, view, owner, &to), &console)
     } else {
-        let t = Translator::of_code(&request.language);
+        let t = Locale::of_code(&request.language);
         let claims = Claims { page: page.name.clone(), until: view.time.plus_ms(DAY_MS), request };
         confirmation(
             t,
@@ -97,7 +97,7 @@ pub(super) fn mail(
     Ok(LinkMail { id, sender, to, subject, text })
 }
 
-fn confirmation(t: Translator, service: &str, warning: &str, url: &str) -> (String, String) {
+fn confirmation(t: Locale, service: &str, warning: &str, url: &str) -> (String, String) {
     let opening = t.tr_with("Welcome to {service}.", &[("service", &service)]);
     let request = t.tr("Open this link to confirm your e-mail address and choose your password:");
     let terms = t.tr(
@@ -107,7 +107,7 @@ fn confirmation(t: Translator, service: &str, warning: &str, url: &str) -> (Stri
     (subject, format!("{opening}\n\n{warning}{request}\n\n{url}\n\n{terms}\n"))
 }
 
-fn account_exists(t: Translator, service: &str, account: &str, console: &str) -> (String, String) {
+fn account_exists(t: Locale, service: &str, account: &str, console: &str) -> (String, String) {
     let opening = t.tr_with(
         "Somebody tried to sign up at {service} with this e-mail address, which already has an account.",
         &[("service", &service)],
