@@ -96,7 +96,7 @@ impl Key {
             KeyType::Parking => (Action::Park, codes.slot_code(value)?, format!("Park {value}")),
             KeyType::NightMode => {
                 let mode = view.find::<NightMode>(owner, value).filter(|mode| !mode.code.is_empty())?;
-                let name = if mode.display_name.is_empty() { &mode.name } else { &mode.display_name };
+                let name = mode.display_name.as_ref().filter(|name| !name.is_empty()).unwrap_or(&mode.name);
                 (Action::Toggle, mode.code.clone(), name.clone())
             }
             KeyType::Feature => {
