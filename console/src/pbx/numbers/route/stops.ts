@@ -54,8 +54,8 @@ const WORDINGS: Wording[] = [
     KINDS.queue,
   ],
   [
-    /^the call reaches the ring group (\S+)$/,
-    ([group = ""], name) => t("The call reaches the group {name}.", { name: name.of("ring_group", group) }),
+    /^the call reaches the ring group (.+)$/,
+    ([group = ""], name) => t("The call reaches the ring group {group}.", { group: name.of("ring_group", group) }),
     KINDS.dial,
   ],
   [
@@ -68,16 +68,6 @@ const WORDINGS: Wording[] = [
     ([mailbox = ""], name) => t("The caller can leave a message for {mailbox}.", { mailbox: name(mailbox) }),
   ],
   [/^the call continues in the .+ (\S+)$/, ([name]) => t("The call continues in {name}.", { name })],
-  [
-    /^the call reaches the ring group (.+)$/,
-    ([group]) => t("The call reaches the ring group {group}.", { group }),
-    KINDS.dial,
-  ],
-  [
-    /^logged out: (.+)$/,
-    ([numbers = ""], name) => t("Logged out: {phones}.", { phones: numbers.split(", ").map(name).join(", ") }),
-  ],
-  [/^no member answers, so the ring group .+ overflows$/, () => t("No member of the ring group answers.")],
   [
     /^the directory finds extension (\S+)$/,
     ([person = ""], name) => t("The directory offers {person}.", { person: name(person) }),
