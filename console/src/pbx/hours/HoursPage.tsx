@@ -33,7 +33,7 @@ function HoursForm(saved: FlowProps) {
         description={zone && t("Times are in the time zone {zone}.", { zone: zone.replaceAll("_", " ") })}
       >
         <HoursField name="periods" label={t("Opening hours")} />
-        <BranchFields name="open" label={t("During opening hours")} saved={before.open} flow={flow} />
+        <BranchFields name="open" label={t("During opening hours")} saved={before.open} flow={flow} offersIntro />
       </Section>
       <Section title={t("Closed")}>
         <BranchFields name="closed" label={t("Outside opening hours")} saved={before.closed} flow={flow} />

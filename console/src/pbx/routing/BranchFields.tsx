@@ -1,12 +1,12 @@
 // The fields that say what happens to a call next.
 
-import { Select, Text } from "@mantine/core";
+import { Select, Switch, Text } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
 import { FieldRow, PickerField, TextField, TextLink, tenantPath, useField } from "../../kit";
 import { labelOf } from "../../kit/names";
 import { GreetingField } from "../greetings/GreetingField";
-import { type Action, type Branch, VOICEMAIL_GREETING } from "./branch";
+import { type Action, type Branch, VOICEMAIL_GREETING, takesIntro } from "./branch";
 
 const ACTIONS: { value: Action; label: string }[] = [
   { value: "extension", label: t("Ring an extension") },
@@ -21,9 +21,23 @@ const ACTIONS: { value: Action; label: string }[] = [
 const DEFAULT_GREETINGS: Partial<Record<Action, string>> = { voicemail: VOICEMAIL_GREETING, play: "not-available" };
 
 /** A greeting field that is bound to the surrounding form. */
-export function BoundGreeting({ name, label }: { name: string; label: string }) {
+export function BoundGreeting({ name, label, description }: { name: string; label: string; description?: string }) {
   const { value, error, onChange } = useField<string>(name, { label });
-  return <GreetingField tenant={useTenant()} {...{ label, value, error, onChange }} />;
+  return <GreetingField tenant={useTenant()} {...{ label, description, value, error, onChange }} />;
+}
+
+function Intro({ name }: { name: string }) {
+  const { value, onChange } = useField<string>(name);
+  return (
+    <>
+      <Switch
+        label={t("Play a greeting first")}
+        checked={Boolean(value)}
+        onChange={(event) => onChange(event.currentTarget.checked ? "please-hold" : undefined)}
+      />
+      {value && <BoundGreeting name={name} label={t("First greeting")} />}
+    </>
+  );
 }
 
 function FlowTarget({ name, except }: { name: string; except?: string }) {
@@ -78,20 +92,25 @@ interface Props {
   noneLabel?: string;
   /** A ring group's overflow names only a destination, without a greeting. */
   isOverflow?: boolean;
+  /** Offers a greeting before the action. A branch that has one shows it anyway. */
+  offersIntro?: boolean;
 }
 
-export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow }: Props) {
+export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow, offersIntro }: Props) {
   const tenant = useTenant();
   const { value, onChange } = useField<Branch>(name, { label });
   const action = value?.action;
+  const isMailboxGreeting = action === "voicemail" && value?.greeting === VOICEMAIL_GREETING;
   const options = [
     ...(saved.action === "steps" ? [{ value: "steps", label: t("Continue in the call flow") }] : []),
     ...(noneLabel ? [{ value: "none", label: noneLabel }] : []),
     ...ACTIONS.filter((one) => !isOverflow || !["play", "directory"].includes(one.value)),
     { value: noneLabel || saved.action === "hangup" ? "hangup" : "none", label: t("Hang up") },
   ];
-  const choose = (next: Action) =>
-    onChange(next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] });
+  const choose = (next: Action) => {
+    const branch: Branch = next === saved.action ? saved : { action: next, greeting: DEFAULT_GREETINGS[next] };
+    onChange({ ...branch, intro: takesIntro(next) ? value?.intro : undefined });
+  };
   return (
     <>
       <FieldRow>
@@ -104,9 +123,14 @@ export function BranchFields({ name, label, saved, flow, noneLabel, isOverflow }
         />
         <Target key={action} name={`${name}.target`} action={action} flow={flow} />
         {action && DEFAULT_GREETINGS[action] && !isOverflow && (
-          <BoundGreeting name={`${name}.greeting`} label={t("Greeting")} />
+          <BoundGreeting
+            name={`${name}.greeting`}
+            label={t("Greeting")}
+            description={isMailboxGreeting ? t("A mailbox with a greeting of its own plays that instead.") : undefined}
+          />
         )}
       </FieldRow>
+      {(offersIntro || saved.intro) && takesIntro(action) && <Intro name={`${name}.intro`} />}
       {saved.action === "steps" && (
         <Text size="sm" c="dimmed">
           {action === "steps"

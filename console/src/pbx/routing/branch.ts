@@ -27,7 +27,12 @@ export interface Branch {
   /** The extension, queue, conference or number. For the action `flow`, it is `flow:NAME` or `ring_group:NAME`. */
   target?: string;
   greeting?: string;
+  /** A greeting that plays before the action. */
+  intro?: string;
 }
+
+/** Whether a greeting can play before this action. */
+export const takesIntro = (action?: Action) => action !== undefined && !["none", "steps", "play"].includes(action);
 
 export const VOICEMAIL_GREETING = "leave-a-message";
 
@@ -53,8 +58,14 @@ function fromStep(step: Step, numbers: Schemas["Number"][]): Branch {
   return { action: hangup ? "hangup" : "steps" };
 }
 
+/** The step that follows `step`, if `step` only plays a greeting before it. */
+const afterIntro = (flow: Flow, step?: Step) => (step?.play ? flow.steps?.[step.then?.done ?? ""] : undefined);
+
 export function readBranch(flow: Flow, outcome: string, numbers: Schemas["Number"][], at = flow.start ?? ""): Branch {
   const step = flow.steps?.[flow.steps?.[at]?.then?.[outcome] ?? ""];
+  const next = afterIntro(flow, step);
+  const greeted = next && fromStep(next, numbers);
+  if (greeted && takesIntro(greeted.action)) return { ...greeted, intro: step?.play?.prompt };
   return step ? fromStep(step, numbers) : { action: "none" };
 }
 
@@ -93,26 +104,37 @@ const stepName = (outcome: string) =>
     ? `key-${outcome.replaceAll("*", "star").replaceAll("#", "hash")}`
     : outcome.replace("_", "-");
 
-/** Points `outcomes` at one new step, and drops the steps that only the old branch used. */
+function freeName(steps: Record<string, Step>, base: string): string {
+  let name = base;
+  for (let suffix = 2; name in steps; suffix++) name = `${base}-${suffix}`;
+  return name;
+}
+
+/** Points `outcomes` at the steps of `branch`, and drops the steps that only the old branch used. */
 export function writeBranch(flow: Flow, outcomes: [string, ...string[]], branch: Branch, at = flow.start ?? ""): Flow {
   if (branch.action === "steps") return flow;
   const links = flow.steps?.[at]?.then ?? {};
-  const step = toStep(branch, flow.steps?.[links[outcomes[0]] ?? ""]);
+  const former = flow.steps?.[links[outcomes[0]] ?? ""];
+  const step = toStep(branch, afterIntro(flow, former) ?? former);
   const then = Object.fromEntries(Object.entries(links).filter(([outcome]) => !outcomes.includes(outcome)));
   const unlinked = withStep(flow, at, { then });
   const [before, after] = [reachable(flow), reachable(unlinked)];
   const kept = Object.entries(unlinked.steps ?? {}).filter(([name]) => after.has(name) || !before.has(name));
   const steps = Object.fromEntries(kept);
   if (!step) return { ...flow, steps };
-  const base = stepName(outcomes[0]);
-  let name = base;
-  for (let suffix = 2; name in steps; suffix++) name = `${base}-${suffix}`;
+  let name = freeName(steps, stepName(outcomes[0]));
+  steps[name] = step;
+  if (branch.intro && takesIntro(branch.action)) {
+    const intro = { play: { prompt: branch.intro }, then: { done: name } };
+    name = freeName(steps, "greeting");
+    steps[name] = intro;
+  }
   for (const outcome of outcomes) then[outcome] = name;
-  return withStep({ ...flow, steps: { ...steps, [name]: step } }, at, { then });
+  return withStep({ ...flow, steps }, at, { then });
 }
 
 export const isChanged = (a: Branch, b: Branch) =>
-  a.action !== b.action || a.target !== b.target || a.greeting !== b.greeting;
+  a.action !== b.action || a.target !== b.target || a.greeting !== b.greeting || a.intro !== b.intro;
 
 export const branchError = (branch: Branch, saved: Branch) =>
   branch.action === "number" && isChanged(branch, saved) && phoneNumberError(branch.target);

@@ -22,14 +22,15 @@ export const isByCaller = (flow: Flow) => Boolean(firstStep(flow)?.caller);
 /** A menu of PINs is no IVR menu. */
 export const isMenu = (flow: Flow) => Boolean(firstStep(flow)?.menu) && !firstStep(flow)?.menu?.secret;
 
-/** Whether only the single final steps that the ring group and business hours pages offer follow the first step. */
+/** Whether only greetings and the final steps that the ring group and business hours pages offer follow the first step. */
 function isPlain(flow: Flow): boolean {
   return Object.entries(flow.steps ?? {}).every(([name, step]) => {
     const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
     const dials = dial?.to?.length === 1 || Boolean(dial?.ring_group);
     const connects = dials || typeof queue === "string" || transfer || room || step.directory;
-    const isOffered = connects || voicemail || play || hangup;
-    return name === flow.start || name === dayStart(flow) || (isOffered && Object.keys(then ?? {}).length === 0);
+    const isOffered = connects || voicemail || hangup;
+    if (name === flow.start || name === dayStart(flow) || play) return true;
+    return isOffered && Object.keys(then ?? {}).length === 0;
   });
 }
 
