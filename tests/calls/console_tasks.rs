@@ -46,6 +46,7 @@ specs! {
     crm: "crm" in start,
     customers: "customers" in start_with_sample_data,
     dashboard: "dashboard" in start,
+    dental_practice: "dental-practice" in start,
     desk: "desk" in start,
     emergency: "emergency" in start,
     feature_codes: "feature-codes" in start,

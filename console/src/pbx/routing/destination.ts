@@ -22,7 +22,7 @@ export const isByCaller = (flow: Flow) => Boolean(firstStep(flow)?.caller);
 /** A menu of PINs is no IVR menu. */
 export const isMenu = (flow: Flow) => Boolean(firstStep(flow)?.menu) && !firstStep(flow)?.menu?.secret;
 
-/** Whether only greetings and the final steps that the ring group and business hours pages offer follow the first step. */
+/** Whether only greetings, and the final steps that the routing pages offer, follow the first step. */
 function isPlain(flow: Flow): boolean {
   return Object.entries(flow.steps ?? {}).every(([name, step]) => {
     const { dial, transfer, queue, room, voicemail, play, hangup, then } = step;
