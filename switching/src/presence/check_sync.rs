@@ -292,7 +292,7 @@ mod tests {
             (1, |now| edit(&mut now.key_profiles, 1, "desk", |one| one.keys.clear())),
             (0, |now| edit(&mut now.key_profiles, 1, "other", |one| one.keys.push(PhoneKey::default()))),
             (1, |now| edit(&mut now.extensions, 1, "102", |one| one.name = "Zoe".into())),
-            (1, |now| edit(&mut now.night_modes, 1, "main", |one| one.display_name = "Closed".into())),
+            (1, |now| edit(&mut now.night_modes, 1, "main", |one| one.display_name = Some("Closed".into()))),
             (1, |now| add_override(now, TenantId(1))),
             (0, |now| add_override(now, TenantId::PROVIDER)),
         ];
