@@ -22,7 +22,7 @@ use crate::views::tenants::people::{AddedPersonView, NewPerson};
 /// The most bytes of a value that a fault quotes.
 const QUOTED_BYTES_MAX: usize = 80;
 
-/// What is wrong with one value of a person.
+/// An invalid value of a person.
 #[derive(Debug)]
 pub(super) struct Fault {
     pub(super) field: &'static str,
@@ -166,7 +166,7 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
-    /// Who has an existing extension, unless that is this person or nobody.
+    /// The owner of an existing extension. `None` if it is free, or is this person's.
     fn other_owner(&self, former: &Extension, person: &AddedPersonView) -> Option<String> {
         let users = self.session.view.all_of::<User>(self.id);
         let users: Vec<&User> =
