@@ -121,7 +121,7 @@ async fn an_invitation_confirms_the_address_and_each_mail_names_the_tenant() {
     node.send("POST", "/v1/session/password-reset", "", json!({"email": OWNER})).await;
     let reset = node.mailbox.wait_for(4).await.pop().unwrap().text;
     for mail in [invitation, refusal, reset] {
-        assert!(mail.contains("the account \"newco\""), "{mail}");
+        assert!(mail.contains("the account \"Newco\""), "{mail}");
     }
     node.stop().await;
 }
