@@ -83,10 +83,11 @@ export function KeyEditor({ keys, onChange, error, lines = [], shared = [], size
       </UnstyledButton>
     );
   };
+  const count = all.length;
   const usage =
     capacity === undefined
       ? ""
-      : `${t("{count} of {count2, plural, one {# key} other {# keys}} used.", { count: all.length, count2: capacity })} `;
+      : `${t("{count} of {count2, plural, one {# key} other {# keys}} used.", { count, count2: capacity })} `;
   return (
     <Section
       title={t("Keys")}
