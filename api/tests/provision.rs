@@ -400,7 +400,7 @@ async fn a_phone_gets_its_lines_and_then_the_keys_of_its_profile_in_the_tenants_
     for used in ["key-profiles/desk", "night-modes/main", "extensions/102"] {
         let refused =
             node.request("DELETE", &format!("/v1/tenants/acme/{used}"), &node.operator, None, &[]).await;
-        assert_eq!(refused.status, 409, "{used}: {}", refused.text);
+        assert_eq!(refused.body["reason"], "in_use", "{used}: {}", refused.text);
     }
     node.stop().await;
 }
