@@ -70,7 +70,9 @@ async fn a_stop_bars_the_sender_until_it_is_taken_off_the_list() {
     );
     assert!(node.get("/v1/tenants/globex/sms-opt-outs").await.column("number").is_empty());
 
-    assert_eq!(send(&node, "DELETE", &entry, Value::Null).await.status, 204);
+    for (method, status) in [("GET", 200), ("DELETE", 204), ("GET", 404)] {
+        assert_eq!(send(&node, method, &entry, Value::Null).await.status, status, "{method}");
+    }
     assert_eq!(text(own, other, "Hello").await.status, 201);
     node.stop().await;
 }

@@ -21,6 +21,7 @@ def messages(api: Api) -> None:
     assert api.items("get_tenants_tenant_sms", TENANT)[0]["state"] == "received"
     api.call("put_tenants_tenant_sms_opt_outs_number", TENANT, DIDS[1])
     assert [entry["number"] for entry in api.items("get_tenants_tenant_sms_opt_outs", TENANT)] == [DIDS[1]]
+    assert api.call("get_tenants_tenant_sms_opt_outs_number", TENANT, DIDS[1])["did"] is None
     api.call("delete_tenants_tenant_sms_opt_outs_number", TENANT, DIDS[1])
     for did in DIDS:
         api.call("delete_tenants_tenant_numbers_key", TENANT, did)

@@ -19,6 +19,7 @@ use crate::warnings::Warned;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(add), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(remove), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
@@ -41,6 +42,23 @@ async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
         resources::list_with(session, session.tenant(&tenant)?.0, page, SmsOptOutView::of)
     })
     .await
+}
+
+/// Get an SMS opt-out
+///
+/// Returns the number's entry, or 404 if the number has not opted out.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/sms-opt-outs/{number}", tag = "chat",
+    params(("tenant" = String, Path),
+        ("number" = String, Path, description = "The recipient's number.", example = "+447700900123"), ReadConsistency),
+    responses((status = 200, body = SmsOptOutView)))]
+async fn show(
+    session: Session,
+    Path((tenant, number)): Path<(String, String)>,
+) -> Result<JsonResponse<SmsOptOutView>, Problem> {
+    let (id, _) = session.tenant(&tenant)?;
+    let entry = session.view.find::<SmsOptOut>(id, &normalised(&session, &tenant, &number)?);
+    let entry = entry.ok_or_else(|| Problem::not_found("the number has not opted out"))?;
+    Ok(session.respond(SmsOptOutView::of(entry)))
 }
 
 /// Add an SMS opt-out
