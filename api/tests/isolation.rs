@@ -336,6 +336,7 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/chat/conversations/{conversation}/messages" => json!({"text": "none"}),
         "/v1/tenants/{tenant}/chat/conversations/{conversation}/read" => json!({"number": 1}),
         "/v1/tenants/{tenant}/night-modes/{key}/state" => json!({"active": true}),
+        "/v1/tenants/{tenant}/ring-groups/{key}/members/{member}" => json!({"logged_in": false}),
         "/v1/tenants/{tenant}/rooms/{room}/lock" => json!({"locked": true}),
         "/v1/tenants/{tenant}/rooms/{room}/present/{call}" => json!({"muted": true}),
         "/v1/tenants/{tenant}/calls/{id}/recording" => json!({"recording": true}),

@@ -32,6 +32,7 @@ const PAGES: &[(&str, &str)] = &[
     ("sms", include_str!("../../docs/guide/sms.md")),
     ("feature-codes", include_str!("../../docs/reference/feature-codes.md")),
     ("call-flows", include_str!("../../docs/guide/call-flows.md")),
+    ("ring-groups", include_str!("../../docs/guide/ring-groups.md")),
     ("queues", include_str!("../../docs/guide/queues.md")),
     ("conferences-recording-fax", include_str!("../../docs/guide/conferences-recording-fax.md")),
     ("voice-agents", include_str!("../../docs/guide/voice-agents.md")),

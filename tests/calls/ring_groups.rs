@@ -12,8 +12,10 @@ const MOBILE: &str = "+447700900123";
 
 /// The group `front`, with the number 640 and a DID.
 fn config(mut group: Value) -> Value {
-    (group["name"], group["caller_name_prefix"]) = ("front".into(), "Front: ".into());
-    group["alert_info"] = "Bellcore-dr2".into();
+    for (key, value) in [("name", "front"), ("caller_name_prefix", "Front: "), ("alert_info", "Bellcore-dr2")]
+    {
+        group.as_object_mut().expect("an object").insert(key.to_owned(), value.into());
+    }
     let to = json!({"ring_group": "front"});
     let numbers =
         json!([{"number": "640", "to": to}, {"number": DID, "to": to, "caller_name_prefix": "Main: "}]);
