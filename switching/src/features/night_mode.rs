@@ -1,5 +1,7 @@
 //! Night modes on phones: the feature code that toggles one, and the BLF keys on that code.
 
+use std::collections::BTreeSet;
+
 use imbl::ordmap::DiffItem;
 use tandem_state::config::{NightMode, Resource};
 use tandem_state::{Command, State, TenantId};
@@ -29,7 +31,8 @@ pub(crate) fn changed_subscriptions(before: &State, now: &State) -> Vec<(TenantI
         DiffItem::Add(row, mode) | DiffItem::Remove(row, mode) => vec![(row.0, &mode.code)],
         DiffItem::Update { old: (row, old), new: (_, new) } => vec![(row.0, &old.code), (row.0, &new.code)],
     });
-    let subscriptions = changed.filter(|(_, code)| !code.is_empty()).flat_map(|(tenant, code)| {
+    let codes: BTreeSet<(TenantId, &String)> = changed.filter(|(_, code)| !code.is_empty()).collect();
+    let subscriptions = codes.into_iter().flat_map(|(tenant, code)| {
         let rows =
             now.config().watches.range((tenant, String::new())..).take_while(move |(row, _)| row.0 == tenant);
         rows.filter(move |(_, subscription)| subscription.code == *code).map(|(row, _)| row.clone())
