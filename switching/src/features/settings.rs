@@ -241,7 +241,7 @@ fn wake_up(
 
 /// Whether calls can be forwarded to this destination. They would be lost otherwise.
 fn is_valid_destination(state: &State, tenant: TenantId, to: &str) -> bool {
-    let is_own = || state.extension(tenant, to).is_some() || state.find::<Number>(tenant, to).is_some();
+    let is_own = || state.mailbox(tenant, to).is_some() || state.find::<Number>(tenant, to).is_some();
     let is_external =
         || routing::external_number(state, tenant, to).is_some() && !state.is_emergency(tenant, to);
     to.is_empty() || to == VOICEMAIL || is_own() || is_external()

@@ -29,7 +29,7 @@ pub fn transfer_to_number(
 ) -> Result<Input, String> {
     let digits = to.strip_prefix('+').unwrap_or(to);
     let is_number = (1..=20).contains(&digits.len()) && digits.bytes().all(|b| b.is_ascii_digit());
-    let is_own = view.extension(tenant, to).is_some() || view.find::<Number>(tenant, to).is_some();
+    let is_own = view.mailbox(tenant, to).is_some() || view.find::<Number>(tenant, to).is_some();
     if is_own || (is_number && settings.external_transfers) {
         return Ok(Input::FlowEvent(Event::Stream(StreamUpdate::Transfer(to.to_owned()))));
     }

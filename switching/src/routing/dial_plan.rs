@@ -39,7 +39,7 @@ pub(super) fn public_number(state: &State, tenant: TenantId, dialled: &str) -> O
     let lacks_prefix = rules.is_some_and(|rules| rules.country == "1" && rules.national == "1")
         && dialled.starts_with(|first| matches!(first, '2'..='9'));
     let is_internal =
-        || state.extension(tenant, dialled).is_some() || own_number(state, tenant, dialled).is_some();
+        || state.mailbox(tenant, dialled).is_some() || own_number(state, tenant, dialled).is_some();
     e164(rules, dialled).filter(|_| !(lacks_prefix && is_internal()))
 }
 
