@@ -342,6 +342,8 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/calls/{id}/recording" => json!({"recording": true}),
         "/v1/tenants/{tenant}/calls/{id}/streams" => json!({"url": "wss://listener.example"}),
         "/v1/tenants/{tenant}/calls" => json!({"from": "101"}),
+        "/v1/tenants/{tenant}/greetings/{mailbox}" => json!({"away": true}),
+        "/v1/tenants/{tenant}/messages/{id}/forward" => json!({"to": "101"}),
         "/v1/tenants/{tenant}/erasures" => json!({"number": "999"}),
         "/v1/tenants/{tenant}/sms" => json!({"from": "+447700900001", "to": "+447700900002", "text": "none"}),
         "/v1/tenants/{tenant}/calls/{id}/play" => json!({"prompt": "beep"}),

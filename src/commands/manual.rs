@@ -25,6 +25,7 @@ const PAGES: &[(&str, &str)] = &[
     ("shop", include_str!("../../docs/guide/console/shop.md")),
     ("calling-features", include_str!("../../docs/guide/calling-features.md")),
     ("outbound-calls-and-blocklist", include_str!("../../docs/guide/outbound-calls-and-blocklist.md")),
+    ("voicemail", include_str!("../../docs/guide/voicemail.md")),
     ("mobile-handover", include_str!("../../docs/guide/mobile-handover.md")),
     ("call-quality", include_str!("../../docs/guide/call-quality.md")),
     ("call-control", include_str!("../../docs/guide/call-control.md")),

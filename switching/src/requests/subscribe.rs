@@ -265,13 +265,14 @@ mod tests {
             ("102", "101", EventPackage::Dialog, 600)
         );
         assert_eq!(crate::endpoint::dialog::DialogId::of_tag(&subscription.id), None);
-        let own = planned("sip:102@acme.example", "Event: message-summary\r\n").unwrap();
+        let own = planned("sip:*97@acme.example", "Event: message-summary\r\n").unwrap();
         assert_eq!(
             (own.subscription.of.as_str(), own.expires_s),
             ("101", 3_600),
-            "another extension's MWI is not available"
+            "a number that is no mailbox stands for the phone's own"
         );
         for (line, headers, status) in [
+            ("sip:102@acme.example", "Event: message-summary\r\n", 403),
             ("sip:102@acme.example", "Event: refer\r\n", 489),
             ("sip:102@acme.example", "", 489),
             ("sip:101@acme.example", "Event: as-feature-event\r\n", 489),
