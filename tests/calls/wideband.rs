@@ -78,6 +78,22 @@ fn an_opus_phone_reaches_a_g722_phone_and_its_music_on_hold_in_wideband() {
 }
 
 #[test]
+fn the_tenants_chosen_music_plays_while_a_group_rings() {
+    let demo = Demo::start();
+    upload(&demo, "jazz", (16_000, 1));
+    let (caller, member) = (phone(&demo, G722, LOW), demo.account());
+    let mut desk = crate::support::phone::Phone::registered(&demo, &member, 1);
+    let group = json!({"name": "front", "members": [{"to": member.number}], "music": "hold-music"});
+    let number = json!({"number": "640", "to": {"ring_group": "front"}});
+    apply(&demo, json!({"hold_music": "jazz", "ring_groups": [group], "numbers": [number]}));
+    dial(&caller, "640");
+    let ringing = desk.ring_incoming();
+    await_tone(&caller, HIGH);
+    caller.0.hang_up();
+    desk.await_cancel(&ringing);
+}
+
+#[test]
 fn a_conference_is_wideband_although_one_participant_has_g711() {
     let demo = Demo::start();
     let voices = [(G722, HIGH), ("PCMU/8000/1", 0.0), (OPUS, LOW)];
