@@ -112,9 +112,9 @@ export const queue: Kind = {
     skill ? t("{name}, skill {skill}", { name: String(name), skill: String(skill) }) : text(name),
   read: ({ queue }) => (typeof queue === "string" ? { name: queue } : { ...queue }),
   write: ({ name, skill, priority, ...rest }) => {
-    const plain = { name: text(name), priority: Number(priority) || undefined };
-    if (skill) return { queue: { ...rest, ...plain, skill: text(skill) } };
-    return { queue: priority ? plain : text(name) };
+    const rank = Number(priority ?? 0);
+    if (skill) return { queue: { ...rest, name: text(name), skill: text(skill), priority: rank || undefined } };
+    return { queue: rank ? { name: text(name), priority: rank } : text(name) };
   },
 };
 
