@@ -125,7 +125,8 @@ fn each_line_of_a_device_registers_and_calls_as_its_own_extension() {
     };
     let (mut first, mut second) = (line(&ann), line(&ben));
     assert_eq!([first.register().status(), second.register().status()], [Some(200); 2]);
-    assert_eq!(line(&carla).register().status(), Some(403), "the device has no such line");
+    let mut third = line(&carla);
+    assert_eq!(third.register_as(&third.contact(), 600).status(), Some(403), "the device has no such line");
 
     let mut out = second.call(&ann.number);
     let mut ring = first.ring_incoming();
