@@ -41,10 +41,9 @@ fn a_caller_reaches_a_person_by_name_or_number_and_never_the_pstn() {
     let mut out = pstn.call_as("+441632960111", &format!("sip:{DID}@127.0.0.1"));
     pstn.expect(&mut out, 200);
     press(&mut pstn, &mut out, &format!("00447700900123#{}#", account.number));
-    let inc = answer_next_call(&mut zoe);
-    zoe.await_ack(&inc);
-    pstn.hang_up(&mut out);
-    zoe.await_bye(&inc);
+    let mut inc = answer_next_call(&mut zoe);
+    zoe.hang_up(&mut inc);
+    pstn.await_bye(&out);
 
     let mut out = ann.call("*411");
     ann.expect(&mut out, 200);
@@ -91,8 +90,7 @@ fn a_group_with_music_answers_its_caller_and_then_rings() {
     let (mut ann, _, mut zoe) = office(&demo);
     let mut out = ann.call("651");
     ann.expect(&mut out, 200);
-    let inc = answer_next_call(&mut zoe);
-    zoe.await_ack(&inc);
-    ann.hang_up(&mut out);
-    zoe.await_bye(&inc);
+    let mut inc = answer_next_call(&mut zoe);
+    zoe.hang_up(&mut inc);
+    ann.await_bye(&out);
 }
