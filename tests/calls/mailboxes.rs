@@ -106,7 +106,7 @@ fn a_pstn_caller_reaches_reception_and_with_the_pin_records_a_greeting_but_place
     let answered = answer_next_call(&mut desk);
     desk.await_ack(&answered);
     pstn.hang_up(&mut call);
-    desk.await_bye(&answered);
+    assert!(desk.receives("BYE", SOON));
 
     let call = colleague.call("8290");
     leave_message(&demo, &mut colleague, call);
