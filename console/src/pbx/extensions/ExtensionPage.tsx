@@ -1,14 +1,16 @@
 import { Button } from "@mantine/core";
+import { Suspense, lazy } from "react";
 import { Link } from "wouter";
 import { api, useGet, useMay, useTenant } from "../../api";
 import { CallHandlingForm } from "../../desk/CallHandlingForm";
 import { t } from "../../i18n";
 import { Loaded, Page, PageTabs, tenantPath, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
-import { Greetings } from "../mailboxes/Greetings";
 import { EXTENSION, RegistrationBadge } from "./extension";
 import { ExtensionSettings } from "./ExtensionSettings";
-import { PhoneSetup } from "./PhoneSetup";
+
+const Greetings = lazy(() => import("../mailboxes/Greetings").then((module) => ({ default: module.Greetings })));
+const PhoneSetup = lazy(() => import("./PhoneSetup").then((module) => ({ default: module.PhoneSetup })));
 
 export default function ExtensionPage() {
   const [tenant, number] = [useTenant(), useParam("number")];
@@ -48,8 +50,24 @@ export default function ExtensionPage() {
                 label: t("Call handling"),
                 content: <CallHandlingForm tenant={tenant} extension={number} />,
               },
-              mayEdit && { value: "greetings", label: t("Greetings"), content: <Greetings mailbox={number} /> },
-              { value: "phones", label: t("Phone setup"), content: <PhoneSetup extension={extension} /> },
+              mayEdit && {
+                value: "greetings",
+                label: t("Greetings"),
+                content: (
+                  <Suspense>
+                    <Greetings mailbox={number} />
+                  </Suspense>
+                ),
+              },
+              {
+                value: "phones",
+                label: t("Phone setup"),
+                content: (
+                  <Suspense>
+                    <PhoneSetup extension={extension} />
+                  </Suspense>
+                ),
+              },
             ]}
           />
         )}
