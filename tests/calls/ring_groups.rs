@@ -152,3 +152,25 @@ fn a_hundred_members_ring_at_once() {
     phones[99].await_bye(&calls[99]);
     assert_eq!(demo.cdr(&caller, "7099")["status"], "answered");
 }
+
+#[test]
+fn the_timeout_ends_a_turn_and_the_overflow_queue_has_its_own_prefix() {
+    let demo = Demo::start();
+    let ([_, b, c], [mut ann, mut ben, mut carla]) = office(&demo);
+    let (members, overflow) = (json!([{"to": b.number}]), json!({"queue": "help"}));
+    let mut file =
+        config(json!({"strategy": "in_turn", "members": members, "timeout": "2s", "overflow": overflow}));
+    file["tenants"][0]["queues"] =
+        json!([{"name": "help", "agents": [c.number], "caller_name_prefix": "Help: "}]);
+    demo.apply(&file);
+    let mut out = ann.call(DID);
+    let first = ben.ring_incoming();
+    ben.await_cancel(&first);
+    ann.expect(&mut out, 200);
+    let offer = carla.ring_incoming();
+    assert!(
+        offer.invite.get("From").is_some_and(|from| from.starts_with("\"Main: Help: ")),
+        "{:?}",
+        offer.invite
+    );
+}
