@@ -108,7 +108,8 @@ impl Calls {
     /// Rebuilds the indexes, and the trunks' channels in use.
     pub(crate) fn reindex(&mut self, trunks: &mut Trunks) {
         let (active, legs) = (self.active.clone(), self.legs.clone());
-        *self = Calls { active: active.clone(), legs: legs.clone(), ..Calls::default() };
+        let last_callers = self.last_callers.clone();
+        *self = Calls { active: active.clone(), legs: legs.clone(), last_callers, ..Calls::default() };
         trunks.release_all_channels();
         for call in active.values() {
             self.per_tenant.increment(call.tenant);

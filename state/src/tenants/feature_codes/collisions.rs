@@ -121,8 +121,8 @@ pub(crate) fn check(tenant: &Tenant) -> Result<(), ValidationError> {
     refuse(collisions)
 }
 
-/// Checks a changed table against the tenant's numbers and night modes. An unchanged one passes, because a later extension must
-/// not keep the tenant's other settings from changing.
+/// Checks a changed table against the tenant's numbers and night modes. An unchanged one passes, because a later
+/// extension must not keep the tenant's other settings from changing.
 pub(crate) fn check_against_state(
     wanted: &Tenant,
     common: &Common,
