@@ -78,7 +78,8 @@ mod tests {
         assert_eq!(ring(&mut state, 12, "anonymous"), None);
         assert_eq!(ring(&mut state, 13, "999"), None);
         assert_eq!(ring(&mut state, 14, "+442079460999").as_deref(), Some("+442079460999"));
-        let loaded = State::decode_snapshot(&state.encode_snapshot(), tandem_encoding::ApplyVersion(SINCE)).unwrap();
+        let loaded =
+            State::decode_snapshot(&state.encode_snapshot(), tandem_encoding::ApplyVersion(SINCE)).unwrap();
         assert_eq!(loaded.calls.last_caller(TenantId(1), "102"), Some("+442079460999"));
         let person = state.person(TenantId(1), "+442079460999").unwrap();
         state.calls.erase_last_callers(&person);
