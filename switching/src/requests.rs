@@ -7,6 +7,7 @@
 pub mod authentication;
 pub(crate) mod challenges;
 mod deny;
+mod dialled;
 pub(crate) mod failed_logins;
 mod invite;
 mod message;

@@ -1,13 +1,11 @@
 //! The initial INVITE: identifies the caller (extension, PBX or trunk), checks limits, routes the call and creates it.
 //! Also handles call pickup, unparking and INVITE with Replaces.
 
-use std::borrow::Cow;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
-use tandem_sip::uri::Uri;
 use tandem_state::bounds::EXTENSION_CALLS;
 use tandem_state::calls::Diversion;
 use tandem_state::config::{CodeTable, Extension, Trunk, blocking_entry};
@@ -17,6 +15,7 @@ use tandem_state::{
     TenantId,
 };
 
+use super::dialled::{Dialled, dialled};
 use super::overload::Verdict;
 use super::{Output, RequestHandler};
 use crate::call::{self, Call, EndId, FlowPosition, Pickup, Setup, SetupTarget, dialled_did};
@@ -103,22 +102,6 @@ fn route_inbound(
     let call = Approach { is_private, diversions: &diversions, ..Approach::direct(&user.party.number) };
     routing::route_direct(ctx.view, ctx.here, user.tenant, call, &called)
         .map_err(|refused| (refused.to, refused.cause))
-}
-
-/// The number and host of the Request-URI.
-struct Dialled<'a> {
-    number: Cow<'a, str>,
-    host: &'a str,
-}
-
-fn dialled(message: &Message) -> Option<Dialled<'_>> {
-    let uri = Uri::parse(message.request_uri()).ok()?;
-    let number = match uri.number()? {
-        // Many phones include the `#` with which the user ended dialling.
-        Cow::Borrowed(number) => Cow::Borrowed(routing::without_hash(number)),
-        Cow::Owned(number) => Cow::Owned(routing::without_hash(&number).to_owned()),
-    };
-    Some(Dialled { number, host: uri.host })
 }
 
 impl RequestHandler {
