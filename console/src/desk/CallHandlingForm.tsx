@@ -117,7 +117,8 @@ function Settings({ saved, ...path }: Props): ReactElement {
       <Section
         title={t("Mobile handover")}
         description={
-          pull && t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
+          pull &&
+          t("Press *40 during a call to move it to your mobile. Dial {pull} on a phone to move it back.", { pull })
         }
       >
         <TextField name="mobile" type="tel" label={t("Mobile number")} placeholder="+44 7700 900123" maw={260} />

@@ -88,7 +88,9 @@ export default function BlocklistPage() {
   return (
     <Page
       title={t("Blocklist")}
-      description={t("These callers reach none of your numbers. For an hour after an emergency call, nobody is blocked.")}
+      description={t(
+        "These callers reach none of your numbers. For an hour after an emergency call, nobody is blocked.",
+      )}
       actions={mayEdit && <Button onClick={() => setAdding(true)}>{t("Block numbers")}</Button>}
     >
       <Loaded query={query}>{({ callers }) => <Entries callers={callers} mayEdit={mayEdit} />}</Loaded>
