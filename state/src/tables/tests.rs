@@ -257,6 +257,15 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     assert!(!names_the_tenant(&rest), "{rest}");
 }
 
+/// A node that starts from a snapshot would otherwise differ from the others.
+#[test]
+fn rebuilding_the_derived_tables_changes_no_stored_one() {
+    let mut state = filled();
+    let hash = state.hash();
+    state.rebuild_derived();
+    assert_eq!(state.hash(), hash);
+}
+
 #[test]
 fn each_table_of_a_tenant_returns_from_the_trash_or_says_why_not() {
     let state = filled();
