@@ -10,7 +10,6 @@ use crate::bounds::invalid;
 use crate::commerce::Commerce;
 use crate::config::{Common, Resource, ValidationError, check_e164};
 use crate::ids::{ClusterTime, TenantId};
-use crate::names::fold;
 use crate::outcome::Refusal;
 use crate::shares::{Share, TenantShares, note_hit};
 
@@ -76,7 +75,24 @@ impl Resource for SmsOptOut {
     }
 }
 
-/// What a message asks for, if it is nothing but a keyword.
+/// A character in lower case and without its accent. `None` for spaces, punctuation, symbols and emoji. The ranges are
+/// fixed, because `apply` must not depend on the Unicode version of a release.
+fn keyword_letter(character: char) -> Option<char> {
+    match character {
+        '0'..='9' | 'A'..='Z' | 'a'..='z' => Some(character.to_ascii_lowercase()),
+        'À'..='Å' | 'à'..='å' => Some('a'),
+        'È'..='Ë' | 'è'..='ë' => Some('e'),
+        'Ì'..='Ï' | 'ì'..='ï' | 'İ' | 'ı' => Some('i'),
+        'Ò'..='Ö' | 'ò'..='ö' => Some('o'),
+        'Ù'..='Ü' | 'ù'..='ü' => Some('u'),
+        _ if character < 'À' => None,
+        '\u{300}'..='\u{36f}' | '\u{2000}'..='\u{2bff}' | '\u{3000}'..='\u{3002}'
+        | '\u{fe00}'..='\u{ff0f}' | '\u{1f000}'..='\u{1faff}' => None,
+        other => Some(other),
+    }
+}
+
+/// The request of a message that is nothing but a keyword.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Keyword {
     Stop,
@@ -86,9 +102,9 @@ pub(super) enum Keyword {
 impl Keyword {
     /// Case, accents, spaces and punctuation do not matter.
     pub(super) fn of(common: &Common, text: &str) -> Option<Keyword> {
-        let text = Some(text.trim())
+        let text = Some(text.trim_ascii())
             .filter(|text| common.apply_version >= SINCE && text.len() <= KEYWORD_BYTES_MAX)?;
-        let word: String = fold(text).chars().filter(|c| c.is_alphanumeric()).collect();
+        let word: String = text.chars().filter_map(keyword_letter).collect();
         if STOP_WORDS.contains(&word.as_str()) {
             return Some(Keyword::Stop);
         }

@@ -22,7 +22,7 @@ fn is_opt_out<T>(result: Result<T, Refusal>) -> bool {
 fn only_a_whole_keyword_changes_the_list() {
     let mut world = World::new();
     for (stop, start) in
-        [("STOP", "START"), (" Stop all. ", "unstop!"), ("ARRÊT", "Opt-in"), ("opt out", "start")]
+        [("STOP", "START"), (" Stop all. ", "unstop!"), ("ARRÊT", "Opt-in"), ("opt out \u{1f6d1}", "start")]
     {
         world.hears(stop);
         assert_eq!(world.opted_out(), [MOBILE], "{stop}");
@@ -31,7 +31,8 @@ fn only_a_whole_keyword_changes_the_list() {
         world.hears(start);
         assert!(world.opted_out().is_empty(), "{start}");
     }
-    for text in ["Stop by at five", "Cancel 2"] {
+    // U+0378 is unassigned, and may be a letter in a later Unicode version.
+    for text in ["Stop by at five", "Cancel 2", "Stop\u{378}"] {
         world.hears(text);
         assert!(world.opted_out().is_empty(), "{text}");
     }
