@@ -86,6 +86,7 @@ impl Resource for Object {
     }
 
     fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
+        crate::names::check(self.display_name.as_deref())?;
         let mailbox = Object::mailbox_in(&self.name).filter(|_| apply_version >= MAILBOXES_SINCE);
         check_name("name", mailbox.unwrap_or(&self.name))
     }
@@ -96,5 +97,19 @@ impl Resource for Object {
 
     fn takes_mailbox(&self, _: &str) -> bool {
         true
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn apply_checks_the_display_name() {
+        let is_valid = |display_name: String| {
+            let file = Object { name: "welcome".into(), display_name: Some(display_name), ..Object::default() };
+            file.check_at(MAILBOXES_SINCE).is_ok()
+        };
+        assert_eq!(["Welcome".into(), "a\nb".into(), "a".repeat(1_000)].map(is_valid), [true, false, false]);
     }
 }
