@@ -158,6 +158,7 @@ fn exported<T: ResourceTable>(state: &State, owner: TenantId, with_secrets: bool
         if !with_secrets {
             one.redact();
         }
+        one.omit_switched_state(&|_| false);
         Submitted::all(&one)
     };
     state.all_of(owner).map(shown).collect()

@@ -244,7 +244,9 @@ impl Planner<'_> {
             Some(former) if now != *former => format!("~ {name} {}", changed(former, &now)),
             Some(_) => return Ok(now),
         };
-        let change = PackedChange::of(&ConfigChange::put(of.name, now.clone()));
+        let mut proposed = now.clone();
+        proposed.omit_switched_state(&|field| former.is_none() || wanted.has(field));
+        let change = PackedChange::of(&ConfigChange::put(of.name, proposed));
         if change.unpack().is_none() {
             return Err(PlanError {
                 what: path(),

@@ -312,6 +312,10 @@ pub trait Resource:
         Vec::new()
     }
 
+    /// Omits the state that people switch by hand, except where `is_given` has its field. An export and an apply file
+    /// then leave that state alone, because [`Resource::keep_runtime_fields`] fills it in.
+    fn omit_switched_state(&mut self, _is_given: &dyn Fn(&str) -> bool) {}
+
     /// Whether a shared mailbox can stand for the extension with this number in [`Resource::refers_to`].
     fn takes_mailbox(&self, _number: &str) -> bool {
         false

@@ -50,10 +50,11 @@ pub struct NightMode {
     pub auto_off: String,
     /// Active. Whether the night mode is on. If omitted, it keeps its state; a new one is off.
     #[n(6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub active: Option<bool>,
     /// End. When the active night mode switches itself off, as an RFC 3339 time. If null, it stays on.
     #[n(7)]
-    #[serde(serialize_with = "write_time", deserialize_with = "read_time")]
+    #[serde(serialize_with = "write_time", deserialize_with = "read_time", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, format = DateTime)]
     #[calendar_date]
     pub until: Option<ClusterTime>,
@@ -179,6 +180,12 @@ impl Resource for NightMode {
     fn keep_runtime_fields(&mut self, former: &Self) {
         if self.active.is_none() {
             (self.active, self.until) = (former.active, former.until);
+        }
+    }
+
+    fn omit_switched_state(&mut self, is_given: &dyn Fn(&str) -> bool) {
+        if !is_given("active") && !is_given("until") {
+            (self.active, self.until) = (None, None);
         }
     }
 

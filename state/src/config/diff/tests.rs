@@ -239,3 +239,19 @@ fn provider_resources_are_applied_and_pruned_like_tenants() {
     assert_eq!(planned(&state, r#"{"tenants": [{"name": "acme"}]}"#), [""; 0]);
     assert_eq!(planned(&state, &serde_json::to_string(&state.export_config(true)).unwrap()), [""; 0]);
 }
+
+#[test]
+fn neither_an_earlier_plan_nor_an_earlier_export_switches_a_night_mode() {
+    let (mut state, acme) = (started().at_version(5), TenantId(1));
+    let off = NightMode { name: "main".into(), active: Some(false), ..NightMode::default() };
+    state.put_resource(acme, off.clone());
+    let export = state.export_config(true);
+    let file = read(r#"{"tenants": [{"name": "acme", "night_modes": [{"name": "main", "code": "*281"}]}]}"#);
+    let changes = plan(&file, &state, false, &FakeEnv).unwrap().changes;
+    state.put_resource(acme, off.switched(true, None));
+    assert!(run(&mut state, propose(1, 500, configure(changes))).outcomes[0].is_ok());
+    let stored = state.find::<NightMode>(acme, "main").unwrap();
+    assert_eq!((stored.code.as_str(), stored.active), ("*281", Some(true)));
+    let lines = plan(&export, &state, false, &FakeEnv).unwrap().lines;
+    assert!(!lines.iter().any(|line| line.contains("night mode")), "{lines:?}");
+}
