@@ -5,7 +5,7 @@ mod tests;
 
 use tandem_callflow::{Event, GreetingKind, MailboxRequest, Voicemail};
 use tandem_media::plan::{AudioSegment, MediaPlan, ProcessorPlan};
-use tandem_state::config::{ConfigChange, Kind, Number, Reference, SharedMailbox, VoicemailMessage};
+use tandem_state::config::{CodeTable, ConfigChange, Kind, Number, Reference, SharedMailbox, VoicemailMessage};
 use tandem_state::messaging::{MAILBOXES_SINCE, PinAttempt};
 use tandem_state::shares::{Share, TenantShares, has_mailbox_room};
 use tandem_state::{Command, IntegrationAction, State, TenantId};
@@ -123,12 +123,13 @@ impl<'a> Visitor<'a> {
         )
     }
 
-    /// Whoever left the message has chosen its number, so that must be neither a feature code nor an emergency number.
+    /// A caller can forge its number, so that must be neither a feature code nor an emergency number.
     fn number_to_call_back(&self) -> Option<&'a str> {
         let from = self.extension.and(self.current_message())?.from.as_str();
         let digits = from.strip_prefix('+').unwrap_or(from);
         let is_number = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-        (is_number && !self.state.is_emergency(self.tenant, from)).then_some(from)
+        let is_code = CodeTable::of(self.state, self.tenant).find(from).is_some();
+        (is_number && !is_code && !self.state.is_emergency(self.tenant, from)).then_some(from)
     }
 
     fn forward(&self, to: &str) -> Option<Response> {

@@ -1,4 +1,4 @@
-use tandem_state::config::{Object, Secret};
+use tandem_state::config::{CodePreset, FeatureCodes, Object, Secret, Tenant};
 
 use super::*;
 use crate::fixture;
@@ -56,7 +56,7 @@ fn a_member_hears_the_shared_messages_but_a_pin_opens_one_mailbox() {
 }
 
 #[test]
-fn a_caller_from_outside_needs_remote_access_as_well_as_the_pin() {
+fn a_pstn_caller_needs_remote_access_as_well_as_the_pin() {
     let log_in = |state: &mut State, by, mailbox: &str, pin: &str| {
         ask(state, (by, ""), MailboxRequest::LogIn { mailbox: mailbox.into(), pin: pin.into() }).is_some()
     };
@@ -74,6 +74,17 @@ fn only_an_extension_calls_back_and_never_a_feature_code() {
     let replies = [(Some("101"), "a"), (None, "a"), (Some("101"), "b")]
         .map(|by| ask(state, by, MailboxRequest::CallBack));
     assert_eq!(replies, [Some("+442079460123".to_owned()), None, None]);
+}
+
+#[test]
+fn a_code_without_a_star_is_not_called_back() {
+    let state = &mut office();
+    let codes = FeatureCodes { preset: CodePreset::Freepbx, ..FeatureCodes::default() };
+    let acme = Tenant { feature_codes: Some(Box::new(codes)), ..state.tenant(ACME).unwrap().clone() };
+    put(state, ConfigChange::tenant(acme));
+    let (id, extension, from) = ("c".into(), "101".into(), "71".into());
+    put(state, ConfigChange::put("acme", VoicemailMessage { id, extension, from, ..Default::default() }));
+    assert_eq!(ask(state, (Some("101"), "c"), MailboxRequest::CallBack), None);
 }
 
 #[test]
