@@ -115,6 +115,9 @@ fn route_call(
     route_for_caller(ctx, tenant, Caller { own: Some(from), is_private, ..Caller::default() }, dialled)
 }
 
+/// The state machine version from which a CDR has an account code.
+const ACCOUNT_CODES_SINCE: u16 = 5;
+
 /// Routes a call within its tenant or to a carrier.
 pub(crate) fn route_for_caller(
     ctx: &NodeContext<'_>,
@@ -127,7 +130,8 @@ pub(crate) fn route_for_caller(
     let (options, dialled) = feature_codes::with_options(ctx.view, tenant, &from.number, dialled);
     let has_options = options != CallOptions::default();
     // Otherwise an option would hide a code from those who check where a caller is sent.
-    if has_options && feature_codes::parse(ctx.view, tenant, dialled).is_some() {
+    let hides_code = has_options && feature_codes::parse(ctx.view, tenant, dialled).is_some();
+    if hides_code || (options.account_code.is_some() && ctx.view.apply_version < ACCOUNT_CODES_SINCE) {
         let to = Party { number: dialled.to_owned(), name: String::new() };
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }

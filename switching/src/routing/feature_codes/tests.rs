@@ -106,6 +106,12 @@ fn options_change_the_caller_id_and_add_an_account_code() {
 }
 
 #[test]
+fn an_account_code_is_refused_until_a_cdr_can_store_it() {
+    let state = state(CodePreset::Tandem).at_version(4);
+    assert_eq!(dial(&state, "01134960000*6347"), Err(Cause::UnknownNumber));
+}
+
+#[test]
 fn explain_shows_the_options_and_the_entry_that_blocks_a_caller() {
     use crate::routing::explain::{Outcome, explain};
     let (mut state, node) = (state(CodePreset::Tandem), Node::default());
