@@ -1,4 +1,4 @@
-//! What decides where a call goes at present: night modes, holiday lists with public holidays, and the caller's number.
+//! Routing by night modes, by holiday lists with public holidays, and by the caller's number.
 
 mod date_rule;
 pub(crate) mod holiday_list;

@@ -19,7 +19,7 @@ use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 subject_tables! {
-    /// What changes in ring groups while they are used. It is no configuration, so an apply file leaves it alone.
+    /// The runtime state of ring groups. It is no configuration, so an apply file leaves it alone.
     pub struct RingGroups {
         stored {
             /// The groups that a member is logged out of, by tenant and member.

@@ -1,4 +1,4 @@
-// Which steps of the guided set-up are done. It is read from the tenant's settings, wherever they were made.
+// The progress of the guided set-up. It is read from the tenant's settings, wherever they were made.
 
 import { useAll, useGet, useTenant } from "../api";
 import { useEmergency } from "../emergency/queries";

@@ -1,4 +1,4 @@
-// What a provider gives a new customer: a tenant with only three DIDs, a carrier and a mail relay.
+// A new customer's starting point: a tenant with only three DIDs, a carrier and a mail relay.
 
 import { spawn } from "node:child_process";
 import { randomInt } from "node:crypto";

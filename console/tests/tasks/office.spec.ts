@@ -1,4 +1,4 @@
-// What an office manager meets first: the menu, the guided set-up, a number's route, and searches.
+// An office manager's first pages: the menu, the guided set-up, a number's route, and searches.
 
 import type { Page } from "@playwright/test";
 import { type CountryCode, getExampleNumber } from "libphonenumber-js";

@@ -51,7 +51,7 @@ pub struct Books {
     /// The part of the account's credit that adjustments have given, and no payment.
     #[n(11)]
     pub(super) goodwill: Money,
-    /// What refunds of its charges have returned of each invoice, with tax.
+    /// The amount that refunds of its charges have returned of each invoice, with tax.
     #[n(12)]
     pub(super) refunded: OrdMap<String, Money>,
     /// The months before this time were billed when the books were started.
@@ -87,7 +87,7 @@ pub struct BillingPeriod {
     pub coverage: Coverage,
     #[n(5)]
     pub(super) unbilled: Unbilled,
-    /// What refunds in later periods have returned of its charges, with tax.
+    /// The amount that refunds in later periods have returned of its charges, with tax.
     #[n(6)]
     pub(super) refunded: Money,
 }

@@ -107,7 +107,8 @@ mod tests {
     #[test]
     fn apply_checks_the_display_name() {
         let is_valid = |display_name: String| {
-            let file = Object { name: "welcome".into(), display_name: Some(display_name), ..Object::default() };
+            let file =
+                Object { name: "welcome".into(), display_name: Some(display_name), ..Object::default() };
             file.check_at(MAILBOXES_SINCE).is_ok()
         };
         assert_eq!(["Welcome".into(), "a\nb".into(), "a".repeat(1_000)].map(is_valid), [true, false, false]);

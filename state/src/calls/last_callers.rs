@@ -21,7 +21,7 @@ impl Calls {
         self.last_callers.get(&(tenant, extension.to_owned())).map(String::as_str)
     }
 
-    /// Notes the caller, if the leg is new and rings an extension. Nobody has called if Tandem originates the call.
+    /// Notes the caller, if the leg is new and rings an extension. A call that Tandem originates has no caller.
     pub(super) fn note_caller(&mut self, common: &Common, call: &Call, leg: &LegRecord) {
         let is_extension = |number: &str| common.extension(call.tenant, number).is_some();
         let rings =

@@ -54,7 +54,11 @@ pub struct NightMode {
     pub active: Option<bool>,
     /// End. When the active night mode switches itself off, as an RFC 3339 time. If null, it stays on.
     #[n(7)]
-    #[serde(serialize_with = "write_time", deserialize_with = "read_time", skip_serializing_if = "Option::is_none")]
+    #[serde(
+        serialize_with = "write_time",
+        deserialize_with = "read_time",
+        skip_serializing_if = "Option::is_none"
+    )]
     #[schema(value_type = Option<String>, format = DateTime)]
     #[calendar_date]
     pub until: Option<ClusterTime>,

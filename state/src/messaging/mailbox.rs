@@ -54,7 +54,7 @@ pub struct SharedMailbox {
     #[n(6)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reception: String,
-    /// Access from outside. A PSTN caller can open the mailbox with its PIN, which must not be easy to guess.
+    /// Remote access. A PSTN caller can open the mailbox with its PIN, which must not be easy to guess.
     #[n(7)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub remote_access: bool,
@@ -86,7 +86,7 @@ pub struct MailboxSettings {
     #[n(2)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub reception: String,
-    /// Access from outside. A PSTN caller can open the mailbox with the extension's `pin`, which must not be easy to
+    /// Remote access. A PSTN caller can open the mailbox with the extension's `pin`, which must not be easy to
     /// guess.
     #[n(3)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -97,7 +97,7 @@ pub struct MailboxSettings {
     pub away: bool,
 }
 
-/// What an extension's mailbox and a shared one have in common.
+/// The settings that an extension's mailbox and a shared one have in common.
 #[derive(Clone)]
 pub struct MailboxProfile<'a> {
     pub number: &'a str,
@@ -155,7 +155,7 @@ impl<'a> MailboxProfile<'a> {
         if self.remote_access && pin::is_weak(self.pin, self.number) {
             let why = reason!(
                 WeakPassword,
-                "is too easy to guess for access from outside: use at least 6 digits without a pattern or the \
+                "is too easy to guess for remote access: use at least 6 digits without a pattern or the \
                  mailbox's number"
             );
             return Err(ValidationError::new("pin", why));

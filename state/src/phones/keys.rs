@@ -34,7 +34,7 @@ const FEATURES: [&str; 13] = [
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct PhoneKey {
-    /// Type. What the key does. If omitted, it is `blf`.
+    /// Type. The key's function. If omitted, it is `blf`.
     #[n(1)]
     #[serde(rename = "type")]
     pub kind: KeyType,
@@ -105,7 +105,7 @@ impl PhoneKey {
         PhoneKey { value: number.to_owned(), ..PhoneKey::default() }
     }
 
-    /// What is wrong with the key.
+    /// The reason why the key is invalid, if it is.
     fn fault(&self) -> Option<&'static str> {
         let has_digits = |text: &str, most: usize| {
             (1..=most).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit())

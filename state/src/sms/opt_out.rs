@@ -86,8 +86,11 @@ fn keyword_letter(character: char) -> Option<char> {
         'Ò'..='Ö' | 'ò'..='ö' => Some('o'),
         'Ù'..='Ü' | 'ù'..='ü' => Some('u'),
         _ if character < 'À' => None,
-        '\u{300}'..='\u{36f}' | '\u{2000}'..='\u{2bff}' | '\u{3000}'..='\u{3002}'
-        | '\u{fe00}'..='\u{ff0f}' | '\u{1f000}'..='\u{1faff}' => None,
+        '\u{300}'..='\u{36f}'
+        | '\u{2000}'..='\u{2bff}'
+        | '\u{3000}'..='\u{3002}'
+        | '\u{fe00}'..='\u{ff0f}'
+        | '\u{1f000}'..='\u{1faff}' => None,
         other => Some(other),
     }
 }

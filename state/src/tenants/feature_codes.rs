@@ -64,7 +64,7 @@ impl FeatureCodes {
     }
 }
 
-/// What a user has asked for one outbound call, by codes around the number.
+/// The options of one outbound call, which the user dials as codes around the number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct CallOptions<'a> {
     pub is_withheld: bool,
@@ -92,14 +92,14 @@ impl<'a> CodeTable<'a> {
         self.config.code_of(feature.row()?)
     }
 
-    /// What to dial for a parking slot of one or two digits.
+    /// The code of a parking slot of one or two digits.
     pub fn slot_code(self, slot: &str) -> Option<String> {
         let (code, width) = (self.code(Feature::Park)?, if self.pads_slots() { 2 } else { 1 });
         let slot = format!("{slot:0>width$}");
         Takes::Slot.fits(code, &slot).then(|| format!("{code}{slot}"))
     }
 
-    /// What to dial for the slot that a parked call has stored.
+    /// The code of the slot that a parked call has stored.
     pub fn stored_slot_code(self, stored: &str) -> String {
         let code = stored.strip_prefix(STORED_SLOT_PREFIX).and_then(|slot| self.slot_code(slot));
         code.unwrap_or_else(|| stored.to_owned())

@@ -5,7 +5,9 @@ mod tests;
 
 use tandem_callflow::{Event, GreetingKind, MailboxRequest, Voicemail};
 use tandem_media::plan::{AudioSegment, MediaPlan, ProcessorPlan};
-use tandem_state::config::{CodeTable, ConfigChange, Kind, Number, Reference, SharedMailbox, VoicemailMessage};
+use tandem_state::config::{
+    CodeTable, ConfigChange, Kind, Number, Reference, SharedMailbox, VoicemailMessage,
+};
 use tandem_state::messaging::{MAILBOXES_SINCE, PinAttempt};
 use tandem_state::shares::{Share, TenantShares, has_mailbox_room};
 use tandem_state::{Command, IntegrationAction, State, TenantId};

@@ -28,7 +28,7 @@ pub struct PhoneSettings {
     overrides: Rows<PhoneOverride>,
 }
 
-/// What has changed for the phones of one tenant.
+/// The changes that affect the phones of one tenant.
 #[derive(Default)]
 struct Changes<'a> {
     affect_all: bool,

@@ -28,7 +28,7 @@ const CONDITIONS: [(&str, ForwardCondition); 3] = [
     ("forwardNoAns", ForwardCondition::NoAnswer),
 ];
 
-/// What a user has set at the phone.
+/// A setting that a user has changed at the phone.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum KeyPress {
     Dnd(bool),

@@ -73,7 +73,7 @@ pub(crate) struct Caller<'a> {
     pub(crate) is_pin_verified: bool,
     /// The caller's own INVITE and its flow, if the call is routed for that request.
     pub(crate) invite: Option<(&'a Message, &'a tandem_state::Flow)>,
-    /// What the user has dialled around the number.
+    /// The options that the user has dialled around the number.
     pub(crate) options: CallOptions<'a>,
     /// Oldest first.
     pub(crate) diversions: &'a [Diversion],

@@ -45,7 +45,7 @@ pub(crate) struct FeatureCodesView {
     /// Changed codes. Codes by the name of their feature, in place of the preset's. An empty code is switched off.
     /// Example: `{"voicemail":"*86"}`.
     codes: BTreeMap<String, String>,
-    /// Active codes. What users dial, by the name of the feature. Example: `{"voicemail":"*86","dnd":"*76"}`.
+    /// Active codes. The codes that users dial, by the name of the feature. Example: `{"voicemail":"*86","dnd":"*76"}`.
     active: BTreeMap<String, String>,
     /// Presets. The codes of each preset. Example: `{"freepbx":{"dnd":"*76"}}`.
     presets: BTreeMap<String, BTreeMap<String, String>>,

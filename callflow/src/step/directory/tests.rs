@@ -30,7 +30,7 @@ fn flow(step: &str) -> BTreeMap<String, Step> {
     serde_json::from_str(&format!(r#"{{"a": {step}, "next": {{"play": {{"prompt": "beep"}}}}}}"#)).unwrap()
 }
 
-/// What the last key leads to, in words. `.` stands for the timer, `!` for a busy extension, and `T` for a takeover.
+/// The result of the last key, in words. `.` stands for the timer, `!` for a busy extension, and `T` for a takeover.
 fn after(step: &str, keys: &str) -> String {
     let steps = flow(step);
     assert_eq!(graph::check("a", &steps), Ok(()));

@@ -12,7 +12,7 @@ use crate::tenants::PinFailures;
 
 /// The wrong PINs after which a mailbox is locked.
 const TRIES_MAX: u32 = 5;
-/// The shortest PIN for access from outside.
+/// The shortest PIN for remote access.
 const REMOTE_DIGITS_MIN: usize = 6;
 
 /// A caller has entered a PIN. The caller learns the result only after the commit, so parallel calls cannot guess more

@@ -110,7 +110,7 @@ impl Feature {
     }
 }
 
-/// What follows a code.
+/// The argument that follows a code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Takes {
     Nothing,

@@ -34,7 +34,7 @@ impl FlowState {
 
     fn ask_mailbox(&mut self, legs: &mut Legs, request: MailboxRequest) {
         let extension = legs.caller_extension();
-        // Whoever has transferred or forwarded the caller to the mailbox does not pay for the returned call.
+        // The party that has transferred or forwarded the caller to the mailbox does not pay for the returned call.
         if request == MailboxRequest::CallBack && extension.is_some() {
             self.position.payer = Some(truncate_party(&legs.caller.party));
         }

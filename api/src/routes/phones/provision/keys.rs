@@ -30,7 +30,7 @@ pub(super) struct Keys {
     module: Vec<Key>,
 }
 
-/// What a phone does with a key.
+/// The function of a phone's key.
 #[derive(Debug, Clone, Copy, Default, Serialize)]
 #[serde(rename_all = "snake_case")]
 enum Action {
