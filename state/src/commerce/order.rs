@@ -3,7 +3,7 @@
 
 mod failure;
 pub(super) mod fulfil;
-mod funds;
+pub(super) mod funds;
 mod place;
 mod setup_fees;
 pub(super) mod shipment;

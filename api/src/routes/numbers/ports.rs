@@ -171,7 +171,7 @@ async fn comment(
 /// Submit a port order
 ///
 /// Sends a draft or a corrected order to the supplier. A port-in needs the holder's address and authorised person, the
-/// LOA, a bill, and credit for the porting fees.
+/// LOA, a bill, and credit for the porting fees and a month of its numbers.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/port-orders/{id}/submit", tag = "porting",
     params(("tenant" = String, Path), ("id" = String, Path)), responses((status = 200, body = PortOrderView)))]
 async fn submit(

@@ -1,20 +1,20 @@
-//! The credit that an order needs for its monthly fees.
+//! The credit that an order or a port order needs for its monthly fees.
 
 use super::{ItemKind, Order, OrderItem, OrderState};
 use crate::billing::money::Money;
 use crate::billing::{Billing, ChargeKind};
-use crate::commerce::Commerce;
 use crate::commerce::plan_change::{PlanChange, billed_extensions, monthly_cost};
+use crate::commerce::{Commerce, PortDirection, PortNumber, PortOrder, PortState};
 use crate::config::{Addon, Common, Number, Plan, Product};
-use crate::ids::TenantId;
+use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 
 /// Prices the orders of one tenant.
-pub(super) struct Funds<'a> {
-    pub(super) common: &'a Common,
-    pub(super) billing: &'a Billing,
-    pub(super) commerce: &'a Commerce,
-    pub(super) tenant: TenantId,
+pub(in crate::commerce) struct Funds<'a> {
+    pub(in crate::commerce) common: &'a Common,
+    pub(in crate::commerce) billing: &'a Billing,
+    pub(in crate::commerce) commerce: &'a Commerce,
+    pub(in crate::commerce) tenant: TenantId,
 }
 
 impl Funds<'_> {
@@ -30,11 +30,26 @@ impl Funds<'_> {
             let setup: Money = items.iter().map(setup).sum();
             let monthly: Money = items.iter().map(|item| self.monthly(payer, item)).sum();
             if setup.plus(monthly) > Money(0) {
-                let needed = setup.plus(monthly).plus(self.committed(payer, order, &items));
+                let needed = setup.plus(monthly).plus(self.committed(payer, Some(order.id), &items));
                 self.commerce.check_funds(self.common, self.billing, self.tenant, payer, needed)?;
             }
         }
         Ok(())
+    }
+
+    /// The credit that a payer needs to submit a port-in whose porting fees are `fees`, by the same rule.
+    pub(in crate::commerce) fn for_port(&self, payer: TenantId, port: &PortOrder, fees: Money) -> Money {
+        let monthly = |state: PortState| -> Money {
+            let numbers = port.numbers.iter().filter(|one| one.state == state);
+            numbers.map(|one| self.ported_monthly(payer, one)).sum()
+        };
+        let new = self.billing.with_added_tax(payer, ChargeKind::OneTime, fees).plus(monthly(PortState::Draft));
+        // A number that is submitted again is among the committed ones.
+        if new.plus(monthly(PortState::ActionRequired)) > Money(0) {
+            new.plus(self.committed(payer, None, &[]))
+        } else {
+            Money(0)
+        }
     }
 
     fn plan(&self, item: &OrderItem) -> Option<&Plan> {
@@ -48,23 +63,53 @@ impl Funds<'_> {
     }
 
     /// The payer's monthly fees for this month's other orders: its own, and those of all its customers.
-    fn committed(&self, payer: TenantId, order: &Order, new: &[&OrderItem]) -> Money {
+    fn committed(&self, payer: TenantId, except: Option<u64>, new: &[&OrderItem]) -> Money {
         let reseller = self.common.tenant(payer).into_iter();
         let customers = reseller.flat_map(|reseller| self.common.resold_by(&reseller.name)).map(|(id, _)| id);
         let fees_of = |tenant: TenantId| {
             let replaces_plan = tenant == self.tenant && new.iter().any(|item| item.kind == ItemKind::Plan);
-            Funds { tenant, ..*self }.earlier_monthly(payer, order, replaces_plan)
+            let funds = Funds { tenant, ..*self };
+            funds.earlier_monthly(payer, except, replaces_plan).plus(funds.earlier_ports(payer))
         };
         std::iter::once(payer).chain(customers).map(fees_of).sum()
     }
 
+    fn month_start(&self) -> ClusterTime {
+        self.billing.accounts().get(&self.tenant).map(|account| account.month_start).unwrap_or_default()
+    }
+
+    /// The monthly fees of the numbers that are being ported in, or have moved this month.
+    fn earlier_ports(&self, payer: TenantId) -> Money {
+        let start = self.month_start();
+        let mut sum = Money(0);
+        for port in self.commerce.port_orders(self.tenant).filter(|port| port.direction == PortDirection::In) {
+            for one in &port.numbers {
+                let is_recent = one.state == PortState::Completed
+                    && one.foc.map_or(port.changed, |foc| foc.min(port.changed)) >= start
+                    && self.common.find::<Number>(self.tenant, &one.number).is_some();
+                if is_recent || one.state.is_in_progress() {
+                    sum = sum.plus(self.ported_monthly(payer, one));
+                }
+            }
+        }
+        sum
+    }
+
+    /// The payer's price of a whole month of a ported number, with tax.
+    fn ported_monthly(&self, payer: TenantId, one: &PortNumber) -> Money {
+        let (common, tenant) = (self.common, self.tenant);
+        let product = common.tenant(tenant).and_then(|config| common.number_product(&config.currency, &one.number));
+        let Some(product) = product else { return Money(0) };
+        let fee = if payer == tenant { common.price(tenant, product).monthly } else { product.wholesale().monthly };
+        self.billing.with_added_tax(payer, ChargeKind::Number, fee)
+    }
+
     /// The monthly fees of what the tenant has ordered this month, and still has or waits for.
-    fn earlier_monthly(&self, payer: TenantId, order: &Order, replaces_plan: bool) -> Money {
-        let start =
-            self.billing.accounts().get(&self.tenant).map(|account| account.month_start).unwrap_or_default();
+    fn earlier_monthly(&self, payer: TenantId, except: Option<u64>, replaces_plan: bool) -> Money {
+        let start = self.month_start();
         let mut seen = std::collections::BTreeSet::new();
         let mut sum = Money(0);
-        for other in self.commerce.orders_of(self.tenant).filter(|other| other.id != order.id) {
+        for other in self.commerce.orders_of(self.tenant).filter(|other| Some(other.id) != except) {
             let is_recent =
                 other.state == OrderState::Completed && other.finished.is_some_and(|at| at >= start);
             for item in other.items.iter().filter(|item| !(replaces_plan && item.kind == ItemKind::Plan)) {

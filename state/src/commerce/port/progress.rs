@@ -10,6 +10,7 @@ use crate::apply::ApplyStep;
 use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
+use crate::commerce::order::funds::Funds;
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
 use crate::config::{Common, ConfigChange, Extension, Number, NumberSupplier};
 use crate::numbers::inventory::NumberState;
@@ -120,19 +121,17 @@ impl Commerce {
         let currency = &common.known_tenant(tenant)?.currency;
         let products = || open().filter_map(|one| common.number_product(currency, &one.number));
         let own: Money = products().map(|product| common.price(tenant, product).porting).sum();
-        let resold =
+        let resold: Option<(TenantId, Money)> =
             common.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
-        let mut fees = std::iter::once((tenant, own)).chain(resold).filter(|(_, fees)| *fees > Money(0));
-        fees.try_for_each(|(payer, fees)| {
-            let taxed = billing.with_added_tax(payer, crate::billing::ChargeKind::OneTime, fees);
-            self.check_funds(
-                common,
-                billing,
-                tenant,
-                payer,
-                if common.apply_version >= super::fees::SINCE { taxed } else { fees },
-            )
-        })
+        let funds = Funds { common, billing, commerce: self, tenant };
+        for (payer, fees) in std::iter::once((tenant, own)).chain(resold) {
+            let needed =
+                if common.apply_version >= super::fees::SINCE { funds.for_port(payer, port, fees) } else { fees };
+            if needed > Money(0) {
+                self.check_funds(common, billing, tenant, payer, needed)?;
+            }
+        }
+        Ok(())
     }
 
     /// Queues the job for a supplier with an API, or else the e-mail. Returns whether the supplier has an API.

@@ -134,3 +134,16 @@ fn a_requirement_is_added_once() {
     }
     assert_eq!(shop.state.commerce.port_order(ACME, id).unwrap().requirements, asked);
 }
+
+#[test]
+fn a_port_order_needs_credit_for_a_month_of_its_numbers_and_later_orders_count_them() {
+    let mut shop = Shop::open();
+    shop.state.apply_version = 5;
+    let lacks_credit = |outcome: Result<u64, Refusal>| matches!(outcome, Err(Refusal::PaymentRequired(_)));
+    // Each number needs 3.00 for its port and 1.00 for a month.
+    let three = form(PortDirection::In, &[FIRST, SECOND, "+441134960003"]);
+    assert!(lacks_credit(submit(&mut shop, ACME, three)));
+    submit(&mut shop, ACME, form(PortDirection::In, &["+441134960004", "+441134960005"])).unwrap();
+    assert!(lacks_credit(submit(&mut shop, ACME, form(PortDirection::In, &["+441134960006"]))));
+    assert!(lacks_credit(shop.order(ACME, &[number(OWN)])));
+}
