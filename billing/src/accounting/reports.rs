@@ -8,6 +8,7 @@ use tandem_state::bounds::DAY_MS;
 use tandem_state::config::Invoice;
 use tandem_state::{ClusterTime, LedgerEntry, State, TenantId};
 
+use super::creditors::seller_before;
 use super::journal::currency_of;
 
 /// The key of a row of the tax report.
@@ -80,38 +81,56 @@ pub struct Aged {
     pub uninvoiced: Money,
 }
 
+/// Selects the sellers whose claims count: a reseller, or with `None` the provider.
+pub type Sellers<'a> = &'a dyn Fn(Option<TenantId>) -> bool;
+
+/// An invoice's number, open amount and due time.
+type Unpaid<'a> = (&'a str, Money, ClusterTime);
+
 impl Aged {
-    pub fn of(state: &State, tenant: TenantId) -> Aged {
-        let unpaid = state.billing.receivables_of(tenant).map(|(_, one)| (one.open, one.due));
-        Aged::sum(state.billing.debt(&state.common, tenant), unpaid.collect(), state.time)
+    pub fn of(state: &State, tenant: TenantId, sellers: Sellers<'_>) -> Aged {
+        let unpaid = state.billing.receivables_of(tenant).map(|(number, one)| (number, one.open, one.due));
+        let debt = state.billing.debt(&state.common, tenant);
+        Aged::sum(state, tenant, None, debt, unpaid.collect(), sellers)
     }
 
     /// The debt just before a past time. `last` is the tenant's last entry before it.
-    pub fn before(state: &State, time: ClusterTime, last: &LedgerEntry) -> Aged {
+    pub fn before(state: &State, time: ClusterTime, last: &LedgerEntry, sellers: Sellers<'_>) -> Aged {
         let was_issued = |number: &str| {
             state.find::<Invoice>(TenantId::PROVIDER, number).is_some_and(|one| one.made < time)
         };
-        let unpaid: Vec<_> = match state.billing.claims_on(last.tenant) {
-            Some(claims) => claims.unpaid_before(time).map(|one| (one.open, one.due)).collect(),
+        let unpaid: Vec<Unpaid<'_>> = match state.billing.claims_on(last.tenant) {
+            Some(claims) => claims.unpaid_before(time).map(|(number, one)| (number, one.open, one.due)).collect(),
             None => {
                 let issued =
                     state.billing.receivables_of(last.tenant).filter(|(number, _)| was_issued(number));
-                issued.map(|(_, one)| (one.open, one.due)).collect()
+                issued.map(|(number, one)| (number, one.open, one.due)).collect()
             }
         };
         let undue = last.booking.as_ref().map_or(Money(0), |booking| booking.undue);
-        Aged::sum(
-            last.balance.plus(undue).negated().rounded_up(currency_of(state, last.tenant)),
-            unpaid,
-            time,
-        )
+        let debt = last.balance.plus(undue).negated().rounded_up(currency_of(state, last.tenant));
+        Aged::sum(state, last.tenant, Some(time), debt, unpaid, sellers)
     }
 
-    /// `unpaid` has the open amount and the due time of each invoice.
-    fn sum(debt: Money, unpaid: Vec<(Money, ClusterTime)>, time: ClusterTime) -> Aged {
-        let invoiced: Money = unpaid.iter().map(|(open, _)| *open).sum();
-        let mut aged = Aged { uninvoiced: debt.minus(invoiced).max(Money(0)), ..Aged::default() };
-        for (open, due) in unpaid {
+    /// Ages the debt at a `closing` time, or else now. Debt that is on no invoice is owed to the seller of that time.
+    fn sum(
+        state: &State,
+        tenant: TenantId,
+        closing: Option<ClusterTime>,
+        debt: Money,
+        unpaid: Vec<Unpaid<'_>>,
+        sellers: Sellers<'_>,
+    ) -> Aged {
+        let (time, until) = (closing.unwrap_or(state.time), closing.unwrap_or(ClusterTime(u64::MAX)));
+        let (seller, claims) = (seller_before(state, tenant, until), state.billing.claims_on(tenant));
+        let owed_to = |number: &str| {
+            let known = claims.zip(state.find::<Invoice>(TenantId::PROVIDER, number));
+            known.map_or(seller, |(claims, invoice)| claims.owed_to(invoice, until))
+        };
+        let invoiced: Money = unpaid.iter().map(|(_, open, _)| *open).sum();
+        let uninvoiced = if sellers(seller) { debt.minus(invoiced).max(Money(0)) } else { Money(0) };
+        let mut aged = Aged { uninvoiced, ..Aged::default() };
+        for (_, open, due) in unpaid.into_iter().filter(|(number, ..)| sellers(owed_to(number))) {
             let Aged { not_due, overdue: [first, second, third, rest], .. } = &mut aged;
             let sum = match time.since_ms(due).div_ceil(DAY_MS) {
                 0 => not_due,

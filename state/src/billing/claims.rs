@@ -88,9 +88,19 @@ impl Claims {
         self.tenures.iter().any(|one| one.creditor.reseller == seller)
     }
 
-    /// Each invoice that was ever unpaid, as it was just before a time.
-    pub fn unpaid_before(&self, time: ClusterTime) -> impl Iterator<Item = &UnpaidSince> {
-        self.unpaid.values().filter_map(move |changes| changes.iter().rfind(|one| one.since < time))
+    /// Each invoice that was ever unpaid, by its number, as it was just before a time.
+    pub fn unpaid_before(&self, time: ClusterTime) -> impl Iterator<Item = (&str, &UnpaidSince)> {
+        self.unpaid.iter().filter_map(move |(number, changes)| {
+            changes.iter().rfind(|one| one.since < time).map(|last| (number.as_str(), last))
+        })
+    }
+
+    /// The reseller to which an invoice was owed just before a time; `None` for the provider. An invoice stays with its
+    /// issuer, so it changes hands only if the tenant keeps that issuer under another reseller.
+    pub fn owed_to(&self, invoice: &Invoice, time: ClusterTime) -> Option<TenantId> {
+        let issuer = self.issuer_of(invoice);
+        let latest = self.tenures.iter().rfind(|one| one.since < time && one.creditor.issuer == issuer);
+        latest.map(|one| &one.creditor).or_else(|| self.first_creditor()).and_then(|one| one.reseller)
     }
 
     fn present_creditor(&self) -> Option<&Creditor> {

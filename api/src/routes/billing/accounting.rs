@@ -84,7 +84,7 @@ pub(crate) async fn balances(
 /// Get the aged receivables
 ///
 /// Returns what each tenant owes now, or owed just before `until`, by the time since it was due. Charges that await an
-/// invoice do not count. A reseller gets its customers of that time.
+/// invoice do not count. A reseller gets what is owed to it, also by former customers.
 #[utoipa::path(get, path = "/v1/reports/receivables", tag = "money",
     params(ClosingQuery, ZoneQuery, BooksQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<AgedReceivableView>)))]
@@ -99,18 +99,22 @@ pub(crate) async fn receivables(
     list.read(move |session, page| {
         let (archive, scope, now) = (api.cluster.archive(), books.scope(session)?, api.cluster.now());
         let (view, after) = (&session.view, page.after::<TenantId>()?.unwrap_or_default());
-        let aged_of = |tenant| -> Result<Aged, String> {
+        let aged_of = |tenant: TenantId| -> Result<Aged, String> {
+            let is_shown = |seller: Option<TenantId>| scope.has(session, tenant, seller);
             if until > now {
-                return Ok(Aged::of(view, tenant));
+                return Ok(Aged::of(view, tenant, &is_shown));
             }
             let last = Ledger { source: &archive, tenant, now }.last_before(until)?;
-            Ok(last.map(|last| Aged::before(view, until, &last)).unwrap_or_default())
+            Ok(last.map(|last| Aged::before(view, until, &last, &is_shown)).unwrap_or_default())
         };
         let mut failure = None;
         let tenants = scope.tenants(session).filter(|tenant| *tenant > after);
         let rows = tenants
-            .map(|tenant| (tenant, seller_before(view, tenant, until)))
-            .filter(|(tenant, seller)| scope.has(session, *tenant, *seller))
+            .map(|tenant| {
+                // A former customer's row names the seller of the report.
+                let seller = seller_before(view, tenant, until);
+                (tenant, if scope.has(session, tenant, seller) { seller } else { scope.seller })
+            })
             .map_while(|(tenant, seller)| {
                 Some((tenant, seller, aged_of(tenant).map_err(|error| failure = Some(error)).ok()?))
             });
