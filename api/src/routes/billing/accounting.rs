@@ -6,7 +6,7 @@ pub(super) mod scope;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tandem_billing::accounting::creditors::{seller_before, seller_of_invoice, shares_after};
+use tandem_billing::accounting::creditors::{first_creditor, seller_before, seller_of_invoice, shares_after};
 use tandem_billing::accounting::journal::{Ledger, currency_of};
 use tandem_billing::accounting::reports::{Aged, taxes};
 use tandem_state::billing::money::Money;
@@ -183,7 +183,11 @@ pub(crate) async fn sales(
     let sum = move || {
         let mut days = BTreeMap::<(String, String), SalesView>::new();
         archive.visit_sales(period, &mut |sale| {
-            if seller_before(&session.view, sale.tenant, sale.at.plus_ms(1)) != seller {
+            let booked_by = match sale.seller {
+                Some(known) => (known != TenantId::PROVIDER).then_some(known),
+                None => first_creditor(&session.view, sale.tenant).reseller,
+            };
+            if booked_by != seller {
                 return;
             }
             let start = if step.hourly { local_hour(sale.at, &zone) } else { local_date(sale.at, &zone) };

@@ -1,7 +1,7 @@
 //! The ledger's sales other than calls, by time, so that a revenue report need not read each call's entry.
 //!
-//! The rows are a part of the [`catalog`](super::catalog). Keys: `Z time seq` -> tenant, kind and amount; `Y` -> the
-//! next ledger record to add.
+//! The rows are a part of the [`catalog`](super::catalog). Keys: `Z time seq [seller]` -> tenant, kind and amount;
+//! `Y` -> the next ledger record to add.
 
 use std::ops::Range;
 use std::sync::PoisonError;
@@ -19,6 +19,8 @@ use super::{Archive, ArchiveError};
 use crate::version::read_stored;
 
 const POSITION: &[u8] = b"Y";
+/// The seller's offset in a key.
+const SELLER_AT: usize = 17;
 const KINDS: [EntryKind; 4] = [EntryKind::Invoice, EntryKind::Order, EntryKind::Charge, EntryKind::Sms];
 
 /// A ledger entry for monthly fees, an order, a one-off charge or an SMS.
@@ -26,6 +28,8 @@ const KINDS: [EntryKind; 4] = [EntryKind::Invoice, EntryKind::Order, EntryKind::
 pub struct Sale {
     pub at: ClusterTime,
     pub tenant: TenantId,
+    /// The reseller in whose books the entry is, or [`TenantId::PROVIDER`]. `None` for an entry without a booking.
+    pub seller: Option<TenantId>,
     pub kind: EntryKind,
     /// Negative for a refund or a discount.
     pub price: Money,
@@ -54,7 +58,8 @@ impl Archive {
             let (found, value) = row?;
             let (tenant, kind, price) = read_stored::<(TenantId, EntryKind, Money)>(&value)
                 .map_err(|error| ArchiveError::Storage(error.to_string()))?;
-            visit(Sale { at: ClusterTime(number(&found, 1).unwrap_or(0)), tenant, kind, price });
+            let seller = number(&found, SELLER_AT).and_then(|id| u32::try_from(id).ok()).map(TenantId);
+            visit(Sale { at: ClusterTime(number(&found, 1).unwrap_or(0)), tenant, seller, kind, price });
         }
         Ok(())
     }
@@ -71,10 +76,12 @@ impl Archive {
             if let ArchivePayload::Entry(one) = stored.decode()?.payload
                 && KINDS.contains(&one.entry.kind)
             {
-                rows.push((
-                    key(one.at, seq),
-                    encode(&(one.tenant, one.entry.kind, one.entry.amount.negated())),
-                ));
+                let mut row = key(one.at, seq);
+                if let Some(booking) = &one.booking {
+                    let seller = booking.reseller.unwrap_or(TenantId::PROVIDER);
+                    row.extend_from_slice(&u64::from(seller.0).to_be_bytes());
+                }
+                rows.push((row, encode(&(one.tenant, one.entry.kind, one.entry.amount.negated()))));
             }
             next = seq + 1;
         }
@@ -88,5 +95,31 @@ impl Archive {
 
     fn sales_position(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
         Ok(index.get_u64(POSITION)?.unwrap_or(0).max(self.shared.floor(Stream::Ledger).count))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::billing::Booking;
+    use tandem_state::{LedgerEntry, NewEntry, NodeId, Principal};
+
+    use super::*;
+    use crate::storage::archive::cleanup::tests::Replica;
+
+    #[test]
+    fn a_sale_has_the_seller_of_its_booking() {
+        let mut node = Replica::filled();
+        let sold_by = |reseller| Some(Box::new(Booking { reseller, ..Booking::default() }));
+        for (number, booking) in (1..).zip([None, sold_by(None), sold_by(Some(TenantId(7)))]) {
+            let (cdr, reason) = Default::default();
+            let entry = NewEntry { kind: EntryKind::Invoice, amount: Money(-1), cdr, reason };
+            let (tenant, at, author) = (TenantId(1), ClusterTime(5), Principal::Node(NodeId(1)));
+            let entry = LedgerEntry { tenant, number, at, entry, balance: Money(0), author, booking };
+            node.add(ArchivePayload::Entry(Box::new(entry)), Stream::Ledger);
+        }
+        let mut sellers = Vec::new();
+        let period = ClusterTime(5)..ClusterTime(6);
+        node.archive().visit_sales(period, &mut |sale| sellers.push(sale.seller)).unwrap();
+        assert_eq!(sellers, [None, Some(TenantId::PROVIDER), Some(TenantId(7))]);
     }
 }
