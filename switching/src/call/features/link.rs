@@ -4,7 +4,7 @@
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::sdp::{Direction, Sdp};
+use tandem_sip::sdp::{Direction, Sdp, relay};
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{LegDirection, LegId};
 
@@ -12,6 +12,7 @@ use crate::call::Output;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
+use crate::call::media::extra_streams::extra_streams_of;
 use crate::call::signalling::reinvite::OfferAnswer;
 use crate::features::linked_calls;
 use crate::machine::Now;
@@ -43,8 +44,28 @@ impl Leg {
         sdp.media.len() == previous.media.len()
             && sdp.media.iter().zip(&previous.media).all(|(now, before)| {
                 let is_unchanged = now.formats.iter().all(|format| before.formats.contains(format));
-                is_unchanged && sdp.direction(now) == previous.direction(before)
+                let is_opened = now.kind != "audio" && now.port != 0 && before.port == 0;
+                is_unchanged && !is_opened && sdp.direction(now) == previous.direction(before)
             })
+    }
+
+    /// Answers a retarget with the streams of our previous SDP `own`. Returns `None` if there is no common codec.
+    fn answer_retarget(&mut self, own: &str, direction: Direction) -> Option<String> {
+        if !self.answer_with_direction(own, direction) {
+            return None;
+        }
+        if !extra_streams_of(own).is_empty() {
+            let (own, mut answer) = (Sdp::parse(own).ok()?, self.media.local_sdp()?.clone());
+            let kept = self.with_local_ports(&own, |ours| relay::rewrite(&own, ours));
+            let offered = &self.media.remote_sdp()?.media;
+            for ((line, kept), offered) in answer.media.iter_mut().zip(kept.media).zip(offered) {
+                if kept.kind != "audio" && line.port == 0 && offered.port != 0 {
+                    *line = kept;
+                }
+            }
+            self.set_local_sdp(answer);
+        }
+        self.media.local.as_deref().map(str::to_owned)
     }
 }
 
@@ -68,7 +89,7 @@ impl OfferAnswer {
         // Keep the hold state.
         let direction = Sdp::parse(&own).ok().and_then(|own| Some(own.direction(own.audio()?)));
         let direction = direction.unwrap_or(Direction::SendRecv);
-        let sdp = leg.answer_with_direction(&own, direction).then(|| leg.media.local.clone()).flatten();
+        let sdp = leg.answer_retarget(&own, direction);
         let Some(message) = sdp.and_then(|sdp| leg.response(offer, 200, None, Some(&sdp), &product)) else {
             return legs.respond_without_body(id, key, offer, 488, None);
         };

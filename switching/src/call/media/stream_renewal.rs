@@ -1,5 +1,6 @@
-//! Video and text after a pickup, a retrieval or a handover. The new party joins with audio alone, so that the audio
-//! waits for nothing. Once the call has settled, a re-INVITE adds the streams that both parties want.
+//! Video and text after a pickup, a retrieval, a handover or an attended transfer. The new party joins with audio
+//! alone, so that the audio waits for nothing. Once the call has settled, a re-INVITE adds the streams that both
+//! parties want. If the new party is a link, the call behind it relays that re-INVITE to its own party.
 //!
 //! Each stream is offered with one codec, so that the two answers cannot differ. A party that has the stream with that
 //! codec already gets no re-INVITE.
@@ -131,7 +132,7 @@ impl Leg {
     /// The party's line for a stream. The phone that a handover rang was offered audio alone, so it is taken to want
     /// what `peer` has.
     fn wanted_line(&self, peer: &Leg, which: &StreamId) -> Option<Media> {
-        let sdp = self.media.remote_sdp().filter(|_| self.media.webrtc.is_none() && !self.is_link())?;
+        let sdp = self.media.remote_sdp().filter(|_| self.media.webrtc.is_none())?;
         let is_plain_phone = self.trunk_line.is_none() && !self.is_teams() && self.media.key.is_none();
         let was_rung = self.control.is_handed_over && self.direction == LegDirection::Out;
         if was_rung && is_plain_phone && find_line(sdp, which).is_none() {

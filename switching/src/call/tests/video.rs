@@ -59,3 +59,42 @@ fn video_returns_when_a_call_is_handed_back_from_the_mobile() {
     let outputs = play(&mut harness, back);
     assert!(relays_video(&outputs) && !outputs.contains("101 < INVITE"), "{outputs}");
 }
+
+#[test]
+fn the_link_of_an_attended_transfer_is_offered_video_if_the_transferee_has_it() {
+    for (kind, has_video) in [("video", true), ("sendrecv", false)] {
+        let mut harness = Harness::new();
+        let link = format!("1000 102b takes the call sdp={kind} of=102a linked\n1010 log answer ok");
+        play(&mut harness, &format!("{RINGING}\n{TALKING}\n{link}"));
+        let offers = play(&mut harness, "1020 102b > ACK\n1030 wait");
+        assert_eq!(offers.contains("102b < INVITE"), has_video, "{offers}");
+        if has_video {
+            let outputs = play(&mut harness, "1040 102b > 200 sdp=video");
+            assert!(relays_video(&outputs), "{outputs}");
+        }
+    }
+}
+
+/// A video call whose callee is a link that has answered with this kind of SDP.
+fn linked(answer: &str) -> Harness {
+    let mut harness = Harness::new();
+    play(&mut harness, "0 start targets=102a sdp=video joined\n5 log create ok");
+    play(&mut harness, &format!("100 102a > 200 sdp={answer}\n110 log answer ok\n120 101 > ACK"));
+    harness
+}
+
+#[test]
+fn video_that_a_link_adds_is_offered_to_the_transferee() {
+    let mut harness = linked("no_video");
+    let offers = play(&mut harness, "1000 102a > INVITE sdp=video");
+    assert!(offers.contains("101 < INVITE"), "{offers}");
+    let outputs = play(&mut harness, "1010 101 > 200 sdp=video");
+    assert!(relays_video(&outputs), "{outputs}");
+}
+
+#[test]
+fn a_retarget_of_a_link_keeps_its_video() {
+    let outputs = play(&mut linked("video"), "1000 102a > INVITE sdp=video");
+    assert!(outputs.contains("102a < SIP/2.0 200") && !outputs.contains("101 < INVITE"), "{outputs}");
+    assert!(relays_video(&outputs), "{outputs}");
+}
