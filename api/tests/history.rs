@@ -349,3 +349,27 @@ async fn a_call_lists_the_recording_of_its_consultation() {
     assert_eq!(fields(&node.get(&path_of(8)).await.body["recordings"], &["id"]), json!([["r8"], ["r9"]]));
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_history_that_lacks_older_calls_says_so() {
+    let node = Node::with_tenants().await;
+    let old = Call::inbound(&node, 1).rings("101", Cause::NoAnswer).cdrs.remove(0);
+    let copy = |nth: u128| {
+        let (call, interaction) = (CallId(nth), InteractionId(nth));
+        Cdr { id: format!("{call}-1"), call, interaction, ..old.clone() }
+    };
+    // More than a query waits for. No job runs here, so the history does not add them later.
+    node.archive((10_000..31_000).map(copy)).await;
+    let empty = node.get(HISTORY).await;
+    assert_eq!((empty.column("id").len(), &empty.body["incomplete"]), (0, &json!(true)));
+
+    node.archive(Call::inbound(&node, 24).rings("101", Cause::NoAnswer).cdrs.into_iter()).await;
+    let since = format!("since={}", at(24, 0).rfc3339());
+    for (query, flag) in [("limit=5", json!(true)), (since.as_str(), Value::Null)] {
+        let page = node.get(&format!("{HISTORY}?{query}")).await;
+        assert_eq!((page.column("id").len(), &page.body["incomplete"]), (1, &flag), "{query}");
+    }
+    assert_eq!(node.get(&format!("{HISTORY}?format=csv")).await.status, 503);
+    assert_eq!(node.get(&format!("{HISTORY}?format=csv&{since}")).await.status, 200);
+    node.stop().await;
+}
