@@ -100,7 +100,9 @@ impl Aged {
             state.find::<Invoice>(TenantId::PROVIDER, number).is_some_and(|one| one.made < time)
         };
         let unpaid: Vec<Unpaid<'_>> = match state.billing.claims_on(last.tenant) {
-            Some(claims) => claims.unpaid_before(time).map(|(number, one)| (number, one.open, one.due)).collect(),
+            Some(claims) => {
+                claims.unpaid_before(time).map(|(number, one)| (number, one.open, one.due)).collect()
+            }
             None => {
                 let issued =
                     state.billing.receivables_of(last.tenant).filter(|(number, _)| was_issued(number));

@@ -43,7 +43,8 @@ impl Funds<'_> {
             let numbers = port.numbers.iter().filter(|one| one.state == state);
             numbers.map(|one| self.ported_monthly(payer, one)).sum()
         };
-        let new = self.billing.with_added_tax(payer, ChargeKind::OneTime, fees).plus(monthly(PortState::Draft));
+        let new =
+            self.billing.with_added_tax(payer, ChargeKind::OneTime, fees).plus(monthly(PortState::Draft));
         // A number that is submitted again is among the committed ones.
         if new.plus(monthly(PortState::ActionRequired)) > Money(0) {
             new.plus(self.committed(payer, None, &[]))
@@ -82,7 +83,8 @@ impl Funds<'_> {
     fn earlier_ports(&self, payer: TenantId) -> Money {
         let start = self.month_start();
         let mut sum = Money(0);
-        for port in self.commerce.port_orders(self.tenant).filter(|port| port.direction == PortDirection::In) {
+        for port in self.commerce.port_orders(self.tenant).filter(|port| port.direction == PortDirection::In)
+        {
             for one in &port.numbers {
                 let is_recent = one.state == PortState::Completed
                     && one.foc.map_or(port.changed, |foc| foc.min(port.changed)) >= start
@@ -98,9 +100,11 @@ impl Funds<'_> {
     /// The payer's price of a whole month of a ported number, with tax.
     fn ported_monthly(&self, payer: TenantId, one: &PortNumber) -> Money {
         let (common, tenant) = (self.common, self.tenant);
-        let product = common.tenant(tenant).and_then(|config| common.number_product(&config.currency, &one.number));
+        let product =
+            common.tenant(tenant).and_then(|config| common.number_product(&config.currency, &one.number));
         let Some(product) = product else { return Money(0) };
-        let fee = if payer == tenant { common.price(tenant, product).monthly } else { product.wholesale().monthly };
+        let fee =
+            if payer == tenant { common.price(tenant, product).monthly } else { product.wholesale().monthly };
         self.billing.with_added_tax(payer, ChargeKind::Number, fee)
     }
 

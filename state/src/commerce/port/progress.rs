@@ -125,8 +125,11 @@ impl Commerce {
             common.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
         let funds = Funds { common, billing, commerce: self, tenant };
         for (payer, fees) in std::iter::once((tenant, own)).chain(resold) {
-            let needed =
-                if common.apply_version >= super::fees::SINCE { funds.for_port(payer, port, fees) } else { fees };
+            let needed = if common.apply_version >= super::fees::SINCE {
+                funds.for_port(payer, port, fees)
+            } else {
+                fees
+            };
             if needed > Money(0) {
                 self.check_funds(common, billing, tenant, payer, needed)?;
             }
