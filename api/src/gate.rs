@@ -34,6 +34,7 @@ pub(crate) async fn admit(
     if route.list == ListKind::Indexed {
         lists::routes::refuse_conditions(parts.uri.query().unwrap_or_default())?;
     }
+    route.check_parameters(parts.uri.query().unwrap_or_default())?;
     parts.extensions.insert(route);
     let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
     let is_text = matches!(route.body, BodyLimit::Text(_));

@@ -19,6 +19,8 @@ pub(crate) use crate::access::Access;
 use crate::api::Api;
 pub(crate) use crate::body::BodyLimit;
 pub(crate) use crate::lists::ListKind;
+use crate::lists::routes::PARAMETERS;
+use crate::problem::Problem;
 
 type Schemas = Vec<(String, RefOr<Schema>)>;
 
@@ -29,6 +31,7 @@ pub(crate) struct Handler {
     service: MethodRouter<Api>,
     describe: fn(&mut Schemas) -> utoipa::openapi::path::Operation,
     pub(crate) further_media_types: &'static [&'static str],
+    is_strict: bool,
 }
 
 impl Handler {
@@ -43,13 +46,18 @@ impl Handler {
         };
         let method = P::methods().pop().unwrap_or(HttpMethod::Get);
         let service = service(method.to_method_filter());
-        Handler { path: P::path(), method, service, describe, further_media_types: &[] }
+        Handler { path: P::path(), method, service, describe, further_media_types: &[], is_strict: false }
     }
 
     /// Documents media types of the response after those of the description, because client generators parse only the
     /// first one.
     pub(crate) fn also_returns(self, further_media_types: &'static [&'static str]) -> Handler {
         Handler { further_media_types, ..self }
+    }
+
+    /// Refuses unknown query parameters. Only a new route may: programs rely on the released ones ignoring them.
+    pub(crate) fn strict(self) -> Handler {
+        Handler { is_strict: true, ..self }
     }
 
     pub(crate) fn method(&self) -> Method {
@@ -85,6 +93,20 @@ pub(crate) struct Route {
 }
 
 impl Route {
+    pub(crate) fn check_parameters(&self, query: &str) -> Result<(), Problem> {
+        if !self.handler.is_strict {
+            return Ok(());
+        }
+        let own = (self.handler.describe)(&mut Schemas::new()).parameters.unwrap_or_default();
+        let is_known = |name: &str| {
+            own.iter().any(|one| matches!(one, RefOr::T(one) if one.name == name))
+                || (self.list != ListKind::No && PARAMETERS.iter().any(|(known, _)| *known == name))
+        };
+        let mut names = query.split('&').filter_map(|pair| pair.split('=').next());
+        let unknown = names.find(|name| !name.is_empty() && !is_known(name));
+        unknown.map_or(Ok(()), |name| Err(Problem::bad_parameter(name, "is not a parameter of this route")))
+    }
+
     /// The JSON pointer of the route's operation in the OpenAPI document.
     pub(crate) fn pointer(&self) -> String {
         let (path, method) = (self.handler.path.replace('/', "~1"), self.handler.method());

@@ -110,6 +110,21 @@ async fn a_reseller_gets_the_entries_of_its_own_time_and_no_others() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_misspelt_parameter_is_refused_instead_of_widening_a_report() {
+    let (node, _) = start().await;
+    for route in ["journal", "reports/balances", "reports/receivables", "reports/tax", "reports/sales"] {
+        assert_eq!(
+            node.get(&format!("/v1/{route}?until=2026-01-01&format=csv")).await.status,
+            200,
+            "{route}"
+        );
+        let refused = node.get(&format!("/v1/{route}?before=2026-01-01")).await;
+        assert_eq!((refused.status, refused.field("field").as_str()), (400, "before"), "{route}");
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_change_of_issuer_warns_of_its_invoice() {
     let (node, _) = start().await;
     let by = |issuer: &str| {

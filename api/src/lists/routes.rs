@@ -11,7 +11,7 @@ use crate::problem::Problem;
 use crate::route_table::{ListKind, Route, RouteTable};
 
 /// The parameters of every list, and their descriptions.
-const PARAMETERS: [(&str, &str); 5] = [
+pub(crate) const PARAMETERS: [(&str, &str); 5] = [
     ("q", "Only items that have this text in any value, in any case."),
     ("filter", "Only items whose fields have these values: `field:value`, separated by commas."),
     ("sort", "The field to sort by. A leading `-` reverses the order."),

@@ -28,10 +28,10 @@ use crate::views::billing::accounting::{
 };
 
 pub(super) fn add_to(table: &mut RouteTable) {
-    table.route(handler!(balances), Access::RESELLER, BodyLimit::None, ListKind::Paged);
-    table.route(handler!(receivables), Access::RESELLER, BodyLimit::None, ListKind::Paged);
-    table.route(handler!(tax), Access::RESELLER, BodyLimit::None, ListKind::Whole);
-    table.route(handler!(sales), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(balances).strict(), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(receivables).strict(), Access::RESELLER, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(tax).strict(), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(sales).strict(), Access::RESELLER, BodyLimit::None, ListKind::Whole);
     journal::add_to(table);
 }
 

@@ -32,7 +32,7 @@ use crate::workers::{self, Priority};
 const PLAIN_TEXT_HEAD: &str = "decimal-mark .\n\n";
 
 pub(super) fn add_to(table: &mut RouteTable) {
-    let described = handler!(journal).also_returns(&["text/csv", "text/plain"]);
+    let described = handler!(journal).also_returns(&["text/csv", "text/plain"]).strict();
     table.route(described, Access::RESELLER, BodyLimit::None, ListKind::No);
 }
 
