@@ -25,7 +25,7 @@ const click = (scope: Scope, name: string) => scope.getByRole("button", { name, 
 const follow = (page: Page, name: string) => page.getByRole("main").getByRole("link", { name }).first().click();
 const field = (scope: Scope, name: string) => scope.getByRole("textbox", { name, exact: true });
 const region = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
-const turnOn = (page: Page, label: string) => page.getByText(label, { exact: true }).click();
+const turnOn = (page: Page, label: string) => page.getByRole("switch", { name: label }).check();
 const address = ({ tenant }: Practice, name: string) => `${name}@${tenant}.example.com`;
 const newMac = () => `0015${randomBytes(4).toString("hex")}`;
 /** The practice's local date and time, some hours from now. */
@@ -133,7 +133,7 @@ async function addSchedule(page: Page) {
   await openPage(page, "Business hours");
   await follow(page, "Add schedule");
   await field(page, "Name").fill("Surgery hours");
-  for (const day of ["Sat", "Sun"]) await turnOn(page, day);
+  for (const day of ["Sat", "Sun"]) await page.getByText(day, { exact: true }).click();
   await setHours(page, -3, 3);
   await choose(page, "During opening hours", "Send to a ring group or call flow");
   await choose(page, /^Ring group or call flow/, "Front desk");
