@@ -60,6 +60,8 @@ export class SipAgent {
   /** The messages that the test has not taken yet. */
   private readonly inbox: string[] = [];
   private readonly invites = new Map<string, { invite: string; peer: RemoteInfo }>();
+  /** The audio of each call, by Call-ID. */
+  private readonly audios = new Map<string, Audio>();
   private readonly cleanups: (() => void)[] = [];
 
   private constructor(
@@ -97,6 +99,10 @@ export class SipAgent {
   private receive(message: string, peer: RemoteInfo): void {
     const [method, id] = [message.split(" ")[0], header(message, "Call-ID")];
     const known = this.invites.get(id);
+    if (method === "INVITE" && header(message, "To").includes(";tag=")) {
+      const direction = message.includes("a=sendonly") ? "recvonly" : "sendrecv";
+      return this.respond(message, peer, "200 OK", this.audios.get(id)?.sdp(direction));
+    }
     if (method === "ACK" || (method === "INVITE" && known)) return;
     this.inbox.push(message);
     if (method === "SIP/2.0") return;
@@ -156,9 +162,10 @@ export class SipAgent {
     return { id: randomUUID(), from: `<sip:${caller}@${domain}>;tag=caller`, to: `<${target}>`, target, sequence: 0 };
   }
 
-  private async newAudio(): Promise<Audio> {
+  private async newAudio(id: string): Promise<Audio> {
     const socket = await bind(this.host);
     const audio = new Audio(socket);
+    this.audios.set(id, audio);
     this.cleanups.push(
       () => audio.stop(),
       () => socket.close(),
@@ -177,7 +184,8 @@ export class SipAgent {
 
   /** Places a call, and waits for its final response. A carrier gives the `caller`. */
   async call(number: string, caller?: string): Promise<Call> {
-    const [dialog, audio] = [this.dialogWith(number, caller), await this.newAudio()];
+    const dialog = this.dialogWith(number, caller);
+    const audio = await this.newAudio(dialog.id);
     const message = await this.request(dialog, "INVITE", [SDP], audio.sdp());
     if (statusOf(message) === 200) audio.start(message);
     return { message, dialog, audio };
@@ -185,9 +193,9 @@ export class SipAgent {
 
   /** Waits for the next call, and answers it. */
   async answer(): Promise<Call> {
-    const [message, audio] = [await this.receives("INVITE"), await this.newAudio()];
+    const message = await this.receives("INVITE");
     const [id, from, to] = [header(message, "Call-ID"), `${header(message, "To")};tag=callee`, header(message, "From")];
-    const peer = this.invites.get(id)?.peer;
+    const [peer, audio] = [this.invites.get(id)?.peer, await this.newAudio(id)];
     if (peer) this.respond(message, peer, "200 OK", audio.sdp());
     audio.start(message);
     return { message, audio, dialog: { id, from, to, target: contactOf(message) ?? "", sequence: 0 } };

@@ -21,7 +21,7 @@ test("an administrator adds a shared mailbox with two addresses and a greeting",
     await page.keyboard.press("Enter");
   }
   await page.getByPlaceholder("4 to 12 digits").fill("123456");
-  await page.getByText("Allow access from outside").click();
+  await page.getByRole("switch", { name: "Allow access from outside" }).check();
   await page.getByRole("button", { name: "Create mailbox" }).click();
   await expect(page.getByText("too easy to guess")).toBeVisible();
   await page.getByPlaceholder("4 to 12 digits").fill("258046");
