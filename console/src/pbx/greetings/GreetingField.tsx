@@ -81,7 +81,7 @@ export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...inpu
     : promptUrl(language, name);
   const source = name ? async () => URL.createObjectURL(await fetchBlob(url)) : undefined;
   const withButtons = (select: ReactNode) => (
-    <Group gap={6} wrap="nowrap" align="flex-end">
+    <Group gap={6} wrap="nowrap" align="flex-start">
       <div style={{ flex: 1, minWidth: 0 }}>{select}</div>
       <PlayButton key={name} source={source} />
       {mayAdd && (

@@ -3,8 +3,21 @@ import type { ReactNode } from "react";
 import { type Schemas, errorText } from "../../api";
 import { t } from "../../i18n";
 import { CopyButton, SimpleTable, StatusBadge, formatMac, formatPhone } from "../../kit";
+import { modelLabel } from "../phones/models";
 
 type Person = Schemas["AddedPersonView"];
+
+function DeskPhone({ person: { mac, phone } }: { person: Person }): ReactNode {
+  const [vendor, model] = phone?.split(" ") ?? [];
+  return (
+    <>
+      {modelLabel(vendor, model)}
+      <Text size="xs" c="dimmed">
+        {formatMac(mac ?? "")}
+      </Text>
+    </>
+  );
+}
 
 function Status({ person }: { person: Person }): ReactNode {
   const { name, new_extension, notes, mailed, mail_error, link } = person;
@@ -42,7 +55,7 @@ export function PeopleTable({ report: { people, notes } }: { report: Schemas["Pe
           { header: t("Extension"), cell: ({ extension }) => extension },
           { header: t("Name"), cell: ({ name }) => name },
           { header: t("E-mail address"), cell: ({ email }) => email },
-          { header: t("Desk phone"), secondary: true, cell: ({ mac, phone }) => mac && `${formatMac(mac)} ${phone}` },
+          { header: t("Desk phone"), secondary: true, cell: (person) => person.mac && <DeskPhone person={person} /> },
           { header: t("Direct number"), secondary: true, cell: ({ did }) => did && formatPhone(did) },
           { header: t("Location"), secondary: true, cell: ({ location }) => location },
           { header: t("Status"), cell: (person) => <Status person={person} /> },

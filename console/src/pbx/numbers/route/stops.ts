@@ -108,7 +108,9 @@ function addLine(stop: Stop, found: string, step: Step | undefined, name: Naming
     return;
   }
   const [pattern, word, look] = WORDINGS.find(([one]) => one.test(found)) ?? [];
-  stop.lines.push(word?.(pattern?.exec(found)?.slice(1) ?? [], name) ?? sentence(found));
+  const line = word?.(pattern?.exec(found)?.slice(1) ?? [], name) ?? sentence(found);
+  // A menu repeats its greeting for each try.
+  if (line !== stop.lines.at(-1)) stop.lines.push(line);
   // The server makes up the steps of an extension, a queue or a mailbox, and their names mean nothing to the user.
   if (look && !step) Object.assign(stop, { label: look.label, icon: look.icon });
 }
