@@ -33,7 +33,7 @@ pub use targets::resolve_targets;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
-use tandem_state::config::{NumberTarget, RingGroup, SharedMailbox};
+use tandem_state::config::{NumberTarget, RingGroup};
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
 use crate::call::FlowPosition;
@@ -205,6 +205,7 @@ fn find_route(
         let extension = state.extension(tenant, mailbox);
         extension.is_some_and(|extension| call.rejection(state, tenant, extension) == Some(Cause::Declined))
     };
+    // The call history recognises a feature code by these names.
     let own = match feature_codes::parse(state, tenant, dialled) {
         Some(FeatureCode::Voicemail) => Some(("Voicemail", FlowPosition::mailbox())),
         Some(FeatureCode::Set(setting)) => Some(("Settings", FlowPosition::change_setting(setting))),
@@ -218,6 +219,9 @@ fn find_route(
             state.mailbox(tenant, of).ok_or_else(|| unknown(Cause::UnknownNumber))?;
             if refuses(of) {
                 return Err(unknown(Cause::Declined));
+            }
+            if let Some(to) = named_targets::shared_mailbox(state, tenant, of) {
+                return served(to, FlowPosition::voicemail(of));
             }
             Some(("Voicemail", FlowPosition::voicemail(of)))
         }
@@ -271,8 +275,7 @@ fn find_route(
         Some((_, NumberTarget::Extension(extension))) => extension,
         None => dialled,
     };
-    if let Some(shared) = state.find::<SharedMailbox>(tenant, number) {
-        let to = Party { number: shared.number.clone(), name: shared.name.clone() };
+    if let Some(to) = named_targets::shared_mailbox(state, tenant, number) {
         return served(to, FlowPosition::voicemail(number));
     }
     let extension = state.extension(tenant, number).ok_or_else(|| unknown(Cause::UnknownNumber))?;

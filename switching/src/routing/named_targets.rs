@@ -1,7 +1,7 @@
 //! The transfer targets that name a ring group, queue, call flow, conference room or mailbox instead of a number.
 
 use tandem_state::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET};
-use tandem_state::config::{CodeTable, Conference, Feature, Queue, RingGroup};
+use tandem_state::config::{CodeTable, Conference, Feature, Queue, RingGroup, SharedMailbox};
 use tandem_state::{Cause, Party, State, TenantId};
 
 use super::targets::Destination;
@@ -22,19 +22,27 @@ pub(super) fn destination(view: &State, tenant: TenantId, target: &str) -> Optio
         FLOW_TARGET => flow(view, tenant, name),
         _ => return None,
     };
-    // The number of a mailbox is its feature code, so that its attempt is not taken for the extension's.
+    // An extension's mailbox is named by its feature code, so that its attempt is not taken for the extension's.
     let code = CodeTable::of(view, tenant).code(Feature::LeaveVoicemail).unwrap_or(VOICEMAIL_TARGET);
-    let number = match prefix {
-        VOICEMAIL_TARGET => format!("{code}{name}"),
-        LOGIN_TARGET => target.to_owned(),
-        _ => name.to_owned(),
+    let unnamed = |number: String| Party { number, name: String::new() };
+    let to = match prefix {
+        VOICEMAIL_TARGET => {
+            shared_mailbox(view, tenant, name).unwrap_or_else(|| unnamed(format!("{code}{name}")))
+        }
+        LOGIN_TARGET => unnamed(target.to_owned()),
+        _ => unnamed(name.to_owned()),
     };
-    let to = Party { number, name: String::new() };
     Some(match position.map(|position| position.within_plans(view, tenant)) {
         Some(Some(position)) => Destination::new(to, Vec::new(), Some(position)),
         Some(None) => Destination::failed(to, Cause::Forbidden),
         None => Destination::failed(to, Cause::UnknownNumber),
     })
+}
+
+/// The callee of a call that leaves a message in the shared mailbox with this number.
+pub(super) fn shared_mailbox(view: &State, tenant: TenantId, number: &str) -> Option<Party> {
+    let shared = view.find::<SharedMailbox>(tenant, number)?;
+    Some(Party { number: shared.number.clone(), name: shared.name.clone() })
 }
 
 fn flow(view: &State, tenant: TenantId, name: &str) -> Option<FlowPosition> {

@@ -269,3 +269,18 @@ fn a_member_who_forwards_to_the_own_ring_group_rings_only_for_that_one() {
     };
     assert_eq!([from("front"), from("sales")], [["101"], ["101: Busy"]]);
 }
+
+#[test]
+fn a_shared_mailbox_is_named_by_its_number_and_an_extensions_by_its_code() {
+    let mut state = fixture::state().at_version(tandem_state::messaging::MAILBOXES_SINCE);
+    let (number, members) = ("290".to_owned(), vec!["101".to_owned()]);
+    let shared = tandem_state::config::SharedMailbox { number, members, ..Default::default() };
+    apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", shared)] });
+    let node = fixture::Node::default();
+    let ctx = node.context(&state, 2_000);
+    let request = request(&[], Forwarding::Full);
+    let resolver = Resolver { ctx: &ctx, tenant: TenantId(1), request: &request };
+    let targets = ["290", "*99290", "voicemail:290", "*99101", "voicemail:101"];
+    let numbers = targets.map(|target| resolver.resolve(target).resolved.to.number);
+    assert_eq!(numbers, ["290", "290", "290", "*99101", "*99101"]);
+}
