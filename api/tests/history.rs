@@ -373,3 +373,51 @@ async fn a_history_that_lacks_older_calls_says_so() {
     assert_eq!(node.get(&format!("{HISTORY}?format=csv&{since}")).await.status, 200);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn blocked_callers_mailbox_logins_and_feature_codes_are_not_missed() {
+    let node = Node::with_tenants().await;
+    let blocking = json!({"number": "102", "password": "very-secret", "refuses": [caller(2)]});
+    node.apply(json!({"tenants": [{"name": "acme", "extensions": [blocking]}]})).await;
+    let call = |id| Call::inbound(&node, id);
+    let code = |dialled: Call, name: &str| {
+        dialled.with(|cdr| {
+            (cdr.direction, cdr.from, cdr.to.name) = (CallDirection::Internal, party("101"), name.to_owned());
+        })
+    };
+    let reached = || Decision::by(Kind::Mailbox, "290");
+    let at_login = |id| call(id).answers(DID, 0, 0, 3).answers("mailbox:290", 3, 3, 30);
+    let calls = [
+        call(1).rings(DID, Cause::CallerBlocked),
+        call(2).rings("102", Cause::Declined),
+        call(3).rings("102", Cause::Declined),
+        at_login(4).timeline(vec![(0, reached()), (9, reached().with_result("login"))]),
+        at_login(5).timeline(vec![(0, reached())]),
+        code(call(6).rings("*281", Cause::Declined), "Settings"),
+        code(call(7).answers("*281", 0, 0, 2), "Settings"),
+        code(call(8).rings("*3102", Cause::Declined), "Supervision"),
+        code(call(9).rings("102", Cause::Declined), "Settings"),
+    ];
+    node.archive(calls.into_iter().flat_map(|call| call.cdrs)).await;
+    let expected = json!([
+        ["missed", null, null],
+        ["failed", null, null],
+        ["answered", "setting", null],
+        ["failed", "setting", null],
+        ["missed", null, false],
+        ["answered", "mailbox_login", null],
+        ["missed", null, false],
+        ["failed", "blocked", null],
+        ["failed", "blocked", null],
+    ]);
+    let items = node.get(HISTORY).await.body["items"].clone();
+    assert_eq!(fields(&items, &["outcome", "outcome_detail", "called_back"]), expected);
+    assert_eq!(listed(&node, &node.operator, "called_back=false").await, [5, 3]);
+    let report = format!("/v1/tenants/acme/reports/missed-calls?since={}&by=number", MONTH_START.rfc3339());
+    let rows = node.get(&report).await.body["items"].clone();
+    assert_eq!(fields(&rows, &["number", "missed"]), json!([[DID, 1], ["102", 1]]));
+    let entries = node.get(&path_of(4)).await.body["timeline"].clone();
+    let expected = json!([["dialled", null], ["mailbox", null], ["mailbox", "login"], ["ended", null]]);
+    assert_eq!(fields(&entries, &["kind", "result"]), expected);
+    node.stop().await;
+}

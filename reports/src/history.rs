@@ -8,13 +8,17 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use tandem_state::calls::{Decision, DecisionKind};
-use tandem_state::config::{Number, NumberTarget, VoicemailMessage};
+use tandem_state::config::{Number, NumberTarget, SharedMailbox, VoicemailMessage};
 use tandem_state::phones::EndpointRole;
 use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, Common, InteractionId, Party, TenantId};
 
 /// Without a timeline, a mailbox that has had the caller for this long counts as having taken a message. The message
 /// itself may have been deleted.
 const GREETING_S: u32 = 10;
+/// The callee names that routing gives to the feature codes that change a setting.
+const SETTING_CODES: [&str; 3] = ["Settings", "Hot desk", "Ring groups"];
+/// The callee names of the other feature codes that Tandem serves itself.
+const OTHER_CODES: [&str; 4] = ["Supervision", "Call return", "Directory", "Voicemail"];
 
 /// How a call ended for its caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -23,6 +27,27 @@ pub enum CallOutcome {
     Missed,
     Voicemail,
     Failed,
+}
+
+/// What sets a call apart from the ordinary ones with its outcome.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum OutcomeDetail {
+    /// The tenant or the called extension blocks the caller.
+    Blocked,
+    /// The caller opened a mailbox with its PIN.
+    MailboxLogin,
+    /// The caller dialled a feature code that changes a setting.
+    Setting,
+}
+
+impl OutcomeDetail {
+    pub fn name(self) -> &'static str {
+        match self {
+            OutcomeDetail::Blocked => "blocked",
+            OutcomeDetail::MailboxLogin => "mailbox_login",
+            OutcomeDetail::Setting => "setting",
+        }
+    }
 }
 
 /// A call as its caller experienced it.
@@ -37,6 +62,7 @@ pub struct Interaction {
     pub from: Party,
     pub dialled: Party,
     pub outcome: CallOutcome,
+    pub detail: Option<OutcomeDetail>,
     /// The last party that the caller was connected to.
     pub answered_by: Option<Party>,
     /// The extensions that answered, in order.
@@ -46,6 +72,16 @@ pub struct Interaction {
     pub talk_s: u32,
     /// Oldest first.
     pub cdrs: Vec<Cdr>,
+}
+
+impl Interaction {
+    /// Whether this is an unanswered inbound call whose caller can be called back, and is not blocked.
+    pub fn needs_callback(&self) -> bool {
+        self.direction == CallDirection::Inbound
+            && self.outcome != CallOutcome::Answered
+            && self.detail != Some(OutcomeDetail::Blocked)
+            && self.from.number.ends_with(|last: char| last.is_ascii_digit())
+    }
 }
 
 /// The numbers by which a CDR's interaction is found. Some may be empty.
@@ -123,12 +159,16 @@ impl<'a> History<'a> {
         let mut talks: Vec<&Cdr> = cdrs.iter().filter(|cdr| self.is_talk(cdr, &cdrs)).collect();
         let is_connected = !talks.is_empty() || cdrs.iter().any(proves_answer);
         let mailbox = (!is_connected).then(|| self.mailbox(&cdrs)).flatten();
-        let is_served = mailbox.is_none() && direction != CallDirection::Inbound && self.is_service(&cdrs);
+        let is_service = mailbox.is_none() && direction != CallDirection::Inbound && self.is_service(&cdrs);
+        let detail = if is_connected || mailbox.is_some() { None } else { self.detail(&cdrs) };
+        let is_served = is_service || detail == Some(OutcomeDetail::MailboxLogin);
+        let is_refused =
+            detail == Some(OutcomeDetail::Blocked) || cdrs.iter().all(|cdr| self.is_refused_code(cdr));
         let answered_by = is_connected.then(|| self.last_party(&cdrs, &talks, &from)).flatten();
         let outcome = match mailbox {
             _ if is_connected || is_served => CallOutcome::Answered,
             Some(_) => CallOutcome::Voicemail,
-            None if cdrs.iter().any(is_missed) => CallOutcome::Missed,
+            None if !is_refused && cdrs.iter().any(is_missed) => CallOutcome::Missed,
             None => CallOutcome::Failed,
         };
         let own = talks.iter().filter(|cdr| self.is_extension(cdr));
@@ -147,12 +187,55 @@ impl<'a> History<'a> {
             from,
             dialled,
             outcome,
+            detail,
             answered_by,
             handled_by,
             mailbox,
             talk_s,
             cdrs,
         })
+    }
+
+    /// The detail of a call that reached nobody and left no message.
+    fn detail(&self, cdrs: &[Cdr]) -> Option<OutcomeDetail> {
+        let is_login = |one: &Decision| one.kind == DecisionKind::Mailbox && one.result == "login";
+        if cdrs.iter().flat_map(decisions).any(|(_, one)| is_login(one)) {
+            Some(OutcomeDetail::MailboxLogin)
+        } else if cdrs.iter().all(|cdr| self.is_blocked(cdr)) {
+            Some(OutcomeDetail::Blocked)
+        } else {
+            cdrs.iter().all(|cdr| self.is_code(cdr, &SETTING_CODES)).then_some(OutcomeDetail::Setting)
+        }
+    }
+
+    /// An extension's block has the same cause as a phone's 603, so its present blocked callers decide.
+    fn is_blocked(&self, cdr: &Cdr) -> bool {
+        if cdr.direction != CallDirection::Inbound || cdr.answer.is_some() {
+            return false;
+        }
+        let caller = cdr.from.number.as_str();
+        let is_on_own_list = || {
+            let rules = self.common.tenant(self.tenant).and_then(|tenant| tenant.dial_rules.as_ref());
+            let is_caller = |written: &str| tandem_state::e164(rules, written).as_deref() == Some(caller);
+            self.common.extension(self.tenant, &cdr.to.number).is_some_and(|callee| {
+                callee.refuses(caller) || callee.refuses.iter().any(|written| is_caller(written))
+            })
+        };
+        cdr.cause == Cause::CallerBlocked || (cdr.cause == Cause::Declined && is_on_own_list())
+    }
+
+    /// Whether the callee is a feature code with one of these names. A resource can have such a name too.
+    fn is_code(&self, cdr: &Cdr, names: &[&str]) -> bool {
+        cdr.direction == CallDirection::Internal
+            && names.contains(&cdr.to.name.as_str())
+            && !self.is_extension(cdr)
+            && self.common.find::<Number>(self.tenant, &cdr.to.number).is_none()
+            && self.common.find::<SharedMailbox>(self.tenant, &cdr.to.number).is_none()
+    }
+
+    /// A feature code rings nobody, so one that Tandem has not answered was not missed.
+    fn is_refused_code(&self, cdr: &Cdr) -> bool {
+        cdr.answer.is_none() && (self.is_code(cdr, &SETTING_CODES) || self.is_code(cdr, &OTHER_CODES))
     }
 
     /// Whether this attempt is a conversation with a person, or in a conference.

@@ -40,12 +40,13 @@ pub(super) async fn run(client: Client, args: &HistoryArgs) -> anyhow::Result<()
 fn overview(calls: &[InteractionView]) -> String {
     let rows = calls.iter().cloned().map(|call| {
         let nobody = call.called_back.map(|_| "no".to_owned());
+        let detail = call.outcome_detail.map(|detail| format!(" ({detail})")).unwrap_or_default();
         [
             call.started_at,
             call.direction,
             call.from,
             call.dialled,
-            variant_name(call.outcome),
+            format!("{}{detail}", variant_name(call.outcome)),
             call.answered_by.or(call.mailbox).unwrap_or_default(),
             call.talk_s.to_string(),
             call.callback.map(|callback| format!("by {}", callback.by)).or(nobody).unwrap_or_default(),

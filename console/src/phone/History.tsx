@@ -23,6 +23,9 @@ function formatStart(startedAt: string): string {
 function outcomeOf(call: Interaction, extension: string): string {
   const { outcome, answered_by: answeredBy } = call;
   const talk = formatDuration(call.talk_s);
+  if (call.outcome_detail === "blocked") return t("Caller blocked");
+  if (call.outcome_detail === "mailbox_login") return t("Mailbox login");
+  if (call.outcome_detail === "setting" && outcome === "answered") return t("Setting");
   if (call.from === extension) {
     return (
       { answered: t("Outgoing, {talk}", { talk }), voicemail: t("Left a message") }[outcome as string] ??
@@ -41,7 +44,7 @@ function outcomeOf(call: Interaction, extension: string): string {
 
 function Entry({ call, extension }: { call: Interaction; extension: string }): ReactElement {
   const isIncoming = call.from !== extension;
-  const isMissed = isIncoming && call.outcome !== "answered";
+  const isMissed = isIncoming && call.outcome !== "answered" && call.outcome_detail !== "blocked";
   const Icon = isMissed ? PhoneMissed : isIncoming ? PhoneIncoming : PhoneOutgoing;
   const [number, name] = isIncoming ? [call.from, call.from_name] : [call.dialled, call.dialled_name];
   const dial = (): void => send({ type: "dial", number });

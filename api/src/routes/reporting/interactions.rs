@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_cluster::archive::{
-    ArchiveError, CallOutcome, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text,
-    plain_number,
+    ArchiveError, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text, plain_number,
 };
 use tandem_state::config::Recording;
 use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
@@ -209,9 +208,7 @@ fn callback(
     tenant: TenantId,
     call: &Interaction,
 ) -> Result<Option<Option<Cdr>>, ArchiveError> {
-    let has_caller_id = call.from.number.ends_with(|last: char| last.is_ascii_digit());
-    let is_due = call.direction == CallDirection::Inbound && call.outcome != CallOutcome::Answered;
-    (is_due && has_caller_id).then(|| reader.callback(tenant, call)).transpose()
+    call.needs_callback().then(|| reader.callback(tenant, call)).transpose()
 }
 
 /// Get a call with its timeline

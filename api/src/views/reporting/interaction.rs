@@ -58,6 +58,10 @@ pub struct InteractionView {
     pub dialled_name: String,
     /// Outcome. How the call ended for its caller.
     pub outcome: InteractionOutcome,
+    /// Outcome detail. `blocked` for a blocked caller, `mailbox_login` for a mailbox that was opened with its PIN,
+    /// `setting` for a feature code that changes a setting, or `null`. Later releases may add values.
+    /// Example: `"blocked"`.
+    pub outcome_detail: Option<String>,
     /// Answered by. The number of the last party that the caller was connected to, or `null`. Example: `"102"`.
     pub answered_by: Option<String>,
     /// Name of the answering party. Empty if it is unknown. Example: `"Bob Jones"`.
@@ -73,7 +77,7 @@ pub struct InteractionView {
     /// Currency. The ISO 4217 code of the cost's currency. Example: `"GBP"`.
     pub currency: String,
     /// Called back. Whether somebody in the tenant called the caller's number in the next seven days. `null` unless
-    /// this is an unanswered inbound call with a caller ID.
+    /// this is an unanswered inbound call with a caller ID that is not blocked.
     pub called_back: Option<bool>,
     /// Callback. The first such call that was answered, or else the latest.
     pub callback: Option<CallbackView>,
@@ -177,6 +181,7 @@ impl<'a> Visible<'a> {
             dialled: call.dialled.number.clone(),
             dialled_name: call.dialled.name.clone(),
             outcome: call.outcome.into(),
+            outcome_detail: call.detail.map(|detail| detail.name().to_owned()),
             answered_by: answered_by.map(|party| party.number.clone()),
             answered_by_name: answered_by.map(|party| party.name.clone()).unwrap_or_default(),
             handled_by: call.handled_by.clone(),

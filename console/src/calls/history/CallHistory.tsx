@@ -53,7 +53,7 @@ const COLUMNS: Column<Interaction>[] = [
 
 const CSV_FIELDS = [
   ...["started_at", "direction", "from", "from_name", "dialled", "outcome", "answered_by", "answered_by_name"],
-  ...["talk_s", "cost", "currency", "called_back", "callback.by", "id"],
+  ...["talk_s", "cost", "currency", "called_back", "callback.by", "id", "outcome_detail"],
 ];
 
 const NO_CALLS = {

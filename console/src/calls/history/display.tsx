@@ -16,6 +16,11 @@ const TONES: Record<Interaction["outcome"], Tone> = {
 };
 
 export function OutcomeBadge({ call }: { call: Interaction }) {
+  if (call.outcome_detail === "blocked") return <StatusBadge>{t("Caller blocked")}</StatusBadge>;
+  if (call.outcome_detail === "mailbox_login") return <StatusBadge>{t("Mailbox login")}</StatusBadge>;
+  if (call.outcome_detail === "setting" && call.outcome === "answered") {
+    return <StatusBadge>{t("Setting")}</StatusBadge>;
+  }
   // "Missed" would suggest that the tenant has to call back.
   if (call.outcome === "missed" && call.direction === "outbound") return <StatusBadge>{t("Not answered")}</StatusBadge>;
   const labels = { answered: t("Answered"), voicemail: t("Voicemail"), missed: t("Missed"), failed: t("Failed") };

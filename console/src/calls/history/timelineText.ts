@@ -82,7 +82,9 @@ export function describe(
     pickup: [t("{who} picked up the call", { who })],
     transfer: [t("{who} transferred the call to {to}{rule}", { who, to, rule })],
     parked: [t("{who} parked the call in slot {name}", { who, name: entry.name ?? "" })],
-    mailbox: [t("Reached the mailbox of {who}", { who })],
+    mailbox: [
+      result === "login" ? t("Logged in to the mailbox of {who}", { who }) : t("Reached the mailbox of {who}", { who }),
+    ],
     message: [t("Left a message for {who}", { who }), "info"],
     ended: [t("The call ended")],
   };

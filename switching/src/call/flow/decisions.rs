@@ -1,6 +1,6 @@
 //! The entries that a call flow's steps add to the call's timeline.
 
-use tandem_callflow::{Action, ResourceRef, Step, StepState};
+use tandem_callflow::{Action, MailboxAction, ResourceRef, Step, StepState};
 use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::config::VOICEMAIL;
 
@@ -32,6 +32,7 @@ impl FlowPosition {
             decisions.extend(self.diverter().map(forward));
             decisions.push(Decision::by(DecisionKind::Mailbox, extension));
         }
+        decisions.extend(actions.iter().filter_map(mailbox_login));
         decisions.extend(actions.iter().flat_map(in_ring_group));
         decisions
             .extend(actions.iter().filter(|_| !is_start).find_map(|action| self.chosen_extension(action)));
@@ -62,6 +63,12 @@ impl FlowPosition {
             _ => None,
         })
     }
+}
+
+/// A login by PIN. An extension opens its own mailbox without one, under an empty number.
+fn mailbox_login(action: &Action) -> Option<Decision> {
+    let Action::Mailbox(MailboxAction::Open(mailbox)) = action else { return None };
+    (!mailbox.is_empty()).then(|| Decision::by(DecisionKind::Mailbox, mailbox).with_result("login"))
 }
 
 /// A call's arrival at a ring group, the members that it passes over, and its overflow.
@@ -95,4 +102,19 @@ fn exit(name: &str, step: &Step, outcome: &str) -> Option<Decision> {
     let is_harmless = outcome.len() == 1 || !outcome.contains(|c: char| c.is_ascii_digit());
     let is_known = kind != DecisionKind::Step || step.then.contains_key(outcome);
     Some(Decision::at(kind, name).with_result(if is_harmless && is_known { outcome } else { "" }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_mailbox_that_a_pin_has_opened_is_a_login() {
+        let position = FlowPosition::mailbox_login("290").unwrap();
+        let opening = |mailbox: &str| {
+            position.decisions("login/290", false, &[Action::Mailbox(MailboxAction::Open(mailbox.into()))])
+        };
+        assert_eq!(opening("290"), [Decision::by(DecisionKind::Mailbox, "290").with_result("login")]);
+        assert!(opening("").is_empty());
+    }
 }
