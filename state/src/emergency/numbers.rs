@@ -1,7 +1,9 @@
 //! The emergency numbers of a tenant.
 
+use tandem_callflow::reason;
+
 use super::SINCE;
-use crate::config::{Common, DialRules, Number};
+use crate::config::{Common, DialRules, Number, SharedMailbox, ValidationError};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -85,6 +87,20 @@ pub fn resolve<'a>(common: &Common, tenant: TenantId, dialled: &'a str) -> Optio
     (!is_internal(common, tenant, dialled)).then_some(number)
 }
 
+/// Refuses an emergency number in a field. Callers check only values that are new, so that a later change of the dial
+/// rules does not keep a resource's other fields from changing.
+pub(crate) fn check_not_emergency(
+    common: &Common,
+    tenant: TenantId,
+    field: &'static str,
+    number: &str,
+) -> Result<(), ValidationError> {
+    if common.is_emergency(tenant, number) {
+        return Err(ValidationError::new(field, reason!(BadNumber, "must not use the emergency number {number}")));
+    }
+    Ok(())
+}
+
 fn is_internal(common: &Common, tenant: TenantId, number: &str) -> bool {
     common.extension(tenant, number).is_some() || common.find::<Number>(tenant, number).is_some()
 }
@@ -93,6 +109,6 @@ fn is_internal(common: &Common, tenant: TenantId, number: &str) -> bool {
 pub(super) fn clashes(state: &State, tenant: TenantId, rules: &DialRules) -> Vec<(String, bool)> {
     let prefixes = || [""].into_iter().chain(outside_line_prefixes(rules).iter().copied());
     let all = of_rules(rules).flat_map(|number| prefixes().map(move |prefix| format!("{prefix}{number}")));
-    let internal = all.filter(|number| is_internal(state, tenant, number));
+    let internal = all.filter(|number| is_internal(state, tenant, number) || state.find::<SharedMailbox>(tenant, number).is_some());
     internal.map(|number| (number.clone(), state.is_emergency(tenant, &number))).collect()
 }

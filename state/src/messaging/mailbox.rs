@@ -17,7 +17,9 @@ use crate::config::{
     Common, ConfigChange, Extension, Kind, LiveField, Mail, Object, Reference, Resource, ResourceEnv, Secret,
     ValidationError, VoicemailMessage, check_email, is_number,
 };
+use crate::emergency::numbers::check_not_emergency;
 use crate::ids::TenantId;
+use crate::tables::State;
 use crate::tenants::PinFailures;
 
 /// The state machine version that has shared mailboxes, greetings and the login by PIN.
@@ -171,6 +173,14 @@ impl Extension {
             .check(&settings.emails, ["voicemail.emails", "voicemail.reception"])
     }
 
+    pub(crate) fn check_reception(&self, common: &Common, tenant: TenantId) -> Result<(), ValidationError> {
+        let Some(settings) = &self.voicemail else { return Ok(()) };
+        if common.mailbox(tenant, &self.number).is_some_and(|former| former.reception == settings.reception) {
+            return Ok(());
+        }
+        check_not_emergency(common, tenant, "voicemail.reception", &settings.reception)
+    }
+
     /// This extension with its away greeting switched on or off.
     #[must_use]
     pub fn with_away(&self, away: bool) -> Extension {
@@ -242,6 +252,15 @@ impl Resource for SharedMailbox {
 
     fn refers_to(&self) -> Vec<Reference> {
         self.members.iter().map(|number| Reference { kind: Kind::Extension, key: number.clone() }).collect()
+    }
+
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        match state.find::<SharedMailbox>(tenant, &self.number) {
+            Some(former) if former.reception == self.reception => return Ok(()),
+            Some(_) => {}
+            None => check_not_emergency(state, tenant, "number", &self.number)?,
+        }
+        check_not_emergency(state, tenant, "reception", &self.reception)
     }
 
     fn concerns_extension(&self, extension: &str) -> bool {

@@ -10,7 +10,10 @@ use utoipa::ToSchema;
 use crate::bounds::excerpt;
 use crate::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET, VOICEMAIL_TARGET, label};
 use crate::config::resource::is_number;
-use crate::config::{Kind, Reference, Resource, ValidationError, check_e164, check_name};
+use crate::config::{Common, Kind, Reference, Resource, ValidationError, check_e164, check_name};
+use crate::emergency::numbers::check_not_emergency;
+use crate::ids::TenantId;
+use crate::tables::State;
 
 const MEMBERS_MAX: usize = 100;
 
@@ -254,12 +257,25 @@ impl Resource for RingGroup {
         vec!["dial"]
     }
 
-    /// Groups and call flows can lead to each other, so an overflow only mentions them.
+    fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        let former = state.find::<RingGroup>(tenant, &self.name);
+        for member in self.members.iter().filter(|member| former.is_none_or(|former| !former.has_member(&member.to))) {
+            check_not_emergency(state, tenant, "members", &member.to)?;
+        }
+        match &self.overflow {
+            Some(overflow) if former.is_none_or(|former| former.overflow != self.overflow) => {
+                check_not_emergency(state, tenant, "overflow", &overflow.target())
+            }
+            _ => Ok(()),
+        }
+    }
+
     fn takes_mailbox(&self, number: &str) -> bool {
         matches!(&self.overflow, Some(RingOverflow::Mailbox(own)) if own == number)
             && !self.members.iter().any(|member| member.to == number)
     }
 
+    /// Groups and call flows can lead to each other, so an overflow only mentions them.
     fn refers_to(&self) -> Vec<Reference> {
         let overflow = match &self.overflow {
             Some(RingOverflow::Mailbox(key) | RingOverflow::Extension(key)) => Some((Kind::Extension, key)),

@@ -3,11 +3,10 @@ use serde_json::{Value, json};
 use super::pin::{PinAttempt, is_weak};
 use super::*;
 use crate::command::{Command, IntegrationAction, Principal};
-use crate::config::{Callflow, Number, ResourceTable};
+use crate::config::{Callflow, DialRules, Number, ResourceTable, RingGroup, Tenant};
 use crate::event::EventKind;
 use crate::fixture::{configure, extension, propose, put_extension, run, started};
 use crate::outcome::{Applied, Refusal};
-use crate::tables::State;
 
 const ACME: TenantId = TenantId(1);
 
@@ -132,4 +131,31 @@ fn five_wrong_pins_from_outside_lock_out_only_the_outside_until_the_pin_changes(
     assert!(try_pin(&mut state, "290", true, true).outcomes[0].is_err());
     put::<SharedMailbox>(&mut state, json!({"number": "290", "pin": "730518"})).unwrap();
     assert!(try_pin(&mut state, "290", true, true).outcomes[0].is_ok());
+}
+
+#[test]
+fn no_mailbox_or_ring_group_uses_an_emergency_number() {
+    let mut state = with_reception();
+    put::<SharedMailbox>(&mut state, json!({"number": "112"})).unwrap();
+    put::<RingGroup>(&mut state, json!({"name": "front"})).unwrap();
+    let emergency = vec!["999".to_owned(), "112".to_owned(), "102".to_owned()];
+    let dial_rules = Some(DialRules { country: "44".into(), national: "0".into(), emergency, ..DialRules::default() });
+    let acme = Tenant { dial_rules, ..state.tenant(ACME).unwrap().clone() };
+    change(&mut state, vec![ConfigChange::tenant(acme)]).unwrap();
+    let voicemail = Some(Box::new(MailboxSettings { reception: "999".into(), ..Default::default() }));
+    for outcome in [
+        put::<SharedMailbox>(&mut state, json!({"number": "999"})),
+        put::<SharedMailbox>(&mut state, json!({"number": "290", "reception": "999"})),
+        change(&mut state, vec![ConfigChange::put("acme", Extension { voicemail, ..extension("101") })]),
+        put::<Number>(&mut state, json!({"number": "999", "to": {"ring_group": "front"}})),
+        put::<Number>(&mut state, json!({"number": "999", "to": {"mailbox": "290"}})),
+        put::<RingGroup>(&mut state, json!({"name": "front", "members": [{"to": "102"}]})),
+        put::<RingGroup>(&mut state, json!({"name": "front", "overflow": {"extension": "102"}})),
+    ] {
+        let refusal = outcome.unwrap_err().to_string();
+        assert!(refusal.contains("must not use the emergency number"), "{refusal}");
+    }
+    put::<SharedMailbox>(&mut state, json!({"number": "112", "name": "Older than the rules"})).unwrap();
+    let warnings = crate::emergency::setup::clashes(&state, ACME);
+    assert!(warnings.iter().any(|warning| warning.contains("112 is an emergency number")), "{warnings:?}");
 }

@@ -7,7 +7,7 @@ use tandem_import::{people, phones};
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::config::{
     ConfigChange, Device, Extension, Forward, Location, Number, NumberTarget, PlainPassword, Resource,
-    ResourceEnv, Tenant, User, VOICEMAIL, ValidationError, check_email,
+    ResourceEnv, SharedMailbox, Tenant, User, VOICEMAIL, ValidationError, check_email,
 };
 use tandem_state::names::fold;
 use tandem_state::{Refusal, TenantId, e164};
@@ -147,6 +147,12 @@ impl<'a> Planner<'a> {
             return Err(Fault::new("extension", "", "is missing"));
         }
         self.take("extension", &number)?;
+        if session.view.is_emergency(self.id, &number) {
+            return Err(Fault::new("extension", &number, "is an emergency number"));
+        }
+        if session.view.find::<SharedMailbox>(self.id, &number).is_some() {
+            return Err(Fault::new("extension", &number, "is the number of a shared mailbox"));
+        }
         let former = session.view.extension(self.id, &number);
         if let Some(owner) = former.and_then(|former| self.other_owner(former, added)) {
             return Err(Fault::new("extension", &number, format!("belongs to {owner}")));
