@@ -73,3 +73,16 @@ async fn calls_are_listed_exported_and_summed_by_account_code() {
     assert_eq!(report.body["items"][1]["attempts"], 2);
     node.stop().await;
 }
+
+#[tokio::test]
+async fn an_omitted_field_keeps_its_value() {
+    let node = Node::with_tenants().await;
+    let put = async |body: Value| node.send("PUT", CODES, &node.operator, body).await.body;
+    let (codes, caller_ids) = (json!({"monitor": ""}), json!({"1": "+441"}));
+    put(json!({"codes": codes, "caller_ids": caller_ids})).await;
+    let kept = put(json!({"preset": "freepbx"})).await;
+    assert_eq!([&kept["codes"], &kept["caller_ids"]], [&codes, &caller_ids]);
+    let cleared = put(json!({"caller_ids": {}})).await;
+    assert_eq!([&cleared["preset"], &cleared["caller_ids"]], [&json!("freepbx"), &json!({})]);
+    node.stop().await;
+}

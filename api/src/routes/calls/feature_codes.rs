@@ -23,18 +23,18 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
 }
 
-/// A tenant's feature codes and caller IDs, in place of the former ones.
+/// A tenant's feature codes and caller IDs, in place of the former ones. An omitted field keeps its value.
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct FeatureCodeSettings {
     /// Preset. The product whose codes the tenant uses. Example: `"freepbx"`.
-    preset: CodePreset,
+    preset: Option<CodePreset>,
     /// Changed codes. Codes by the name of their feature, in place of the preset's. An empty code is switched off.
     /// Example: `{"voicemail":"*86"}`.
-    codes: BTreeMap<String, String>,
+    codes: Option<BTreeMap<String, String>>,
     /// Caller IDs. The DIDs that users can present for one call, by a key of one or two digits.
     /// Example: `{"1":"+442079460100"}`.
-    caller_ids: BTreeMap<String, String>,
+    caller_ids: Option<BTreeMap<String, String>>,
 }
 
 /// A tenant's feature codes and caller IDs.
@@ -83,8 +83,8 @@ async fn get(
 
 /// Set the feature codes
 ///
-/// Replaces the tenant's `feature_codes` and `caller_ids`. Its administrators may do so. The request is refused if a
-/// code collides with another code, an emergency number or an internal number.
+/// Replaces the fields that the request has, and keeps the others. The tenant's administrators may do so. The request
+/// is refused if a code collides with another code, an emergency number or an internal number.
 #[utoipa::path(put, path = "/v1/tenants/{tenant}/feature-codes", tag = "config", params(("tenant" = String, Path)),
     request_body = FeatureCodeSettings, responses((status = 200, body = FeatureCodesView)))]
 async fn put(
@@ -92,12 +92,12 @@ async fn put(
     Path(tenant): Path<String>,
     JsonRequest { session, key, body }: JsonRequest<FeatureCodeSettings>,
 ) -> Result<Warned<JsonResponse<FeatureCodesView>>, Problem> {
-    let FeatureCodeSettings { preset, codes, caller_ids } = body;
-    let codes = Some(FeatureCodes { preset, codes }).filter(|codes| *codes != FeatureCodes::default());
-    let caller_ids = Some(caller_ids).filter(|dids| !dids.is_empty());
     let change = |session: &Session| -> Result<Tenant, Problem> {
         let (id, former) = session.tenant(&tenant)?;
-        let (feature_codes, caller_ids) = (codes.clone().map(Box::new), caller_ids.clone());
+        let kept = former.feature_codes.as_deref().cloned().unwrap_or_default();
+        let codes = FeatureCodes { preset: body.preset.unwrap_or(kept.preset), codes: body.codes.clone().unwrap_or(kept.codes) };
+        let feature_codes = (codes != FeatureCodes::default()).then(|| Box::new(codes));
+        let caller_ids = body.caller_ids.clone().or_else(|| former.caller_ids.clone()).filter(|dids| !dids.is_empty());
         let config = Tenant { feature_codes, caller_ids, ..former.clone() };
         config.check()?;
         config.check_against_state(&session.view, id)?;

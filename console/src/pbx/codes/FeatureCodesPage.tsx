@@ -44,7 +44,11 @@ function Editor({ view: { preset, codes, caller_ids, presets } }: { view: View }
   const form = useForm({
     initial: { preset, codes, caller_ids },
     draft: `feature-codes/${tenant}`,
-    onSubmit: (body) => api.put(FEATURE_CODES, { path: { tenant }, body }),
+    // The API keeps an omitted field, so an emptied one is sent as an empty object.
+    onSubmit: (values) => {
+      const body = { ...values, codes: { ...values.codes }, caller_ids: { ...values.caller_ids } };
+      return api.put(FEATURE_CODES, { path: { tenant }, body });
+    },
     success: t("Feature codes saved"),
   });
   const defaults = presets[form.values.preset];
