@@ -201,7 +201,11 @@ impl Resource for NightMode {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
-        let other = NightMode::with_code(state, tenant, &self.code).filter(|other| other.name != self.name);
+        let other = NightMode::with_code(state, tenant, &self.code);
+        // An unchanged code passes, because a later mailbox must not keep the night mode from being switched.
+        if other.is_some_and(|other| other.name == self.name) {
+            return Ok(());
+        }
         let feature = CodeTable::of(state, tenant).collision(&self.code).filter(|_| !self.code.is_empty());
         let why = match (other, feature) {
             (Some(other), _) => reason!(Duplicate, "is the code of the night mode {}", other.name),

@@ -170,7 +170,7 @@ impl<'a> CodeTable<'a> {
 
     /// The feature whose code these keys would collide with, if they were a code too.
     pub fn collision(self, code: &str) -> Option<Feature> {
-        self.config.feature_at(code)
+        self.config.feature_at(self.common, self.tenant, code)
     }
 
     fn is_internal(self, number: &str) -> bool {

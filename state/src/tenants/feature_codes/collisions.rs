@@ -34,8 +34,18 @@ fn claims((row, code): (&Row, &str), keys: &str) -> bool {
 }
 
 impl FeatureCodes {
-    pub(super) fn feature_at(&self, keys: &str) -> Option<Feature> {
-        self.active().find(|entry| claims(*entry, keys)).map(|(row, _)| row.feature)
+    /// The feature that a further code with these keys would hide, or be mistaken for. A code that takes digits also
+    /// counts alone and with its key, and a star alone counts before the number of a mailbox.
+    pub(super) fn feature_at(&self, common: &Common, tenant: TenantId, keys: &str) -> Option<Feature> {
+        let begins = |row: &Row, code: &str| {
+            keys.strip_prefix(code).is_some_and(|rest| {
+                rest.is_empty()
+                    || matches!(row.takes, Takes::Keyed(max) if is_digits(rest, max))
+                    || (code == "*" && common.mailbox(tenant, rest).is_some())
+            })
+        };
+        let claimed = self.active().find(|entry| claims(*entry, keys));
+        claimed.or_else(|| self.active().find(|entry| begins(entry.0, entry.1))).map(|(row, _)| row.feature)
     }
 
     fn collisions(&self) -> Vec<String> {
@@ -136,7 +146,7 @@ pub(crate) fn check_against_state(
     for NightMode { name, code, .. } in
         common.all_of::<NightMode>(tenant).filter(|mode| !mode.code.is_empty())
     {
-        let taken = config.feature_at(code).map(Feature::name);
+        let taken = config.feature_at(common, tenant, code).map(Feature::name);
         collisions
             .extend(taken.map(|feature| format!("{feature} collides with the night mode {name} ({code})")));
     }
