@@ -43,6 +43,9 @@ use feature_codes::FeatureCode;
 use handling::{Approach, Forward, Handling};
 use trunks::TrunkLine;
 
+/// The state machine version that can store a position in the dial-by-name directory.
+const DIRECTORY_SINCE: u16 = 5;
+
 /// The maximum number of an extension's phones that ring at once.
 pub const TARGETS_MAX: usize = 10;
 
@@ -230,6 +233,9 @@ fn find_route(
         Some(FeatureCode::RingGroup(number)) => {
             let setting = tandem_callflow::Setting::RingGroups(number.to_owned());
             Some(("Ring groups", FlowPosition::change_setting(setting)))
+        }
+        Some(FeatureCode::Directory) if state.apply_version < DIRECTORY_SINCE => {
+            Some(("Directory", FlowPosition::announcement("not-possible")))
         }
         Some(FeatureCode::Directory) => Some(("Directory", FlowPosition::directory())),
         Some(FeatureCode::PickUp(_) | FeatureCode::Park(_) | FeatureCode::CallPull) | None => None,

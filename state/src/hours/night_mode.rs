@@ -219,7 +219,8 @@ impl Resource for NightMode {
 
     /// Whether the extension's user may see and switch it.
     fn concerns_extension(&self, extension: &str) -> bool {
-        self.extensions.is_empty() || self.extensions.iter().any(|allowed| allowed == extension)
+        let is_open = self.extensions.is_empty() && !extension.is_empty();
+        is_open || self.extensions.iter().any(|allowed| allowed == extension)
     }
 }
 

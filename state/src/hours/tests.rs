@@ -211,3 +211,9 @@ fn no_table_of_codes_takes_a_night_modes_code_and_nobody_is_transferred_to_it() 
     assert_eq!(["*282", "*281"].map(is_accepted), [true, false]);
     assert_eq!(["*282", "*281"].map(|code| CodeTable::of(&state, ACME).is_personal(code)), [false, true]);
 }
+
+#[test]
+fn a_user_needs_an_extension_to_switch_a_night_mode() {
+    let mode = night_mode("main", "*281");
+    assert_eq!(["101", ""].map(|extension| mode.concerns_extension(extension)), [true, false]);
+}

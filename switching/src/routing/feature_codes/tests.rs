@@ -163,3 +163,13 @@ fn a_code_that_turns_a_setting_on_does_not_toggle_it() {
     let lit = ["*78", "*79", "71", "*32"].map(|code| settings::blf_state(&state, ACME, "101", code));
     assert_eq!(lit, [Some(false), Some(true), Some(false), None]);
 }
+
+#[test]
+fn the_directory_says_that_it_is_not_possible_before_version_5() {
+    let flow = |version: u16| {
+        let state = state(CodePreset::Tandem).at_version(version);
+        crate::routing::route(&state, &fixture::here(), ACME, "101", "*411").unwrap().position
+    };
+    assert_eq!(flow(4), FlowPosition::announcement("not-possible"));
+    assert_eq!(flow(5), FlowPosition::directory());
+}
