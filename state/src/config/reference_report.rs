@@ -100,7 +100,8 @@ impl<'a> ReferenceReport<'a> {
     pub fn dangling(self, tenant: TenantId) -> Vec<String> {
         let all = self.mentions_in(tenant).into_iter();
         let nowhere = all.filter_map(|mention| self.warning(self.state, tenant, &mention));
-        nowhere.chain(feature_codes::warnings(self.state, tenant)).collect()
+        let groups = self.state.all_of::<RingGroup>(tenant).flat_map(|group| group.warnings(self.state, tenant));
+        nowhere.chain(groups).chain(feature_codes::warnings(self.state, tenant)).collect()
     }
 
     fn of_put(self, before: &State, owner: &str, resource: &AnyResource) -> Vec<String> {
@@ -112,8 +113,12 @@ impl<'a> ReferenceReport<'a> {
         if let AnyResource::HolidayList(list) = resource {
             return Vec::from_iter(list.warning(self.state, tenant));
         }
+        let own = match resource {
+            AnyResource::RingGroup(group) => group.warnings(self.state, tenant),
+            _ => Vec::new(),
+        };
         let written = mentions::of_resource(resource).into_iter();
-        written.filter_map(|mention| self.warning(before, tenant, &mention)).collect()
+        written.filter_map(|mention| self.warning(before, tenant, &mention)).chain(own).collect()
     }
 
     /// The warnings about stored mentions, after the tenant has lost numbers or changed its dial rules.

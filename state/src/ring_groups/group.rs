@@ -193,6 +193,24 @@ impl RingGroup {
         if self.display_name.is_empty() { &self.name } else { &self.display_name }
     }
 
+    /// The warnings about a group that rings nobody, or whose overflow leads back to it.
+    pub(crate) fn warnings(&self, common: &Common, tenant: TenantId) -> Vec<String> {
+        let mut seen = BTreeSet::new();
+        let later = std::iter::successors(self.next_group(common, tenant), |group| group.next_group(common, tenant));
+        let is_loop = later.take_while(|group| seen.insert(group.name.clone())).any(|group| group.name == self.name);
+        let faults = [
+            self.members.is_empty().then_some("has no members, so nobody rings"),
+            is_loop.then_some("overflow leads back to this group, so unanswered calls go round in a loop"),
+        ];
+        let owner = common.tenant_name(tenant);
+        faults.into_iter().flatten().map(|fault| format!("ring group {owner}/{}: {fault}", self.name)).collect()
+    }
+
+    fn next_group<'a>(&self, common: &'a Common, tenant: TenantId) -> Option<&'a RingGroup> {
+        let Some(RingOverflow::RingGroup(name)) = &self.overflow else { return None };
+        common.find::<RingGroup>(tenant, name)
+    }
+
     fn check_member(&self, member: &RingGroupMember) -> Result<(), ValidationError> {
         let (to, delay) = (excerpt(&member.to), member.delay.unwrap_or_default());
         let is_at_once = self.strategy == RingStrategy::AtOnce;
