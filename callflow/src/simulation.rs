@@ -11,7 +11,7 @@ use crate::step::{
     Action, AdmissionResult, Event, MailboxAction, MailboxRequest, QueueDecision, Step, WebhookReply,
 };
 use crate::step::{ExtensionSearch, SearchResult};
-use crate::step::{RingTurn, TurnRequest, WantedTurn};
+use crate::step::{RingTurn, Setting, TurnRequest, WantedTurn};
 use crate::{Fact, Lookup};
 
 /// The script of a simulated call.
@@ -167,6 +167,12 @@ fn simulate_action(
         Action::Mailbox(MailboxAction::Open(_) | MailboxAction::Next) => {
             (Some("the mailbox is empty in a simulation".to_owned()), event(Event::NextMessage(false)))
         }
+        Action::ChangeSetting(
+            Setting::Forward { to: value, .. } | Setting::SpeedDial { to: value, .. } | Setting::WakeUp(value) | Setting::Sit(value),
+        ) if value.is_empty() => (
+            Some("a setting of the caller's extension would be cancelled".to_owned()),
+            event(Event::SettingChanged(Some("switched-off"))),
+        ),
         Action::ChangeSetting(_) => (
             Some("a setting of the caller's extension would change".to_owned()),
             event(Event::SettingChanged(Some("switched-on"))),

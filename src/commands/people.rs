@@ -32,14 +32,21 @@ fn format_preview(view: &PeopleImportView) -> String {
     let head = ["EXTENSION", "NAME", "E-MAIL", "MAC", "PHONE", "DID", "LOCATION", "ACTION"];
     let (columns, people) =
         (format_columns(&view.columns), table(head, view.people.iter().cloned().map(row)));
-    format!("{columns}{people}{}{} people would be imported\n", notes(view), view.people.len())
+    let all = counted(view.people.len(), "person", "people");
+    format!("{columns}{people}{}{all} would be imported\n", notes(view))
 }
 
 fn format_result(view: &PeopleImportView) -> String {
     let created = view.people.iter().filter(|one| one.new_extension).count();
     let mailed = view.people.iter().filter(|one| one.mailed).count();
-    let (all, ignored) = (view.people.len(), format_ignored(&view.columns));
-    format!("{all} people: {created} new extensions, {mailed} welcome e-mails sent\n{ignored}{}", notes(view))
+    let (all, ignored) = (counted(view.people.len(), "person", "people"), format_ignored(&view.columns));
+    let created = counted(created, "new extension", "new extensions");
+    let mailed = counted(mailed, "welcome e-mail", "welcome e-mails");
+    format!("{all}: {created}, {mailed} sent\n{ignored}{}", notes(view))
+}
+
+fn counted(count: usize, one: &str, several: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { several })
 }
 
 fn notes(view: &PeopleImportView) -> String {
@@ -51,4 +58,14 @@ fn notes(view: &PeopleImportView) -> String {
         notes.extend(own.iter().cloned().chain(unsent).map(|note| format!("extension {extension} {note}")));
     }
     format_notes(&notes)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn one_person_is_singular() {
+        assert_eq!([0, 1, 2].map(|count| counted(count, "person", "people")), ["0 people", "1 person", "2 people"]);
+    }
 }

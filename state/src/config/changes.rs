@@ -9,6 +9,7 @@ use crate::command::{Origin, Principal};
 use crate::config::*;
 use crate::event::EventKind;
 use crate::ids::*;
+use crate::messaging::MAILBOXES_SINCE;
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::push::Push;
@@ -28,6 +29,8 @@ const REFERRERS_SHOWN: usize = 5;
 /// The state machine version from which the refusal of a dangling reference names the referring resource. Outcomes are
 /// replicated state, so their text must be the same on all nodes.
 const NAMES_REFERRER_SINCE: u16 = 2;
+/// An unknown extension of this length in a ring group is probably a PSTN number in national form.
+const PSTN_DIGITS_MIN: usize = 7;
 
 macro_rules! by_kind {
     ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
@@ -210,13 +213,20 @@ fn put_one<T: ResourceTable>(
     {
         let is_own = kind.owner(id) == id && !tenant.is_empty();
         let of = if is_own { format!("{tenant}/") } else { String::new() };
-        let missing = format!("{} {of}{}", kind.noun(), excerpt(&key));
+        let is_mailbox = kind == Kind::Extension
+            && matches!(T::KIND, Kind::RingGroup | Kind::Number)
+            && state.apply_version >= MAILBOXES_SINCE
+            && submitted.takes_mailbox(&key);
+        let noun = if is_mailbox { Kind::SharedMailbox.noun() } else { kind.noun() };
+        let missing = format!("{noun} {of}{}", excerpt(&key));
+        let is_pstn = T::KIND == Kind::RingGroup && kind == Kind::Extension && !is_mailbox && key.len() >= PSTN_DIGITS_MIN;
+        let hint = if is_pstn { "; write a PSTN number with '+' and its country code" } else { "" };
         let by = if state.apply_version < NAMES_REFERRER_SINCE {
             String::new()
         } else {
             format!(", which {name} names")
         };
-        return Err(Refusal::NoSuch(missing + &by));
+        return Err(Refusal::NoSuch(format!("{missing}{by}{hint}")));
     }
     let conflict = submitted.conflicts_with().filter(|other| state.has(id, other));
     if let Some(Reference { kind, key }) =

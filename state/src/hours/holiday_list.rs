@@ -104,10 +104,15 @@ impl ClosedDays {
         if self.until.is_empty() {
             return Ok(());
         }
+        let last = parse(&self.until)?;
+        if matches!((first, last), (DateRule::Once(start), DateRule::Once(end)) if end < start) {
+            let why = reason!(OutOfRange, "the last day {} is before the first day {}", self.until, self.date);
+            return Err(ValidationError::new("days", why));
+        }
         // A recurring range that is empty in seven years in a row is a mistake.
         let is_ever =
             matches!(first, DateRule::Once(_)) || (2024..2031).any(|year| !self.dates_of(year).is_empty());
-        if first.reaches(parse(&self.until)?) && is_ever {
+        if first.reaches(last) && is_ever {
             return Ok(());
         }
         let why = reason!(

@@ -217,3 +217,9 @@ fn a_user_needs_an_extension_to_switch_a_night_mode() {
     let mode = night_mode("main", "*281");
     assert_eq!(["101", ""].map(|extension| mode.concerns_extension(extension)), [true, false]);
 }
+
+#[test]
+fn a_range_that_ends_before_it_begins_is_named_so() {
+    let why = own_days("2027-08-13", "2027-08-02").check().unwrap_err().why;
+    assert!(why.contains("the last day 2027-08-02 is before the first day 2027-08-13"), "{why}");
+}

@@ -260,7 +260,7 @@ impl Resource for RingGroup {
         self.members.iter().try_for_each(|member| self.check_member(member))?;
         let mut seen = BTreeSet::new();
         if let Some(twice) = self.members.iter().find(|member| !seen.insert(member.to.as_str())) {
-            return invalid("members", reason!(Duplicate, "name {} twice", twice.to));
+            return invalid("members", reason!(Duplicate, "must not contain {} twice", twice.to));
         }
         match &self.overflow {
             Some(RingOverflow::Number(number)) => check_e164("overflow", number)?,

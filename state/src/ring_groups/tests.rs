@@ -119,3 +119,17 @@ fn a_loop_and_a_group_without_members_get_a_warning() {
     put(&mut state, json!({}));
     assert_eq!(warnings(&state), "ring group acme/front: has no members, so nobody rings");
 }
+
+#[test]
+fn a_refusal_says_what_is_wrong() {
+    let mut state = started().at_version(5);
+    for (settings, text) in [
+        (json!({"members": [{"to": "07700900123"}]}), "write a PSTN number with '+'"),
+        (json!({"overflow": {"mailbox": "555"}}), "no mailbox acme/555"),
+        (json!({"members": [{"to": "101"}, {"to": "101"}]}), "must not contain 101 twice"),
+    ] {
+        let change = ConfigChange::put("acme", group(settings));
+        let refusal = commit(&mut state, configure(vec![change])).unwrap_err().to_string();
+        assert!(refusal.contains(text), "{refusal}");
+    }
+}

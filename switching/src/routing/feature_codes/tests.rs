@@ -173,3 +173,10 @@ fn the_directory_says_that_it_is_not_possible_before_version_5() {
     assert_eq!(flow(4), FlowPosition::announcement("not-possible"));
     assert_eq!(flow(5), FlowPosition::directory());
 }
+
+#[test]
+fn explain_shows_that_a_forwarding_code_alone_cancels() {
+    let (state, node) = (state(CodePreset::Freepbx), Node::default());
+    let steps = crate::routing::explain::explain(&node.context(&state, 3_000), ACME, "101", "*90").steps;
+    assert!(steps.iter().any(|(_, found)| found.contains("switched-off")), "{steps:?}");
+}
