@@ -11,7 +11,9 @@ use crate::config::{
     check_e164,
 };
 use crate::emergency::location::complete_name;
+use crate::emergency::numbers::check_not_emergency;
 use crate::ids::TenantId;
+use crate::messaging::MAILBOXES_SINCE;
 use crate::tables::State;
 
 /// A DID or an internal number, and the destination of its calls.
@@ -207,6 +209,11 @@ impl Resource for Number {
     }
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
+        let is_team = matches!(self.to, NumberTarget::RingGroup(_) | NumberTarget::Mailbox(_));
+        let is_new = || state.find::<Number>(tenant, &self.number).is_none_or(|former| former.to != self.to);
+        if is_team && state.apply_version >= MAILBOXES_SINCE && is_new() {
+            check_not_emergency(state, tenant, "number", &self.number)?;
+        }
         let is_claimed = state.numbers.held.get(&self.number).is_some_and(|held| {
             held.state == NumberState::Reserved
                 || (held.state == NumberState::PortingIn && held.tenant != tenant)
