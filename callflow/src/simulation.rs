@@ -168,7 +168,10 @@ fn simulate_action(
             (Some("the mailbox is empty in a simulation".to_owned()), event(Event::NextMessage(false)))
         }
         Action::ChangeSetting(
-            Setting::Forward { to: value, .. } | Setting::SpeedDial { to: value, .. } | Setting::WakeUp(value) | Setting::Sit(value),
+            Setting::Forward { to: value, .. }
+            | Setting::SpeedDial { to: value, .. }
+            | Setting::WakeUp(value)
+            | Setting::Sit(value),
         ) if value.is_empty() => (
             Some("a setting of the caller's extension would be cancelled".to_owned()),
             event(Event::SettingChanged(Some("switched-off"))),

@@ -66,6 +66,9 @@ mod tests {
 
     #[test]
     fn one_person_is_singular() {
-        assert_eq!([0, 1, 2].map(|count| counted(count, "person", "people")), ["0 people", "1 person", "2 people"]);
+        assert_eq!(
+            [0, 1, 2].map(|count| counted(count, "person", "people")),
+            ["0 people", "1 person", "2 people"]
+        );
     }
 }

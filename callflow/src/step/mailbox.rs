@@ -91,7 +91,7 @@ pub enum MailboxAction {
 }
 
 /// A request that needs the replicated state. A refused one has the reply `None`.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq)]
 pub enum MailboxRequest {
     /// Checks and counts a PIN. The reply is the mailbox's number.
     LogIn { mailbox: String, pin: String },
@@ -105,6 +105,24 @@ pub enum MailboxRequest {
     ToggleAway(String),
     /// The reply is the target to which this key leads during the mailbox's greeting.
     FindExit { mailbox: String, key: char },
+}
+
+/// Omits the PIN.
+impl std::fmt::Debug for MailboxRequest {
+    fn fmt(&self, out: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            MailboxRequest::LogIn { mailbox, .. } => {
+                out.debug_struct("LogIn").field("mailbox", mailbox).finish_non_exhaustive()
+            }
+            MailboxRequest::Forward(to) => out.debug_tuple("Forward").field(to).finish(),
+            MailboxRequest::CallBack => out.write_str("CallBack"),
+            MailboxRequest::EditGreetings(of) => out.debug_tuple("EditGreetings").field(of).finish(),
+            MailboxRequest::ToggleAway(of) => out.debug_tuple("ToggleAway").field(of).finish(),
+            MailboxRequest::FindExit { mailbox, key } => {
+                out.debug_struct("FindExit").field("mailbox", mailbox).field("key", key).finish()
+            }
+        }
+    }
 }
 
 /// The replicated state of a `mailbox` step.

@@ -219,7 +219,10 @@ fn put_one<T: ResourceTable>(
             && submitted.takes_mailbox(&key);
         let noun = if is_mailbox { Kind::SharedMailbox.noun() } else { kind.noun() };
         let missing = format!("{noun} {of}{}", excerpt(&key));
-        let is_pstn = T::KIND == Kind::RingGroup && kind == Kind::Extension && !is_mailbox && key.len() >= PSTN_DIGITS_MIN;
+        let is_pstn = T::KIND == Kind::RingGroup
+            && kind == Kind::Extension
+            && !is_mailbox
+            && key.len() >= PSTN_DIGITS_MIN;
         let hint = if is_pstn { "; write a PSTN number with '+' and its country code" } else { "" };
         let by = if state.apply_version < NAMES_REFERRER_SINCE {
             String::new()

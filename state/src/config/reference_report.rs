@@ -100,7 +100,8 @@ impl<'a> ReferenceReport<'a> {
     pub fn dangling(self, tenant: TenantId) -> Vec<String> {
         let all = self.mentions_in(tenant).into_iter();
         let nowhere = all.filter_map(|mention| self.warning(self.state, tenant, &mention));
-        let groups = self.state.all_of::<RingGroup>(tenant).flat_map(|group| group.warnings(self.state, tenant));
+        let groups =
+            self.state.all_of::<RingGroup>(tenant).flat_map(|group| group.warnings(self.state, tenant));
         nowhere.chain(groups).chain(feature_codes::warnings(self.state, tenant)).collect()
     }
 

@@ -96,7 +96,10 @@ pub(crate) fn check_not_emergency(
     number: &str,
 ) -> Result<(), ValidationError> {
     if common.is_emergency(tenant, number) {
-        return Err(ValidationError::new(field, reason!(BadNumber, "must not use the emergency number {number}")));
+        return Err(ValidationError::new(
+            field,
+            reason!(BadNumber, "must not use the emergency number {number}"),
+        ));
     }
     Ok(())
 }
@@ -109,6 +112,8 @@ fn is_internal(common: &Common, tenant: TenantId, number: &str) -> bool {
 pub(super) fn clashes(state: &State, tenant: TenantId, rules: &DialRules) -> Vec<(String, bool)> {
     let prefixes = || [""].into_iter().chain(outside_line_prefixes(rules).iter().copied());
     let all = of_rules(rules).flat_map(|number| prefixes().map(move |prefix| format!("{prefix}{number}")));
-    let internal = all.filter(|number| is_internal(state, tenant, number) || state.find::<SharedMailbox>(tenant, number).is_some());
+    let internal = all.filter(|number| {
+        is_internal(state, tenant, number) || state.find::<SharedMailbox>(tenant, number).is_some()
+    });
     internal.map(|number| (number.clone(), state.is_emergency(tenant, &number))).collect()
 }

@@ -106,7 +106,8 @@ impl ClosedDays {
         }
         let last = parse(&self.until)?;
         if matches!((first, last), (DateRule::Once(start), DateRule::Once(end)) if end < start) {
-            let why = reason!(OutOfRange, "the last day {} is before the first day {}", self.until, self.date);
+            let why =
+                reason!(OutOfRange, "the last day {} is before the first day {}", self.until, self.date);
             return Err(ValidationError::new("days", why));
         }
         // A recurring range that is empty in seven years in a row is a mistake.

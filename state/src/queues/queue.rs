@@ -309,7 +309,10 @@ impl Resource for Queue {
             self.agents.iter().take(at).any(|other| other.extension == agent.extension)
         };
         if let Some((_, agent)) = self.agents.iter().enumerate().find(|one| is_twice(*one)) {
-            return Err(ValidationError::new("agents", reason!(Duplicate, "must not contain {} twice", was = "name {} twice", agent.extension)));
+            return Err(ValidationError::new(
+                "agents",
+                reason!(Duplicate, "must not contain {} twice", was = "name {} twice", agent.extension),
+            ));
         }
         if self.music.name().is_empty() {
             Err(ValidationError::new("music", reason!(Required, "is missing")))

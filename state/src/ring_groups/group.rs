@@ -196,14 +196,20 @@ impl RingGroup {
     /// The warnings about a group that rings nobody, or whose overflow leads back to it.
     pub(crate) fn warnings(&self, common: &Common, tenant: TenantId) -> Vec<String> {
         let mut seen = BTreeSet::new();
-        let later = std::iter::successors(self.next_group(common, tenant), |group| group.next_group(common, tenant));
-        let is_loop = later.take_while(|group| seen.insert(group.name.clone())).any(|group| group.name == self.name);
+        let later =
+            std::iter::successors(self.next_group(common, tenant), |group| group.next_group(common, tenant));
+        let is_loop =
+            later.take_while(|group| seen.insert(group.name.clone())).any(|group| group.name == self.name);
         let faults = [
             self.members.is_empty().then_some("has no members, so nobody rings"),
             is_loop.then_some("overflow leads back to this group, so unanswered calls go round in a loop"),
         ];
         let owner = common.tenant_name(tenant);
-        faults.into_iter().flatten().map(|fault| format!("ring group {owner}/{}: {fault}", self.name)).collect()
+        faults
+            .into_iter()
+            .flatten()
+            .map(|fault| format!("ring group {owner}/{}: {fault}", self.name))
+            .collect()
     }
 
     fn next_group<'a>(&self, common: &'a Common, tenant: TenantId) -> Option<&'a RingGroup> {
@@ -277,7 +283,9 @@ impl Resource for RingGroup {
 
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         let former = state.find::<RingGroup>(tenant, &self.name);
-        for member in self.members.iter().filter(|member| former.is_none_or(|former| !former.has_member(&member.to))) {
+        for member in
+            self.members.iter().filter(|member| former.is_none_or(|former| !former.has_member(&member.to)))
+        {
             check_not_emergency(state, tenant, "members", &member.to)?;
         }
         match &self.overflow {

@@ -174,7 +174,9 @@ impl<'a> Visitor<'a> {
         match key {
             '*' if found.remote_access => Some(format!("{LOGIN_TARGET}{mailbox}")),
             // The dial rules may have changed since the reception was set.
-            '0' if !found.reception.is_empty() && !state.is_emergency(tenant, found.reception) => Some(found.reception.to_owned()),
+            '0' if !found.reception.is_empty() && !state.is_emergency(tenant, found.reception) => {
+                Some(found.reception.to_owned())
+            }
             '0' if has_operator() => Some(OPERATOR_NUMBER.to_owned()),
             _ => None,
         }

@@ -95,9 +95,13 @@ async fn put(
     let change = |session: &Session| -> Result<Tenant, Problem> {
         let (id, former) = session.tenant(&tenant)?;
         let kept = former.feature_codes.as_deref().cloned().unwrap_or_default();
-        let codes = FeatureCodes { preset: body.preset.unwrap_or(kept.preset), codes: body.codes.clone().unwrap_or(kept.codes) };
+        let codes = FeatureCodes {
+            preset: body.preset.unwrap_or(kept.preset),
+            codes: body.codes.clone().unwrap_or(kept.codes),
+        };
         let feature_codes = (codes != FeatureCodes::default()).then(|| Box::new(codes));
-        let caller_ids = body.caller_ids.clone().or_else(|| former.caller_ids.clone()).filter(|dids| !dids.is_empty());
+        let caller_ids =
+            body.caller_ids.clone().or_else(|| former.caller_ids.clone()).filter(|dids| !dids.is_empty());
         let config = Tenant { feature_codes, caller_ids, ..former.clone() };
         config.check()?;
         config.check_against_state(&session.view, id)?;

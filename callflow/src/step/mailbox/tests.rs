@@ -34,6 +34,9 @@ impl Caller {
         let words = actions.iter().flat_map(|action| match action {
             Action::Play(prompts) => prompts.iter().map(name).collect(),
             Action::PlayMessage(before, after) => vec![name(before), "the message".to_owned(), name(after)],
+            Action::Mailbox(MailboxAction::Ask(MailboxRequest::LogIn { mailbox, pin })) => {
+                vec![format!("log in to {mailbox} with {pin}")]
+            }
             Action::Mailbox(MailboxAction::Ask(request)) => vec![format!("{request:?}")],
             Action::Mailbox(action) => vec![format!("{action:?}")],
             Action::Dial { to, .. } => vec![format!("dial {}", to.join(" "))],
@@ -86,7 +89,7 @@ fn a_message_is_forwarded_and_its_call_is_returned() {
 fn only_an_accepted_pin_opens_the_mailbox_also_after_a_takeover() {
     let mut caller = Caller::at_login();
     assert_eq!(caller.presses("290#"), "enter-pin");
-    assert_eq!(caller.presses("4711#"), r#"LogIn { mailbox: "290", pin: "4711" }"#);
+    assert_eq!(caller.presses("4711#"), "log in to 290 with 4711");
     assert_eq!(caller.gets(Started), "enter-mailbox");
     caller.presses("290#4711#");
     assert_eq!(caller.gets(reply("")), "invalid-entry, enter-mailbox", "the reply to another request");
@@ -123,4 +126,10 @@ fn before_version_5_the_state_is_that_of_a_step_that_has_just_begun() {
     state.downgrade(ApplyVersion(4)).unwrap();
     assert_eq!(state, StepState::default());
     assert_eq!(encode(&state).len(), encode(&StepState::Listening).len(), "it has no field");
+}
+
+#[test]
+fn the_debug_form_of_a_login_has_no_pin() {
+    let request = MailboxRequest::LogIn { mailbox: "290".into(), pin: "4711".into() };
+    assert_eq!(format!("{request:?}"), r#"LogIn { mailbox: "290", .. }"#);
 }

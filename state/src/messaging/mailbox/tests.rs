@@ -139,7 +139,8 @@ fn no_mailbox_or_ring_group_uses_an_emergency_number() {
     put::<SharedMailbox>(&mut state, json!({"number": "112"})).unwrap();
     put::<RingGroup>(&mut state, json!({"name": "front"})).unwrap();
     let emergency = vec!["999".to_owned(), "112".to_owned(), "102".to_owned()];
-    let dial_rules = Some(DialRules { country: "44".into(), national: "0".into(), emergency, ..DialRules::default() });
+    let dial_rules =
+        Some(DialRules { country: "44".into(), national: "0".into(), emergency, ..DialRules::default() });
     let acme = Tenant { dial_rules, ..state.tenant(ACME).unwrap().clone() };
     change(&mut state, vec![ConfigChange::tenant(acme)]).unwrap();
     let voicemail = Some(Box::new(MailboxSettings { reception: "999".into(), ..Default::default() }));

@@ -125,7 +125,10 @@ fn options_come_in_any_order_and_an_account_code_can_follow_the_number() {
 fn a_code_that_takes_digits_collides_without_them_too() {
     let state = state_with(CodePreset::Tandem, Vec::new());
     let found = ["*67", "*63", "*651", "*99"].map(|code| CodeTable::of(&state, ACME).collision(code));
-    assert_eq!(found, [Feature::Withhold, Feature::AccountCode, Feature::CallerId, Feature::LeaveVoicemail].map(Some));
+    assert_eq!(
+        found,
+        [Feature::Withhold, Feature::AccountCode, Feature::CallerId, Feature::LeaveVoicemail].map(Some)
+    );
     let state = state_with(CodePreset::Freepbx, vec![put_extension("acme", "21")]);
     let found = ["*21", "*281"].map(|code| CodeTable::of(&state, ACME).collision(code));
     assert_eq!(found, [Some(Feature::LeaveVoicemail), None]);
