@@ -6,7 +6,7 @@ export { durationMs } from "./form/duration";
 export { DurationInput, type InputProps } from "./form/DurationInput";
 export * from "./form/fields";
 export { FieldRow, Form, FormDialog, useField, useFormContext } from "./form/Form";
-export { HoursInput } from "./form/HoursInput";
+export { HoursInput, describeHours } from "./form/HoursInput";
 export { useLeaveGuard } from "./form/leaveGuard";
 export { MultiPicker, Picker } from "./form/Picker";
 export type { Option, PickerKind } from "./form/pickerSources";

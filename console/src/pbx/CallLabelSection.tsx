@@ -11,9 +11,17 @@ interface Labelled {
 
 const TONES = verbatim(["Bellcore-dr2", "Bellcore-dr3", "Bellcore-dr4", "alert-external", "alert-group"]);
 
+const PREFIX_MAX = 32;
+
+/** A changed prefix gets the space that separates it from the caller's name. */
+export function prefixOf({ caller_name_prefix: prefix }: Labelled, saved: Labelled): Labelled["caller_name_prefix"] {
+  if (!prefix || prefix === saved.caller_name_prefix) return prefix;
+  return prefix.endsWith(" ") || prefix.length >= PREFIX_MAX ? prefix : `${prefix} `;
+}
+
 /** The API keeps an omitted value, and removes an empty one. */
 export const labelBody = (values: Labelled, saved: Labelled): Labelled => ({
-  caller_name_prefix: values.caller_name_prefix ?? (saved.caller_name_prefix && ""),
+  caller_name_prefix: prefixOf(values, saved) ?? (saved.caller_name_prefix && ""),
   alert_info: values.alert_info ?? (saved.alert_info && ""),
 });
 
@@ -26,8 +34,8 @@ export function CallLabelSection() {
         <TextField
           name="caller_name_prefix"
           label={t("Caller name prefix")}
-          description={t("Shown before the caller's name. End it with a space.")}
-          maxLength={32}
+          description={t("Shown before the caller's name. A space is added after it.")}
+          maxLength={PREFIX_MAX}
         />
         <Autocomplete
           {...{ label, error }}

@@ -36,6 +36,18 @@ function toPeriods(entries: string[]): Period[] {
   });
 }
 
+/** Opening hours as text, with the weekdays in the console's language. */
+export function describeHours(entries: string[]): string {
+  const translate = (word: string) => {
+    const day = DAYS.find((name) => name.toLowerCase() === word.toLowerCase());
+    return day ? dayLabel(day) : word;
+  };
+  return entries
+    .join(", ")
+    .replace(/[a-z]+/gi, translate)
+    .replaceAll("-", "–");
+}
+
 /** One entry for each run of consecutive days. */
 function toEntries({ days, from, to }: Period): string[] {
   const runs = DAYS.map((day) => (days.includes(day) ? day : "|"))

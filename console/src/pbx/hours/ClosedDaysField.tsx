@@ -2,7 +2,7 @@
 
 import { Button, Group, Input, Paper, Select, Stack } from "@mantine/core";
 import { Plus } from "lucide-react";
-import { locale, t } from "../../i18n";
+import { language, t } from "../../i18n";
 import { FieldRow, NumberField, SelectField, TextField, useField } from "../../kit";
 import { type DaysRow, EVERY_MONTH, MONTHS, type Repeat, WEEKDAYS } from "./closedDays";
 
@@ -25,12 +25,12 @@ const ORDINALS = options({
 // 1 January 2024 is a Monday.
 const WEEKDAY_OPTIONS = WEEKDAYS.map((value, index) => ({
   value,
-  label: new Date(2024, 0, 1 + index).toLocaleDateString(locale, { weekday: "long" }),
+  label: new Date(2024, 0, 1 + index).toLocaleDateString(language, { weekday: "long" }),
 }));
 const MONTH_OPTIONS = [
   ...MONTHS.map((value, index) => ({
     value,
-    label: new Date(2024, index).toLocaleDateString(locale, { month: "long" }),
+    label: new Date(2024, index).toLocaleDateString(language, { month: "long" }),
   })),
   { value: EVERY_MONTH, label: t("Every month") },
 ];

@@ -103,6 +103,11 @@ function PlaceField() {
   );
 }
 
+/** A yearly range may cross the end of the year, so only a single one can be reversed. */
+function lastDayError({ repeat, first = "", last = "" }: DaysRow): string | false {
+  return repeat === "once" && last !== "" && last < first && t("The last day is before the first day.");
+}
+
 interface Props {
   /** Without it, the dialog adds one. */
   list?: HolidayList;
@@ -116,7 +121,10 @@ export function HolidayListDialog({ list, onSaved, onClose }: Props) {
   const { country, region, except, days = [] } = saved ?? {};
   const form = useForm<Values, string>({
     initial: { display_name: saved && labelOf(saved), place: { country, region, except }, days: days.map(toRow) },
-    validate: ({ display_name }) => ({ display_name: !saved && nameError(toKey(display_name)) }),
+    validate: ({ display_name, days: rows }) => ({
+      display_name: !saved && nameError(toKey(display_name)),
+      ...Object.fromEntries(rows.map((row, index) => [`days.${index}.last`, lastDayError(row)] as const)),
+    }),
     onSubmit: async ({ display_name, place, days: rows }) => {
       const key = saved?.name ?? toKey(display_name);
       const request = { path: { tenant, key }, body: { display_name, ...place, days: rows.map(toEntry) } };

@@ -1,6 +1,6 @@
 import { Clock } from "lucide-react";
 import { t } from "../../i18n";
-import { Page } from "../../kit";
+import { Page, describeHours } from "../../kit";
 import { useNames } from "../../kit/names";
 import { FeatureHint } from "../../shop/features";
 import { branchLabel } from "../routing/branch";
@@ -21,7 +21,7 @@ export default function HoursList() {
       <FlowTable
         type={HOURS}
         columns={[
-          { header: t("Opening hours"), cell: (row) => readHours(row).periods.join(", ").replaceAll("-", "–") },
+          { header: t("Opening hours"), cell: (row) => describeHours(readHours(row).periods) },
           { header: t("When open"), secondary: true, cell: (row) => branchLabel(readHours(row).open, names) },
           { header: t("When closed"), secondary: true, cell: (row) => branchLabel(readHours(row).closed, names) },
         ]}

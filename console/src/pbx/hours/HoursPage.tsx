@@ -1,3 +1,4 @@
+import { Text } from "@mantine/core";
 import { useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { HoursField, Section } from "../../kit";
@@ -39,6 +40,9 @@ function HoursForm(saved: FlowProps) {
         <BranchFields name="closed" label={t("Outside opening hours")} saved={before.closed} flow={flow} />
       </Section>
       <Section title={t("Holidays")} description={t("The opening hours do not apply on these days.")}>
+        <Text size="sm" c="dimmed">
+          {t("Holiday lists hold public holidays, and schedules share them. A single holiday applies only here.")}
+        </Text>
         <HolidayListsField name="lists" />
         <Holidays />
         <BranchFields

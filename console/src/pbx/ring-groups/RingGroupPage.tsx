@@ -1,7 +1,7 @@
 import { isNotFound, useGet, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { DurationField, FieldRow, Loaded, Section, SelectField, SwitchField, toE164 } from "../../kit";
-import { CallLabelSection } from "../CallLabelSection";
+import { CallLabelSection, prefixOf } from "../CallLabelSection";
 import { rangeError, toOptions } from "../fields";
 import { BranchFields } from "../routing/BranchFields";
 import { RoutedForm, RoutedPage, useRoutedForm, useSavedName } from "../routing/RoutedPage";
@@ -33,6 +33,7 @@ function RingGroupForm({ group }: { group: RingGroup }) {
     }),
     toBody: (values) => ({
       ...values,
+      caller_name_prefix: prefixOf(values, group),
       members: membersFor(values.strategy, values.members),
       overflow: toOverflow(values.overflow, rules),
     }),

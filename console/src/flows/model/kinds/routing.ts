@@ -2,6 +2,7 @@
 
 import { Clock, Moon, PhoneOff, Printer, Split, Voicemail, Webhook } from "lucide-react";
 import { t } from "../../../i18n";
+import { describeHours } from "../../../kit/form/HoursInput";
 import { DONE, DONE_OR_FAILED, type Field, type Kind, list, pairs, splitList, text } from "../kind";
 import { VARIABLE } from "./input";
 
@@ -17,11 +18,17 @@ export const schedule: Kind = {
   fields: [
     { key: "open", label: t("Opening hours"), type: "hours", most: 100, required: t("Add opening hours.") },
     { key: "holidays", label: t("Holidays"), type: "holidays", most: 100 },
-    { key: "holiday_lists", label: t("Holiday lists"), type: "holidayLists", most: 10 },
+    {
+      key: "holiday_lists",
+      label: t("Holiday lists"),
+      help: t("Holiday lists hold public holidays, and schedules share them. A single holiday applies only here."),
+      type: "holidayLists",
+      most: 10,
+    },
   ],
   outcomes: { open: t("Open|state"), closed: t("Closed"), holiday: t("Holiday") },
   fallbacks: { holiday: "closed" },
-  summary: ({ open }) => list(open).join(", ").replaceAll("-", "–"),
+  summary: ({ open }) => describeHours(list(open)),
 };
 
 export const night_mode: Kind = {
