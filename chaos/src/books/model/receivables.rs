@@ -60,10 +60,10 @@ impl Account {
         -self.balance() - self.pending().map(|charge| charge.amount).sum::<i64>()
     }
 
-    /// Carried debt is rounded up, and the oldest invoice gets the difference back with the next credit.
+    /// An invoice rounds the sum of all that is unpaid up to a cent, and the oldest invoice gets that back later.
     fn note_carried_rounding(&mut self) {
         let carried: i64 = self.listed.iter().map(|one| (one.open - one.total.max(0)).max(0)).sum();
-        let rounding = carried.min(payable(self.uninvoiced)) - self.uninvoiced;
+        let rounding = (carried - self.uninvoiced).min(CENT - 1);
         self.carried_rounding = self.carried_rounding.max(rounding);
     }
 
