@@ -87,7 +87,7 @@ test("routes callers by their numbers, and renames a group", async ({ page, api,
   await page.getByRole("combobox", { name: "Callers" }).or(field(page, "Callers")).fill("+33*");
   await page.keyboard.press("Enter");
   await choose(page, "Extension", "Ben");
-  await choose(page, "When anybody else calls", "Hang up");
+  await choose(page, "When anybody else calls", /^Hang up$/);
   await click(page, "Create caller routing");
   await expect(page.getByRole("heading", { name: "Main line" })).toBeVisible();
   await field(page, "Name of the group").fill("Paris");
