@@ -9,18 +9,20 @@ use tandem_state::{Call, CallId, Command, State, TenantId};
 use crate::call::Monitoring;
 use crate::features::linked_calls;
 
-/// The call of extension `of`, if the user of extension `by` may monitor it.
+/// The call of extension `of`, if the user of extension `by` may monitor it. A supervisor who `resumes` a call gets
+/// no other.
 pub(crate) fn monitor_target(
     state: &State,
     tenant: TenantId,
     by: Option<&str>,
     of: &str,
+    resumes: Option<CallId>,
 ) -> Option<MonitorTarget> {
     if !may_monitor(state, tenant, by, of) || by == Some(of) {
         return None;
     }
     linked_calls::bridged_legs(state, tenant, of)
-        .next()
+        .find(|(call, _)| resumes.is_none_or(|id| id == call.id))
         .map(|(call, leg)| MonitorTarget { call: call.id.0, leg: leg.id.0 })
 }
 

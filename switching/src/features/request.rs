@@ -2,9 +2,9 @@
 //! answer them with [`handle`], so a new request needs no change in any of them.
 
 use tandem_callflow::{ConferenceCommand, Event, Lookup, MailboxRequest, Setting};
-use tandem_state::Command;
 use tandem_state::calls::{ControlAction, ControlOrder};
 use tandem_state::hours::Circumstances;
+use tandem_state::{CallId, Command};
 
 use super::{conference, linked_calls, monitoring, queue, settings, voicemail};
 use crate::call::{Call, Input};
@@ -34,8 +34,9 @@ pub enum Request {
     JoinConference { conference: String, pin: String, extension: Option<String> },
     /// Mutes or locks the caller's conference.
     ControlConference(ConferenceCommand),
-    /// Finds the call of `target` for a supervisor; answered with [`Event::MonitorTarget`].
-    Monitor { target: String, extension: Option<String> },
+    /// Finds the call of `target` for a supervisor; answered with [`Event::MonitorTarget`]. A step that starts again
+    /// after a takeover `resumes` its call, or else gets [`Event::MonitoredCallEnded`].
+    Monitor { target: String, extension: Option<String>, resumes: Option<CallId> },
     /// Starts or stops the recording. The result arrives from the Raft log, as [`Input::RecordingDecision`].
     ToggleRecording { extension: String },
     /// Looks behind the call's links, which have these parties, before the transfer `order`; answered with
@@ -105,10 +106,13 @@ pub fn handle(ctx: &NodeContext<'_>, call: &Call, request: Request) -> Response 
             Response { input, ..propose(conference::wrong_pin_command(view, caller, &conference, &pin)) }
         }
         Request::ControlConference(order) => propose(conference::control_command(view, tenant, id, order)),
-        Request::Monitor { target, extension } => {
+        Request::Monitor { target, extension, resumes } => {
             let by = extension.as_deref();
-            let found = monitoring::monitor_target(view, tenant, by, &target);
-            let input = Some(Input::FlowEvent(Event::MonitorTarget(found)));
+            let event = match monitoring::monitor_target(view, tenant, by, &target, resumes) {
+                None if resumes.is_some() => Event::MonitoredCallEnded,
+                found => Event::MonitorTarget(found),
+            };
+            let input = Some(Input::FlowEvent(event));
             Response { input, ..propose(monitoring::refusal_audit(view, tenant, by, &target)) }
         }
         Request::InspectLinks { numbers, order } => {

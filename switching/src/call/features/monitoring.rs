@@ -1,6 +1,6 @@
 //! Call monitoring: a supervisor listens to a two-party call, whispers to the agent, barges in, or takes the call over.
 
-use tandem_callflow::MonitorMode;
+use tandem_callflow::{MonitorMode, StepState};
 use tandem_media::plan::{ConferenceId, ListenMode, MediaPlan, ProcessorPlan, SpeakMode};
 use tandem_state::{CallId, LegId};
 
@@ -32,6 +32,16 @@ impl Monitoring {
 /// The conference that mixes a monitored call with its supervisors.
 pub(in crate::call) fn monitoring_conference(call: CallId) -> ConferenceId {
     ConferenceId(format!("call {call}").into())
+}
+
+impl FlowPosition {
+    /// The call that the current step has found to monitor.
+    pub(in crate::call) fn monitored_call(&self) -> Option<CallId> {
+        match self.progress.step_state() {
+            StepState::Supervise(state) => state.target.map(|target| CallId(target.call)),
+            _ => None,
+        }
+    }
 }
 
 impl MediaPlanner<'_> {

@@ -94,7 +94,8 @@ impl FlowRunner {
             }
             Action::StreamDigit(digit) => legs.emit(Effect::StreamDigit(digit)),
             Action::FindMonitorTarget(of) => {
-                legs.emit(Request::Monitor { target: of, extension: legs.caller_extension() });
+                let resumes = running.position.monitored_call();
+                legs.emit(Request::Monitor { target: of, extension: legs.caller_extension(), resumes });
             }
             Action::Monitor { call, mode } => {
                 let says = match mode {
