@@ -160,12 +160,9 @@ impl Attempts {
             return;
         }
 
-        if let Some(attempt) = self
-            .others
-            .iter_mut()
-            .rfind(|attempt| attempt.to.number == number)
-            .filter(|attempt| attempt.answer.is_some())
-        {
+        // The attempt that a winner has just replaced is last in the list, although it is older.
+        let own = self.others.iter_mut().filter(|attempt| attempt.to.number == number);
+        if let Some(attempt) = own.max_by_key(|attempt| attempt.number).filter(|one| one.answer.is_some()) {
             attempt.end.get_or_insert(AttemptEnd { at: now.cluster, cause });
         }
     }

@@ -7,7 +7,7 @@
 //! | answered by a call flow, queue, conference or voicemail | starts the same step, and the consultation call ends |
 
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::{Call, CallId, CallPhase, Cause, LegRecord, Party};
+use tandem_state::{Call, CallId, CallPhase, Cause, LegRecord, Party, State};
 
 use super::targets::{Destination, Resolver};
 use super::{Target, sent_by};
@@ -55,14 +55,23 @@ fn in_flow(resolver: &Resolver<'_>, call: &Call) -> Destination {
         .and_then(FlowPosition::for_transferee)
         .map(|position| position.following(&[]));
     let mut destination = match position {
-        Some(position) => {
-            let (_, to) = resolver.ctx.view.calls.present_parties(call);
-            Destination::new(to.clone(), Vec::new(), Some(position))
-        }
+        Some(position) => Destination::new(flow_party(resolver.ctx.view, call), Vec::new(), Some(position)),
         None => resolver.resolve(&call.to.number),
     };
     destination.resolved.consultation = Some(Consultation::InFlow(call.id));
     destination
+}
+
+/// The number that leads to the call's flow, and not a party that has answered and has yet to confirm.
+fn flow_party(view: &State, call: &Call) -> Party {
+    let has_leg = |to: &Party| {
+        call.legs.iter().filter_map(|leg| view.calls.legs().get(leg)).any(|leg| leg.party.number == to.number)
+    };
+    let mut open = call.attempts.values().filter(|one| one.answer.is_some() && one.end.is_none());
+    let to = open
+        .rfind(|one| !one.is_stream() && !one.is_inbound_charge() && !has_leg(&one.to))
+        .map(|one| &one.to);
+    to.unwrap_or_else(|| view.calls.present_parties(call).1).clone()
 }
 
 fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) -> Option<Destination> {
