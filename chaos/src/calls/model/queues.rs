@@ -71,13 +71,30 @@ impl Model {
                 let states = self.agent_states(*agent);
                 states.contains(&AgentState::Idle) && (states.len() == 1 || self.may())
             });
-            let agents = if rings_all { idle } else { Vec::from_iter(self.one_of(&idle)) };
+            let agents = if rings_all { idle } else { Vec::from_iter(self.choose_agent(queue, idle)) };
             if !agents.is_empty() {
                 self.change(id, |model, call| model.offer(call, agents));
                 return true;
             }
         }
         false
+    }
+
+    /// One of the idle agents, or in their place one who may have had no wrap-up at all.
+    fn choose_agent(&mut self, queue: Number, mut agents: Vec<Number>) -> Option<Number> {
+        if !agents.is_empty() {
+            for agent in self.setup.members(queue) {
+                let Some(timer) = self.rests.get(&agent).copied().filter(|timer| timer.may_be_over()) else {
+                    continue;
+                };
+                self.rests.remove(&agent);
+                agents.extend(self.agent_states(agent).contains(&AgentState::Idle).then_some(agent));
+                self.rests.insert(agent, timer);
+            }
+        }
+        let agent = self.one_of(&agents)?;
+        self.rests.remove(&agent);
+        Some(agent)
     }
 
     fn offer(&mut self, call: &mut Call, agents: Vec<Number>) {
