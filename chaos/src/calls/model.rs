@@ -289,6 +289,9 @@ impl Model {
     /// Works off all that follows at once from what has happened.
     fn settle(&mut self) {
         loop {
+            // A greeting lasts longer than anything takes to pass the links.
+            let next = self.events.iter().position(|event| !matches!(event, Event::Greeted(..)));
+            self.events.rotate_left(next.unwrap_or(0));
             // A greeting, or a hang-up on its way to the next call, takes a moment in which a queue may make an offer.
             let is_slow = matches!(self.events.front(), Some(Event::Leaves(..) | Event::Greeted(..)));
             if is_slow && self.can_offer() && self.may() {
