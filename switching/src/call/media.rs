@@ -380,7 +380,11 @@ impl Leg {
     /// Our SDP for this leg, taken off hold, if the peer has listed no codec of `other` and Tandem can transcode.
     pub(super) fn sdp_for_transcoding(&self, other: &str) -> Option<SdpText> {
         let codecs = [self.negotiated_payload()?, Sdp::parse(other).ok()?.audio()?.primary_codec()?];
-        if self.shares_codec_with(other) || !codecs.iter().all(|codec| own::is_supported(&codec.label())) {
+        // A link's offer may list codecs that its call could have transcoded then. A new offer goes to its far party.
+        let [_, wanted] = &codecs;
+        let is_agreed = || self.payloads().iter().any(|own| own.codec == payload(wanted.clone()).codec);
+        let can_change = self.shares_codec_with(other) && (!self.is_link() || is_agreed());
+        if can_change || !codecs.iter().all(|codec| own::is_supported(&codec.label())) {
             return None;
         }
         let mut sdp = Sdp::parse(self.media.local.as_deref()?).ok()?;
