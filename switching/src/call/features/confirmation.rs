@@ -155,6 +155,7 @@ impl Call {
         if is_handover {
             return self.mobility.on_answered(&mut self.legs, now, id, until_ms);
         }
+        self.dialling.ring_back(&mut self.legs, now);
         // The other targets keep ringing until the callee has decided.
         if let Phase::Dialling { ring_until_ms, .. } = &mut self.legs.phase {
             *ring_until_ms = (*ring_until_ms).max(until_ms);

@@ -359,6 +359,15 @@ impl Dialling {
         true
     }
 
+    /// Sends the caller a 180 if no target has rung, as when a mobile's voicemail answers at once and must confirm.
+    pub(in crate::call) fn ring_back(&mut self, legs: &mut Legs, now: Now) {
+        let is_silent = matches!(legs.phase, Phase::Dialling { ringing: Ringing::No, .. })
+            && matches!(legs.caller.stage, Stage::Invited { .. });
+        if is_silent && self.start_ringing(legs, now) {
+            legs.send_provisional(now, 180, None);
+        }
+    }
+
     /// Handles a target's failure. After the last one, the most significant cause ends the step.
     pub(in crate::call) fn on_target_failed(
         &mut self,
