@@ -136,13 +136,18 @@ impl Billing {
     /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
     pub(crate) fn sync_meters(&mut self, common: &Common, tenant: TenantId) {
         for payer in std::iter::once(tenant).chain(common.reseller(tenant)) {
-            self.set_meters(common, payer, tenant, billable_items(common, payer, tenant), common.time);
+            self.set_meters(common, payer, tenant, Some(billable_items(common, payer, tenant)), common.time);
         }
     }
 
     /// Stops the meters that `payer` has for `user`.
     pub(crate) fn stop_meters(&mut self, common: &Common, payer: TenantId, user: TenantId) {
-        self.set_meters(common, payer, user, BTreeMap::new(), common.time);
+        self.set_meters(common, payer, user, Some(BTreeMap::new()), common.time);
+    }
+
+    /// Stops the meters that `payer` has for a `user` that is being deleted, and so gives up its add-ons.
+    pub(crate) fn end_meters(&mut self, common: &Common, payer: TenantId, user: TenantId) {
+        self.set_meters(common, payer, user, None, common.time);
     }
 
     /// Returns the fees of the month that ended at `until`, and restarts the meters at the current prices.
@@ -153,7 +158,7 @@ impl Billing {
         let users: Vec<TenantId> = common.resold_by(&name).map(|(id, _)| id).chain([payer]).collect();
         let begins = self.accounts.get(&payer).map_or(until, |account| account.month_start);
         for user in users {
-            self.set_meters(common, payer, user, billable_items(common, payer, user), begins.max(until));
+            self.set_meters(common, payer, user, Some(billable_items(common, payer, user)), begins.max(until));
         }
         fees
     }
@@ -175,14 +180,16 @@ impl Billing {
         keys.iter().for_each(|key| drop(self.meters.remove(key)));
     }
 
+    /// `wanted` is `None` if `user` is being deleted.
     fn set_meters(
         &mut self,
         common: &Common,
         payer: TenantId,
         user: TenantId,
-        mut wanted: Billable,
+        wanted: Option<Billable>,
         now: ClusterTime,
     ) {
+        let (is_deleted, mut wanted) = (wanted.is_none(), wanted.unwrap_or_default());
         // A change between the month's end and its closing counts for the next month.
         let ends = self.accounts.get(&payer).map(|account| account.month.ends);
         let now = ends.filter(|ends| *ends > ClusterTime(0)).map_or(now, |ends| now.min(ends));
@@ -196,7 +203,7 @@ impl Billing {
                 let unfilled = account.filter(|account| meter.changed < account.month.ends);
                 let mut meter = meter.clone();
                 meter.accrue(now);
-                if let Some(account) = unfilled.filter(|_| has_left_quota(common, user, &key.2)) {
+                if let Some(account) = unfilled.filter(|_| has_left_quota(common, user, &key.2, is_deleted)) {
                     meter.fill(account.month_start.max(account.books.since), account.month.ends);
                 }
                 changed.push((key.clone(), Meter { quantity, ..meter }));
@@ -213,11 +220,11 @@ impl Billing {
 
 /// Whether the item is an add-on with a monthly quota, which `user` has given up. A day is enough to use up the quota,
 /// so such an add-on is billed for the whole month in which it ends.
-fn has_left_quota(common: &Common, user: TenantId, item: &FeeItem) -> bool {
+fn has_left_quota(common: &Common, user: TenantId, item: &FeeItem, is_deleted: bool) -> bool {
     let quota = || common.find::<Product>(TenantId::PROVIDER, &item.name)?.recording?.minutes_monthly;
     common.apply_version >= super::free_minutes::PAID_SERVICE_SINCE
         && item.kind == FeeKind::Addon
-        && common.find::<Addon>(user, &item.name).is_none()
+        && (is_deleted || common.find::<Addon>(user, &item.name).is_none())
         && quota().is_some()
 }
 

@@ -100,7 +100,7 @@ pub(super) fn release_holdings(state: &mut State, step: &mut ApplyStep<'_>, tena
     }
     common.all_of::<Device>(tenant).for_each(|device| commerce.redirect_handset(common, outbox, &device.mac));
     commerce.end_business(common, outbox, step, tenant);
-    common.reseller(tenant).into_iter().for_each(|reseller| billing.stop_meters(common, reseller, tenant));
+    common.reseller(tenant).into_iter().for_each(|reseller| billing.end_meters(common, reseller, tenant));
     billing.remove_meters(tenant);
     billing.keep_former_tenant(common, tenant);
 }
