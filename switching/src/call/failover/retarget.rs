@@ -399,6 +399,12 @@ impl Call {
         let answer = crate::call::signalling::messages::sdp_body(message);
         let Some(leg) = self.legs.leg_mut(id) else { return };
         leg.refresh_target(message);
+        if let Stage::ByeAfterAck { cause } = leg.stage {
+            // The peer has the dialog, so the BYE need not wait for its ACK.
+            self.legs.send_ack(id, None);
+            self.legs.send_bye(id, cause);
+            return self.legs.complete_if_done();
+        }
         leg.update_session_from_2xx(now, message);
         if !leg.settle_switchover(answer.as_deref()) {
             // The phone declined the only media stream: offer it the previous SDP again.

@@ -306,7 +306,9 @@ impl OfferAnswer {
                 // A successor begins a new block of CSeqs.
                 && request.cseq().number / CSEQ_BLOCK > exchange.request.cseq().number / CSEQ_BLOCK
         };
-        if let Some(leg) = self.exchange.take_if(is_complete).and_then(|_| legs.leg_mut(id)) {
+        let leg = self.exchange.take_if(is_complete).and_then(|_| legs.leg_mut(id));
+        // A released leg gets its BYE when the wait ends.
+        if let Some(leg) = leg.filter(|leg| leg.stage == Stage::Confirmed) {
             leg.unacknowledged = None;
         }
     }
