@@ -30,6 +30,15 @@ use super::scenario::*;
 /// The most combinations of choices that one step tries.
 const SUCCESSORS_MAX: usize = 600;
 
+/// The order in which a step tries its combinations of choices. It matters only if there are too many, as in a loop.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Search {
+    /// Varies the last choices first.
+    Deep,
+    /// Varies each single choice first, then each pair, and so on.
+    Wide,
+}
+
 /// How long a key takes to reach its call.
 const KEY_IN_FLIGHT_MS: u16 = 20;
 
@@ -97,20 +106,21 @@ impl Model {
         self.calls.len()
     }
 
-    /// Each state that may follow this one by `now_ms`.
-    pub(super) fn successors(&self, step: &Step, now_ms: u64) -> Vec<Model> {
-        let (mut successors, mut made) = (Vec::new(), Vec::new());
-        while successors.len() < SUCCESSORS_MAX {
-            let mut next = self.clone();
+    /// Each state that may follow this one by `now_ms`, as far as the search gets.
+    pub(super) fn successors(&self, step: &Step, now_ms: u64, search: Search) -> Vec<Model> {
+        let (mut successors, mut open) = (Vec::new(), VecDeque::from([Vec::new()]));
+        while successors.len() < SUCCESSORS_MAX
+            && let Some(made) = if search == Search::Deep { open.pop_back() } else { open.pop_front() }
+        {
+            let (mut next, given) = (self.clone(), made.len());
             (next.since_ms, next.now_ms, next.notes) = (self.now_ms, now_ms, Notes::default());
             next.choices = Choices { made, next: 0 };
             next.take_step(step);
-            made = std::mem::take(&mut next.choices.made);
+            let made = std::mem::take(&mut next.choices.made);
             successors.push(next);
-            while made.pop_if(|(chosen, of)| *chosen + 1 == *of).is_some() {}
-            match made.last_mut() {
-                Some((chosen, _)) => *chosen += 1,
-                None => break,
+            for (at, (_, count)) in made.iter().enumerate().skip(given) {
+                let with = |chosen| made.iter().take(at).copied().chain([(chosen, *count)]).collect();
+                open.extend((1..*count).rev().map(with));
             }
         }
         successors

@@ -5,7 +5,7 @@ use std::fmt;
 
 use super::checks::{self, Violation};
 use super::coverage::Coverage;
-use super::model::Model;
+use super::model::{Model, Search};
 use super::scenario::{Action, Fault, Party, Scenario, Setup, Step};
 use super::system::System;
 
@@ -102,13 +102,18 @@ impl<'a, S: System> Run<'a, S> {
             seen.errors.append(&mut seen.rejections);
         }
         let (mut agreeing, mut violations) = (Vec::<Model>::new(), Vec::new());
-        for next in self.models.iter().flat_map(|model| model.successors(step, self.now_ms)) {
-            if agreeing.len() == MODELS_MAX || agreeing.iter().any(|known| known.is_like(&next)) {
-                continue;
+        for search in [Search::Deep, Search::Wide] {
+            for next in self.models.iter().flat_map(|model| model.successors(step, self.now_ms, search)) {
+                if agreeing.len() == MODELS_MAX || agreeing.iter().any(|known| known.is_like(&next)) {
+                    continue;
+                }
+                match checks::check(&next.expectation(), &seen, has_kill) {
+                    Ok(()) => agreeing.push(next),
+                    Err(found) => violations.push(found),
+                }
             }
-            match checks::check(&next.expectation(), &seen, has_kill) {
-                Ok(()) => agreeing.push(next),
-                Err(found) => violations.push(found),
+            if !agreeing.is_empty() {
+                break;
             }
         }
         let nearest =
