@@ -260,7 +260,9 @@ impl Account {
         let has_issuer = |one: &&Charge| {
             !(if self.is_version_4 { &self.invoicing } else { &one.invoicing }).issuer.is_empty()
         };
-        let is_known = |one: &&Charge| !(self.is_version_4 && one.is_spend_of_last_month && one.amount > 0);
+        let is_known = |one: &&Charge| {
+            !(self.is_version_4 && (one.is_spend_of_last_month || one.is_correction) && one.amount > 0)
+        };
         let mut amounts =
             self.pending().filter(is_known).chain(fees).filter(has_issuer).map(|one| one.amount);
         if self.is_version_4 {
