@@ -4,7 +4,7 @@ import { Text } from "@mantine/core";
 import type { Schemas } from "../api";
 import { t } from "../i18n";
 import { NO_VALUE, StatusBadge, TextLink, formatDate, formatNumber, formatPhone, formatTime, tenantPath } from "../kit";
-import { tenantName } from "../kit/names";
+import { tenantName, useNames } from "../kit/names";
 import { causeOf } from "./causes";
 
 export type Cdr = Schemas["CdrView"];
@@ -22,6 +22,13 @@ export function Party({ number, name }: { number: string; name?: string }) {
       )}
     </>
   );
+}
+
+/** A record names a call flow, ring group, queue or conference by its key. This shows its display name. */
+export function Callee({ number, name = "" }: { number: string; name?: string }) {
+  const names = useNames();
+  const shown = ["flow", "ring_group", "queue", "room"].map((kind) => names(kind, name)).find((one) => one !== name);
+  return <Party number={number} name={shown ?? name} />;
 }
 
 /** A date above its time of day, which keeps the column of a wide table narrow. */

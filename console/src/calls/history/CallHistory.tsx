@@ -7,7 +7,7 @@ import { t } from "../../i18n";
 import { type Column, DataTable, Page, Picker, type TableFilter, setUrlParams, useUrlState } from "../../kit";
 import { formatDuration, formatMoney, formatPhone, humanize, tenantPath } from "../../kit";
 import { BlockButton } from "../../pbx/blocklist/BlockButton";
-import { Party, StartTime } from "../display";
+import { Callee, Party, StartTime } from "../display";
 import { PeriodFilter, useRecordQuery } from "../records/RecordFilters";
 import { type Interaction, Result } from "./display";
 
@@ -38,7 +38,7 @@ const FILTERS: TableFilter[] = [
 const COLUMNS: Column<Interaction>[] = [
   { header: t("Time"), cell: (call) => <StartTime at={call.started_at} /> },
   { header: t("From"), cell: (call) => <Party number={call.from} name={call.from_name} /> },
-  { header: t("Dialled"), cell: (call) => call.dialled && <Party number={call.dialled} name={call.dialled_name} /> },
+  { header: t("Dialled"), cell: (call) => call.dialled && <Callee number={call.dialled} name={call.dialled_name} /> },
   { header: t("Direction"), secondary: true, cell: (call) => humanize(call.direction) },
   { header: t("Outcome"), cell: (call) => <Result call={call} /> },
   {

@@ -8,7 +8,7 @@ import { formatDateTime, formatDuration, formatMoney, formatTime, humanize, tena
 import { useNames } from "../../kit/names";
 import { BlockButton } from "../../pbx/blocklist/BlockButton";
 import { Recordings } from "../call/CallRecordings";
-import { type Cdr, Outcome, Party, partyText } from "../display";
+import { Callee, type Cdr, Outcome, Party, partyText } from "../display";
 import { OutcomeBadge, callbackText } from "./display";
 import { describe } from "./timelineText";
 
@@ -17,7 +17,7 @@ type Detail = Schemas["InteractionDetailView"];
 const LEG_COLUMNS: Column<Cdr>[] = [
   { header: t("Time"), cell: (cdr) => formatTime(cdr.start) },
   { header: t("From"), secondary: true, cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
-  { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
+  { header: "To", cell: (cdr) => <Callee number={cdr.to} name={cdr.to_name} /> },
   { header: t("Result"), cell: (cdr) => <Outcome cdr={cdr} /> },
   {
     header: t("Connected"),

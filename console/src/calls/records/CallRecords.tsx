@@ -7,7 +7,7 @@ import { t } from "../../i18n";
 import { type Column, DataTable, Page, type TableFilter, setUrlParams } from "../../kit";
 import { StatusBadge, formatDuration, formatMoney, humanize } from "../../kit";
 import { CAUSE_OPTIONS } from "../causes";
-import { type Cdr, CustomerLink, Outcome, Party, StartTime } from "../display";
+import { Callee, type Cdr, CustomerLink, Outcome, Party, StartTime } from "../display";
 import { FAULT_OPTIONS, faultLabel, faultTone } from "../faults";
 import { scopedPath, useScope } from "../scope";
 import { csvFields } from "./csvFields";
@@ -57,7 +57,7 @@ function columnsOf(isProviderWide: boolean, isOperator: boolean): (Column<Cdr> |
     { header: t("Time"), cell: (cdr) => <StartTime at={cdr.start} /> },
     isProviderWide && { header: t("Customer"), cell: (cdr) => <CustomerLink tenant={cdr.tenant} /> },
     { header: t("From"), cell: (cdr) => <Party number={cdr.from} name={cdr.from_name} /> },
-    { header: "To", cell: (cdr) => <Party number={cdr.to} name={cdr.to_name} /> },
+    { header: "To", cell: (cdr) => <Callee number={cdr.to} name={cdr.to_name} /> },
     { header: t("Direction"), secondary: true, cell: (cdr) => humanize(cdr.direction) },
     { header: t("Result"), cell: (cdr) => <Result cdr={cdr} /> },
     isOperator && { header: t("SIP code"), secondary: true, cell: (cdr) => cdr.sip_code || undefined },

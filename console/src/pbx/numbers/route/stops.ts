@@ -1,7 +1,7 @@
 // Turns the server's account of a call into the stops of a drawing. The server makes each decision: this file only
 // words them, and shows a finding that it does not know as the server wrote it.
 
-import { CircleAlert, type LucideIcon, PhoneForwarded, Server, Workflow } from "lucide-react";
+import { CircleAlert, type LucideIcon, Phone, PhoneForwarded, Server, Workflow } from "lucide-react";
 import type { Schemas } from "../../../api";
 import { KINDS, kindOf, summaryOf } from "../../../flows/model/catalogue";
 import { type Step, own } from "../../../flows/model/flow";
@@ -115,6 +115,14 @@ function addLine(stop: Stop, found: string, step: Step | undefined, name: Naming
   if (look && !step) Object.assign(stop, { label: look.label, icon: look.icon });
 }
 
+function lookOf(id: string, step: Step | undefined, name: Naming): Look & Pick<Stop, "summary"> {
+  if (!step) return { label: humanize(id), icon: Workflow };
+  const [only = "", ...others] = step.dial?.to ?? [];
+  if (/^\d+$/.test(only) && others.length === 0) return { label: t("Extension"), icon: Phone };
+  const { label, icon } = kindOf(step);
+  return { label, icon, summary: summaryOf(step, name.of) };
+}
+
 /** The stops of a simulation's transcript. `steps` are those of the saved call flow, if the call is in one. */
 export function stopsOfFlow(transcript: Finding[], steps: Record<string, Step> | undefined, name: Naming): Stop[] {
   return stopsOf(
@@ -139,9 +147,8 @@ export function stopsOf(findings: Finding[], steps: Record<string, Step> | undef
       if (last?.step) last.lines.push(...stop.lines);
       else stops.push(stop);
     } else if (kind === "flow") {
-      const { label, icon } = step ? kindOf(step) : { label: humanize(id), icon: Workflow };
       const isSame = last?.step === id && !last.outcome;
-      const stop = isSame ? last : { label, icon, step: id, summary: step && summaryOf(step, name.of), lines: [] };
+      const stop: Stop = isSame ? last : { ...lookOf(id, step, name), step: id, lines: [] };
       if (!isSame) stops.push(stop);
       addLine(stop, text, step, name);
     }
