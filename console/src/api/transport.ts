@@ -6,8 +6,10 @@ import { encodePassword, needsPassword, withPassword } from "./password";
 
 /** How long a node may take before the request goes to the next node. */
 const TIMEOUT_MS = 5_000;
-/** The timeout for files, and for the last node that is left to try. */
+/** The timeout for files and credentials, and for the last node that is left to try. */
 const LONG_TIMEOUT_MS = 60_000;
+/** These routes hash a password, which is slow on a busy node. A repetition would find the credentials changed. */
+const CREDENTIALS = /^\/v1\/session\/(password|second-factor|recovery-codes)/;
 
 let nodes = [location.origin];
 let active = location.origin;
@@ -65,7 +67,7 @@ export async function send(url: string, options: SendOptions = {}): Promise<Resp
   const init = prepare(options);
   for (let left = nodes.length; left > 0; left -= 1) {
     const node = active;
-    const isSlow = options.slow || options.body instanceof Blob || left === 1;
+    const isSlow = options.slow || CREDENTIALS.test(url) || options.body instanceof Blob || left === 1;
     const signal = AbortSignal.timeout(isSlow ? LONG_TIMEOUT_MS : TIMEOUT_MS);
     const response = await fetch(node + url, { ...init, signal }).catch(() => leaveNode(node));
     if (!response) continue;
