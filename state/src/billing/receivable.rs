@@ -343,17 +343,19 @@ impl Billing {
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         let replaced = used.min(account.settled_early);
         account.settled_early = account.settled_early.minus(replaced);
-        self.write_off_latest(common, tenant, replaced);
-        self.add_goodwill(tenant, used.minus(replaced).min(self.rounded_away(common, tenant)));
+        let unplaced = used.minus(replaced).plus(self.write_off_latest(common, tenant, replaced));
+        self.add_goodwill(tenant, unplaced.min(self.rounded_away(common, tenant)));
     }
 
     /// The fraction of a cent by which the unpaid invoices are rounded up. Credit of that amount is not used yet.
     fn rounded_away(&self, common: &Common, tenant: TenantId) -> Money {
         let open = self.total_open(tenant);
         let Some(account) = self.accounts.get(&tenant).filter(|_| open > Money(0)) else { return Money(0) };
-        let credit = account.balance.plus(account.unbilled().cost()).plus(account.settled_early);
-        let excess = open.plus(credit).max(Money(0));
-        if excess < minor_unit(self.account_currency(common, tenant)) { excess } else { Money(0) }
+        let currency = self.account_currency(common, tenant);
+        // Just after the last month from before version 5, `settled_early` is still an estimate.
+        let early = account.settled_early.min(account.unbilled().credits.rounded_up(currency));
+        let excess = open.plus(account.balance).plus(account.unbilled().cost()).plus(early).max(Money(0));
+        if excess < minor_unit(currency) { excess } else { Money(0) }
     }
 
     /// After a bill, only the refunds that still await their invoice can count twice.

@@ -91,10 +91,7 @@ impl Account {
         };
         let covered: i64 = self.listed.iter().map(covered).sum();
         let credits: i64 = self.listed.iter().map(|one| (-one.total).max(0)).sum();
-        // An invoice lists a write-off in whole cents, but all of it counts when the exact rest is paid.
-        let unlisted = Some(self.waived - written_off).filter(|rest| written_off > 0 && *rest < CENT);
-        let fractions = self.carried_rounding + unlisted.unwrap_or(0);
-        let money = (self.money + credits + self.pending_credits()).max(0) + fractions;
+        let money = (self.money + credits + self.pending_credits()).max(0) + self.carried_rounding;
         let text =
             || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
         ensure(covered <= money + payable(self.misjudged) || !self.follows_ledger(), "paid", text)
