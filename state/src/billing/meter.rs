@@ -158,7 +158,13 @@ impl Billing {
         let users: Vec<TenantId> = common.resold_by(&name).map(|(id, _)| id).chain([payer]).collect();
         let begins = self.accounts.get(&payer).map_or(until, |account| account.month_start);
         for user in users {
-            self.set_meters(common, payer, user, Some(billable_items(common, payer, user)), begins.max(until));
+            self.set_meters(
+                common,
+                payer,
+                user,
+                Some(billable_items(common, payer, user)),
+                begins.max(until),
+            );
         }
         fees
     }
