@@ -29,7 +29,7 @@ pub enum CallOutcome {
     Failed,
 }
 
-/// What sets a call apart from the ordinary ones with its outcome.
+/// The detail that sets a call apart from the ordinary ones with its outcome.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum OutcomeDetail {
     /// The tenant or the called extension blocks the caller.
