@@ -288,7 +288,11 @@ async function addHolidays(page: Page) {
 async function checkCalls(page: Page, practice: Practice, phones: Phones, nightKey: string) {
   const { carrier, dids, mailsTo } = practice;
   const { reception, nurse, leeds, desk, dect, mobile } = phones;
-  const callMain = () => carrier.call(dids.main, PATIENT);
+  const callMain = async () => {
+    const call = await carrier.call(dids.main, PATIENT);
+    expect(statusOf(call.message), call.message).toBe(200);
+    return call;
+  };
   const talk = (...calls: Call[]) => Promise.all(calls.map(({ audio }) => audio.hears(Audio.VOICE)));
   const reachesMailboxAtOnce = async () => {
     const call = await callMain();
