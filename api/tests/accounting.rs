@@ -119,7 +119,7 @@ async fn a_misspelt_parameter_is_refused_instead_of_widening_a_report() {
             "{route}"
         );
         let refused = node.get(&format!("/v1/{route}?before=2026-01-01")).await;
-        assert_eq!((refused.status, refused.field("field").as_str()), (400, "before"), "{route}");
+        assert_eq!((refused.status, refused.body["field"].as_str()), (400, Some("before")), "{route}");
     }
     node.stop().await;
 }

@@ -99,7 +99,7 @@ async fn the_form_names_a_faulty_field_and_returns_the_link_if_the_mail_fails() 
 async fn a_preview_refuses_an_emergency_number_and_that_of_a_shared_mailbox() {
     let (node, admin) = with_office().await;
     node.apply(json!({"tenants": [{"name": "acme", "mailboxes": [{"number": "290"}]}]})).await;
-    let refused = import(&node, &admin, "?dry_run=true", "Ext.;Name\n999;Bob\n290;Eve\n").await;
+    let refused = import(&node, &admin, "?dry_run=true", "Ext.;Name;E-mail\n999;Bob;\n290;Eve;\n").await;
     let expected = [
         "line 2: the extension \"999\" is an emergency number",
         "line 3: the extension \"290\" is the number of a shared mailbox",
