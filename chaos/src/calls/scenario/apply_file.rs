@@ -38,7 +38,8 @@ impl Setup {
             "name": tenant_name(tenant),
             "domain": domain_of(tenant),
             "currency": "GBP",
-            "dial_rules": {"country": "44", "international": "00", "national": "0"},
+            // A ring group may not have the number 112 where that is an emergency number.
+            "dial_rules": {"country": "44", "international": "00", "national": "0", "emergency": ["999"]},
             "limits": {"calls": self.limit(tenant)},
             "account": {"balance": "100.00", "rate_deck": "retail"},
             "recording": {},
