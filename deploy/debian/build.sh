@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
 # Makes the Debian package of a program that is built already, and prints where it is: build.sh PROGRAM FOLDER
+# MANUAL names the output of `make docs`, which the package then includes. Tests save time with DPKG_DEB_COMPRESSOR_TYPE=none.
 set -eu -o pipefail
 umask 022
 program=$(realpath "$1")
 mkdir -p "$2"
 folder=$(realpath "$2")
+manual=${MANUAL:+$(realpath "$MANUAL")}
+[ -z "$manual" ] || [ -f "$manual/index.html" ] || { echo "package: $manual has no index.html; run make docs" >&2; exit 1; }
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -27,6 +30,9 @@ put 644 tandem.toml etc/tandem/tandem.toml
 put 644 first-tenant.yaml usr/share/tandem/first-tenant.yaml
 put 644 ../prometheus/alerts.yaml usr/share/doc/tandem/examples/alerts.yaml
 put 644 ../grafana/tandem.json usr/share/doc/tandem/examples/grafana-dashboard.json
+if [ -n "$manual" ]; then
+    cp -RL --no-preserve=mode "$manual" "$root/usr/share/doc/tandem/manual"
+fi
 
 completion() { "$program" completion "$1" >"$work/completion" && put 644 "$work/completion" "$2"; }
 completion bash usr/share/bash-completion/completions/tandem
@@ -53,5 +59,5 @@ sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/; s/
 install -m 755 postinst prerm postrm "$root/DEBIAN/"
 
 package=$folder/tandem_${version}_$architecture.deb
-dpkg-deb --root-owner-group -Zxz --build "$root" "$package" >&2
+dpkg-deb --root-owner-group -Z"${DPKG_DEB_COMPRESSOR_TYPE:-xz}" --build "$root" "$package" >&2
 echo "$package"
