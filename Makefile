@@ -8,6 +8,8 @@ PREFIX ?= /usr/local
 RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
+# For `tandem --version`. A source archive has no .git, and carries its commit in src/version.rs.
+TANDEM_COMMIT ?= $(if $(wildcard .git),$(shell git describe --always --dirty --exclude='*'))
 
 .PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench docs screenshots fmt lint
 .DEFAULT_GOAL := help
@@ -34,7 +36,7 @@ demo-build:
 build: ## the release binary, with the console in it
 	@deploy/install/build.sh
 	@console/build.sh
-	$(CARGO) build --release --bin tandem
+	TANDEM_COMMIT='$(TANDEM_COMMIT)' $(CARGO) build --release --bin tandem
 	@fax/build.sh $(RELEASE)
 
 # Under sudo it installs what `make build` left, because root usually has no Rust toolchain.

@@ -47,7 +47,7 @@ pub(crate) use trash::TrashCommand;
 
 /// A multi-tenant SIP softswitch that runs as a replicated cluster.
 #[derive(Debug, Parser)]
-#[command(name = "tandem", version, max_term_width = 120, arg_required_else_help = true)]
+#[command(name = "tandem", version = crate::version::text(), max_term_width = 120, arg_required_else_help = true)]
 #[command(after_help = "Example:\n  tandem demo    # starts a three-node cluster on this machine")]
 pub(crate) struct Cli {
     #[command(subcommand)]

@@ -17,6 +17,7 @@ mod reference;
 #[cfg(test)]
 mod testing;
 mod text_file;
+mod version;
 
 use std::process::ExitCode;
 

@@ -57,6 +57,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
         site = config.site,
         files,
         version = env!("CARGO_PKG_VERSION"),
+        commit = crate::version::commit(),
         "starting"
     );
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
