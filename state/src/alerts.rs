@@ -84,6 +84,7 @@ pub fn of_state(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool) -> 
     let mut alerts: Vec<Alert> =
         systems::integrations(state).filter(|alert| is_wanted(alert.tenant)).collect();
     alerts.extend(crate::outbox::skipped::alerts(state, &is_wanted));
+    alerts.extend(state.certificates.alerts(state, &is_wanted));
     if is_wanted(None) {
         alerts.extend(systems::of_provider(state));
         alerts.extend(state.moves.alerts(&state.common));

@@ -186,7 +186,8 @@ impl Certificates {
 
     /// The RSA key that a node wants for this name.
     pub fn rsa_key<'a>(&'a self, nodes: &'a Nodes, name: &str) -> Option<&'a Secret> {
-        let mut listing = self.of_members(nodes).filter(|(_, _, one)| one.names.iter().any(|own| own == name));
+        let mut listing =
+            self.of_members(nodes).filter(|(_, _, one)| one.names.iter().any(|own| own == name));
         listing.find_map(|(_, _, settings)| settings.rsa_key.as_ref())
     }
 
@@ -245,7 +246,8 @@ impl Certificates {
                 error => format!(" The last attempt failed: {error}"),
             };
             let message = format!("The certificate for {name} {condition}.{cause}");
-            let alert = Alert::warning(AlertKind::CertificateExpiring, name, message).critical_if(is_critical);
+            let alert =
+                Alert::warning(AlertKind::CertificateExpiring, name, message).critical_if(is_critical);
             let alert = Alert { is_tenants_own: *owner != TenantId::PROVIDER, ..alert.of(*owner) };
             (is_shown(alert.tenant) && !state.is_staged(*owner) && self.is_wanted(&state.nodes, key))
                 .then_some(alert)

@@ -33,6 +33,7 @@
 //! - [`counterparts`]: the last error of each such connection
 //! - [`cursors`]: how far each webhook, CRM and CDR feed has got its stream
 //! - [`outbox`]: the tasks at other systems, and the items that those streams have skipped
+//! - [`certificates`]: the TLS certificates that the cluster orders by ACME
 //! - [`privacy`]: retention, and the erasure of one person's data
 //! - [`shares`]: how much of each table one tenant may hold
 //! - [`trash`]: deleted tenants and resources, which can be restored for 14 days
@@ -47,6 +48,7 @@ pub mod billing;
 pub mod bounds;
 pub mod callflows;
 pub mod calls;
+pub mod certificates;
 pub mod command;
 pub mod commerce;
 pub mod conferences;

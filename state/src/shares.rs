@@ -130,6 +130,7 @@ impl Share {
             Share::ErasuresPerDay => state.privacy.recent_erasures_of(tenant, state.time),
             Share::InboundSmsPerMinute => state.sms.received_in_minute(tenant, state.time) as usize,
             Share::IncompleteSms => state.sms.incomplete_of(tenant),
+            Share::Certificates => state.certificates.of_owner(tenant).count(),
             Share::TrashMb => state.trash.mib_of(tenant),
             _ => state.index().usage.of(tenant, self),
         }
@@ -146,6 +147,7 @@ impl Share {
             }
             Share::ErasuresPerDay => state.privacy.open_erasures().count(),
             Share::IncompleteSms => state.sms.fragments().len(),
+            Share::Certificates => state.certificates.by_name().len(),
             Share::TrashMb => state.trash.mib(),
             _ => state.index().usage.total(self),
         };

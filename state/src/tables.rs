@@ -82,6 +82,7 @@ subjects! {
     trash: crate::trash::Trash,
     moves: crate::moves::Moves,
     imports: crate::tenant_archive::Imports,
+    certificates: crate::certificates::Certificates,
 }
 
 impl Deref for State {

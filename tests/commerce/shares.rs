@@ -181,6 +181,9 @@ fn plan(share: Share, url: &str) -> (Option<u32>, Fill) {
             None,
             by_operator("/v1/rate-decks/baker-ltd.d#", json!({"reseller": "baker-ltd", "currency": "GBP"})),
         ),
+        Share::Certificates => {
+            (None, send("PUT", "certificates/baker-ltd.sip.lark.example", String::new(), false))
+        }
         Share::TrashMb => (Some(0), Fill::Traffic(traffic::trash)),
     }
 }

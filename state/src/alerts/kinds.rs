@@ -103,7 +103,7 @@ kinds! {
     BackupTooOld "backup_too_old" "TandemBackupTooOld" Ticket 0 "backup-too-old"
         "The last scheduled backup is too old",
     CertificateExpiring "certificate_expiring" "TandemCertificateExpiring" Escalating 0 "certificate-expiring"
-        "A node's TLS or cluster certificate expires soon",
+        "A TLS or cluster certificate expires soon, or cannot be ordered",
     DiskLow "disk_low" "TandemDiskLow" Escalating 0 "disk-full"
         "A node has little free disk space; below 2 GB it stores no recordings or voicemail",
     ClockSkew "clock_skew" "TandemClockSkew" Escalating 0 "clock-wrong"

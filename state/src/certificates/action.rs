@@ -148,12 +148,17 @@ fn request(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &
 
 fn check_tenants_name(state: &State, (owner, name): &CertificateKey) -> Result<(), Refusal> {
     if !eligible_names(&state.common, *owner).contains(name) {
-        let why = reason!(NotAllowed, "is not the tenant's domain, an alias, or the host of its sign-up page");
+        let why =
+            reason!(NotAllowed, "is not the tenant's domain, an alias, or the host of its sign-up page");
         return Err(invalid("name", why));
     }
-    let mut others = state.certificates.by_name.keys().filter(|(other, taken)| taken == name && other != owner);
+    let mut others =
+        state.certificates.by_name.keys().filter(|(other, taken)| taken == name && other != owner);
     if others.any(|key| state.certificates.is_wanted(&state.nodes, key)) {
-        return Err(Refusal::Conflict(reason!(Duplicate, "the cluster already has a certificate for {name}")));
+        return Err(Refusal::Conflict(reason!(
+            Duplicate,
+            "the cluster already has a certificate for {name}"
+        )));
     }
     Ok(())
 }
@@ -201,7 +206,8 @@ impl Certificates {
     ) -> Result<(), Refusal> {
         settings.map_or(Ok(()), AcmeSettings::check)?;
         let former_directory = self.settings(nodes).map(|former| former.directory.clone());
-        let members = self.announced.iter().filter(|(id, _)| **id != node && nodes.records().contains_key(*id));
+        let members =
+            self.announced.iter().filter(|(id, _)| **id != node && nodes.records().contains_key(*id));
         self.announced = members.map(|(id, row)| (*id, row.clone())).collect();
         if let Some(settings) = settings {
             self.announced.insert(node, (step.position, Arc::new(settings.clone())));

@@ -38,7 +38,11 @@ fn domain_of(name: &str) -> impl Iterator<Item = &str> {
 
 impl Certificates {
     /// The entry that an order for this name would add, or the limit that forbids it. The provider has no limit.
-    pub fn check_budget(&self, common: &Common, key: &CertificateKey) -> Result<Option<PlacedOrder>, Refusal> {
+    pub fn check_budget(
+        &self,
+        common: &Common,
+        key: &CertificateKey,
+    ) -> Result<Option<PlacedOrder>, Refusal> {
         let (owner, name) = key;
         if *owner == TenantId::PROVIDER {
             return Ok(None);

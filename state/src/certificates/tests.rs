@@ -32,7 +32,8 @@ fn announced() -> State {
 
 fn issue(state: &mut State, owner: TenantId, name: &str, days: u64) {
     let (not_before, not_after) = (state.time, state.time.plus_ms(days * DAY_MS));
-    let issued = IssuedCertificate { not_before, not_after, directory: DIRECTORY.into(), ..Default::default() };
+    let issued =
+        IssuedCertificate { not_before, not_after, directory: DIRECTORY.into(), ..Default::default() };
     commit(state, Begin(owner, name.into())).unwrap();
     commit(state, Store(owner, name.into(), issued)).unwrap();
 }

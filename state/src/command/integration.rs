@@ -52,6 +52,8 @@ pub enum IntegrationAction {
     Task(#[n(1)] Box<crate::outbox::TaskReport>),
     #[n(69, since = 5)]
     Skipped(#[n(1)] crate::outbox::SkippedAction),
+    #[n(330, since = 5)]
+    Certificate(#[n(1)] Box<crate::certificates::CertificateAction>),
 }
 
 impl From<IntegrationAction> for Command {
@@ -101,6 +103,7 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
         IntegrationAction::TryMailboxPin(attempt) => {
             crate::messaging::mailbox::pin::try_pin(&mut state.common, step, attempt)
         }
+        IntegrationAction::Certificate(action) => crate::certificates::apply(state, step, action),
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);
             Ok(Reply::Done)

@@ -99,6 +99,7 @@ shares! {
     Issuers "issuers" 5 1 (Some(2_000)) 0 false "A reseller's own issuers",
     Plans "plans" 50 5 (Some(2_000)) 0 false "A reseller's own plans",
     RateDecks "rate_decks" 10 1 (Some(1_000)) 0 false "A reseller's own rate decks",
+    Certificates "certificates" 10 0 (Some(20_000)) 1_000 false "Names with a TLS certificate by ACME",
     TrashMb "trash_mb" 64 4 (Some(512)) 0 false "The trash, in MiB",
 }
 

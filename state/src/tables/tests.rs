@@ -30,7 +30,7 @@ const ZERO: ClusterTime = ClusterTime(0);
 
 /// The tables that have no row of a tenant at its deletion.
 const WITHOUT_TENANT: [(&[u64], &str); 4] = [
-    (&[1, 2, 8, 9, 11, 62], "rows of nodes, hosts and streams"),
+    (&[1, 2, 8, 9, 11, 62, 83, 92, 93], "rows of nodes, hosts, streams and the account at a CA"),
     (&[14, 15, 53, 54], "rows of the provider's trunks, currencies and gateways"),
     (&[22, 48, 65, 66, 81, 86, 87, 97, 98, 99], "rows of DIDs, invoices, files, buckets, imports and moves"),
     (&[4, 5, 24, 34], "active calls and held credit, which prevent the deletion"),
@@ -211,6 +211,7 @@ fn fill_integrations(state: &mut State) {
     let cursor = Cursor::Events(Default::default());
     state.cursors.edit().ranges.insert((Counterpart::of::<Webhook>(ID, "a"), 0), cursor);
     state.webhooks.edit().logs.insert((ID, name()), Default::default());
+    state.certificates.edit().by_name.insert((ID, name()), Default::default());
     state.crms.edit().announced.insert((ID, name(), CallId(1)), CallStage::Started);
     state.identities.edit().links.insert((ID, name(), LinkEnd::Subject(name())), name());
     let audio = AudioKey::new(ID, AudioKind::Recording, "a");

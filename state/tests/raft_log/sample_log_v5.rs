@@ -482,6 +482,27 @@ fn moves() -> Vec<Command> {
     ]
 }
 
+/// A node's name and a tenant's, whose first order fails.
+fn certificates() -> Vec<Command> {
+    use tandem_state::certificates::{AcmeAccount, AcmeSettings, CertificateAction, IssuedCertificate};
+
+    let (directory, owner, name) = ("https://ca.example", TenantId(1), "acme.example");
+    let names = vec!["n1.example".to_owned()];
+    let settings = AcmeSettings { directory: directory.into(), names, ..AcmeSettings::default() };
+    let account = AcmeAccount { thumbprint: "thumb".into(), ..AcmeAccount::default() };
+    let issued = IssuedCertificate { not_after: ClusterTime(9_000_000), ..IssuedCertificate::default() };
+    let actions = [
+        CertificateAction::Announce(tandem_state::NodeId(1), Some(settings)),
+        CertificateAction::SetAccount(directory.into(), account),
+        CertificateAction::Request(owner, name.into()),
+        CertificateAction::Fail(owner, name.into(), "no address".into(), 60),
+        CertificateAction::Renew(owner, name.into()),
+        CertificateAction::Begin(owner, name.into()),
+        CertificateAction::Store(owner, name.into(), issued),
+    ];
+    actions.map(Command::from).into()
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -514,5 +535,6 @@ pub(crate) fn entries() -> Vec<Batch> {
         .into_iter()
         .chain(commands)
         .chain(dialling().into_iter().zip(320..).map(one))
+        .chain(certificates().into_iter().zip(930..).map(one))
         .collect()
 }
