@@ -3,6 +3,7 @@
 pub(crate) mod distribution;
 pub(crate) mod members;
 mod misses;
+mod old_system;
 pub(crate) mod queue;
 pub(crate) mod statistics;
 

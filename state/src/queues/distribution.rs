@@ -8,8 +8,8 @@ use std::cmp::Reverse;
 
 use tandem_callflow::{QueueStepState, StepState, reason};
 
-use super::CORRECTED_SINCE;
 use super::misses::is_blocked;
+use super::{CORRECTED_SINCE, old_system};
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
@@ -142,7 +142,7 @@ impl State {
         if self.queues.offers.contains_key(&row) {
             return (AgentState::Offered, since(|agent| agent.last_offered));
         }
-        if self.calls.is_on_call(&self.common, tenant, number) {
+        if self.calls.is_on_call(&self.common, tenant, number) || old_system::is_on_call(self, tenant, number) {
             return (AgentState::Talking, since(|agent| agent.last_offered));
         }
         if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
@@ -153,7 +153,9 @@ impl State {
             Some(Absence::Paused(_)) => return (AgentState::Paused, since(|agent| agent.since)),
             None => {}
         }
-        let Some(registered) = self.push.reachable_since(&self.common, &self.registrations, tenant, number)
+        let here = self.push.reachable_since(&self.common, &self.registrations, tenant, number);
+        // A phone on the old system may be off or busy, so its agent has been idle for the shortest time.
+        let Some(registered) = here.or_else(|| old_system::trunk_to(self, tenant, number).map(|_| self.time))
         else {
             return (AgentState::Away, since(|agent| agent.last_served));
         };
@@ -529,6 +531,7 @@ fn next_offer(state: &State, tenant: TenantId, name: &str) -> Option<(Call, Vec<
             idle.iter().copied().filter(|agent| agent.has_skill(&step_state.skill, step_state.level));
         let willing =
             skilled.filter(|agent| !is_blocked(&state.common, &state.calls, call, &agent.extension));
+        let willing = willing.filter(|agent| !old_system::would_loop(state, call, &agent.extension));
         let to = state.queues.select_agents(tenant, queue, willing.collect());
         (!to.is_empty()).then(|| (call.clone(), to, queue.ring.0))
     })

@@ -130,6 +130,30 @@ fn callers_are_offered_in_order_to_the_longest_idle_agent() {
 }
 
 #[test]
+fn an_agent_on_the_old_system_gets_one_caller_at_a_time_and_none_who_has_come_from_there() {
+    let mut run = Run::of(queue(&["101"]));
+    run.0.apply_version = 5;
+    let old = crate::config::Trunk { name: "old".into(), tenant: Some("acme".into()), ..Default::default() };
+    let acme = crate::config::Tenant { fallback_trunk: Some("old".into()), ..tenant("acme") };
+    run.0.put_resource(TenantId::PROVIDER, old);
+    run.0.put_resource(TenantId(1), acme);
+    run.0.put_resource(TenantId(1), queue(&["102"]));
+    let mut from_there = caller(11);
+    if let Command::CreateCall { call, .. } = &mut from_there {
+        call.change.legs = vec![LegRecord { trunk: "old".into(), party: party("+441"), ..leg(1_011, 11) }];
+    }
+    assert_eq!(run.at(2_000, from_there), ["11 joined"]);
+    assert_eq!(run.at(2_100, caller(12)), ["12 joined", "12 offered to 102"]);
+    let mut answer = answered(12, "102", 3_000);
+    if let Command::Checkpoint { change, .. } = &mut answer {
+        (change.legs[0].trunk, change.legs[0].direction) = ("old".into(), LegDirection::Out);
+    }
+    assert_eq!(run.at(3_000, answer), ["12 answered by 102"]);
+    assert_eq!(run.at(3_100, caller(13)), ["13 joined"]);
+    assert_eq!(run.0.agent(TenantId(1), "102").0, AgentState::Talking);
+}
+
+#[test]
 fn an_agent_who_misses_an_offer_is_skipped_and_the_caller_keeps_the_position() {
     let mut run = Run::of(queue(&["101", "102"]));
     run.at(2_000, caller(11));
