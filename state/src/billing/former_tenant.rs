@@ -26,6 +26,9 @@ pub struct FormerTenant {
     entries: u64,
     #[n(241)]
     billed_legacy: Money,
+    /// It was the old copy of a tenant that has moved to another cluster.
+    #[n(350, since = 5)]
+    has_moved: bool,
 }
 
 impl Billing {
@@ -39,8 +42,18 @@ impl Billing {
         let account = self.accounts.get(&tenant);
         let (entries, billed_legacy) =
             account.map(|one| (one.entries, one.books.billed_legacy)).unwrap_or_default();
-        self.former_tenants
-            .insert(tenant, FormerTenant { name, currency, reseller, claims, entries, billed_legacy });
+        let has_moved = common.has_moved(tenant);
+        let former = FormerTenant { name, currency, reseller, claims, entries, billed_legacy, has_moved };
+        self.former_tenants.insert(tenant, former);
+    }
+
+    /// Whether another cluster has taken over the tenant's whole ledger and its invoices. Reports on money leave it
+    /// out, so that those of all clusters add up.
+    pub fn has_books_elsewhere(&self, common: &Common, tenant: TenantId) -> bool {
+        match common.tenant(tenant) {
+            Some(_) => common.has_moved(tenant),
+            None => self.former_tenants.get(&tenant).is_some_and(|former| former.has_moved),
+        }
     }
 
     /// Gives a deleted tenant that returns from a backup the settled account with which it has left.

@@ -299,8 +299,11 @@ fn the_clusters_divide_the_credit_and_only_the_new_one_charges() {
     for refusal in refusals {
         assert_eq!(refusal.unwrap_err().to_string(), "tenant acme has moved to https://new.example");
     }
+    let is_elsewhere = |at: &Cluster, id| at.state.billing.has_books_elsewhere(&at.state.common, id);
+    assert!(is_elsewhere(&world.old, TenantId(1)) && !is_elsewhere(&world.new, world.new.id_of("acme")));
     world.old.commit(configure(vec![ConfigChange::remove::<Tenant>("acme", "acme")])).unwrap();
     assert_eq!(world.old.state.moves, Moves::default());
+    assert!(is_elsewhere(&world.old, TenantId(1)), "the deleted copy stays out of the reports");
 }
 
 #[test]
