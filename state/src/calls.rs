@@ -82,6 +82,8 @@ subject_tables! {
             monitors: OrdMap<(CallId, CallId), ()>,
             /// The number of active calls of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
+            /// The active calls of each tenant.
+            by_tenant: OrdMap<(TenantId, CallId), ()>,
             /// The number of links between each tenant's calls.
             links: OrdMap<TenantId, u32>,
             /// The number of legs that stand for each extension, which has forwarded its call to them.

@@ -3,6 +3,7 @@
 pub(crate) mod channels;
 pub(crate) mod demotion;
 pub(crate) mod health;
+mod index;
 pub(crate) mod sources;
 mod status;
 pub(crate) mod trunk;
@@ -17,6 +18,7 @@ use tandem_encoding::Record;
 
 pub use channels::is_pbx_full;
 pub use health::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth};
+pub use index::TrunkIndex;
 pub use sources::PbxNetworks;
 
 subject_tables! {

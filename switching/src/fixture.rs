@@ -204,6 +204,7 @@ pub(crate) fn add_call(view: &mut State, id: CallId, leg: LegId, owner: NodeId, 
         invite: None,
     };
     view.calls.edit().active.insert(id, call);
+    view.calls.edit().by_tenant.insert((TenantId(1), id), ());
     let record = LegRecord {
         control: None,
         user_agent: String::new(),

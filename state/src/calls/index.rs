@@ -14,6 +14,12 @@ impl Calls {
         self.per_tenant.count(&tenant)
     }
 
+    /// A tenant's active calls.
+    pub fn of_tenant(&self, tenant: TenantId) -> impl Iterator<Item = &Call> {
+        let rows = self.by_tenant.range((tenant, CallId(0))..=(tenant, CallId(u128::MAX)));
+        rows.filter_map(|((_, id), ())| self.active.get(id))
+    }
+
     /// Inserts a call, or replaces its `former` version. Only `State::put_call` also updates the other subjects.
     pub(crate) fn put(&mut self, trunks: &mut Trunks, former: Option<&Call>, call: Call) {
         if !former.is_some_and(|former| former.outbound_trunks().eq(call.outbound_trunks())) {
@@ -29,6 +35,7 @@ impl Calls {
         }
         if former.is_none() {
             self.per_tenant.increment(call.tenant);
+            self.by_tenant.insert((call.tenant, call.id), ());
         }
         if let Some(row) = former.and_then(monitor_key) {
             self.monitors.remove(&row);
@@ -55,6 +62,7 @@ impl Calls {
             self.forwarding.remove(&row);
         }
         self.per_tenant.decrement(call.tenant);
+        self.by_tenant.remove(&(call.tenant, call.id));
         placed_keys(&call).for_each(|row| self.per_extension.decrement(row));
         Some(Arc::unwrap_or_clone(call))
     }
@@ -113,6 +121,7 @@ impl Calls {
         trunks.release_all_channels();
         for call in active.values() {
             self.per_tenant.increment(call.tenant);
+            self.by_tenant.insert((call.tenant, call.id), ());
             placed_keys(call).for_each(|row| self.per_extension.increment(row));
             self.monitors.extend(monitor_key(call).map(|row| (row, ())));
             self.forwarding.extend(forwarding_key(call).map(|row| (row, ())));

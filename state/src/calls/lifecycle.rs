@@ -257,7 +257,7 @@ pub(crate) fn validate_change(
         charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
     }
     check_pbx_channels(&state.common, &state.calls, former, &call)?;
-    state.trunks.check_trunk_channels(&state.common, former, &call, &legs)?;
+    state.trunks.check_trunk_channels(&state.common, &state.calls, former, &call, &legs)?;
     state.billing.check_credit(&state.common, &state.commerce, former, &mut call)?;
     Ok(ChangedCall { call, legs, removed_legs })
 }

@@ -246,6 +246,7 @@ fn put_one<T: ResourceTable>(
         .check_against_state(state, id)
         .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
     let has_room = crate::commerce::ownership::admit(state, step, &name, submitted)?;
+    let has_room = has_room || state.index().trunks.has_room_for(submitted);
     let has_share = crate::shares::admit(state, step, id, submitted)? || has_room;
     let former = state.find::<T>(id, submitted.key());
     let kept = former.map(|former| {

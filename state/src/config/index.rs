@@ -26,6 +26,8 @@ pub struct ConfigIndex {
     pub invoices: OrdMap<(TenantId, ClusterTime, String), ()>,
     /// The networks from which PBXs call without credentials.
     pub pbx_networks: crate::trunks::PbxNetworks,
+    /// The trunks by owner and by source address.
+    pub trunks: crate::trunks::TrunkIndex,
     /// How much of each share each tenant uses.
     pub usage: crate::shares::Usage,
     /// The aliases, shared hosts and SIP user names.
@@ -138,6 +140,7 @@ impl Common {
         let former = T::rows_mut(&mut self.config).remove(&(tenant, key.to_owned()))?;
         self.index.usage.remove::<T>(tenant, &former);
         self.index.pbx_networks.remove(former.source_networks());
+        self.index.trunks.remove(&*former);
         if T::IS_TENANT {
             self.index.by_name.remove(key);
         }
@@ -163,6 +166,7 @@ impl Common {
     pub(crate) fn index_references<T: ResourceTable>(&mut self, tenant: TenantId, one: &T) {
         self.index.usage.add(tenant, one);
         self.index.pbx_networks.add(tenant, one.key(), one.source_networks());
+        self.index.trunks.add(one);
         if let Some(claim) = one.claim() {
             self.index.claims.insert((T::KIND, claim.to_owned()), (tenant, one.key().to_owned()));
         }

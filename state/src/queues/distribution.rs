@@ -142,7 +142,8 @@ impl State {
         if self.queues.offers.contains_key(&row) {
             return (AgentState::Offered, since(|agent| agent.last_offered));
         }
-        if self.calls.is_on_call(&self.common, tenant, number) || old_system::is_on_call(self, tenant, number) {
+        if self.calls.is_on_call(&self.common, tenant, number) || old_system::is_on_call(self, tenant, number)
+        {
             return (AgentState::Talking, since(|agent| agent.last_offered));
         }
         if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {

@@ -14,12 +14,23 @@ use crate::trunks::Trunks;
 /// How long a PBX may use its burst channels.
 const BURST_MS: u64 = 15 * 60_000;
 
+/// The channels that calls to short numbers take on a tenant's own trunk. [`Trunks::free_channels`] counts them as
+/// free.
+fn short_channels(common: &Common, calls: &Calls, trunk: &Trunk) -> u32 {
+    let Some((tenant, _)) = trunk.tenant.as_deref().and_then(|name| common.tenant_by_name(name)) else {
+        return 0;
+    };
+    let attempts = calls.of_tenant(tenant).flat_map(Call::open_short_attempts);
+    u32::try_from(attempts.filter(|attempt| attempt.trunk == trunk.name).count()).unwrap_or(u32::MAX)
+}
+
 impl Trunks {
     /// Checks that each trunk has a free channel for a new outbound attempt or an inbound call. Emergency calls are
     /// exempt.
     pub(crate) fn check_trunk_channels(
         &self,
         common: &Common,
+        calls: &Calls,
         former: &Call,
         call: &Call,
         legs: &[LegRecord],
@@ -31,7 +42,8 @@ impl Trunks {
             let known = former.attempts.get(&attempt.number);
             attempt.answer.is_none() && known.is_none_or(|known| known.trunk != attempt.trunk)
         };
-        let out = call.open_outbound_attempts().filter(is_new);
+        let short = call.open_short_attempts().filter(|attempt| common.is_own_trunk(&attempt.trunk));
+        let out = call.open_outbound_attempts().chain(short).filter(is_new);
         let out = out.filter(|attempt| !common.is_emergency(call.tenant, &attempt.to.number));
         // A leg that is added later comes from another call, which already had a channel for it.
         let inbound_trunks =
@@ -40,7 +52,10 @@ impl Trunks {
         for name in out.map(|attempt| attempt.trunk.as_str()).chain(inbound_trunks) {
             let trunk = common.find::<Trunk>(TenantId::PROVIDER, name);
             let taken = taken.entry(name).or_default();
-            if trunk.and_then(|trunk| self.free_channels(trunk)).is_some_and(|free| free <= *taken) {
+            let free = trunk.and_then(|trunk| {
+                Some(self.free_channels(trunk)?.saturating_sub(short_channels(common, calls, trunk)))
+            });
+            if free.is_some_and(|free| free <= *taken) {
                 return Err(Refusal::TrunkFull(name.to_owned()));
             }
             *taken += 1;
@@ -67,13 +82,13 @@ pub fn is_pbx_full(
             && call.from.number == extension.number
             && !call.is_left_by_caller;
         let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
-        let is_other = call.tenant == tenant && Some(call.id) != but;
+        let is_other = Some(call.id) != but;
         let is_linked =
             || common.apply_version >= INTERACTIONS_SINCE && calls.is_behind_link(call, &extension.number);
         is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number)) && !is_linked()
     };
     let mut since: Vec<ClusterTime> =
-        calls.active().values().filter(uses_pbx).map(|call| call.start).collect();
+        calls.of_tenant(tenant).filter(uses_pbx).map(|call| call.start).collect();
     if since.len() < channels {
         return false;
     }
@@ -189,6 +204,22 @@ mod tests {
         assert_eq!(apply(&mut state, 8, create_paid(7, small(1))), full);
         assert!(apply(&mut state, 9, checkpoint(4, reroute("large"))).is_ok());
         assert!(apply(&mut state, 10, create_paid(7, small(1))).is_ok(), "a channel is free again");
+    }
+
+    #[test]
+    fn calls_to_short_numbers_never_exceed_the_channels_of_an_own_trunk() {
+        let (mut state, mut apply) = with_two_channels();
+        state.apply_version = 5;
+        let small = state.find::<Trunk>(TenantId::PROVIDER, "small").unwrap().clone();
+        state.put_resource(TenantId::PROVIDER, Trunk { tenant: Some("acme".into()), ..small });
+        let short = |id: u64| {
+            let attempts = vec![out(1, "small", "555")];
+            create_call_with(id, CallChange { attempts, ..CallChange::default() })
+        };
+        assert!(apply(&mut state, 1, short(1)).is_ok() && apply(&mut state, 2, short(4)).is_ok());
+        assert!(apply(&mut state, 3, short(7)).is_err());
+        assert!(apply(&mut state, 4, end_call(1, CallChange::default())).is_ok());
+        assert!(apply(&mut state, 5, short(7)).is_ok());
     }
 
     #[test]

@@ -4,7 +4,7 @@ use serde::Serialize;
 use tandem_encoding::Record;
 
 use crate::billing::CarrierRate;
-use crate::calls::{Attempt, Call, LegDirection, LegRecord};
+use crate::calls::{Attempt, Call, CallDirection, LegDirection, LegRecord};
 use crate::ids::ClusterTime;
 
 /// One carrier's response to an attempt.
@@ -68,6 +68,18 @@ impl Call {
     pub(crate) fn open_outbound_attempts(&self) -> impl Iterator<Item = &Attempt> {
         let open = self.attempts.values().filter(|attempt| attempt.end.is_none());
         open.filter(|attempt| attempt.is_outbound(self.direction))
+    }
+
+    /// The open attempts that leave on a trunk without an E.164 number. They take the channels of a tenant's own trunk.
+    /// The other attempts of an inbound call name the trunk that has brought it.
+    pub fn open_short_attempts(&self) -> impl Iterator<Item = &Attempt> {
+        self.attempts.values().filter(|attempt| {
+            let is_leaving = self.direction != CallDirection::Inbound || attempt.by.is_some();
+            is_leaving
+                && attempt.end.is_none()
+                && !attempt.trunk.is_empty()
+                && !attempt.is_outbound(self.direction)
+        })
     }
 
     /// The trunk of each open outbound attempt.

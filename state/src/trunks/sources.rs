@@ -50,8 +50,7 @@ fn pbxs_at(common: &Common, network: Network) -> impl Iterator<Item = (TenantId,
 }
 
 fn trunks_at(common: &Common, network: Network) -> impl Iterator<Item = &Trunk> {
-    let trunks = common.all_of::<Trunk>(TenantId::PROVIDER);
-    trunks.filter(move |trunk| trunk.from.iter().any(|from| from.overlaps(network)))
+    common.index().trunks.overlapping(network).into_iter()
 }
 
 fn pbx_name(common: &Common, (tenant, extension): (TenantId, &str)) -> String {

@@ -98,11 +98,8 @@ fn short(call_id: &str) -> String {
 fn tenant_of(view: &State, flow: &Flow, request: &Message) -> Option<TenantId> {
     let source = origin(view, flow, request).remote.ip();
     let is_call = matches!(request.method(), Method::Invite | Method::Cancel | Method::Ack);
-    let is_at_source = |trunk: &&Trunk| trunk.teams.is_none() && trunk.allows_source(source);
-    let senders: Vec<&Trunk> = match is_call {
-        true => view.all_of::<Trunk>(TenantId::PROVIDER).filter(is_at_source).collect(),
-        false => Vec::new(),
-    };
+    let mut senders: Vec<&Trunk> = if is_call { view.index().trunks.at_source(source) } else { Vec::new() };
+    senders.retain(|trunk| trunk.teams.is_none());
     let by_did = senders.iter().find_map(|trunk| Some(trunks::called_did(view, trunk, request)?.0));
     let by_pbx = || Some(pbx::caller(view, flow, request).filter(|_| is_call)?.tenant);
     let by_claim = || {

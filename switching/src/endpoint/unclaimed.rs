@@ -8,8 +8,7 @@ use tandem_sip::dialog::Dialog;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_state::config::Trunk;
-use tandem_state::{Flow, TenantId};
+use tandem_state::Flow;
 
 use super::{Endpoint, Output};
 use crate::call;
@@ -32,8 +31,7 @@ fn could_have_invited(ctx: &NodeContext<'_>, host: IpAddr, answer: &Message) -> 
         (phones.any(|phone| phone.spec.flow.remote.ip() == host) || pbx.is_some_and(|pbx| pbx.ip() == host))
             .then_some(())
     };
-    is_phone().is_some()
-        || ctx.view.all_of::<Trunk>(TenantId::PROVIDER).any(|trunk| trunk.allows_source(host))
+    is_phone().is_some() || !ctx.view.index().trunks.at_source(host).is_empty()
 }
 
 /// Whether the message is a 2xx to the INVITE of an orphaned call.

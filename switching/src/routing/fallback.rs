@@ -82,7 +82,7 @@ fn is_loop(view: &State, (tenant, trunk): (TenantId, &Trunk), caller: &str, numb
     let is_open = |one: &&Attempt| one.end.is_none() && one.trunk == trunk.name && one.to.number == number;
     let is_known = caller.bytes().any(|byte| byte.is_ascii_digit());
     let (mut of_caller, mut ringing) = (0, 0);
-    for call in view.calls.active().values().filter(|call| call.tenant == tenant) {
+    for call in view.calls.of_tenant(tenant) {
         let Some(attempt) = call.attempts.values().find(is_open) else { continue };
         of_caller += usize::from(is_known && call.from.number == caller);
         ringing += usize::from(attempt.answer.is_none());

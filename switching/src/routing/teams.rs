@@ -73,8 +73,7 @@ pub(crate) fn addressed<'a>(
         return None;
     }
     let host = Uri::parse(request.request_uri()).ok()?.host;
-    let mut trunks =
-        view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|one| Some((one, one.teams.as_deref()?)));
+    let mut trunks = view.index().trunks.shared().filter_map(|one| Some((one, one.teams.as_deref()?)));
     trunks.find(|(trunk, teams)| teams.fqdn.eq_ignore_ascii_case(host) && comes_from(trunk, flow))
 }
 

@@ -8,6 +8,8 @@ use crate::ids::TenantId;
 
 /// The most trunks that one tenant can have.
 const OWN_TRUNKS_MAX: usize = 16;
+/// The most trunks that all tenants together can have.
+const ALL_OWN_TRUNKS_MAX: usize = 20_000;
 
 impl Trunk {
     /// Whether this is the own trunk of the tenant with this name.
@@ -60,6 +62,9 @@ impl Trunk {
         if common.own_trunks(owner).filter(|other| other.name != self.name).count() >= OWN_TRUNKS_MAX {
             return refuse(reason!(TooMany, "has {OWN_TRUNKS_MAX} trunks already"));
         }
+        if common.index().trunks.own_count() >= ALL_OWN_TRUNKS_MAX && !common.is_own_trunk(&self.name) {
+            return refuse(reason!(TooMany, "cannot be set: the tenants have {ALL_OWN_TRUNKS_MAX} trunks"));
+        }
         Ok(())
     }
 }
@@ -67,7 +72,7 @@ impl Trunk {
 impl Common {
     /// The trunks that belong to the tenant with this name.
     pub fn own_trunks<'a>(&'a self, tenant: &'a str) -> impl Iterator<Item = &'a Trunk> {
-        self.all_of::<Trunk>(TenantId::PROVIDER).filter(move |trunk| trunk.belongs_to(tenant))
+        self.index().trunks.of_tenant(tenant)
     }
 
     /// Whether the trunk with this name belongs to a tenant, so that the provider charges nothing for its calls.

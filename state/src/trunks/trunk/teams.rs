@@ -89,7 +89,7 @@ impl Trunk {
         let has_name = |other: &&Trunk| {
             other.name != self.name && other.teams.as_ref().is_some_and(|theirs| theirs.fqdn == teams.fqdn)
         };
-        let Some(other) = state.all_of::<Trunk>(TenantId::PROVIDER).find(has_name) else { return Ok(()) };
+        let Some(other) = state.index().trunks.shared().find(has_name) else { return Ok(()) };
         Err(ValidationError::new(
             "teams",
             reason!(Duplicate, "has the `fqdn` of trunk {}; choose another", other.name),
@@ -132,9 +132,7 @@ impl Extension {
 impl Common {
     /// A tenant's trunks to Teams.
     pub fn teams_trunks(&self, tenant: TenantId) -> impl Iterator<Item = (&Trunk, &DirectRouting)> {
-        let all = self
-            .all_of::<Trunk>(TenantId::PROVIDER)
-            .filter_map(|trunk| Some((trunk, trunk.teams.as_deref()?)));
+        let all = self.index().trunks.shared().filter_map(|trunk| Some((trunk, trunk.teams.as_deref()?)));
         all.filter(move |(_, teams)| self.index().by_name.get(&teams.tenant) == Some(&tenant))
     }
 

@@ -32,8 +32,8 @@ pub struct InboundCall {
 /// Identifies the trunk and DID of an inbound INVITE. `None` if `source` is not the address of a trunk in service.
 /// A staged tenant's own trunk brings only emergency callbacks.
 pub fn identify_inbound(view: &State, source: IpAddr, invite: &Message) -> Option<InboundCall> {
-    let is_at_source = |trunk: &&Trunk| trunk.teams.is_none() && trunk.allows_source(source);
-    let mut all: Vec<&Trunk> = view.all_of::<Trunk>(TenantId::PROVIDER).filter(is_at_source).collect();
+    let mut all: Vec<&Trunk> = view.index().trunks.at_source(source);
+    all.retain(|trunk| trunk.teams.is_none());
     // Extension numbers repeat between tenants, so the address or the domain must leave only one. A staged tenant's
     // domain counts too, or its call would ring another tenant's extension.
     let named: Vec<&Trunk> = all.iter().copied().filter(|trunk| is_named(view, trunk, invite)).collect();

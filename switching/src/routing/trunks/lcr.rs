@@ -8,7 +8,7 @@ use tandem_state::billing::money::Money;
 use tandem_state::billing::rates::TYPICAL_CALL_S;
 use tandem_state::config::{RateDeck, Trunk};
 use tandem_state::numbers::dial_plan::ExternalNumber;
-use tandem_state::{Cause, Charge, LegDirection, LegRecord, State, TenantId};
+use tandem_state::{Call, Cause, Charge, LegDirection, LegRecord, State, TenantId};
 
 use super::as_presented;
 use crate::context::NodeContext;
@@ -80,7 +80,9 @@ pub(super) fn matching_trunks<'a>(
         None if !number.starts_with('+') => trunk.tenant.is_some().then_some(0),
         None => trunk.outbound_prefix_len(number).or_else(|| trunk.prefixes.is_empty().then_some(0)),
     };
-    ctx.view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|trunk| Some((fits(trunk)?, trunk))).collect()
+    let view: &'a State = ctx.view;
+    let usable = view.index().trunks.shared().chain(view.index().trunks.of_tenant(&config.name));
+    usable.filter_map(|trunk| Some((fits(trunk)?, trunk))).collect()
 }
 
 /// The trunks that the number's outbound rule names.
@@ -228,17 +230,20 @@ fn evaluate<'a>(
     (Some((deck.currency.as_str(), rate.typical_cost())), refused)
 }
 
-/// Whether all channels of a trunk are in use. `apply` counts only outbound calls to E.164 numbers, so the calls to
-/// short numbers on a tenant's own trunk are added here.
+/// Whether all channels of a trunk are in use, counting the calls to short numbers on a tenant's own trunk.
 pub(crate) fn is_full(view: &State, trunk: &Trunk) -> bool {
+    let Some(free) = view.trunks.free_channels(trunk) else { return false };
     let is_short = |leg: &&LegRecord| {
         leg.direction == LegDirection::Out && leg.trunk == trunk.name && !leg.party.number.starts_with('+')
     };
-    let short =
-        || if trunk.tenant.is_some() { view.calls.legs().values().filter(is_short).count() } else { 0 };
-    view.trunks
-        .free_channels(trunk)
-        .is_some_and(|free| usize::try_from(free).is_ok_and(|free| free <= short()))
+    // An attempt is committed before its leg, and a leg can outlast its attempt in a transfer.
+    let channels = |call: &Call| {
+        let legs = call.legs.iter().filter_map(|leg| view.calls.legs().get(leg)).filter(is_short).count();
+        call.open_short_attempts().filter(|attempt| attempt.trunk == trunk.name).count().max(legs)
+    };
+    let owner = trunk.tenant.as_deref().and_then(|name| view.tenant_by_name(name));
+    let short: usize = owner.map_or(0, |(tenant, _)| view.calls.of_tenant(tenant).map(channels).sum());
+    usize::try_from(free).is_ok_and(|free| free <= short)
 }
 
 fn emergency_country(view: &State, tenant: TenantId, number: &str) -> Option<String> {

@@ -154,3 +154,15 @@ fn a_tenant_and_its_trunk_are_pruned_together() {
     act(&mut state, configure(plan.changes)).unwrap();
     assert_eq!(state.config().trunks.len(), 1);
 }
+
+#[test]
+fn tenants_trunks_do_not_count_against_the_providers_limit() {
+    let mut state = state();
+    for nth in 2..crate::bounds::TRUNKS_MAX {
+        let shared = Trunk { name: format!("t{nth}"), proxy: "192.0.2.1".into(), ..Trunk::default() };
+        state.put_resource(TenantId::PROVIDER, shared);
+    }
+    act(&mut state, configure(vec![trunk("last", json!({})), trunk("new", json!({"tenant": "globex"}))]))
+        .unwrap();
+    assert!(act(&mut state, configure(vec![trunk("excess", json!({}))])).is_err());
+}
