@@ -60,6 +60,10 @@ pub enum HttpClientError {
 }
 
 const CALENDAR_MAX_MIB: usize = 32;
+/// Some servers and web application firewalls refuse a request without `User-Agent`.
+const USER_AGENT: &str = concat!("Tandem/", env!("CARGO_PKG_VERSION"));
+/// Outlook serves a published calendar only to an agent that names a current browser.
+const OUTLOOK_AGENT: &str = concat!("Mozilla/5.0 (Linux) Chrome/139 Tandem/", env!("CARGO_PKG_VERSION"));
 
 impl HttpClient {
     /// `allow_private` grants tenants exceptions for non-public addresses.
@@ -132,6 +136,9 @@ impl HttpClient {
         let method = if query.is_some() { "REPORT" } else { "GET" };
         let method = Method::from_bytes(method.as_bytes()).map_err(|_| HttpClientError::Url)?;
         let mut request = self.request(Policy::Calendar, method, url)?.timeout(timeout);
+        if url.contains("/owa/calendar/") {
+            request = request.header("User-Agent", OUTLOOK_AGENT);
+        }
         if let Some((user, password)) = auth {
             request = request.basic_auth(user, Some(password));
         }
@@ -157,7 +164,8 @@ fn client(filter: &SsrfFilter, follow: Follow, policy: Policy) -> Result<Client,
     let builder = || {
         let hops = filter.clone();
         let redirects = redirect::policy(follow, move |url| hops.allows_url(url));
-        let builder = Client::builder().no_proxy().redirect(redirects).dns_resolver(Arc::new(filter.clone()));
+        let builder = Client::builder().no_proxy().user_agent(USER_AGENT);
+        let builder = builder.redirect(redirects).dns_resolver(Arc::new(filter.clone()));
         if policy == Policy::Bucket { builder.http1_only() } else { builder }
     };
     // A host without CA certificates can still use plain HTTP.
@@ -448,5 +456,25 @@ mod tests {
         });
         let web = HttpClient::new(|_| true);
         assert_eq!(web.calendar(&url, None, None, TIMEOUT).await.unwrap(), "J\u{fffd}rg");
+    }
+
+    #[tokio::test]
+    async fn a_request_names_tandem_and_for_outlook_also_a_browser() {
+        use std::io::{BufRead, BufReader, Write};
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let base = format!("http://{}", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().map_while(Result::ok) {
+                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+                let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+                let agent: String = head.iter().filter_map(|line| line.strip_prefix("user-agent: ")).collect();
+                let response = format!("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{agent}");
+                stream.write_all(response.as_bytes()).unwrap();
+            }
+        });
+        let web = HttpClient::new(|_| true);
+        for (path, agent) in [("/ann.ics", USER_AGENT), ("/owa/calendar/1/calendar.ics", OUTLOOK_AGENT)] {
+            assert_eq!(web.calendar(&format!("{base}{path}"), None, None, TIMEOUT).await.unwrap(), agent);
+        }
     }
 }
