@@ -8,7 +8,7 @@ mod upload;
 use std::time::Duration;
 
 use futures_util::{StreamExt, TryStreamExt};
-use object_store::aws::{AmazonS3, AmazonS3Builder};
+use object_store::aws::{AmazonS3, AmazonS3Builder, Checksum};
 use object_store::client::{HttpClient, HttpConnector};
 use object_store::path::Path;
 use object_store::{ClientOptions, ObjectStore as _, ObjectStoreExt, RetryConfig};
@@ -16,7 +16,7 @@ use ring::digest::{Context, SHA256};
 use tandem_state::FileHash;
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::ObjectStore;
-use tandem_state::object_store::ObjectId;
+use tandem_state::object_store::{ObjectId, UploadChecksum};
 use tandem_transport::http;
 
 pub use error::BucketError;
@@ -68,9 +68,13 @@ impl Bucket {
             .with_unsigned_payload(true)
             .with_disable_bulk_delete(true)
             .with_retry(RetryConfig { max_retries: 2, ..RetryConfig::default() })
-            .with_http_connector(Connector(pool.clone()))
-            .build()?;
-        Ok(Bucket { s3, prefix: store.prefix.clone() })
+            .with_http_connector(Connector(pool.clone()));
+        let s3 = match store.checksum.unwrap_or_default() {
+            UploadChecksum::None => s3,
+            UploadChecksum::Crc64nvme => s3.with_checksum_algorithm(Checksum::CRC64NVME),
+            UploadChecksum::Sha256 => s3.with_checksum_algorithm(Checksum::SHA256),
+        };
+        Ok(Bucket { s3: s3.build()?, prefix: store.prefix.clone() })
     }
 }
 
@@ -197,5 +201,45 @@ async fn within<T, E: Into<BucketError>>(
     match tokio::time::timeout(limit, exchange).await {
         Ok(result) => result.map_err(Into::into),
         Err(_) => Err("the request timed out".to_owned().into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::{BufRead, BufReader, Write};
+
+    use tandem_state::config::Secret;
+
+    use super::*;
+
+    /// A bucket with a default Object Lock retention, which refuses an upload without a checksum as AWS does.
+    fn locked_store() -> ObjectStore {
+        const REFUSAL: &str = "400 Bad Request\r\nConnection: close\r\n\r\n<Error><Code>InvalidRequest</Code><Message>\
+            A checksum is required for Put Object requests with Object Lock parameters</Message></Error>";
+        let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+        let url = format!("http://{}", listener.local_addr().unwrap());
+        std::thread::spawn(move || {
+            for mut stream in listener.incoming().map_while(Result::ok) {
+                let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+                let request: Vec<String> = lines.take_while(|line| line != "body").collect();
+                let has_checksum = request.iter().any(|line| line.starts_with("x-amz-checksum-"));
+                let response = if has_checksum { "200 OK\r\nETag: 1\r\nConnection: close\r\n\r\n" } else { REFUSAL };
+                stream.write_all(format!("HTTP/1.1 {response}").as_bytes()).unwrap();
+            }
+        });
+        let (bucket, access_key_id, secret_access_key) = ("locked".into(), "id".into(), Secret("key".into()));
+        ObjectStore { url, bucket, access_key_id, secret_access_key, ..ObjectStore::default() }
+    }
+
+    #[tokio::test]
+    async fn a_bucket_with_object_lock_takes_uploads_with_a_checksum() {
+        let (http, store) = (http::HttpClient::default(), locked_store());
+        for checksum in [None, Some(UploadChecksum::Crc64nvme), Some(UploadChecksum::Sha256)] {
+            let bucket = Bucket::open(&http, &ObjectStore { checksum, ..store.clone() }).unwrap();
+            match bucket.put("a", b"body\n".to_vec()).await {
+                Ok(()) => assert!(checksum.is_some()),
+                Err(error) => assert!(checksum.is_none() && error.text.contains("set `checksum`"), "{error:?}"),
+            }
+        }
     }
 }

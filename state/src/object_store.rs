@@ -18,7 +18,7 @@ use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use action::{ObjectId, ObjectStoreAction};
-pub use store::{FilePolicy, ObjectStore};
+pub use store::{FilePolicy, ObjectStore, UploadChecksum};
 
 subject_tables! {
     /// The replicated tables of object stores.

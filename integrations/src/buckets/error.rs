@@ -13,7 +13,7 @@ pub struct BucketError {
 }
 
 /// Markers in an error response, and their meanings.
-const MEANINGS: [(&str, &str); 8] = [
+const MEANINGS: [(&str, &str); 9] = [
     ("NoSuchBucket", "the bucket does not exist"),
     ("InvalidAccessKeyId", "the server does not know the access key ID"),
     ("SignatureDoesNotMatch", "the secret access key is wrong"),
@@ -21,6 +21,7 @@ const MEANINGS: [(&str, &str); 8] = [
     ("RequestTimeTooSkewed", "the clocks of this node and the server differ too much"),
     ("AuthorizationHeaderMalformed", "the server refuses the signature: check the region"),
     ("Received redirect", "the server redirects the request: check the endpoint and the region"),
+    ("with Object Lock", "a bucket with Object Lock needs checksums: set `checksum` to `crc64nvme`"),
     ("NoSuchKey", MISSING),
 ];
 const MISSING: &str = "the object does not exist";

@@ -33,6 +33,20 @@ pub enum FilePolicy {
     Return,
 }
 
+/// The checksum that each upload carries: `none`, `crc64nvme`, or `sha256`, which more servers know but which takes
+/// more CPU time.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum UploadChecksum {
+    #[default]
+    #[n(1)]
+    None,
+    #[n(2)]
+    Crc64nvme,
+    #[n(3)]
+    Sha256,
+}
+
 /// An S3 bucket for recordings, voicemail and faxes, and for scheduled backups.
 #[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -93,6 +107,11 @@ pub struct ObjectStore {
     /// Protected. While the store holds files, it cannot be removed, and its endpoint, bucket and prefix cannot change.
     #[n(15)]
     pub protected: bool,
+    /// Checksum. A bucket with a default Object Lock retention needs one. Default: `none`. If omitted, the stored value
+    /// stays. Example: `"crc64nvme"`.
+    #[n(340, since = 5)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub checksum: Option<UploadChecksum>,
 }
 
 impl Default for ObjectStore {
@@ -113,6 +132,7 @@ impl Default for ObjectStore {
             backup_passphrase: Secret::default(),
             read_only: false,
             protected: true,
+            checksum: None,
         }
     }
 }
@@ -328,6 +348,7 @@ impl Resource for ObjectStore {
         let same = former.filter(|former| former.url == self.url);
         keep_secret(&mut self.secret_access_key, same.map(|former| &former.secret_access_key));
         keep_secret(&mut self.backup_passphrase, former.map(|former| &former.backup_passphrase));
+        self.checksum = self.checksum.or_else(|| former?.checksum).filter(|one| *one != UploadChecksum::None);
         Ok(())
     }
 
