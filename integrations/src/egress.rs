@@ -4,12 +4,14 @@ use std::sync::Arc;
 
 use reqwest::{Method, RequestBuilder};
 use tandem_cluster::Cluster;
+use tandem_state::config::Network;
 use tandem_state::{Counterpart, CounterpartError, IntegrationAction};
 use tandem_state::{Principal, TenantId};
 use tandem_transport::http::{HttpClient, Policy};
 use tokio::net::TcpStream;
 
 use crate::RemoteError;
+use crate::clients::Clients;
 use crate::crm::Sessions;
 use crate::mail_token::MailTokens;
 
@@ -24,6 +26,8 @@ pub struct Egress(Arc<Shared>);
 struct Shared {
     cluster: Cluster,
     http: HttpClient,
+    /// The clients that may reach private addresses, by their inner networks.
+    inner: Clients<Vec<Network>>,
     crm_sessions: Sessions,
     mail_tokens: MailTokens,
 }
@@ -34,18 +38,33 @@ fn policy_of(owner: TenantId) -> Policy {
 
 impl Egress {
     pub fn new(cluster: Cluster) -> Egress {
-        let own = cluster.clone();
-        let http = HttpClient::new(move |address| own.view().allows_inner_address(address));
-        let (crm_sessions, mail_tokens) = Default::default();
-        Egress(Arc::new(Shared { cluster, http, crm_sessions, mail_tokens }))
+        let (http, inner, crm_sessions, mail_tokens) = Default::default();
+        Egress(Arc::new(Shared { cluster, http, inner, crm_sessions, mail_tokens }))
     }
 
     pub fn cluster(&self) -> &Cluster {
         &self.0.cluster
     }
 
+    /// The client for the provider's URLs. It lets no other URL reach a private address.
     pub fn http(&self) -> &HttpClient {
         &self.0.http
+    }
+
+    /// The client for the URLs that `owner` configured, which may reach the inner networks that are open to it.
+    pub fn http_of(&self, owner: TenantId) -> HttpClient {
+        if owner == TenantId::PROVIDER {
+            return self.http().clone();
+        }
+        self.http_within(self.cluster().view().inner_networks_of(owner))
+    }
+
+    /// Each set of networks has its own connections, so that no request uses one that it could not have opened.
+    pub(crate) fn http_within(&self, networks: Vec<Network>) -> HttpClient {
+        self.0.inner.get(networks, |networks| {
+            let networks = networks.clone();
+            HttpClient::new(move |address| networks.iter().any(|network| network.contains(address)))
+        })
     }
 
     pub(crate) fn crm_sessions(&self) -> &Sessions {
@@ -57,19 +76,20 @@ impl Egress {
     }
 
     /// Starts a request to a URL that `owner` configured. A tenant's URL, and each of its redirects, must be public or
-    /// within `inner_networks`. Only 307 and 308 within the origin are followed.
+    /// in its `inner_networks`. Only 307 and 308 within the origin are followed.
     pub fn request(&self, owner: TenantId, method: Method, url: &str) -> Result<RequestBuilder, RemoteError> {
-        Ok(self.http().request(policy_of(owner), method, url)?)
+        Ok(self.http_of(owner).request(policy_of(owner), method, url)?)
     }
 
     /// Connects to a host that `owner` configured, under the same rule. The caller bounds the time.
     pub async fn connect(&self, owner: TenantId, host: &str, port: u16) -> Result<TcpStream, RemoteError> {
-        Ok(self.http().connect(policy_of(owner), host, port).await?)
+        let http = self.http_of(owner);
+        Ok(http.connect(policy_of(owner), host, port).await?)
     }
 
     /// Loads the CA certificates now, so that a call need not wait for that. Blocks for a moment.
     pub fn prepare(&self, owner: TenantId) {
-        let _ = self.http().pool(policy_of(owner));
+        let _ = self.http_of(owner).pool(policy_of(owner));
     }
 
     /// Counts an exchange, and commits its error, or the end of an earlier one, in the background. The error must hold

@@ -5,6 +5,7 @@
 
 mod access_token;
 pub mod buckets;
+mod clients;
 pub mod crm;
 mod der;
 mod egress;

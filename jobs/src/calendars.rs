@@ -100,16 +100,15 @@ impl Fetched {
 /// The state that [`Fetch`] and [`Status`] share.
 pub(crate) struct Calendars {
     cluster: Cluster,
-    http: HttpClient,
+    egress: Egress,
     graph: Graph,
     fetched: Mutex<BTreeMap<Source, Fetched>>,
 }
 
 impl Calendars {
     pub(crate) fn new(egress: &Egress) -> Arc<Calendars> {
-        let (cluster, http, graph) =
-            (egress.cluster().clone(), egress.http().clone(), Graph::new(egress.clone()));
-        Arc::new(Calendars { cluster, http, graph, fetched: Mutex::default() })
+        let (cluster, graph) = (egress.cluster().clone(), Graph::new(egress.clone()));
+        Arc::new(Calendars { cluster, egress: egress.clone(), graph, fetched: Mutex::default() })
     }
 
     fn fetched(&self) -> MutexGuard<'_, BTreeMap<Source, Fetched>> {
@@ -130,7 +129,8 @@ impl Calendars {
         if !source.mailbox.is_empty() {
             return self.read_mailbox(source, window).await;
         }
-        let text = fetch(&self.http, source, now).await.map_err(explain)?;
+        let http = self.egress.http_of(source.tenant);
+        let text = fetch(&http, source, now).await.map_err(explain)?;
         let parsed = tokio::task::spawn_blocking(move || icalendar::busy_times(&text, &owner, window));
         let busy = parsed.await.unwrap_or_else(|_| Err("the calendar file is malformed".to_owned()));
         busy.map_err(|why| RemoteError::new(ErrorKind::Rejected, why))

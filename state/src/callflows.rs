@@ -5,19 +5,26 @@ pub mod directory;
 pub(crate) mod inner_network;
 pub(crate) mod object;
 
-use std::net::IpAddr;
 use std::sync::Arc;
 
 use crate::config::{Callflow, Common, InnerNetwork};
 use crate::ids::TenantId;
+use crate::trunks::trunk::Network;
 
 pub use tandem_callflow::Step;
 
 impl Common {
-    /// Whether the provider's `inner_networks` allow a tenant's URL to reach this private address.
-    pub fn allows_inner_address(&self, address: IpAddr) -> bool {
-        let mut inner = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
-        inner.any(|inner| inner.addresses().is_some_and(|network| network.contains(address)))
+    /// The private networks that a tenant's URLs may reach.
+    pub fn inner_networks_of(&self, tenant: TenantId) -> Vec<Network> {
+        let name = self.tenant(tenant).map_or("", |tenant| tenant.name.as_str());
+        let all = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
+        all.filter(|inner| inner.is_open_to(name)).filter_map(InnerNetwork::addresses).collect()
+    }
+
+    /// The private networks from which STIR/SHAKEN certificates and revocation lists may be downloaded.
+    pub fn inner_networks_of_stir(&self) -> Vec<Network> {
+        let all = self.all_of::<InnerNetwork>(TenantId::PROVIDER);
+        all.filter(|inner| inner.is_open_to_stir()).filter_map(InnerNetwork::addresses).collect()
     }
 
     /// Returns a tenant's call flow without the paid steps that its plans lack. A call that would enter such a step

@@ -69,7 +69,7 @@ def example_resources(api: Api) -> list[tuple[str, tuple[str, ...], Json]]:
         ("cdr_feeds_key", ("billing",), example("CdrFeed", "name table ca")),
         ("area_codes_key", ("465",), example("AreaCode", "npa")),
         ("exchange_rates_key", ("USD-EUR",), example("ExchangeRate", "name")),
-        ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network")),
+        ("inner_networks_key", ("10.20.0.0/16",), example("InnerNetwork", "network tenants")),
         ("issuers_key", ("tandem-ltd",), example("Issuer", "name reseller series", postal_address=ADDRESS)),
         ("mail_relays_key", ("main",), example("MailRelay", "name oauth", auth=example("Login", "register"))),
         ("plans_key", ("basic",), example("Plan", "name reseller base")),

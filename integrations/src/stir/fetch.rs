@@ -59,13 +59,15 @@ impl Source for Egress {
 }
 
 async fn download(egress: Egress, document: Document, url: String) -> Result<Vec<u8>, RemoteError> {
+    let networks = egress.cluster().view().inner_networks_of_stir();
     if document == Document::Certificate {
-        check_x5u(&url, |address| egress.cluster().view().allows_inner_address(address))
+        check_x5u(&url, |address| networks.iter().any(|network| network.contains(address)))
             .map_err(|why| RemoteError::new(ErrorKind::Rejected, why))?;
     }
+    let http = egress.http_within(networks);
     // The first request builds the client, which reads the system's CA certificates.
     let request =
-        tokio::task::spawn_blocking(move || egress.http().request(Policy::Untrusted, Method::GET, &url))
+        tokio::task::spawn_blocking(move || http.request(Policy::Untrusted, Method::GET, &url))
             .await;
     let request = request.map_err(|error| error.to_string())??;
     Ok(send(request, TIMEOUT, document.facts().2).await?.success()?.body)

@@ -382,6 +382,12 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
             reason!(InUse, "is referred to by trunk {}", trunk.name),
         ));
     }
+    // A later tenant of that name would reach the network.
+    let names_tenant = |inner: &&InnerNetwork| inner.tenants().iter().any(|tenant| tenant == name);
+    if let Some(inner) = state.all_of::<InnerNetwork>(TenantId::PROVIDER).find(names_tenant) {
+        let why = reason!(InUse, "is referred to by inner network {}", inner.network);
+        return Err(invalid(format!("tenant {name}"), why));
+    }
     remove_tenant_rows(state, step, id, name);
     let trunks: Vec<String> = state.own_trunks(name).map(|trunk| trunk.name.clone()).collect();
     trunks.iter().try_for_each(|trunk| remove_one::<Trunk>(state, step, "", trunk).map(drop))?;

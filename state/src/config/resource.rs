@@ -33,7 +33,7 @@ pub use crate::billing::rate_table::RateTable;
 pub use crate::billing::spend_cap::SpendCap;
 pub use crate::billing::terms::{AccountSettings, FraudThresholds, InvoiceSettings, Pricing, SpendLimits};
 pub use crate::callflows::callflow::Callflow;
-pub use crate::callflows::inner_network::InnerNetwork;
+pub use crate::callflows::inner_network::{InnerNetwork, InnerPurpose};
 pub use crate::callflows::object::Object;
 pub use crate::calls::scheduled_call::{Callback, ScheduledCall, ScheduledTarget};
 pub use crate::commerce::catalog::addon::Addon;
