@@ -17,6 +17,7 @@ use tandem_state::config::{PushKind, PushService};
 use tandem_state::push::PushAddress;
 
 use crate::access_token::TokenCache;
+use crate::clients::Clients;
 use crate::{Egress, RemoteError};
 
 pub use keys::prepare_keys;
@@ -56,6 +57,7 @@ pub enum Delivery {
 struct Push<'a> {
     egress: &'a Egress,
     tokens: &'a TokenCache,
+    apns_clients: &'a Clients<[String; 2]>,
     tenant: TenantId,
     service: &'a PushService,
     address: &'a PushAddress,
@@ -77,6 +79,8 @@ impl Push<'_> {
 #[derive(Default)]
 pub struct PushSender {
     tokens: TokenCache,
+    /// By team and key ID. Apple ties a connection to the first key that it sees there.
+    apns_clients: Clients<[String; 2]>,
     in_flight: Mutex<BTreeMap<TenantId, usize>>,
 }
 
@@ -92,7 +96,8 @@ impl PushSender {
         let service =
             egress.cluster().view().find::<PushService>(TenantId::PROVIDER, &address.service).cloned();
         let Some(service) = service else { return Delivery::Failed };
-        let push = Push { egress, tokens: &self.tokens, tenant, service: &service, address, notification };
+        let (tokens, apns_clients) = (&self.tokens, &self.apns_clients);
+        let push = Push { egress, tokens, apns_clients, tenant, service: &service, address, notification };
         let result = self.send_within_limits(&push).await;
         egress.report(
             Counterpart::of::<PushService>(tenant, &service.name),
