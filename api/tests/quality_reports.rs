@@ -21,6 +21,7 @@ fn call(nth: u64, tenants: &[TenantId]) -> Cdr {
         user_agent: user_agent.into(),
         address: Some([198, 51, 100, 7].into()),
         dialog: DialogKey::of(&format!("call-{nth}")),
+        media: None,
     };
     let carrier =
         Endpoint { role: EndpointRole::Callee, trunk: base.trunk.clone(), address: None, ..phone.clone() };

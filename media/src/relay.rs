@@ -47,6 +47,8 @@ pub const ENDS_MAX: usize = 128;
 #[derive(Debug)]
 pub struct Relay {
     ends: Vec<End>,
+    /// The last counters of the parties whose ends were given to others.
+    former: Vec<EndCounters>,
     processors: Vec<Box<dyn Processor>>,
     /// Scratch buffer for the decoded audio of the current packet.
     decoded: Decoded,
@@ -128,13 +130,30 @@ pub struct EndCounters {
     /// Whether the party sends RTP according to its RTCP, to whichever address. `None` until a receiver report or a
     /// second sender report shows that.
     pub reports_sending: Option<bool>,
+    /// The received and the lost packets of the end's earlier parties.
+    pub before_party: (u64, u64),
 }
+
+impl EndCounters {
+    /// The counters without the received and lost packets of the end's earlier parties.
+    #[must_use]
+    pub fn of_party(mut self) -> EndCounters {
+        let (packets, lost) = std::mem::take(&mut self.before_party);
+        self.received.packets = self.received.packets.saturating_sub(packets);
+        self.received.lost = self.received.lost.saturating_sub(lost);
+        self
+    }
+}
+
+/// The most parties whose counters a session keeps after their ends were given to others.
+const FORMER_MAX: usize = 16;
 
 impl Relay {
     /// Creates a session without ends. `cname` is the random RTCP CNAME (RFC 7022).
     pub fn new(cname: u64) -> Self {
         Self {
             ends: Vec::new(),
+            former: Vec::new(),
             processors: Vec::new(),
             decoded: Decoded::default(),
             mix_resampler: None,
@@ -155,6 +174,8 @@ impl Relay {
     /// Replaces the plan. Ends and links that the session does not have are ignored.
     pub fn apply(&mut self, now_us: u64, plan: &MediaPlan) {
         for (id, end) in (0..).map(EndId).zip(&mut self.ends) {
+            let former = end.change_party(now_us, plan.end(id)).filter(|_| self.former.len() < FORMER_MAX);
+            self.former.extend(former);
             end.apply(now_us, plan.end(id));
             end.incoming.expect_audio(plan.detect_media_timeout);
             end.latch.expect_audio(plan.detect_media_timeout);
@@ -374,6 +395,11 @@ impl Relay {
     /// The counters of one end.
     pub fn counters(&self, now_us: u64, end: EndId) -> Option<EndCounters> {
         self.end(end).map(|end| end.counters(now_us))
+    }
+
+    /// The last counters of the parties that have sent audio to an end which another party has taken since.
+    pub fn former_counters(&self) -> &[EndCounters] {
+        &self.former
     }
 
     /// How many ends there are.

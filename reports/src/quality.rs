@@ -76,7 +76,7 @@ impl QualityTotals {
             loss_ppm: audio.map_or(0, |audio| audio.loss_ppm.into()),
             jitter_us: audio.map_or(0, |audio| audio.jitter_us.into()),
             poor: audio.is_some_and(|audio| audio.mos_x100 < POOR_MOS_X100).into(),
-            faulty: cdr.has_fault_at(endpoint.role == EndpointRole::Caller).into(),
+            faulty: cdr.has_fault_of(endpoint).into(),
             reported: reported.is_some().into(),
             reported_mos_x100: reported.map_or(0, u64::from),
         }
@@ -128,7 +128,7 @@ impl QualityDimension {
 
 /// The endpoints for which the CDR has measurements.
 pub(crate) fn parties(cdr: &Cdr) -> impl Iterator<Item = &Endpoint> {
-    cdr.endpoints.iter().filter(|endpoint| endpoint.role != EndpointRole::Former)
+    cdr.endpoints.iter().filter(|endpoint| endpoint.role != EndpointRole::Former || endpoint.media.is_some())
 }
 
 /// The periods that are rolled up, longest first.

@@ -9,7 +9,7 @@ mod overrides;
 mod report;
 
 pub use deny::DeniedPhone;
-pub use endpoint::{DialogKey, Endpoint, EndpointRole, POOR_MOS_X100};
+pub use endpoint::{DialogKey, Endpoint, EndpointRole, POOR_MOS_X100, PartyMedia};
 pub use keys::{KeyProfile, KeyType, PhoneKey, PlacedKeys};
 pub use model::PhoneModel;
 pub use overrides::PhoneOverride;

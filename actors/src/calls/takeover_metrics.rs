@@ -114,7 +114,7 @@ mod tests {
             end.received.first_us = first_us;
             end
         };
-        SessionCounters { ends: firsts.map(end).into() }
+        SessionCounters { ends: firsts.map(end).into(), former: Vec::new() }
     }
 
     fn two_parties() -> Audio {

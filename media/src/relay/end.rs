@@ -68,6 +68,8 @@ pub(super) struct End {
     may_receive: bool,
     /// The end has resumed from hold, so the next packet sent starts a new source.
     resumed: bool,
+    /// See [`EndCounters::before_party`].
+    before_party: (u64, u64),
 }
 
 /// Counters of dropped datagrams, by reason.
@@ -113,7 +115,20 @@ impl End {
             may_send: false,
             may_receive: false,
             resumed: false,
+            before_party: (0, 0),
         }
+    }
+
+    /// If the plan gives this end to another party, returns the counters of the last one, unless it has sent nothing.
+    pub(super) fn change_party(&mut self, now_us: u64, plan: Option<&EndPlan>) -> Option<EndCounters> {
+        let (last, next) = (self.watch.party(), plan?.expected.party);
+        if last == 0 || next == 0 || last == next {
+            return None;
+        }
+        let counters = self.counters(now_us);
+        self.before_party = (counters.received.packets, counters.received.lost);
+        self.reports.voip_metrics = None;
+        (counters.of_party().received.packets > 0).then_some(counters)
     }
 
     /// Applies this end's part of a plan. `None` disables both directions.
@@ -313,6 +328,7 @@ impl End {
             voip_metrics: self.reports.voip_metrics,
             has_sender_report: self.reports.claimed_packets.is_some(),
             reports_sending: self.reports.reports_sending,
+            before_party: self.before_party,
         }
     }
 }

@@ -99,6 +99,11 @@ impl Watch {
         (self.should_send, self.should_receive) = (should_send, should_receive);
     }
 
+    /// See [`Expected::party`]. 0 until a plan names one.
+    pub(super) fn party(&self) -> u64 {
+        self.expected.party
+    }
+
     fn learn(&mut self, plan: &EndPlan, now: Reading) {
         let Expected { party, is_taken_over, .. } = plan.expected;
         if party != self.expected.party {

@@ -234,7 +234,7 @@ pub struct RefusedCall {
     /// The STIR/SHAKEN result of an inbound call.
     #[n(66, since = 4)]
     pub verification: Option<Verification>,
-    /// The trunk of an inbound call that STIR/SHAKEN rejected.
+    /// The trunk of an inbound call.
     #[n(67, since = 4)]
     pub trunk: String,
     /// The DID of an inbound call.

@@ -160,6 +160,9 @@ pub struct CallChange {
     /// The rate of the carrier that has brought an inbound call. The first one stays.
     #[n(84, since = 5)]
     pub inbound_rate: Option<Box<crate::CarrierRate>>,
+    /// The measurements of each party, if the call has changed its parties. Only `EndCall` reads them.
+    #[n(340, since = 5)]
+    pub media: Vec<crate::phones::PartyMedia>,
 }
 
 /// The phase of a call.

@@ -16,7 +16,7 @@ use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::phones::endpoint::endpoints;
+use crate::phones::endpoint::{PartyMedia, endpoints};
 use crate::tables::{FIRST_APPLY_VERSION, State};
 use crate::trunks::CarrierResponse;
 
@@ -93,7 +93,7 @@ pub(crate) fn finish_call_at(
     at: ClusterTime,
 ) -> u32 {
     let parties = state.calls.event_parties(&state.common, id);
-    let count = close_call(state, step, id, cause, at);
+    let count = close_call(state, step, id, cause, at, &[]);
     step.name_last_parties(parties);
     count
 }
@@ -105,6 +105,7 @@ pub(super) fn close_call(
     id: CallId,
     cause: Option<Cause>,
     at: ClusterTime,
+    media: &[PartyMedia],
 ) -> u32 {
     let inbound_trunk =
         state.calls.active.get(&id).map_or_else(String::new, |call| state.calls.inbound_trunk(call));
@@ -159,7 +160,7 @@ pub(super) fn close_call(
         }
         cdr.carrier_cost = cdr.carrier_cost.take().map(|cost| cost.in_version(state.apply_version));
         if with_endpoints == Some(attempt.number) {
-            cdr.endpoints = std::mem::take(&mut endpoints);
+            cdr.set_endpoints(std::mem::take(&mut endpoints), media);
         }
         if call.attempts.keys().next() == Some(&attempt.number) {
             cdr.summary = CallSummary::of(&state.common, &call, &cdr);

@@ -179,7 +179,7 @@ impl State {
         // The stored call still has its open attempts, which name the destination of a party in a call flow.
         let parties = self.calls.event_parties(&self.common, id);
         self.put_call(call);
-        let count = close_call(self, step, id, None, step.now);
+        let count = close_call(self, step, id, None, step.now, &change.media);
         super::media_fault::add_to_cdrs(step, id, &change.faults);
         step.name_last_parties(parties);
         Ok(Reply::Ended(count))

@@ -17,6 +17,8 @@ pub const POOR_MOS_X100: u16 = 360;
 const FORMER_MAX: usize = 8;
 /// The state machine version from which calls record their endpoints.
 const SINCE: u16 = 4;
+/// The state machine version from which an endpoint has measurements of its own.
+const MEDIA_SINCE: u16 = 5;
 
 /// A hash (FNV-1a) of a dialog's Call-ID, which is shorter and names no host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
@@ -37,7 +39,7 @@ pub enum EndpointRole {
     /// The last party that answered.
     #[n(2)]
     Callee,
-    /// A party that was replaced, such as a transferor. The CDR has no measurements of its own for it.
+    /// A party that was replaced, such as a transferor.
     #[n(3)]
     Former,
 }
@@ -58,15 +60,64 @@ pub struct Endpoint {
     /// Joins the phone's [reports](super::PhoneReport) with the call.
     #[n(5)]
     pub dialog: DialogKey,
+    /// Set if the call has changed its parties, because [`crate::Quality`] has only two. An active call stores only
+    /// the party's key.
+    #[n(340, since = 5)]
+    pub media: Option<PartyMedia>,
+}
+
+/// The measurements of one party of a call.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
+pub struct PartyMedia {
+    /// See [`PartyMedia::key`].
+    #[n(1)]
+    pub party: u64,
+    /// The audio that arrived from the party, if any did.
+    #[n(2)]
+    pub audio: Option<StreamQuality>,
+    /// The party's last RTCP-XR report.
+    #[n(3)]
+    pub xr: Option<PhoneMetrics>,
+    /// One of the call's CDRs names a media fault on the party's leg.
+    #[n(4)]
+    pub has_fault: bool,
+}
+
+impl PartyMedia {
+    /// The number by which a media session knows the party of a leg.
+    pub fn key(leg: LegId) -> u64 {
+        u64::try_from((leg.0 ^ (leg.0 >> 64)) & u128::from(u64::MAX)).unwrap_or(0)
+    }
 }
 
 impl Cdr {
+    /// Stores the endpoints with their `measured` media, which also replaces the two directions of the quality.
+    pub(crate) fn set_endpoints(&mut self, mut endpoints: Vec<Endpoint>, measured: &[PartyMedia]) {
+        for endpoint in &mut endpoints {
+            let Some(unmeasured) = endpoint.media.take().filter(|_| !measured.is_empty()) else { continue };
+            let own = measured.iter().rfind(|one| one.party == unmeasured.party).copied().unwrap_or(unmeasured);
+            endpoint.media = Some(own);
+            match (endpoint.role, &mut self.quality) {
+                (EndpointRole::Caller, Some(all)) => (all.from_caller, all.caller_xr) = (own.audio, own.xr),
+                (EndpointRole::Callee, Some(all)) => (all.from_callee, all.callee_xr) = (own.audio, own.xr),
+                (EndpointRole::Former, _) | (_, None) => {}
+            }
+        }
+        self.endpoints = endpoints;
+    }
+
+    /// Whether an endpoint's leg had a media fault.
+    pub fn has_fault_of(&self, endpoint: &Endpoint) -> bool {
+        let by_role = || self.has_fault_at(endpoint.role == EndpointRole::Caller);
+        endpoint.media.map_or_else(by_role, |media| media.has_fault)
+    }
+
     /// The audio that arrived from an endpoint, if any did.
     pub fn audio_from(&self, endpoint: &Endpoint) -> Option<StreamQuality> {
         match endpoint.role {
             EndpointRole::Caller => self.quality.as_ref()?.from_caller,
             EndpointRole::Callee => self.quality.as_ref()?.from_callee,
-            EndpointRole::Former => None,
+            EndpointRole::Former => endpoint.media?.audio,
         }
     }
 
@@ -75,7 +126,7 @@ impl Cdr {
         match endpoint.role {
             EndpointRole::Caller => self.quality.as_ref()?.caller_xr,
             EndpointRole::Callee => self.quality.as_ref()?.callee_xr,
-            EndpointRole::Former => None,
+            EndpointRole::Former => endpoint.media?.xr,
         }
     }
 }
@@ -109,7 +160,7 @@ pub(crate) fn remember_endpoints(
         let is_caller = call.is_callers(leg, &call.former_endpoints);
         let role = if is_caller { EndpointRole::Caller } else { EndpointRole::Former };
         if call.former_endpoints.len() < FORMER_MAX {
-            call.former_endpoints.extend(endpoint(registrations, call.tenant, leg, role));
+            call.former_endpoints.extend(endpoint(common, registrations, call.tenant, leg, role));
         }
     }
 }
@@ -136,13 +187,14 @@ pub(crate) fn endpoints(
             id if id == callee => EndpointRole::Callee,
             _ => EndpointRole::Former,
         };
-        endpoints.extend(endpoint(registrations, call.tenant, leg, role));
+        endpoints.extend(endpoint(common, registrations, call.tenant, leg, role));
     }
     endpoints
 }
 
 /// `None` for a leg that only links two of the cluster's own calls.
 fn endpoint(
+    common: &Common,
     registrations: &Registrations,
     tenant: TenantId,
     leg: &LegRecord,
@@ -152,7 +204,9 @@ fn endpoint(
         return None;
     }
     let trunk = leg.trunk.clone();
-    let carrier = Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0) };
+    let media = (common.apply_version >= MEDIA_SINCE)
+        .then(|| PartyMedia { party: PartyMedia::key(leg.id), ..PartyMedia::default() });
+    let carrier = Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0), media };
     if !leg.trunk.is_empty() {
         return Some(carrier);
     }
@@ -183,4 +237,48 @@ fn is_loopback(flow: &Flow) -> bool {
     let (local, remote) = (flow.local, flow.remote);
     remote == local
         || (local.ip().is_unspecified() && remote.ip().is_loopback() && remote.port() == local.port())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::calls::{Attempt, CallChange, Quality};
+    use crate::fixture::*;
+    use crate::ids::ClusterTime;
+
+    fn audio(mos_x100: u16) -> Option<StreamQuality> {
+        Some(StreamQuality { mos_x100, ..StreamQuality::default() })
+    }
+
+    /// The MOS of each endpoint after the leg 2 has transferred the caller 1001 to the leg 3.
+    fn scores(media: Vec<PartyMedia>) -> Vec<(EndpointRole, Option<u16>, bool)> {
+        let (mut state, answered) = (started().at_version(5), Some(ClusterTime(1)));
+        let callee = |id, number| LegRecord { direction: LegDirection::Out, party: party(number), answered, ..leg(id, 1) };
+        let quality = Some(Quality { from_caller: audio(430), from_callee: audio(200), ..Quality::default() });
+        let attempts = vec![Attempt { answer: answered, quality, ..attempt(1) }];
+        let first = CallChange { legs: vec![callee(2, "102")], attempts, ..CallChange::default() };
+        let second = CallChange { legs: vec![callee(3, "103")], legs_removed: vec![LegId(2)], ..CallChange::default() };
+        for (seq, command) in (90..).zip([create_call(1), checkpoint(1, first), checkpoint(1, second)]) {
+            assert!(run(&mut state, propose(1, seq, command)).outcomes[0].is_ok());
+        }
+        let ended = run(&mut state, propose(1, 93, end_call(1, CallChange { media, ..CallChange::default() })));
+        let cdr = cdrs(&ended).remove(0);
+        let score = |one: &Endpoint| (one.role, cdr.audio_from(one).map(|audio| audio.mos_x100), cdr.has_fault_of(one));
+        cdr.endpoints.iter().map(score).collect()
+    }
+
+    #[test]
+    fn each_party_of_a_transferred_call_has_its_own_quality() {
+        use EndpointRole::{Callee, Caller, Former};
+        let of = |party, mos| PartyMedia { party, audio: audio(mos), xr: None, has_fault: mos < POOR_MOS_X100 };
+        assert_eq!(
+            scores(vec![of(1001, 430), of(2, 200), of(3, 439)]),
+            [(Former, Some(200), true), (Caller, Some(430), false), (Callee, Some(439), false)]
+        );
+        assert_eq!(
+            scores(Vec::new()),
+            [(Former, None, false), (Caller, Some(430), false), (Callee, Some(200), false)],
+            "without measurements of each party, the quality stays as it is"
+        );
+    }
 }

@@ -291,6 +291,7 @@ pub(super) fn change() -> impl Strategy<Value = CallChange> {
             timeline: None,
             trail: None,
             inbound_rate: None,
+            media: Vec::new(),
         },
     )
 }

@@ -32,6 +32,8 @@ impl SessionId {
 pub struct SessionCounters {
     /// Indexed by end ID.
     pub ends: Vec<EndCounters>,
+    /// The parties whose ends were given to others.
+    pub former: Vec<EndCounters>,
 }
 
 /// The reason why a plan was rejected.

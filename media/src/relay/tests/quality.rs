@@ -66,3 +66,17 @@ fn a_phone_that_holds_with_sendonly_and_falls_silent_has_no_gap() {
     relay.apply(9_200_000, &plan());
     assert_eq!(loss_and_gap(&relay, 9_400), (0, 300));
 }
+
+#[test]
+fn each_party_of_a_reused_end_has_its_own_loss() {
+    let (mut relay, mut named) = (session(2), plan());
+    named.ends[0].expected.party = 1;
+    relay.apply(0, &named);
+    send(&mut relay, [0, 1, 2, 5]);
+    named.ends[0].expected.party = 2;
+    relay.apply(110_000, &named);
+    send(&mut relay, 6..9);
+    let all = relay.former_counters().iter().copied().chain(relay.counters(170_000, A));
+    let own = all.map(EndCounters::of_party).map(|one| (one.evidence.party, one.received.packets, one.received.lost));
+    assert_eq!(own.collect::<Vec<_>>(), [(1, 4, 2), (2, 3, 0)]);
+}

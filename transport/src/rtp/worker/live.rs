@@ -250,7 +250,8 @@ impl WorkerSession {
 
     pub(super) fn counters(&self, now_us: u64) -> SessionCounters {
         let ends = (0..).map(EndId).take(self.ends.len());
-        SessionCounters { ends: ends.filter_map(|end| self.relay.counters(now_us, end)).collect() }
+        let ends = ends.filter_map(|end| self.relay.counters(now_us, end)).collect();
+        SessionCounters { ends, former: self.relay.former_counters().to_vec() }
     }
 
     pub(super) fn publish(&self, now_us: u64) {
