@@ -100,7 +100,14 @@ impl Call {
 
 fn callee() -> Endpoint {
     let (trunk, user_agent) = Default::default();
-    Endpoint { role: EndpointRole::Callee, trunk, user_agent, address: None, dialog: DialogKey(0), media: None }
+    Endpoint {
+        role: EndpointRole::Callee,
+        trunk,
+        user_agent,
+        address: None,
+        dialog: DialogKey(0),
+        media: None,
+    }
 }
 
 /// The calls 1 to 4 have a timeline, and the others are as earlier releases wrote them.

@@ -223,7 +223,8 @@ mod tests {
                 let lines = BufReader::new(&stream).lines().map_while(Result::ok);
                 let request: Vec<String> = lines.take_while(|line| line != "body").collect();
                 let has_checksum = request.iter().any(|line| line.starts_with("x-amz-checksum-"));
-                let response = if has_checksum { "200 OK\r\nETag: 1\r\nConnection: close\r\n\r\n" } else { REFUSAL };
+                let response =
+                    if has_checksum { "200 OK\r\nETag: 1\r\nConnection: close\r\n\r\n" } else { REFUSAL };
                 stream.write_all(format!("HTTP/1.1 {response}").as_bytes()).unwrap();
             }
         });
@@ -238,7 +239,9 @@ mod tests {
             let bucket = Bucket::open(&http, &ObjectStore { checksum, ..store.clone() }).unwrap();
             match bucket.put("a", b"body\n".to_vec()).await {
                 Ok(()) => assert!(checksum.is_some()),
-                Err(error) => assert!(checksum.is_none() && error.text.contains("set `checksum`"), "{error:?}"),
+                Err(error) => {
+                    assert!(checksum.is_none() && error.text.contains("set `checksum`"), "{error:?}")
+                }
             }
         }
     }

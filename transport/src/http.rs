@@ -467,7 +467,8 @@ mod tests {
             for mut stream in listener.incoming().map_while(Result::ok) {
                 let lines = BufReader::new(&stream).lines().map_while(Result::ok);
                 let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
-                let agent: String = head.iter().filter_map(|line| line.strip_prefix("user-agent: ")).collect();
+                let agent: String =
+                    head.iter().filter_map(|line| line.strip_prefix("user-agent: ")).collect();
                 let response = format!("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n{agent}");
                 stream.write_all(response.as_bytes()).unwrap();
             }

@@ -19,7 +19,8 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let account = [service.team_id.as_str(), &service.key_id, &service.private_key.0];
     let token = push.tokens.get(&account, async { sign(push) }).await?;
     let url = format!("{}/3/device/{}", push.base_url(URL), push.address.token);
-    let http = push.apns_clients.get([service.team_id.clone(), service.key_id.clone()], |_| HttpClient::default());
+    let http =
+        push.apns_clients.get([service.team_id.clone(), service.key_id.clone()], |_| HttpClient::default());
     let request = http.request(Policy::Provider, Method::POST, &url)?.bearer_auth(token);
     let request = request
         .header("apns-topic", format!("{}.voip", service.app))

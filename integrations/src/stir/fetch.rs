@@ -67,8 +67,7 @@ async fn download(egress: Egress, document: Document, url: String) -> Result<Vec
     let http = egress.http_within(networks);
     // The first request builds the client, which reads the system's CA certificates.
     let request =
-        tokio::task::spawn_blocking(move || http.request(Policy::Untrusted, Method::GET, &url))
-            .await;
+        tokio::task::spawn_blocking(move || http.request(Policy::Untrusted, Method::GET, &url)).await;
     let request = request.map_err(|error| error.to_string())??;
     Ok(send(request, TIMEOUT, document.facts().2).await?.success()?.body)
 }

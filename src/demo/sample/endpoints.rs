@@ -23,8 +23,14 @@ pub(super) fn of(cdr: &Cdr) -> Vec<Endpoint> {
     ];
     let endpoint = |(role, number, from_carrier): (EndpointRole, &String, CallDirection)| {
         let trunk = cdr.trunk.clone();
-        let carrier =
-            Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0), media: None };
+        let carrier = Endpoint {
+            role,
+            trunk,
+            user_agent: String::new(),
+            address: None,
+            dialog: DialogKey(0),
+            media: None,
+        };
         // A DID that no extension answered stands for a call flow, which has no phone.
         if cdr.direction == from_carrier { Some(carrier) } else { phone(carrier, cdr.tenant.0, number) }
     };

@@ -64,7 +64,10 @@ impl Resource for InnerNetwork {
             ValidationError::new("network", reason!(BadNetwork, "is invalid: {why}", was = "is odd: {why}"))
         })?;
         if self.tenants().len() > TENANTS_MAX {
-            return Err(ValidationError::new("tenants", reason!(TooMany, "has more than {TENANTS_MAX} names")));
+            return Err(ValidationError::new(
+                "tenants",
+                reason!(TooMany, "has more than {TENANTS_MAX} names"),
+            ));
         }
         if self.purpose == Some(InnerPurpose::StirShaken) && !self.tenants().is_empty() {
             let why = reason!(NotApplicable, "must be empty for the purpose `stir_shaken`");
@@ -134,7 +137,10 @@ mod tests {
             (json!({"purpose": "stir_shaken"}), [false, false, true]),
         ] {
             let inner = completed(fields, None);
-            assert_eq!([inner.is_open_to("acme"), inner.is_open_to("other"), inner.is_open_to_stir()], expected);
+            assert_eq!(
+                [inner.is_open_to("acme"), inner.is_open_to("other"), inner.is_open_to_stir()],
+                expected
+            );
         }
         assert!(completed(json!({"purpose": "stir_shaken", "tenants": ["acme"]}), None).check().is_err());
     }
@@ -155,7 +161,10 @@ mod tests {
         assert!(state.common.inner_networks_of_stir().is_empty());
         let removal = configure(vec![ConfigChange::remove::<Tenant>("acme", "acme")]);
         assert!(run(&mut state, propose(1, 102, removal.clone())).outcomes[0].is_err());
-        run(&mut state, propose(1, 103, configure(vec![ConfigChange::remove::<InnerNetwork>("", "10.20.0.0/16")])));
+        run(
+            &mut state,
+            propose(1, 103, configure(vec![ConfigChange::remove::<InnerNetwork>("", "10.20.0.0/16")])),
+        );
         assert!(run(&mut state, propose(1, 104, removal)).outcomes[0].is_ok());
     }
 }

@@ -95,7 +95,8 @@ impl Cdr {
     pub(crate) fn set_endpoints(&mut self, mut endpoints: Vec<Endpoint>, measured: &[PartyMedia]) {
         for endpoint in &mut endpoints {
             let Some(unmeasured) = endpoint.media.take().filter(|_| !measured.is_empty()) else { continue };
-            let own = measured.iter().rfind(|one| one.party == unmeasured.party).copied().unwrap_or(unmeasured);
+            let own =
+                measured.iter().rfind(|one| one.party == unmeasured.party).copied().unwrap_or(unmeasured);
             endpoint.media = Some(own);
             match (endpoint.role, &mut self.quality) {
                 (EndpointRole::Caller, Some(all)) => (all.from_caller, all.caller_xr) = (own.audio, own.xr),
@@ -206,7 +207,8 @@ fn endpoint(
     let trunk = leg.trunk.clone();
     let media = (common.apply_version >= MEDIA_SINCE)
         .then(|| PartyMedia { party: PartyMedia::key(leg.id), ..PartyMedia::default() });
-    let carrier = Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0), media };
+    let carrier =
+        Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0), media };
     if !leg.trunk.is_empty() {
         return Some(carrier);
     }
@@ -253,24 +255,38 @@ mod tests {
     /// The MOS of each endpoint after the leg 2 has transferred the caller 1001 to the leg 3.
     fn scores(media: Vec<PartyMedia>) -> Vec<(EndpointRole, Option<u16>, bool)> {
         let (mut state, answered) = (started().at_version(5), Some(ClusterTime(1)));
-        let callee = |id, number| LegRecord { direction: LegDirection::Out, party: party(number), answered, ..leg(id, 1) };
-        let quality = Some(Quality { from_caller: audio(430), from_callee: audio(200), ..Quality::default() });
+        let callee = |id, number| LegRecord {
+            direction: LegDirection::Out,
+            party: party(number),
+            answered,
+            ..leg(id, 1)
+        };
+        let quality =
+            Some(Quality { from_caller: audio(430), from_callee: audio(200), ..Quality::default() });
         let attempts = vec![Attempt { answer: answered, quality, ..attempt(1) }];
         let first = CallChange { legs: vec![callee(2, "102")], attempts, ..CallChange::default() };
-        let second = CallChange { legs: vec![callee(3, "103")], legs_removed: vec![LegId(2)], ..CallChange::default() };
+        let second = CallChange {
+            legs: vec![callee(3, "103")],
+            legs_removed: vec![LegId(2)],
+            ..CallChange::default()
+        };
         for (seq, command) in (90..).zip([create_call(1), checkpoint(1, first), checkpoint(1, second)]) {
             assert!(run(&mut state, propose(1, seq, command)).outcomes[0].is_ok());
         }
-        let ended = run(&mut state, propose(1, 93, end_call(1, CallChange { media, ..CallChange::default() })));
+        let ended =
+            run(&mut state, propose(1, 93, end_call(1, CallChange { media, ..CallChange::default() })));
         let cdr = cdrs(&ended).remove(0);
-        let score = |one: &Endpoint| (one.role, cdr.audio_from(one).map(|audio| audio.mos_x100), cdr.has_fault_of(one));
+        let score = |one: &Endpoint| {
+            (one.role, cdr.audio_from(one).map(|audio| audio.mos_x100), cdr.has_fault_of(one))
+        };
         cdr.endpoints.iter().map(score).collect()
     }
 
     #[test]
     fn each_party_of_a_transferred_call_has_its_own_quality() {
         use EndpointRole::{Callee, Caller, Former};
-        let of = |party, mos| PartyMedia { party, audio: audio(mos), xr: None, has_fault: mos < POOR_MOS_X100 };
+        let of =
+            |party, mos| PartyMedia { party, audio: audio(mos), xr: None, has_fault: mos < POOR_MOS_X100 };
         assert_eq!(
             scores(vec![of(1001, 430), of(2, 200), of(3, 439)]),
             [(Former, Some(200), true), (Caller, Some(430), false), (Callee, Some(439), false)]

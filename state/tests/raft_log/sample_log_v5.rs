@@ -113,6 +113,15 @@ fn commands() -> Vec<Command> {
             is_correct: false,
         }))
         .into(),
+        put::<tandem_state::config::InnerNetwork>(
+            "",
+            json!({"network": "10.20.0.0/16", "purpose": "tenants", "tenants": ["partner"]}),
+        ),
+        put::<tandem_state::config::ObjectStore>(
+            "",
+            json!({"name": "locked", "url": "https://s3.example", "bucket": "locked", "access_key_id": "id",
+                "secret_access_key": "key", "files": "keep", "checksum": "crc64nvme"}),
+        ),
         IntegrationAction::NoteRecovery.into(),
         create_location("york"),
         create_location("york"),
@@ -162,7 +171,9 @@ fn timelines() -> Vec<Command> {
         is_private: true,
     };
     let trail = Some(Box::new(tandem_state::calls::Trail { diversions: vec![forwarder], origin: None }));
-    let change = CallChange { timeline: timeline.for_change(), trail, ..CallChange::default() };
+    let (audio, xr) = (Some(tandem_state::StreamQuality { mos_x100: 439, loss_ppm: 1, jitter_us: 2 }), None);
+    let media = vec![tandem_state::phones::PartyMedia { party: 811, audio, xr, has_fault: true }];
+    let change = CallChange { timeline: timeline.for_change(), trail, media, ..CallChange::default() };
     let epoch = tandem_state::CallEpoch(1);
     vec![
         create(81, None),

@@ -88,8 +88,14 @@ fn a_mailbox_is_no_answer_but_a_forward_to_a_mobile_is() {
 fn a_phone_that_answers_but_sends_no_rtp_is_no_mailbox() {
     let quality = Some(Quality { caller_packets: 50, ..Quality::default() });
     let (trunk, user_agent) = Default::default();
-    let phone =
-        Endpoint { role: EndpointRole::Callee, trunk, user_agent, address: None, dialog: DialogKey(0), media: None };
+    let phone = Endpoint {
+        role: EndpointRole::Callee,
+        trunk,
+        user_agent,
+        address: None,
+        dialog: DialogKey(0),
+        media: None,
+    };
     let one_way =
         Cdr { quality, endpoints: vec![phone], ..cdr(DANA, "101", Some(20), Cause::NormalClearing) };
     assert_eq!(logged(&[one_way]), "inbound +442079460321 answered 50 101@acme.example");

@@ -77,6 +77,8 @@ fn each_party_of_a_reused_end_has_its_own_loss() {
     relay.apply(110_000, &named);
     send(&mut relay, 6..9);
     let all = relay.former_counters().iter().copied().chain(relay.counters(170_000, A));
-    let own = all.map(EndCounters::of_party).map(|one| (one.evidence.party, one.received.packets, one.received.lost));
+    let own = all
+        .map(EndCounters::of_party)
+        .map(|one| (one.evidence.party, one.received.packets, one.received.lost));
     assert_eq!(own.collect::<Vec<_>>(), [(1, 4, 2), (2, 3, 0)]);
 }
