@@ -37,7 +37,7 @@ pub enum DnsError {
 const PORT: u16 = 5060;
 /// The default port for SIP over TLS.
 const TLS_PORT: u16 = 5061;
-/// Maximum number of targets returned.
+/// Maximum number of targets returned for each address family.
 const TARGETS_MAX: usize = 8;
 /// The supported transports in default order of preference, with their NAPTR service and SRV prefix.
 const SERVICES: [(Transport, &str, &str); 3] = [
@@ -88,7 +88,7 @@ impl SipResolver {
             let addresses = self.addresses(&query.host).await?;
             targets.extend(addresses.map(|ip| (transport, SocketAddr::new(ip, port))));
         }
-        targets.truncate(TARGETS_MAX);
+        limit_each_family(&mut targets);
         if targets.is_empty() { Err(DnsError::NoAddress) } else { Ok(targets) }
     }
 
@@ -118,9 +118,14 @@ impl SipResolver {
         Ok(if preferred.is_empty() { usual() } else { preferred })
     }
 
+    /// IPv4 comes first, because carriers that authenticate by source address mostly know only that one.
     async fn addresses(&self, host: &str) -> Result<impl Iterator<Item = IpAddr> + use<>, DnsError> {
         match self.0.lookup_ip(host).await {
-            Ok(found) => Ok(found.iter().collect::<Vec<IpAddr>>().into_iter()),
+            Ok(found) => {
+                let mut found: Vec<IpAddr> = found.iter().collect();
+                found.sort_by_key(IpAddr::is_ipv6);
+                Ok(found.into_iter())
+            }
             Err(error) if error.is_no_records_found() => Ok(Vec::new().into_iter()),
             Err(error) => Err(DnsError::LookupFailed(error)),
         }
@@ -139,6 +144,16 @@ impl SipResolver {
             Err(error) => Err(DnsError::LookupFailed(error)),
         }
     }
+}
+
+/// A node may have only one family, whose targets the other's must not displace.
+fn limit_each_family(targets: &mut Vec<SipServerAddress>) {
+    let (mut ipv4, mut ipv6) = (0, 0);
+    targets.retain(|(_, address)| {
+        let count = if address.is_ipv4() { &mut ipv4 } else { &mut ipv6 };
+        *count += 1;
+        *count <= TARGETS_MAX
+    });
 }
 
 /// A target of `.` means that the service is not available (RFC 2782).
@@ -200,5 +215,14 @@ mod tests {
             [4, 2, 3, 3, 3],
             "selection is 1:3 by weight, plus one chance for weight 0"
         );
+    }
+
+    #[test]
+    fn many_ipv4_targets_leave_room_for_ipv6() {
+        let at = |text: &str| (Transport::Udp, text.parse::<SocketAddr>().unwrap());
+        let mut targets = vec![at("192.0.2.1:5060"); 20];
+        targets.push(at("[2001:db8::1]:5060"));
+        limit_each_family(&mut targets);
+        assert_eq!((targets.len(), targets.last()), (TARGETS_MAX + 1, Some(&at("[2001:db8::1]:5060"))));
     }
 }

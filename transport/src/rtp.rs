@@ -16,7 +16,7 @@ mod worker;
 
 use std::collections::HashMap;
 use std::io::ErrorKind;
-use std::net::IpAddr;
+use std::net::{IpAddr, Ipv6Addr};
 use std::ops::RangeInclusive;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -54,6 +54,8 @@ pub struct RtpConfig {
     pub listen: IpAddr,
     /// Address to advertise in SDP.
     pub advertise: IpAddr,
+    /// With dual stack, where `listen` is IPv4: the IPv6 address at which each port is bound too.
+    pub listen_ipv6: Option<Ipv6Addr>,
     /// The port range. RTP uses the even ports, and RTCP the odd port above each.
     pub ports: RangeInclusive<u16>,
     /// Worker threads.
@@ -169,7 +171,8 @@ impl Engine {
     }
 
     fn start_with(config: RtpConfig, clock: Arc<dyn Clock>) -> Result<(Self, EventReceiver), StartError> {
-        let pool = PortPool::new(config.listen, config.ports.clone(), COOL_DOWN, random());
+        let listen = (config.listen, config.listen_ipv6);
+        let pool = PortPool::new(listen, config.ports.clone(), COOL_DOWN, random());
         if pool.is_empty() {
             return Err(StartError::NoPorts(config.ports));
         }

@@ -288,6 +288,13 @@ impl SipTransport {
         Some(Path { transport: Transport::Udp, local: *local, remote, connection: 0 })
     }
 
+    /// Whether the node has a socket from which it can use a transport in the family of `remote`.
+    pub fn has_family_of(&self, transport: Transport, remote: SocketAddr) -> bool {
+        let Shared { udp_locals, tcp_locals, tls_locals, .. } = &*self.shared;
+        let has = |locals: &[SocketAddr]| locals.iter().any(|local| local.is_ipv4() == remote.is_ipv4());
+        if transport == Transport::Udp { has(udp_locals) } else { has(tcp_locals) || has(tls_locals) }
+    }
+
     /// Returns the existing connection to a remote address, or opens one. Messages are queued until it is established,
     /// and failure is reported as [`Incoming::Closed`]. With `name`, uses TLS and verifies the peer's certificate
     /// against it.

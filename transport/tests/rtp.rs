@@ -2,7 +2,7 @@
 
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of tests fail like tests")]
 
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
@@ -29,7 +29,7 @@ fn engine(host: u8, ports: RangeInclusive<u16>, silence_ms: u64) -> (Engine, Eve
     let media_timeout = Duration::from_millis(silence_ms);
     Engine::start(RtpConfig {
         listen,
-        advertise: listen,
+        advertise: listen, listen_ipv6: None,
         ports,
         workers: 1,
         media_timeout,
@@ -222,7 +222,7 @@ fn a_range_without_a_pair_is_refused() {
     let media_timeout = Duration::from_secs(1);
     let config = RtpConfig {
         listen,
-        advertise: listen,
+        advertise: listen, listen_ipv6: None,
         ports: 21_001..=21_002,
         workers: 1,
         media_timeout,
@@ -236,7 +236,7 @@ async fn conference_participants_hear_each_other_across_workers() {
     let listen = IpAddr::from([127, 0, 7, 9]);
     let config = RtpConfig {
         listen,
-        advertise: listen,
+        advertise: listen, listen_ipv6: None,
         ports: 21_000..=21_099,
         workers: 2,
         media_timeout: TIMEOUT,
@@ -384,5 +384,36 @@ async fn a_panic_in_one_session_loses_no_other_packet_of_its_batch() {
     assert_eq!(event, Event::Failed { session: faulty.id() });
     for (session, _, bob) in [&calls[0], &calls[2]] {
         assert_eq!(receive(bob).3, local(session, B));
+    }
+}
+
+#[tokio::test]
+async fn each_port_of_a_dual_stack_engine_serves_both_families() {
+    let listen = IpAddr::from([127, 0, 7, 46]);
+    let config = RtpConfig {
+        listen,
+        advertise: listen,
+        listen_ipv6: Some(Ipv6Addr::LOCALHOST),
+        ports: 21_400..=21_499,
+        workers: 1,
+        media_timeout: TIMEOUT,
+        identity: [7; 32],
+    };
+    let (engine, _events) = Engine::start(config).expect("the engine starts");
+    let session = engine.open(2).expect("ports are free");
+    let (four, six) = (phone(46), UdpSocket::bind((Ipv6Addr::LOCALHOST, 0)).expect("a free port"));
+    six.set_read_timeout(Some(TIMEOUT)).expect("set");
+    // In the second round, each end has changed its family.
+    for (round, (end_of_four, end_of_six)) in (1_u16..).zip([(A, B), (B, A)]) {
+        let ends = [(end_of_four, &four), (end_of_six, &six)];
+        let [one, other] = ends.map(|(end, phone)| EndPlan::symmetric(end, Some(address(phone))));
+        session.apply(MediaPlan::bridge(one, other)).expect("taken");
+        session.counters().await.expect("open");
+        let for_four = local(&session, end_of_four);
+        let for_six = SocketAddr::from((Ipv6Addr::LOCALHOST, local(&session, end_of_six).port()));
+        four.send_to(&packet(round), for_four).expect("sent");
+        assert_eq!(receive(&six).3, for_six);
+        six.send_to(&packet(round), for_six).expect("sent");
+        assert_eq!(receive(&four).3, for_four);
     }
 }

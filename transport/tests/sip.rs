@@ -366,3 +366,20 @@ async fn each_websocket_message_is_one_sip_message_regardless_of_content_length(
     browser.send(Message::binary(too_long)).await.expect("sent");
     assert_eq!(next(&mut incoming).await, Incoming::Closed { path, reason: CloseReason::Failed });
 }
+
+#[tokio::test]
+async fn both_wildcards_share_a_port_and_no_peer_has_a_mapped_address() {
+    let wildcards: Vec<std::net::SocketAddr> =
+        ["[::]:15046", "0.0.0.0:15046"].map(|at| at.parse().expect("a literal address")).to_vec();
+    let config = SipConfig { udp: wildcards.clone(), tcp: wildcards.clone(), ..SipConfig::default() };
+    let (transport, mut incoming) = SipTransport::bind(config).expect("bound");
+    let phone = tokio::net::UdpSocket::bind("127.0.0.1:0").await.expect("a free port");
+    phone.send_to(b"OPTIONS", "127.0.0.1:15046").await.expect("sent");
+    let Some(Incoming::Message { path, .. }) = incoming.recv().await else { panic!("no message") };
+    assert_eq!((path.local, path.remote), (wildcards[1], phone.local_addr().expect("bound")));
+
+    let mapped = (std::net::Ipv4Addr::LOCALHOST.to_ipv6_mapped(), path.remote.port()).into();
+    let stored = Path { local: wildcards[0], remote: mapped, ..path };
+    transport.send(&stored, "a flow of an earlier release".into()).expect("sent");
+    assert_eq!(phone.recv(&mut [0; 100]).await.expect("received"), 28);
+}

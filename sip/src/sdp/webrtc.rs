@@ -41,6 +41,8 @@ pub struct LocalWebRtc<'a> {
     pub fingerprint: &'a str,
     /// The address of our host candidate.
     pub candidate: SocketAddr,
+    /// With dual stack, the less preferred host candidate in the other address family.
+    pub second_candidate: Option<SocketAddr>,
 }
 
 /// Formats a certificate's SHA-256 hash as an SDP fingerprint (RFC 8122).
@@ -87,8 +89,13 @@ impl Media {
             Attribute::new(SETUP, setup),
             Attribute::flag(MUX),
             Attribute::new(CANDIDATE, format!("1 1 udp {PRIORITY} {ip} {port} typ host")),
-            Attribute::flag(END_OF_CANDIDATES),
         ]);
+        if let Some(second) = ours.second_candidate {
+            // The local preference begins at bit 8.
+            let (priority, ip, port) = (PRIORITY - (1 << 8), second.ip(), second.port());
+            self.attributes.push(Attribute::new(CANDIDATE, format!("2 1 udp {priority} {ip} {port} typ host")));
+        }
+        self.attributes.push(Attribute::flag(END_OF_CANDIDATES));
     }
 }
 
@@ -187,8 +194,9 @@ mod tests {
             "1 AES_CM_128_HMAC_SHA1_80 inline:WVNfX19zZW1jdGwgKCkgewkyMjA7fQp9CnVubGVz",
         ));
         let candidate = "192.0.2.1:4000".parse().unwrap();
+        let second_candidate = "[2001:db8::1]:4000".parse().ok();
         let ours =
-            LocalWebRtc { ufrag: "ours", password: "pw", fingerprint: &fingerprint(&[10; 32]), candidate };
+            LocalWebRtc { ufrag: "ours", password: "pw", fingerprint: &fingerprint(&[10; 32]), candidate, second_candidate };
         line.set_webrtc(offer.audio(), &ours);
         let internal = Sdp { media: vec![line], ..Sdp::new(1, 1, "192.0.2.1") }.to_string();
         let wire = to_wire(&internal);
@@ -196,6 +204,7 @@ mod tests {
             "a=ice-lite\r\na=group:BUNDLE a1\r\nm=audio 4000 UDP/TLS/RTP/SAVPF 111 8 110\r\n",
             "a=mid:a1\r\na=ice-ufrag:ours\r\na=ice-pwd:pw\r\na=fingerprint:sha-256 0A:0A:",
             "a=setup:passive\r\na=rtcp-mux\r\na=candidate:1 1 udp 2130706431 192.0.2.1 4000 typ host\r\n",
+            "a=candidate:2 1 udp 2130706175 2001:db8::1 4000 typ host\r\na=end-of-candidates\r\n",
         ] {
             assert!(wire.contains(part), "{part} in {wire}");
         }

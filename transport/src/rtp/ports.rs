@@ -1,13 +1,16 @@
 //! Port pairs: an even port for RTP and the next odd port for RTCP (RFC 3550 section 11).
+//!
+//! With dual stack, a pair is bound in both address families. A party can therefore use either, or change between them,
+//! and only the address in the SDP differs.
 
 use std::collections::VecDeque;
 use std::io;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use rustix::net::{AddressFamily, SocketFlags, SocketType};
+use rustix::net::{AddressFamily, SocketFlags, SocketType, sockopt};
 
 use super::{Engine, OpenError, lock};
 use crate::dscp::Dscp;
@@ -19,10 +22,13 @@ const TRIES: usize = 32;
 /// second, however short the calls are.
 const SHORT_COOL_DOWN_DIVISOR: u64 = 5;
 
+/// The address to bind to, and with dual stack the IPv6 address beside it.
+type Listen = (IpAddr, Option<Ipv6Addr>);
+
 /// The free port pairs, in random order so that the next one is unpredictable.
 #[derive(Debug)]
 pub(super) struct PortPool {
-    listen: IpAddr,
+    listen: Listen,
     dscp: Dscp,
     free: VecDeque<u16>,
     /// Released pairs with the end of their cool-down, earliest first.
@@ -30,16 +36,18 @@ pub(super) struct PortPool {
     cool_down_us: u64,
 }
 
-/// The two sockets of one end.
+/// The sockets of one port pair.
 #[derive(Debug)]
 pub(super) struct EndSockets {
     pub(super) rtp: UdpSocket,
-    pub(super) rtcp: UdpSocket,
+    rtcp: UdpSocket,
+    /// With dual stack, the IPv6 sockets for RTP and RTCP.
+    ipv6: Option<[UdpSocket; 2]>,
     port: u16,
 }
 
 impl PortPool {
-    pub(super) fn new(listen: IpAddr, ports: RangeInclusive<u16>, cool_down: Duration, random: u64) -> Self {
+    pub(super) fn new(listen: Listen, ports: RangeInclusive<u16>, cool_down: Duration, random: u64) -> Self {
         let last = *ports.end();
         let mut free: Vec<u16> = ports.filter(|port| port % 2 == 0 && *port != 0 && *port < last).collect();
         shuffle(&mut free, random);
@@ -105,22 +113,47 @@ impl EndSockets {
         Err(OpenError::NoPorts)
     }
 
-    fn bind_pair(listen: IpAddr, dscp: Dscp, port: u16) -> io::Result<Self> {
-        let family = if listen.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
-        let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
-        let bind = |port| {
-            let socket = rustix::net::socket_with(family, SocketType::DGRAM, flags, None)?;
-            rustix::net::bind(&socket, &SocketAddr::new(listen, port))?;
-            dscp.mark(&socket, listen);
-            Ok::<_, io::Error>(UdpSocket::from(socket))
+    fn bind_pair((listen, listen_ipv6): Listen, dscp: Dscp, port: u16) -> io::Result<Self> {
+        let bind_both = |at: IpAddr| -> io::Result<[UdpSocket; 2]> {
+            Ok([bind_socket(at, dscp, port)?, bind_socket(at, dscp, port + 1)?])
         };
-        Ok(Self { rtp: bind(port)?, rtcp: bind(port + 1)?, port })
+        let [rtp, rtcp] = bind_both(listen)?;
+        let ipv6 = listen_ipv6.map(|at| bind_both(at.into())).transpose()?;
+        Ok(Self { rtp, rtcp, ipv6, port })
+    }
+
+    /// The RTP or RTCP socket for peers of an address family. With a single family, it is the one that there is.
+    pub(super) fn socket(&self, is_rtcp: bool, is_ipv6: bool) -> &UdpSocket {
+        let (rtp, rtcp) = match &self.ipv6 {
+            Some([rtp, rtcp]) if is_ipv6 => (rtp, rtcp),
+            _ => (&self.rtp, &self.rtcp),
+        };
+        if is_rtcp { rtcp } else { rtp }
+    }
+
+    /// Each socket, with the `is_rtcp` and `is_ipv6` that select it.
+    pub(super) fn all(&self) -> impl Iterator<Item = (&UdpSocket, bool, bool)> {
+        let ipv6 = self.ipv6.iter().flat_map(|[rtp, rtcp]| [(rtp, false, true), (rtcp, true, true)]);
+        [(&self.rtp, false, false), (&self.rtcp, true, false)].into_iter().chain(ipv6)
     }
 
     /// The even port.
     pub(super) fn port(&self) -> u16 {
         self.port
     }
+}
+
+fn bind_socket(listen: IpAddr, dscp: Dscp, port: u16) -> io::Result<UdpSocket> {
+    let family = if listen.is_ipv4() { AddressFamily::INET } else { AddressFamily::INET6 };
+    let flags = SocketFlags::CLOEXEC | SocketFlags::NONBLOCK;
+    let socket = rustix::net::socket_with(family, SocketType::DGRAM, flags, None)?;
+    if listen.is_ipv6() {
+        // Otherwise `::` would take the IPv4 port too.
+        sockopt::set_ipv6_v6only(&socket, true)?;
+    }
+    rustix::net::bind(&socket, &SocketAddr::new(listen, port))?;
+    dscp.mark(&socket, listen);
+    Ok(socket.into())
 }
 
 /// A Fisher-Yates shuffle with xorshift, which is unpredictable enough for port order.
@@ -140,7 +173,7 @@ mod tests {
     use super::*;
 
     fn pool(ports: RangeInclusive<u16>) -> PortPool {
-        PortPool::new(IpAddr::from([127, 0, 0, 1]), ports, Duration::from_secs(5), 42)
+        PortPool::new((IpAddr::from([127, 0, 0, 1]), None), ports, Duration::from_secs(5), 42)
     }
 
     #[test]

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 use super::connection::{self, Connection};
 use super::counters::Counters;
 use super::fencing::AddressPair;
+use super::path::unmapped;
 use super::stream::Stream;
 use super::tls::{Certificate, ClientTls};
 use super::{ConnectError, Gate, Incoming, Limits, Path, SendError, Transport};
@@ -129,7 +130,7 @@ impl Connections {
     pub(super) fn adopt(&self, stream: impl Stream, read: Vec<u8>) {
         let transport = if stream.is_secure() { Transport::Wss } else { Transport::Ws };
         let (local, remote) = (stream.tcp().local_addr(), stream.tcp().peer_addr());
-        let (Ok(local), Ok(remote)) = (local, remote) else { return };
+        let (Ok(local), Ok(remote)) = (local.map(unmapped), remote.map(unmapped)) else { return };
         let Some(connection) = self.register_incoming(transport, local, remote) else { return };
         self.inner.runtime.spawn(connection.run_websocket(stream, read, self.clone()));
     }

@@ -28,6 +28,10 @@ pub(super) enum BindMode {
 
 impl BindMode {
     fn apply(self, socket: impl AsFd, at: SocketAddr) -> io::Result<()> {
+        if at.is_ipv6() {
+            // IPv4 has its own sockets, so that no peer appears under an IPv4-mapped address.
+            sockopt::set_ipv6_v6only(&socket, true)?;
+        }
         match (self, at) {
             (BindMode::Assigned, _) => Ok(()),
             (BindMode::FreeBind, SocketAddr::V4(_)) => Ok(sockopt::set_ip_freebind(socket, true)?),

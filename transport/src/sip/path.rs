@@ -18,6 +18,12 @@ pub struct Path {
     pub connection: u64,
 }
 
+/// Turns an IPv4-mapped address, as a socket that is bound to `::` reports it, into the IPv4 address.
+pub(super) fn unmapped(mut address: SocketAddr) -> SocketAddr {
+    address.set_ip(address.ip().to_canonical());
+    address
+}
+
 impl fmt::Display for Path {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(out, "{} {} > {}", self.transport, self.local, self.remote)

@@ -4,7 +4,7 @@
 //! datagram that it sends, so with write interest each send would wake the thread that waits in `epoll`.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -17,6 +17,7 @@ use tokio::task::AbortHandle;
 
 use super::counters::Counters;
 use super::listener::{self, BindMode};
+use super::path::unmapped;
 use super::restart::restarting;
 use super::stun;
 use super::{Gate, Incoming, Limits, Path, SendError, Transport};
@@ -118,7 +119,11 @@ impl UdpSockets {
 
     pub(super) fn send(&self, path: &Path, message: &Bytes) -> Result<(), SendError> {
         let sockets = self.sockets.load();
-        let bound = sockets.iter().find(|bound| bound.local == path.local).ok_or(SendError::Closed)?;
+        // Earlier releases stored an IPv4 phone's flow to `[::]` with a mapped address.
+        let remote = unmapped(path.remote);
+        let local =
+            if remote == path.remote { path.local } else { (Ipv4Addr::UNSPECIFIED, path.local.port()).into() };
+        let bound = sockets.iter().find(|bound| bound.local == local).ok_or(SendError::Closed)?;
         if message.len() > self.limits.message_octets_max.min(DATAGRAM_MAX) {
             return Err(SendError::TooLarge);
         }
@@ -126,7 +131,7 @@ impl UdpSockets {
             self.counters.fenced.add();
             return Err(SendError::Fenced);
         }
-        match bound.socket.get_ref().send_to(message, path.remote) {
+        match bound.socket.get_ref().send_to(message, remote) {
             Ok(_) => {
                 self.counters.sent.add();
                 Ok(())

@@ -89,6 +89,7 @@ impl Worker {
     pub(super) fn flush(&mut self) {
         let tally = &mut self.resources.tally;
         while let Some((at, to, datagram)) = self.resources.outbox.pop() {
+            let at = Socket { ipv6: to.is_ipv6(), ..at };
             let Some(socket) = socket_at(&self.slots, at) else { continue };
             if !self.stall.has_stalled() && sendto(socket, datagram, SendFlags::empty(), &to).is_ok() {
                 tally.sent += 1;

@@ -179,7 +179,7 @@ impl Worker {
         let Some(EndId(end)) = live.relay.add_end(seed) else {
             return lock(&self.context.ports).release(now_us, sockets.port());
         };
-        watch(&self.epoll, session, Socket { slot, end, pair: 0, rtcp: false }, &sockets);
+        watch(&self.epoll, session, Socket { slot, end, pair: 0, rtcp: false, ipv6: false }, &sockets);
         live.ends.push(EndPorts::new(sockets));
     }
 
@@ -195,7 +195,7 @@ impl Worker {
         };
         let pair = ports.add(sockets);
         if let Some(sockets) = ports.pair(pair) {
-            watch(&self.epoll, session, Socket { slot, end: end.0, pair, rtcp: false }, sockets);
+            watch(&self.epoll, session, Socket { slot, end: end.0, pair, rtcp: false, ipv6: false }, sockets);
         }
         // A muted party behind NAT goes on listening to the former port.
         if !is_behind_nat {
@@ -270,10 +270,10 @@ impl Worker {
     }
 }
 
-/// Adds the RTP socket `at` and its RTCP socket to `epoll`.
+/// Adds all sockets of the port pair `at` to `epoll`.
 fn watch(epoll: &OwnedFd, session: SessionId, at: Socket, sockets: &EndSockets) {
-    for (socket, rtcp) in [(&sockets.rtp, false), (&sockets.rtcp, true)] {
-        let token = EventData::new_u64(Socket { rtcp, ..at }.token());
+    for (socket, rtcp, ipv6) in sockets.all() {
+        let token = EventData::new_u64(Socket { rtcp, ipv6, ..at }.token());
         if let Err(error) = epoll::add(epoll, socket, token, EventFlags::IN) {
             tracing::error!(alert = "calls_lost", session = session.0, %error, "cannot add a media socket to epoll");
         }

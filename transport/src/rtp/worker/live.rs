@@ -52,32 +52,37 @@ pub(super) struct Socket {
     /// The number of the end's port pair.
     pub(super) pair: u8,
     pub(super) rtcp: bool,
+    /// Selects the IPv6 socket of a dual-stack pair. A datagram's destination decides that for sending.
+    pub(super) ipv6: bool,
 }
 
 impl Socket {
-    /// Bit 0 is the RTCP flag, bits 1 to 7 are the pair, bits 8 to 15 are the end, and the upper bits are the slot.
+    /// Bit 0 is the RTCP flag, bits 1 to 6 are the pair, bit 7 is the IPv6 flag, bits 8 to 15 are the end, and the
+    /// upper bits are the slot.
     pub(super) fn token(self) -> u64 {
         ((self.slot as u64) << 16)
             | (u64::from(self.end & 0xff) << 8)
-            | (u64::from(self.pair & 0x7f) << 1)
+            | (u64::from(self.ipv6) << 7)
+            | (u64::from(self.pair & 0x3f) << 1)
             | u64::from(self.rtcp)
     }
 
     pub(super) fn from_token(token: u64) -> Self {
         let [low, end, ..] = token.to_le_bytes();
-        let (end, pair) = (end.into(), low >> 1);
-        Self { slot: usize::try_from(token >> 16).unwrap_or(usize::MAX), end, pair, rtcp: token & 1 == 1 }
+        let (end, pair) = (end.into(), (low >> 1) & 0x3f);
+        let slot = usize::try_from(token >> 16).unwrap_or(usize::MAX);
+        Self { slot, end, pair, rtcp: low & 1 != 0, ipv6: low & 0x80 != 0 }
     }
 }
 
 impl WorkerSession {
     pub(super) fn socket(&self, at: Socket) -> Option<&UdpSocket> {
         let end = self.ends.get(usize::try_from(at.end).ok()?)?.pair(at.pair)?;
-        Some(if at.rtcp { &end.rtcp } else { &end.rtp })
+        Some(end.socket(at.rtcp, at.ipv6))
     }
 
     pub(super) fn sockets(&self) -> impl Iterator<Item = &UdpSocket> {
-        self.ends.iter().flat_map(EndPorts::pairs).flat_map(|pair| [&pair.rtp, &pair.rtcp])
+        self.ends.iter().flat_map(EndPorts::pairs).flat_map(|pair| pair.all()).map(|(socket, _, _)| socket)
     }
 
     pub(super) fn ports_mut(&mut self, end: EndId) -> Option<&mut EndPorts> {
@@ -87,7 +92,7 @@ impl WorkerSession {
     /// The socket from which an end sends.
     fn sender(&self, EndId(end): EndId, rtcp: bool) -> Socket {
         let ports = usize::try_from(end).ok().and_then(|end| self.ends.get(end));
-        Socket { slot: self.slot, end, pair: ports.map_or(0, EndPorts::sending), rtcp }
+        Socket { slot: self.slot, end, pair: ports.map_or(0, EndPorts::sending), rtcp, ipv6: false }
     }
 
     /// The party's packets arrive at this socket.
@@ -273,9 +278,9 @@ mod tests {
 
     #[test]
     fn an_epoll_token_identifies_its_socket() {
-        let socket = Socket { slot: 70_000, end: 63, pair: 3, rtcp: true };
+        let socket = Socket { slot: 70_000, end: 63, pair: 3, rtcp: true, ipv6: true };
         assert_eq!(Socket::from_token(socket.token()), socket);
-        let other = Socket { slot: 0, end: 0, pair: 0, rtcp: false };
+        let other = Socket { slot: 0, end: 0, pair: 0, rtcp: false, ipv6: false };
         assert_eq!(Socket::from_token(other.token()), other);
     }
 }
