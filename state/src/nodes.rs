@@ -1,5 +1,6 @@
 //! Nodes of the cluster: leases, service addresses, cluster time, the cluster key, and exactly-once commands.
 
+mod advertised;
 pub mod clock;
 pub(crate) mod cluster_key;
 pub(crate) mod dedup;

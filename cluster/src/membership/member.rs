@@ -103,22 +103,22 @@ impl Node {
 /// whose name is taken is accepted once the other node is removed.
 pub(crate) async fn announce(node: Arc<Node>) {
     join_as_learner(&node).await;
+    let active = || node.shared.view.load().apply_version;
+    let mut proposed_under = active();
     propose_start(&node).await;
-    // State machine versions before 3 drop `phone_access`, so the node repeats its record once version 3 is active.
+    // Older state machine versions drop `phone_access` or parts of it, so the node repeats its record under newer ones.
     while !node.stopping() && lacks_phone_access(&node) {
-        let active = node.shared.view.load().apply_version;
-        if active >= PHONE_ACCESS_SINCE {
-            return propose_start(&node).await;
+        if active() > proposed_under {
+            proposed_under = active();
+            propose_start(&node).await;
         }
         tokio::time::sleep(VERSION_POLL).await;
     }
 }
 
-/// The state machine version from which a node's record holds `phone_access`.
-const PHONE_ACCESS_SINCE: u16 = 3;
 const VERSION_POLL: Duration = Duration::from_millis(100);
 
-/// Whether the replicated record of this start lacks `phone_access`. False for a node that was removed.
+/// Whether the replicated record of this start lacks some of `phone_access`. False for a node that was removed.
 fn lacks_phone_access(node: &Node) -> bool {
     let (view, own) = (node.shared.view.load_full(), &node.record);
     let stored = view.nodes.records().get(&own.id);

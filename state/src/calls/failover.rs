@@ -1,7 +1,8 @@
 //! Call failover and draining. When a node is lost, another node takes over its connected calls, and the ringing calls
 //! whose INVITE is replicated. The other calls end.
 //!
-//! The successor is a node at the same site if one there has a lease, and among those the one with the fewest calls.
+//! The successor is a node that has the address families of the call's media. Among those, a node at the same site is
+//! preferred, and then the one with the fewest calls.
 //! The call's epoch rises with each new owner, so any later proposal from the previous owner is refused.
 //!
 //! If no node has a lease, as after a power cut at both sites, the movable calls wait under their lost owner. The first
@@ -56,7 +57,8 @@ impl State {
             let others = self
                 .conferences
                 .node_of_other_participant(&self.calls, id, |other| candidates.contains_key(&other));
-            match others.or_else(|| least_loaded(&self.nodes, &candidates, node)).filter(|_| is_movable) {
+            let is_unfit = |record: &NodeRecord| self.calls.needs_missing_family(id, record);
+            match others.or_else(|| least_loaded(&self.nodes, &candidates, node, is_unfit)).filter(|_| is_movable) {
                 Some(to) => {
                     *candidates.entry(to).or_default() += 1;
                     move_call(self, step, id, to, Some(seen), exit_confirmed);
@@ -179,7 +181,7 @@ impl Calls {
 
     /// The node to move a draining node's calls to: preferably at the same site, and with the fewest calls.
     pub fn successor(&self, nodes: &Nodes, of: NodeId) -> Option<NodeId> {
-        least_loaded(nodes, &self.successors(nodes, of), of)
+        least_loaded(nodes, &self.successors(nodes, of), of, |_| false)
     }
 
     /// Like [`crate::calls::Calls::successor`], for one call. It keeps the participants of a conference on one node.
@@ -192,7 +194,17 @@ impl Calls {
     ) -> Option<NodeId> {
         let others =
             conferences.node_of_other_participant(self, call, |node| node != of && nodes.takes_calls(node));
-        others.or_else(|| self.successor(nodes, of))
+        let is_unfit = |record: &NodeRecord| self.needs_missing_family(call, record);
+        others.or_else(|| least_loaded(nodes, &self.successors(nodes, of), of, is_unfit))
+    }
+
+    /// Whether a party of the call has its media in an address family that the node lacks.
+    fn needs_missing_family(&self, id: CallId, node: &NodeRecord) -> bool {
+        let uses = |connection: &str| {
+            let legs = self.active.get(&id).into_iter().flat_map(|call| &call.legs);
+            legs.filter_map(|leg| self.legs.get(leg)).any(|leg| leg.media.local_sdp.contains(connection))
+        };
+        (node.lacks_family(true) && uses("\nc=IN IP6 ")) || (node.lacks_family(false) && uses("\nc=IN IP4 "))
     }
 
     /// Whether the takeover window has passed. It never does for a connected, charged call, whose successor must send
@@ -214,9 +226,10 @@ fn last_evidence(state: &State, id: CallId, lease: &LeaseRecord, lost: ClusterTi
     changes.fold(lease.renewed.max(call.start), ClusterTime::max).min(lost)
 }
 
-fn least_loaded(nodes: &Nodes, successors: &Successors, lost: NodeId) -> Option<NodeId> {
+fn least_loaded(nodes: &Nodes, successors: &Successors, lost: NodeId, is_unfit: impl Fn(&NodeRecord) -> bool) -> Option<NodeId> {
     let site = |id: NodeId| nodes.records().get(&id).map(|node| node.site.as_str());
-    successors.iter().min_by_key(|(id, load)| (site(**id) != site(lost), **load, **id)).map(|(id, _)| *id)
+    let rank = |id: NodeId| (nodes.records().get(&id).is_some_and(&is_unfit), site(id) != site(lost));
+    successors.iter().min_by_key(|(id, load)| (rank(**id), **load, **id)).map(|(id, _)| *id)
 }
 
 fn move_call(

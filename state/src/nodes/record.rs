@@ -1,5 +1,7 @@
 //! Rows of the node tables: nodes, leases and service addresses.
 
+use std::net::IpAddr;
+
 use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
@@ -55,7 +57,7 @@ pub struct NodeRecord {
     pub phone_access: Option<PhoneAccess>,
 }
 
-/// How provisioned phones reach a node.
+/// How phones reach a node.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct PhoneAccess {
     /// The transport of the node's first SIP address.
@@ -67,6 +69,12 @@ pub struct PhoneAccess {
     /// The public base URL of `/provision`, if it differs from the API's.
     #[n(3)]
     pub provisioning_url: Option<String>,
+    /// With dual stack, what the node advertises in SIP to peers of the other family than `sip_advertise`.
+    #[n(310, since = 5)]
+    pub second_sip_address: Option<IpAddr>,
+    /// The addresses in the node's SDP, one for each family. Empty if they are not known.
+    #[n(311, since = 5)]
+    pub rtp_addresses: Vec<IpAddr>,
 }
 
 impl NodeRecord {

@@ -352,3 +352,33 @@ fn conference_participants_fail_over_to_the_same_node() {
         Some(NodeId(2))
     );
 }
+
+#[test]
+fn a_call_leaves_its_site_for_a_node_that_has_its_address_family() {
+    let mut state = three_nodes();
+    for (id, addresses) in [(NodeId(2), "192.0.2.2"), (NodeId(3), "192.0.2.3 2001:db8::3")] {
+        let access = PhoneAccess {
+            transport: Transport::Udp,
+            sip_port: 5060,
+            provisioning_url: None,
+            second_sip_address: None,
+            rtp_addresses: addresses.split(' ').map(|address| address.parse().unwrap()).collect(),
+        };
+        let node = NodeRecord { phone_access: Some(access), ..state.nodes.records()[&id].clone() };
+        let applied = run(&mut state, propose(id.0, 95, Command::NodeStarted { node }));
+        assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
+    }
+    connect_call(&mut state, 1);
+    connect_call(&mut state, 4);
+    for (id, connection) in [(1_u64, "IP6 2001:db8::1"), (4, "IP4 192.0.2.1")] {
+        let mut callee = leg(u128::from(id) + 2000, u128::from(id));
+        callee.media.local_sdp = format!("v=0\r\nc=IN {connection}\r\n");
+        let change = CallChange { legs: vec![callee], ..CallChange::default() };
+        let applied = run(&mut state, propose(1, 200 + id, checkpoint(u128::from(id), change)));
+        assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
+    }
+    let on_drain = |id| state.calls.successor_for(&state.conferences, &state.nodes, CallId(id), NodeId(1));
+    assert_eq!([1, 4].map(on_drain), [Some(NodeId(3)), Some(NodeId(2))]);
+    let moved_to: Vec<_> = moves(&died(&mut state, 1)).into_iter().map(|(call, to, _)| (call, to)).collect();
+    assert_eq!(moved_to, [(1, 3), (4, 2)]);
+}
