@@ -1,11 +1,13 @@
 //! A node's configuration file, `tandem.toml`. All other configuration is replicated.
 
+pub(crate) mod addresses;
+mod families;
 mod file;
 mod location;
 mod role;
 mod shares;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
@@ -14,6 +16,7 @@ use tandem_cluster::{DataDirectory, KeyLocation, STORAGE_KEY_FILE, Timing};
 use tandem_state::bounds::ADDRESSES_MAX;
 use tandem_state::{PhoneAccess, Transport};
 
+use self::addresses::{Addresses, RtpAddress};
 use self::file::{File, Ports, ServiceTable, SipTable};
 use crate::failure::refused;
 
@@ -39,10 +42,14 @@ pub(crate) struct Config {
     pub(crate) client_tls: Option<Tls>,
     /// The host in Via and Contact.
     pub(crate) sip_advertise: String,
+    /// The host for peers of the other address family, if `sip_advertise` is an IP address.
+    pub(crate) second_sip_address: Option<IpAddr>,
     pub(crate) service: Option<Service>,
     pub(crate) rtp_listen: IpAddr,
     /// The address in SDP.
     pub(crate) rtp_advertise: IpAddr,
+    /// With dual stack, the IPv6 addresses of media. The two above are IPv4 then.
+    pub(crate) rtp_ipv6: Option<RtpAddress<Ipv6Addr>>,
     pub(crate) rtp_ports: Ports,
     pub(crate) rtp_dscp: tandem_transport::dscp::Dscp,
     pub(crate) sip_dscp: tandem_transport::dscp::Dscp,
@@ -117,7 +124,7 @@ impl Config {
         Config::parse(&text, path)
     }
 
-    fn parse(text: &str, path: PathBuf) -> anyhow::Result<Config> {
+    pub(crate) fn parse(text: &str, path: PathBuf) -> anyhow::Result<Config> {
         let file: File = toml::from_str(text).map_err(|error| {
             let location = location::of(text, error.span());
             refused(format!("{}:{location}: {}", path.display(), error.message().trim_end()), "")
@@ -128,7 +135,7 @@ impl Config {
 
     fn complete(file: File, folder: &Path, path: PathBuf) -> anyhow::Result<Config> {
         let File { node, cluster, sip, rtp, api, shares, tls, service } = file;
-        let (has_sip, sip) = (sip.is_some(), sip.unwrap_or_default());
+        let (has_sip, sip) = (sip.is_some(), sip.unwrap_or_default().with_ipv4_wildcards());
         let wrong = |key: &str, why: &str| Err(refused(format!("{}: {key}: {why}", path.display()), ""));
         if sip.udp.is_empty() && sip.tcp.is_empty() && sip.tls.is_empty() {
             return wrong("sip.udp, sip.tcp, sip.tls", "one of them must name an address");
@@ -145,7 +152,6 @@ impl Config {
         if !(shortest..=longest).contains(&expires_max_s) {
             return wrong("sip.expires_max_s", &format!("must be from {shortest} to {longest} seconds"));
         }
-        let first = sip.udp.first().or(sip.tcp.first()).or(sip.tls.first()).map(SocketAddr::ip);
         let service = match service.map(|service| service.complete(folder, &sip)).transpose() {
             Ok(service) => service,
             Err((key, why)) => return wrong(key, why),
@@ -154,23 +160,12 @@ impl Config {
             Ok(shares) => shares,
             Err((key, why)) => return wrong(&key, why),
         };
-        let service_address = service.as_ref().and_then(|service| service.addresses.first());
-        let sip_advertise = match (sip.advertise, service_address.copied().or(first)) {
-            (Some(host), _) => host.0,
-            (None, Some(address)) if !address.is_unspecified() => address.to_string(),
-            (None, _) => return wrong("sip.advertise", "must say which host phones reach this node by"),
-        };
-        let rtp_listen = match rtp.listen.or(first) {
-            Some(address) => address,
-            None => return wrong("rtp.listen", "is missing"),
-        };
-        let known = Some(rtp_listen).filter(|address| !address.is_unspecified());
-        // Media does not use service addresses: after a takeover, a re-INVITE gives the new media address.
-        let fallback = if service.is_some() { known } else { sip_advertise.parse().ok().or(known) };
-        let rtp_advertise = match rtp.advertise.or(fallback) {
-            Some(address) => address,
-            None => return wrong("rtp.advertise", "must say which address phones send media to"),
-        };
+        let service_addresses = service.as_ref().map(|service| service.addresses.clone()).unwrap_or_default();
+        let Addresses { sip_advertise, second_sip_address, rtp: media, rtp_ipv6 } =
+            match Addresses::of(&sip, &rtp, &service_addresses) {
+                Ok(addresses) => addresses,
+                Err((key, why)) => return wrong(key, &why),
+            };
         let api_address =
             if api.listen.ip().is_unspecified() { cluster.listen.ip() } else { api.listen.ip() };
         let api_host = match api.advertise {
@@ -197,9 +192,11 @@ impl Config {
             }),
             tls: tls.map(|tls| Tls { certificate: folder.join(tls.certificate), key: folder.join(tls.key) }),
             sip_advertise,
+            second_sip_address,
             service,
-            rtp_listen,
-            rtp_advertise,
+            rtp_listen: media.listen,
+            rtp_advertise: media.advertise,
+            rtp_ipv6,
             rtp_ports: rtp.ports,
             rtp_dscp: rtp.dscp.0,
             sip_dscp: sip.dscp.0,
@@ -224,7 +221,12 @@ impl Config {
         self.path.parent().unwrap_or(Path::new("/"))
     }
 
-    /// The first SIP address's transport and port, and the public URL, for provisioned phones.
+    /// The addresses in the SDP, one for each family.
+    pub(crate) fn rtp_addresses(&self) -> Vec<IpAddr> {
+        std::iter::once(self.rtp_advertise).chain(self.rtp_ipv6.map(|rtp| IpAddr::V6(rtp.advertise))).collect()
+    }
+
+    /// How phones reach this node. The transport and port are those of the first SIP address.
     pub(crate) fn phone_access(&self) -> Option<PhoneAccess> {
         let listeners = [
             (Transport::Udp, &self.sip_udp),
@@ -234,7 +236,7 @@ impl Config {
         let (transport, sip_port) = listeners
             .into_iter()
             .find_map(|(transport, addresses)| Some((transport, addresses.first()?.port())))?;
-        Some(PhoneAccess { transport, sip_port, provisioning_url: self.provisioning_url.clone() })
+        Some(PhoneAccess { transport, sip_port, provisioning_url: self.provisioning_url.clone(), second_sip_address: self.second_sip_address, rtp_addresses: self.rtp_addresses() })
     }
 
     /// The base URL of this node's HTTP API, as others reach it: a certificate names `api.advertise`.

@@ -6,6 +6,7 @@
 mod certificate;
 #[cfg(feature = "faults")]
 mod faults;
+mod family_check;
 mod fax_check;
 pub(crate) mod first_token;
 mod huge_pages;
@@ -62,7 +63,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     );
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build()?;
     runtime.spawn(huge_pages::allow_when_grown());
-    let done = runtime.block_on(serve(&config, FileBudget::of(files)));
+    let done = runtime.block_on(serve(&config, FileBudget::of(files, config.rtp_addresses().len())));
     runtime.shutdown_timeout(Duration::from_secs(1));
     done
 }
@@ -154,6 +155,10 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     let exports = tandem_jobs::cdr_exports(egress, config.data.clone());
     for job in exports.into_iter().chain(webhooks).chain(alerts).chain([invitations]) {
         services.spawn(job.name, job.start);
+    }
+    if cluster.role() == Role::Full {
+        let (node, config) = (cluster.clone(), config.clone());
+        services.spawn("family-check", move || family_check::serve(node.clone(), config.clone()));
     }
     let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_advertise);
     let (node, config) = (cluster.clone(), config.clone());

@@ -7,6 +7,7 @@ use tandem_state::config::Proxy;
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, PhoneStatus, State};
 use tandem_switching::context::{DecisionContext, Load, NodeContext};
 use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::endpoint::transport::to_sip;
 use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::routing::rating::LoadedRates;
 use tandem_switching::routing::trunks::Hop;
@@ -103,7 +104,10 @@ impl DecisionContext for Environment {
     }
 
     fn hops(&self, proxy: &Proxy<'_>) -> Vec<Hop> {
-        self.hops.of(proxy)
+        // A name's addresses in a family that this node lacks can neither carry a call nor fail.
+        let mut hops = self.hops.of(proxy);
+        hops.retain(|hop| self.sockets.transport.has_family_of(to_sip(hop.transport), hop.address));
+        hops
     }
 
     fn rate_deck(&self, file: FileHash) -> Option<LoadedRates> {

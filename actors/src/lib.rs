@@ -49,6 +49,7 @@ pub use sip::service_addresses::ServiceAddresses;
 pub use sip::trace::{TRACE_MESSAGES_MAX, TraceEntry, TraceFilter};
 pub use supervision::services::Services;
 pub use switch::{Config, StartError, Switch, start};
+pub use tandem_switching::call::Settings as CallSettings;
 pub use tandem_switching::registrar::RegistrarLimits;
 pub use tandem_switching::routing::explain::{Explanation, Outcome};
 pub use tandem_transport::sip::{Certificate, ClientCertificate, Stream};

@@ -9,6 +9,8 @@ use serde::Deserialize;
 use tandem_state::is_node_name;
 use tandem_transport::dscp::Dscp;
 
+use super::families::{Hosts, IpAddresses};
+
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct File {
@@ -61,6 +63,9 @@ pub(super) struct ClusterTable {
 ///
 /// The *first SIP address* is the first entry of `udp`, or else of `tcp`, or else of `tls`. `advertise` defaults to the
 /// first service address, or else the first SIP address. It is required if that address is `0.0.0.0` or `::`.
+///
+/// For [dual stack](../guide/ipv6.md), list addresses of both families. `::` serves IPv4 too, unless its port has an
+/// IPv4 listener. If `advertise` is one IP address, the other family gets its own default.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct SipTable {
@@ -72,8 +77,9 @@ pub(super) struct SipTable {
     pub(super) tls: Vec<SocketAddr>,
     /// The DSCP of SIP packets; `0` turns marking off. Type: class name, or integer 0 to 63. Default: `"CS3"`.
     pub(super) dscp: Marking,
-    /// The host by which phones reach this node, without a port. Type: host name or IP address. Default: see below.
-    pub(super) advertise: Option<Host>,
+    /// The host by which phones reach this node, without a port. Type: host name, IP address, or list with one address
+    /// of each family. Default: see below.
+    pub(super) advertise: Option<Hosts>,
     /// The longest registration that the node grants. A phone notices the loss of its site at its next refresh.
     /// Type: integer, 20 to 3600 seconds. Default: `3600`.
     pub(super) expires_max_s: Option<u32>,
@@ -81,13 +87,18 @@ pub(super) struct SipTable {
 
 /// `advertise` defaults to `sip.advertise` if that is an IP address and there is no `[service]`. Otherwise it defaults
 /// to `listen`, and is required if `listen` is `0.0.0.0` or `::`.
+///
+/// These defaults apply to each [address family](../guide/ipv6.md). A single `listen` other than `::` limits media to
+/// its family. So does a single `advertise`, unless `listen` lists both.
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub(super) struct RtpTable {
-    /// The address that media sockets bind to. Type: IP address. Default: the first SIP address.
-    pub(super) listen: Option<IpAddr>,
-    /// The address in SDP. Set it when the node is behind 1:1 NAT. Type: IP address. Default: see below.
-    pub(super) advertise: Option<IpAddr>,
+    /// The address that media sockets bind to. Type: IP address, or list with one of each family.
+    /// Default: the first SIP address of each family.
+    pub(super) listen: Option<IpAddresses>,
+    /// The address in SDP. Set it when the node is behind 1:1 NAT. Type: IP address, or list with one of each family.
+    /// Default: see below.
+    pub(super) advertise: Option<IpAddresses>,
     /// The inclusive UDP port range: at least 4 ports, from 1024 up. Type: string. Default: `"20000-29999"`.
     pub(super) ports: Ports,
     /// The DSCP of RTP and RTCP; `0` turns marking off. Type: class name, or integer 0 to 63. Default: `"EF"`.

@@ -78,15 +78,15 @@ fn phones_get_the_first_sip_address_and_the_public_provisioning_url() {
     let with = |url: &str| parse(&format!("{WHOLE}provisioning_url = \"{url}\"\n"));
     let access = with("https://phones.example.net/").unwrap().phone_access().unwrap();
     let provisioning_url = Some("https://phones.example.net".to_owned());
-    assert_eq!(access, PhoneAccess { transport: Transport::Udp, sip_port: 5060, provisioning_url });
+    assert_eq!((access.transport, access.sip_port, access.provisioning_url), (Transport::Udp, 5060, provisioning_url));
     for url in
         ["phones.example.net", "https://", "ftp://h", "http://h/?a=1", "http://h:port", "http://h/provision/"]
     {
         assert!(with(url).unwrap_err().contains("api.provisioning_url: give "), "{url}");
     }
     let tcp_only = parse("[node]\nname = \"n1\"\n[sip]\nudp = []\ntcp = [\"127.0.0.1:5080\"]\n").unwrap();
-    let access = PhoneAccess { transport: Transport::Tcp, sip_port: 5080, provisioning_url: None };
-    assert_eq!(tcp_only.phone_access(), Some(access));
+    let access = tcp_only.phone_access().unwrap();
+    assert_eq!((access.transport, access.sip_port, access.provisioning_url), (Transport::Tcp, 5080, None));
 }
 
 #[test]

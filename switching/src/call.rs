@@ -87,6 +87,8 @@ pub struct Settings {
     pub fingerprint: Arc<str>,
     /// That of the second certificate, to which a takeover changes if it needs a new handshake.
     pub second_fingerprint: Arc<str>,
+    /// With dual stack, the address in the SDP for IPv6 parties. The addresses of media ends are IPv4 then.
+    pub rtp_ipv6: Option<std::net::Ipv6Addr>,
 }
 
 impl Default for Settings {
@@ -98,6 +100,7 @@ impl Default for Settings {
             secret: Secret::default(),
             fingerprint: "".into(),
             second_fingerprint: "".into(),
+            rtp_ipv6: None,
         }
     }
 }

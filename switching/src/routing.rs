@@ -128,6 +128,8 @@ pub struct ThisNode {
     pub udp: Vec<SocketAddr>,
     /// The RTP address in its SDP.
     pub rtp: std::net::IpAddr,
+    /// With dual stack, where `rtp` is IPv4: the address in its SDP for IPv6 parties.
+    pub rtp_ipv6: Option<std::net::Ipv6Addr>,
 }
 
 /// A routing failure.

@@ -341,7 +341,9 @@ impl CallPorts {
     /// Until then, a browser may still get its audio from this node.
     async fn until_media_has_moved(&self) {
         let Some(here) = self.media.local_rtp(EndId(0)) else { return };
-        while takeover::has_media_at(&self.calls.node.cluster.view(), self.call, here.ip()) {
+        let own = [Some(here.ip()), self.calls.settings.rtp_ipv6.map(Into::into)];
+        let is_in_use = |address| takeover::has_media_at(&self.calls.node.cluster.view(), self.call, address);
+        while own.into_iter().flatten().any(is_in_use) {
             tokio::time::sleep(LINGER_POLL).await;
         }
         tokio::time::sleep(IN_FLIGHT).await;

@@ -142,6 +142,9 @@ impl Export {
         let json = rtcp::report_as_json(&report.bytes)?;
         let mut local = call.ports.media.local_rtp(report.end)?;
         local.set_port(local.port().saturating_add(u16::from(!report.is_muxed)));
+        if let Some(ipv6) = self.calls.settings.rtp_ipv6.filter(|_| report.remote.is_ipv6()) {
+            local.set_ip(ipv6.into());
+        }
         let (source, destination) = oriented(local, report.remote, report.is_sent);
         let packet = Packet {
             at: report.at,

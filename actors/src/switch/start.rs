@@ -1,6 +1,6 @@
 //! Starts the switch: opens the sockets, gives each service its handles, and starts the supervision tree.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -75,6 +75,8 @@ pub struct Config {
     pub rtp_listen: IpAddr,
     /// The RTP address advertised in SDP.
     pub rtp_advertise: IpAddr,
+    /// With dual stack, the IPv6 address that RTP sockets bind to as well. `settings` has the one for the SDP.
+    pub rtp_listen_ipv6: Option<Ipv6Addr>,
     /// The port range for RTP and RTCP.
     pub rtp_ports: RangeInclusive<u16>,
     /// The marking of RTP and RTCP packets.
@@ -150,6 +152,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
     let (engine, events) = Engine::start(RtpConfig {
         listen: config.rtp_listen,
         advertise: config.rtp_advertise,
+        listen_ipv6: config.rtp_listen_ipv6,
         ports: config.rtp_ports.clone(),
         workers: config.media_workers,
         media_timeout: config.no_media,
@@ -184,7 +187,7 @@ fn bind_sip(
     let client_tls = ClientTls { certificate: Arc::clone(&config.client_certificate), roots: None };
     let sip = SipConfig { udp, tcp, tls, certificate, client_tls, limits };
     let (transport, incoming) = SipTransport::bind_gated(sip, gate).map_err(StartError::Sip)?;
-    Ok((Sockets::new(Arc::clone(node), transport, service, config.rtp_advertise), incoming))
+    Ok((Sockets::new(Arc::clone(node), transport, service, config.rtp_advertise, config.settings.rtp_ipv6), incoming))
 }
 
 /// Builds the services from the bottom up: each one holds only handles that are built before it.

@@ -160,8 +160,9 @@ pub(super) enum Hold {
 #[derive(Debug, Clone)]
 pub(super) struct LegMedia {
     pub(super) end: EndId,
-    /// The RTP address that our SDP advertises.
+    /// The advertised address of the media end. `Leg::rtp_address` gives it in the party's address family.
     pub(super) local_address: std::net::SocketAddr,
+    pub(super) families: super::media::family::Families,
     pub(super) local: Option<SdpText>,
     /// The agreed SDP, while `local` is an offer of a new peer's codec that the party may refuse.
     pub(super) before_offer: Option<SdpText>,

@@ -4,6 +4,7 @@ mod added_codecs;
 pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
+pub(super) mod family;
 pub(super) mod plan;
 mod refused_offer;
 mod relayed_codecs;
@@ -29,6 +30,7 @@ use tandem_sip::sdp::{Direction, Media, Sdp, own};
 use tandem_state::LegDirection;
 use tandem_state::config::Network;
 
+pub use self::family::offers_other_family;
 pub(super) use self::sdp_text::SdpText;
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::legs::Legs;
@@ -44,31 +46,6 @@ pub fn is_relayable(invite: &Message) -> bool {
         Some(text) => Sdp::has_main_line(&text),
         None => !has_unreadable_body(invite),
     }
-}
-
-/// Whether a request offers audio at an address of the other IP version than `own`, the node's RTP address. No answer
-/// can serve that offer (RFC 6157 section 4.1). WebRTC is exempt, because ICE chooses its addresses.
-pub fn offers_other_family(request: &Message, own: IpAddr) -> bool {
-    let other = if own.is_ipv4() { "c=IN IP6" } else { "c=IN IP4" };
-    let text = messages::sdp_text(request).filter(|text| text.contains(other));
-    text.and_then(|text| Sdp::parse(&text).ok()).is_some_and(|sdp| has_other_family(&sdp, own))
-}
-
-impl LegMedia {
-    /// Whether an offer moves the party's audio to the other IP version. A party that is there already, as in an
-    /// emergency call, must be able to refresh its session.
-    pub(super) fn leaves_family(&self, offer: &SdpText) -> bool {
-        let own = self.local_address.ip();
-        let is_other = |sdp: &SdpText| sdp.parsed().is_some_and(|sdp| has_other_family(sdp, own));
-        is_other(offer) && !self.remote.as_ref().is_some_and(is_other)
-    }
-}
-
-fn has_other_family(sdp: &Sdp, own: IpAddr) -> bool {
-    let destination = sdp.audio().filter(|audio| !audio.is_webrtc()).and_then(|audio| sdp.destination(audio));
-    let address = destination.and_then(|(address, _)| address.parse::<IpAddr>().ok());
-    address
-        .is_some_and(|address| !address.is_unspecified() && address.to_canonical().is_ipv4() != own.is_ipv4())
 }
 
 /// Whether an INVITE has a body that Tandem must understand but cannot (RFC 3261 section 8.2.3). A multipart body
@@ -184,7 +161,8 @@ impl Leg {
             Some(offer) => Some(offer.parsed()?),
             None => None,
         };
-        let LegMedia { session_id, version, local_address, .. } = self.media;
+        let LegMedia { session_id, version, .. } = self.media;
+        let local_address = self.rtp_address();
         let sdp = match offer {
             Some(offer) => self.with_local_ports(offer, |ours| own::answer(offer, ours, preference))?,
             None => own::offer(
@@ -346,7 +324,7 @@ impl Leg {
     /// Calls `build` with our address and a port for each `m=` line of `shape`. The main line gets a port, and so does
     /// each extra stream that has a media end.
     pub(super) fn with_local_ports<T>(&self, shape: &Sdp, build: impl FnOnce(&LocalMedia<'_>) -> T) -> T {
-        let here = self.media.local_address;
+        let here = self.rtp_address();
         let port_of = |(which, line): (_, &Media)| {
             // A further audio line is an alternative to the main one. An encrypted leg is offered no plain alternative,
             // and neither is a trunk with a codec list, which applies to the main line.

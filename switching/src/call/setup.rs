@@ -314,6 +314,7 @@ fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
     leg.wants_srtp = setup.wants_srtp;
     leg.set_takes_tones(setup.takes_tones);
     leg.enable_srtp_if_offered(&setup.settings.secret);
+    leg.use_families(&setup.settings);
     leg.init_webrtc(&setup.settings);
     leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };
     if is_small_and_direct(&setup.invite, &leg.dialog) {
@@ -452,6 +453,7 @@ pub(super) fn leg_media(id: LegId, end: EndId, local_address: SocketAddr) -> Leg
         version: VERSION_BLOCK,
         codec: String::new(),
         rtp_host: None,
+        families: Default::default(),
         extra_streams: Vec::new(),
         key: None,
         webrtc: None,

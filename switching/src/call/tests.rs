@@ -1,6 +1,7 @@
 //! Tests of the call state machine with simulated phones: golden transcripts and property tests.
 
 mod control;
+mod dual_stack;
 mod events;
 mod harness;
 mod interaction;

@@ -67,7 +67,7 @@ pub struct JoinRequest {
 
 /// An emergency call connects even if the node cannot exchange audio with the caller, and raises an alert.
 fn unsupported_media_cause(ctx: &NodeContext<'_>, invite: &Message, is_emergency: bool) -> Option<Cause> {
-    let is_unreachable = !is_emergency && call::offers_other_family(invite, ctx.here.rtp);
+    let is_unreachable = !is_emergency && call::offers_other_family(invite, ctx.here);
     (is_unreachable || !call::is_relayable(invite)).then_some(Cause::MediaNotAcceptable)
 }
 
@@ -242,7 +242,7 @@ impl RequestHandler {
         user: User,
         request: Request,
     ) {
-        if call::offers_other_family(&request.message, ctx.here.rtp) {
+        if call::offers_other_family(&request.message, ctx.here) {
             return self.answer(request, Answer::of(488));
         }
         let join_request = JoinRequest { call: call.id, user, request, replaces_leg };

@@ -301,6 +301,18 @@ fn an_offer_of_the_other_address_family_gets_488_unless_it_is_an_emergency_call(
 }
 
 #[test]
+fn a_dual_stack_node_accepts_offers_of_both_families() {
+    for offered in ["IP6 2001:db8::1", "IP4 192.0.2.1"] {
+        let mut harness = Harness::with_a_carrier();
+        harness.node.here.rtp_ipv6 = "::1".parse().ok();
+        let sdp = format!(
+            "v=0\r\no=- 1 1 IN {offered}\r\ns=-\r\nc=IN {offered}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n"
+        );
+        assert_ne!(status(&harness.calls_with("102", &sdp)), Some(488), "{offered}");
+    }
+}
+
+#[test]
 fn an_emergency_call_reports_its_trunks_and_an_offer_of_the_other_address_family() {
     for (offered, lacks_audio) in [("IP6 2001:db8::1", true), ("IP4 192.0.2.1", false)] {
         let mut harness = Harness::with_a_carrier();

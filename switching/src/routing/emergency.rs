@@ -110,7 +110,7 @@ pub(super) fn route(
     caller: Caller<'_>,
     to: Party,
 ) -> Result<Route, NoRoute> {
-    let lacks_audio = caller.invite.is_some_and(|(invite, _)| offers_other_family(invite, ctx.here.rtp));
+    let lacks_audio = caller.invite.is_some_and(|(invite, _)| offers_other_family(invite, ctx.here));
     let call = Arc::new(EmergencyCall { lacks_audio, ..describe(ctx.view, tenant, caller, &to.number) });
     let location = Geolocation::of(ctx, &call, caller.invite.map(|(invite, _)| invite)).map(Arc::new);
     let number = numbers::resolve(ctx.view, tenant, &to.number).unwrap_or(&to.number);

@@ -171,23 +171,10 @@ fn outlives_its_node(state: &State, flow: &Flow) -> bool {
 /// The `host:port` by which the remote end of `flow` knows the flow's node.
 pub fn sent_by(state: &State, flow: &Flow) -> String {
     let port = flow.local.port();
-    // A peer that uses the node's own address is not directed to a service address, which may be gone without a quorum.
-    let is_bypassed = |host: &str| {
-        let is_service = |address| state.nodes.service_addresses().contains_key(&address);
-        !flow.is_connection() && !is_service(flow.local.ip()) && host.parse().is_ok_and(is_service)
-    };
-    match state.nodes.records().get(&flow.node) {
-        Some(node) if !node.sip_advertise.is_empty() && !is_bypassed(&node.sip_advertise) => {
-            host_port(&node.sip_advertise, port)
-        }
-        _ => flow.local.to_string(),
-    }
-}
-
-fn host_port(host: &str, port: u16) -> String {
-    match host.parse::<std::net::IpAddr>() {
-        Ok(std::net::IpAddr::V6(v6)) => format!("[{v6}]:{port}"),
-        _ => format!("{host}:{port}"),
+    match state.nodes.advertised_host(flow) {
+        Some(host) if host.contains(':') => format!("[{host}]:{port}"),
+        Some(host) => format!("{host}:{port}"),
+        None => flow.local.to_string(),
     }
 }
 

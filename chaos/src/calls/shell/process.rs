@@ -65,7 +65,7 @@ impl Process {
         Process {
             incarnation,
             epoch,
-            here: ThisNode { node, udp: vec![address_of(node)], rtp: address_of(node).ip() },
+            here: ThisNode { node, udp: vec![address_of(node)], rtp: address_of(node).ip(), rtp_ipv6: None },
             random: RefCell::new(Random::new(seed)),
             deciders: RefCell::new(Deciders { endpoint, handler, tasks: BTreeMap::new() }),
             calls: BTreeMap::new(),

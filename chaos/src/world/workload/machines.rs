@@ -209,7 +209,7 @@ fn end_moved_calls(process: &mut Process, view: View<'_>) -> Vec<Command> {
 fn begin(process: &mut Process, view: View<'_>, random: &mut Random) -> Vec<Command> {
     let (from, to) = (random.between(1, EXTENSIONS), random.between(1, EXTENSIONS + 1));
     let id = CallId(random.id());
-    let here = ThisNode { node: view.node, udp: Vec::new(), rtp: [198, 51, 100, 1].into() };
+    let here = ThisNode { node: view.node, udp: Vec::new(), rtp: [198, 51, 100, 1].into(), rtp_ipv6: None };
     let routed =
         tandem_switching::routing::route(view.state, &here, TenantId(1), "", &(100 + to).to_string());
     let from = Party { number: (100 + from).to_string(), name: String::new() };

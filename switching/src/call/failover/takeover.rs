@@ -260,6 +260,7 @@ impl Call {
             call.legs.emit(Output::RegisterLeg(id));
             let settings = call.legs.settings.clone();
             if let Some(leg) = call.legs.leg_mut(id) {
+                leg.use_families(&settings);
                 leg.restore_srtp_key();
                 leg.restore_webrtc(&settings);
             }
@@ -423,6 +424,7 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         version: u64::from(epoch).saturating_mul(VERSION_BLOCK),
         codec: record.media.codec,
         rtp_host: record.media.rtp_host,
+        families: Default::default(),
         extra_streams: Vec::new(),
         key: None,
         webrtc: None,

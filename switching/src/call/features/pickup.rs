@@ -308,6 +308,7 @@ fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
     leg.read_user_agent(&invite);
     leg.wants_srtp = wants_srtp;
     leg.enable_srtp_if_offered(&settings.secret);
+    leg.use_families(settings);
     leg.init_webrtc(settings);
     leg.stage = Stage::Invited { key, invite };
     Some(leg)

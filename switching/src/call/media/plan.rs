@@ -51,8 +51,7 @@ impl Leg {
     /// Sets the remote address and the direction in `plan` from an `m=` line of the peer's SDP.
     pub(in crate::call) fn with_remote_media(&self, mut plan: EndPlan, sdp: &Sdp, line: &Media) -> EndPlan {
         plan.sip_source = host_behind(&self.dialog.route_set).or(Some(self.flow.remote.ip()));
-        let destination =
-            sdp.destination(line).and_then(|(host, port)| Some(SocketAddr::new(host.parse().ok()?, port)));
+        let destination = family::destination(sdp, line);
         plan.remote = destination.filter(|remote| !is_null_address(remote.ip()));
         plan.remote_rtcp = plan.remote.and_then(|rtp| Some(SocketAddr::new(rtp.ip(), line.rtcp_port()?)));
         // Some devices write a constant, such as 1, which anybody could send.

@@ -148,7 +148,8 @@ impl Leg {
             ufrag,
             password,
             fingerprint: &browser.fingerprint,
-            candidate: self.media.local_address,
+            candidate: self.rtp_address(),
+            second_candidate: self.other_rtp_address(),
         };
         line.set_webrtc(theirs.as_ref().and_then(Sdp::audio), &ours);
         let theirs = browser.remote_key.map(|(suite, MasterKey(key))| Crypto {

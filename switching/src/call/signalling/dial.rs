@@ -187,6 +187,7 @@ impl Dialling {
         leg.show_verification(legs.caller.verification());
         leg.present_label(legs.caller.control.label.clone().filter(|_| !leg.control.is_handover_target));
         leg.offers_own_codecs |= needs_own_codecs || (leg.is_teams() && offer.is_none());
+        leg.use_families_for_invite(&legs.settings);
         leg.init_webrtc(&legs.settings);
         match leg.wants_srtp && leg.media.webrtc.is_none() {
             true => leg.generate_srtp_key(&legs.settings.secret),

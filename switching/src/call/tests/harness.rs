@@ -57,6 +57,8 @@ pub(super) struct Harness {
     pub(super) former_legs: BTreeMap<LegId, String>,
     pub(super) settings: Settings,
     pub(super) transport: Transport,
+    /// The phones that signal over IPv6.
+    pub(super) over_ipv6: Vec<&'static str>,
     /// The callee is another Tandem call, over a link leg.
     is_linked: bool,
     /// The ID of the clip that is playing.
@@ -95,6 +97,7 @@ impl Harness {
             former_legs: BTreeMap::new(),
             settings: Settings { product: "Tandem".into(), ..Settings::default() },
             transport: Transport::Udp,
+            over_ipv6: Vec::new(),
             is_linked: false,
             clip: 0,
             dial_count: 0,
@@ -428,7 +431,11 @@ impl Harness {
             node: NodeId(1),
             transport: self.transport,
             local,
-            remote: if is_linked { local } else { phone.address().parse().unwrap() },
+            remote: match (is_linked, self.over_ipv6.iter().any(|name| phone.name == *name)) {
+                (true, _) => local,
+                (false, true) => "[2001:db8::99]:5060".parse().unwrap(),
+                (false, false) => phone.address().parse().unwrap(),
+            },
             connection: u64::from(self.transport != Transport::Udp),
         }
     }

@@ -44,6 +44,20 @@ impl Dialling {
             && self.send_invite(legs, attempts, now, index)
     }
 
+    /// Sends the same offer with an IPv4 address to a party that has rejected it with an IPv6 address.
+    pub(in crate::call) fn retry_with_ipv4(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) -> bool {
+        let index = legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
+        let Some(index) = index else { return false };
+        legs.callees.get_mut(index).is_some_and(Leg::fall_back_to_ipv4)
+            && self.send_invite(legs, attempts, now, index)
+    }
+
     /// If the parties share no codec, sends a new INVITE with Tandem's own codecs, and Tandem transcodes.
     pub(in crate::call) fn retry_with_own_codecs(
         &mut self,
