@@ -223,7 +223,9 @@ impl Config {
 
     /// The addresses in the SDP, one for each family.
     pub(crate) fn rtp_addresses(&self) -> Vec<IpAddr> {
-        std::iter::once(self.rtp_advertise).chain(self.rtp_ipv6.map(|rtp| IpAddr::V6(rtp.advertise))).collect()
+        std::iter::once(self.rtp_advertise)
+            .chain(self.rtp_ipv6.map(|rtp| IpAddr::V6(rtp.advertise)))
+            .collect()
     }
 
     /// How phones reach this node. The transport and port are those of the first SIP address.
@@ -236,7 +238,13 @@ impl Config {
         let (transport, sip_port) = listeners
             .into_iter()
             .find_map(|(transport, addresses)| Some((transport, addresses.first()?.port())))?;
-        Some(PhoneAccess { transport, sip_port, provisioning_url: self.provisioning_url.clone(), second_sip_address: self.second_sip_address, rtp_addresses: self.rtp_addresses() })
+        Some(PhoneAccess {
+            transport,
+            sip_port,
+            provisioning_url: self.provisioning_url.clone(),
+            second_sip_address: self.second_sip_address,
+            rtp_addresses: self.rtp_addresses(),
+        })
     }
 
     /// The base URL of this node's HTTP API, as others reach it: a certificate names `api.advertise`.

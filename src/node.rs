@@ -4,9 +4,9 @@
 //! switch, API. Shutdown is the reverse: refuse new work, hand over or end calls, close files.
 
 mod certificate;
+mod family_check;
 #[cfg(feature = "faults")]
 mod faults;
-mod family_check;
 mod fax_check;
 pub(crate) mod first_token;
 mod huge_pages;

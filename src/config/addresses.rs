@@ -27,9 +27,11 @@ pub(super) struct Addresses {
 impl Addresses {
     /// `service` has the service addresses as phones see them.
     pub(super) fn of(sip: &SipTable, rtp: &RtpTable, service: &[IpAddr]) -> Result<Addresses, Refusal> {
-        let listeners: Vec<IpAddr> = sip.udp.iter().chain(&sip.tcp).chain(&sip.tls).map(SocketAddr::ip).collect();
+        let listeners: Vec<IpAddr> =
+            sip.udp.iter().chain(&sip.tcp).chain(&sip.tls).map(SocketAddr::ip).collect();
         let own = first_of_each_family(&listeners);
-        let (sip_advertise, second_sip_address) = sip_hosts(sip, &listeners, &[service, own.as_slice()].concat())?;
+        let (sip_advertise, second_sip_address) =
+            sip_hosts(sip, &listeners, &[service, own.as_slice()].concat())?;
         // Media does not use service addresses: after a takeover, a re-INVITE gives the new media address.
         let public = sip_advertise.parse::<IpAddr>().ok().into_iter().chain(second_sip_address);
         let public: Vec<IpAddr> = public.filter(|_| service.is_empty()).collect();
@@ -80,13 +82,16 @@ fn sip_hosts(
         Some(hosts) => (hosts.first.clone(), hosts.second),
         None => match defaults.first().filter(|address| !address.is_unspecified()) {
             Some(address) => (address.to_string(), None),
-            None => return Err(("sip.advertise", "must say which host phones reach this node by".to_owned())),
+            None => {
+                return Err(("sip.advertise", "must say which host phones reach this node by".to_owned()));
+            }
         },
     };
     let Ok(address) = first.parse::<IpAddr>() else { return Ok((first, None)) };
     let mut listed = second.into_iter().flat_map(|second| [address, second]);
     if let Some(unserved) = listed.find(|one| in_family_of(*one, listeners).is_none()) {
-        let why = format!("has {unserved}, but sip.udp, sip.tcp and sip.tls have no {} address", name(unserved));
+        let why =
+            format!("has {unserved}, but sip.udp, sip.tcp and sip.tls have no {} address", name(unserved));
         return Err(("sip.advertise", why));
     }
     let is_default = |other: &IpAddr| other.is_ipv4() != address.is_ipv4() && !other.is_unspecified();
@@ -94,7 +99,11 @@ fn sip_hosts(
 }
 
 /// The media address of each family. `own` has the SIP listeners' addresses, and `public` the advertised ones.
-fn rtp_addresses(rtp: &RtpTable, own: Vec<IpAddr>, public: &[IpAddr]) -> Result<Vec<RtpAddress<IpAddr>>, Refusal> {
+fn rtp_addresses(
+    rtp: &RtpTable,
+    own: Vec<IpAddr>,
+    public: &[IpAddr],
+) -> Result<Vec<RtpAddress<IpAddr>>, Refusal> {
     let given = rtp.advertise.as_ref().map(|list| list.0.as_slice()).unwrap_or_default();
     let mut listen = rtp.listen.as_ref().map_or(own, |list| list.0.clone());
     let is_listed = rtp.listen.is_some() && listen.len() > 1;
@@ -144,7 +153,8 @@ mod tests {
     fn shown(sip: &str, rtp: &str) -> String {
         let config = parse(sip, rtp).unwrap();
         let second = config.second_sip_address.map(|address| format!(" {address}")).unwrap_or_default();
-        let ipv6 = config.rtp_ipv6.map(|rtp| format!(" {}>{}", rtp.listen, rtp.advertise)).unwrap_or_default();
+        let ipv6 =
+            config.rtp_ipv6.map(|rtp| format!(" {}>{}", rtp.listen, rtp.advertise)).unwrap_or_default();
         format!("{}{second}; {}>{}{ipv6}", config.sip_advertise, config.rtp_listen, config.rtp_advertise)
     }
 
@@ -181,8 +191,12 @@ mod tests {
 
     #[test]
     fn each_family_advertises_its_first_service_address_in_sip_only() {
-        let service = "[service]\naddresses = ['192.0.2.11', '192.0.2.12', '2001:db8::11']\ninterface = 'eth0'";
-        assert_eq!(shown(BOTH, service), "192.0.2.11 2001:db8::11; 192.0.2.1>192.0.2.1 2001:db8::1>2001:db8::1");
+        let service =
+            "[service]\naddresses = ['192.0.2.11', '192.0.2.12', '2001:db8::11']\ninterface = 'eth0'";
+        assert_eq!(
+            shown(BOTH, service),
+            "192.0.2.11 2001:db8::11; 192.0.2.1>192.0.2.1 2001:db8::1>2001:db8::1"
+        );
     }
 
     #[test]

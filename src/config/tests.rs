@@ -78,7 +78,10 @@ fn phones_get_the_first_sip_address_and_the_public_provisioning_url() {
     let with = |url: &str| parse(&format!("{WHOLE}provisioning_url = \"{url}\"\n"));
     let access = with("https://phones.example.net/").unwrap().phone_access().unwrap();
     let provisioning_url = Some("https://phones.example.net".to_owned());
-    assert_eq!((access.transport, access.sip_port, access.provisioning_url), (Transport::Udp, 5060, provisioning_url));
+    assert_eq!(
+        (access.transport, access.sip_port, access.provisioning_url),
+        (Transport::Udp, 5060, provisioning_url)
+    );
     for url in
         ["phones.example.net", "https://", "ftp://h", "http://h/?a=1", "http://h:port", "http://h/provision/"]
     {

@@ -74,7 +74,9 @@ fn missing_families<'a>(config: &Config, nodes: impl Iterator<Item = &'a NodeRec
     let fault = |family: IpAddr| {
         let (peer, _) = peers.iter().find(|(_, access)| has(family, &access.rtp_addresses))?;
         let shown = name(family);
-        Some(format!("{peer} relays media over {shown}, but this node does not: it cannot take over such calls"))
+        Some(format!(
+            "{peer} relays media over {shown}, but this node does not: it cannot take over such calls"
+        ))
     };
     FAMILIES.into_iter().filter(|family| !has(*family, &config.rtp_addresses())).filter_map(fault).collect()
 }

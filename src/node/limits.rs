@@ -48,7 +48,8 @@ mod tests {
 
     #[test]
     fn the_budget_leaves_spare_file_descriptors() {
-        for (files, families) in [1_024, 20_000, 262_144, u64::MAX].into_iter().flat_map(|n| [(n, 1), (n, 2)]) {
+        for (files, families) in [1_024, 20_000, 262_144, u64::MAX].into_iter().flat_map(|n| [(n, 1), (n, 2)])
+        {
             let FileBudget { calls, phones, api } = FileBudget::of(files, families);
             let used = u64::try_from(calls * 4 * families + phones + api).unwrap();
             assert!(used <= files / 100 * 85 && calls > 0, "{files}: {used}");

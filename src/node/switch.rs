@@ -56,7 +56,10 @@ fn switch_config(
         calls_max: shares.calls,
         call_reserve_percent: config.shares.call_reserve_percent,
         connections_max: shares.phones,
-        settings: tandem_actors::CallSettings { rtp_ipv6: config.rtp_ipv6.map(|rtp| rtp.advertise), ..Default::default() },
+        settings: tandem_actors::CallSettings {
+            rtp_ipv6: config.rtp_ipv6.map(|rtp| rtp.advertise),
+            ..Default::default()
+        },
         bounds: tandem_actors::RegistrarLimits { expires_max_s: config.expires_max_s, ..Default::default() },
         fixtures: config.data.join("fixtures"),
         recordings: config.data.join("recordings"),

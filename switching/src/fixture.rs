@@ -18,7 +18,12 @@ use crate::routing::trunks::Hop;
 
 /// A node without registrations.
 pub(crate) fn here() -> ThisNode {
-    ThisNode { node: NodeId(9), udp: vec!["127.0.0.9:5060".parse().unwrap()], rtp: [127, 0, 0, 9].into(), rtp_ipv6: None }
+    ThisNode {
+        node: NodeId(9),
+        udp: vec!["127.0.0.9:5060".parse().unwrap()],
+        rtp: [127, 0, 0, 9].into(),
+        rtp_ipv6: None,
+    }
 }
 
 /// A fake node 1, for building a `DecisionContext`.
@@ -41,7 +46,8 @@ impl Default for Node {
             here: ThisNode {
                 node: NodeId(1),
                 udp: vec!["127.0.0.1:5060".parse().unwrap()],
-                rtp: [127, 0, 0, 1].into(), rtp_ipv6: None,
+                rtp: [127, 0, 0, 1].into(),
+                rtp_ipv6: None,
             },
             lease: Lease { epoch: Some(NodeEpoch(1)), is_valid: true },
             dialogs: BTreeSet::new(),

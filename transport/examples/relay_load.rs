@@ -37,7 +37,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let media_timeout = Duration::from_secs(60);
     let config = RtpConfig {
         listen,
-        advertise: listen, listen_ipv6: None,
+        advertise: listen,
+        listen_ipv6: None,
         ports: 20_000..=29_999,
         workers,
         media_timeout,

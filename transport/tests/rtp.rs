@@ -29,7 +29,8 @@ fn engine(host: u8, ports: RangeInclusive<u16>, silence_ms: u64) -> (Engine, Eve
     let media_timeout = Duration::from_millis(silence_ms);
     Engine::start(RtpConfig {
         listen,
-        advertise: listen, listen_ipv6: None,
+        advertise: listen,
+        listen_ipv6: None,
         ports,
         workers: 1,
         media_timeout,
@@ -222,7 +223,8 @@ fn a_range_without_a_pair_is_refused() {
     let media_timeout = Duration::from_secs(1);
     let config = RtpConfig {
         listen,
-        advertise: listen, listen_ipv6: None,
+        advertise: listen,
+        listen_ipv6: None,
         ports: 21_001..=21_002,
         workers: 1,
         media_timeout,
@@ -236,7 +238,8 @@ async fn conference_participants_hear_each_other_across_workers() {
     let listen = IpAddr::from([127, 0, 7, 9]);
     let config = RtpConfig {
         listen,
-        advertise: listen, listen_ipv6: None,
+        advertise: listen,
+        listen_ipv6: None,
         ports: 21_000..=21_099,
         workers: 2,
         media_timeout: TIMEOUT,

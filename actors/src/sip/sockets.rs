@@ -44,7 +44,8 @@ impl Sockets {
         let ports: BTreeSet<u16> = locals.iter().map(SocketAddr::port).collect();
         let served =
             service.own.iter().flat_map(|address| ports.iter().map(|port| SocketAddr::new(*address, *port)));
-        let here = ThisNode { node: node.id, udp: served.chain(locals.iter().copied()).collect(), rtp, rtp_ipv6 };
+        let here =
+            ThisNode { node: node.id, udp: served.chain(locals.iter().copied()).collect(), rtp, rtp_ipv6 };
         let here_unserved = ThisNode { node: node.id, udp: locals, rtp, rtp_ipv6 };
         Sockets {
             hep: crate::hep::Capture::new(node.cluster.clone()),

@@ -187,7 +187,10 @@ fn bind_sip(
     let client_tls = ClientTls { certificate: Arc::clone(&config.client_certificate), roots: None };
     let sip = SipConfig { udp, tcp, tls, certificate, client_tls, limits };
     let (transport, incoming) = SipTransport::bind_gated(sip, gate).map_err(StartError::Sip)?;
-    Ok((Sockets::new(Arc::clone(node), transport, service, config.rtp_advertise, config.settings.rtp_ipv6), incoming))
+    Ok((
+        Sockets::new(Arc::clone(node), transport, service, config.rtp_advertise, config.settings.rtp_ipv6),
+        incoming,
+    ))
 }
 
 /// Builds the services from the bottom up: each one holds only handles that are built before it.

@@ -93,7 +93,13 @@ impl Node {
         let data = dir.path().join("data");
         tandem_cluster::init(&data).unwrap();
         let provisioning_url = Some("https://phones.example".to_owned());
-        let phone_access = Some(PhoneAccess { transport: Transport::Udp, sip_port: 5070, provisioning_url, second_sip_address: None, rtp_addresses: Vec::new() });
+        let phone_access = Some(PhoneAccess {
+            transport: Transport::Udp,
+            sip_port: 5070,
+            provisioning_url,
+            second_sip_address: None,
+            rtp_addresses: Vec::new(),
+        });
         let cluster =
             Cluster::start(NodeConfig { phone_access, ..NodeConfig::test("n1", data) }).await.unwrap();
         assert!(cluster.announced(Duration::from_secs(20)).await);

@@ -104,7 +104,8 @@ impl Sim {
         let here = ThisNode {
             node: id,
             udp: vec![flow(id, ([192, 0, 2, 1], 5060).into()).local],
-            rtp: [198, 51, 100, 1].into(), rtp_ipv6: None,
+            rtp: [198, 51, 100, 1].into(),
+            rtp_ipv6: None,
         };
         let node = self.nodes.get(&id).expect("unknown node id");
         let process = self.work.processes.get_mut(&id).expect("the node is not running");

@@ -93,7 +93,8 @@ impl Media {
         if let Some(second) = ours.second_candidate {
             // The local preference begins at bit 8.
             let (priority, ip, port) = (PRIORITY - (1 << 8), second.ip(), second.port());
-            self.attributes.push(Attribute::new(CANDIDATE, format!("2 1 udp {priority} {ip} {port} typ host")));
+            self.attributes
+                .push(Attribute::new(CANDIDATE, format!("2 1 udp {priority} {ip} {port} typ host")));
         }
         self.attributes.push(Attribute::flag(END_OF_CANDIDATES));
     }
@@ -195,8 +196,13 @@ mod tests {
         ));
         let candidate = "192.0.2.1:4000".parse().unwrap();
         let second_candidate = "[2001:db8::1]:4000".parse().ok();
-        let ours =
-            LocalWebRtc { ufrag: "ours", password: "pw", fingerprint: &fingerprint(&[10; 32]), candidate, second_candidate };
+        let ours = LocalWebRtc {
+            ufrag: "ours",
+            password: "pw",
+            fingerprint: &fingerprint(&[10; 32]),
+            candidate,
+            second_candidate,
+        };
         line.set_webrtc(offer.audio(), &ours);
         let internal = Sdp { media: vec![line], ..Sdp::new(1, 1, "192.0.2.1") }.to_string();
         let wire = to_wire(&internal);

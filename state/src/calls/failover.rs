@@ -58,7 +58,10 @@ impl State {
                 .conferences
                 .node_of_other_participant(&self.calls, id, |other| candidates.contains_key(&other));
             let is_unfit = |record: &NodeRecord| self.calls.needs_missing_family(id, record);
-            match others.or_else(|| least_loaded(&self.nodes, &candidates, node, is_unfit)).filter(|_| is_movable) {
+            match others
+                .or_else(|| least_loaded(&self.nodes, &candidates, node, is_unfit))
+                .filter(|_| is_movable)
+            {
                 Some(to) => {
                     *candidates.entry(to).or_default() += 1;
                     move_call(self, step, id, to, Some(seen), exit_confirmed);
@@ -226,7 +229,12 @@ fn last_evidence(state: &State, id: CallId, lease: &LeaseRecord, lost: ClusterTi
     changes.fold(lease.renewed.max(call.start), ClusterTime::max).min(lost)
 }
 
-fn least_loaded(nodes: &Nodes, successors: &Successors, lost: NodeId, is_unfit: impl Fn(&NodeRecord) -> bool) -> Option<NodeId> {
+fn least_loaded(
+    nodes: &Nodes,
+    successors: &Successors,
+    lost: NodeId,
+    is_unfit: impl Fn(&NodeRecord) -> bool,
+) -> Option<NodeId> {
     let site = |id: NodeId| nodes.records().get(&id).map(|node| node.site.as_str());
     let rank = |id: NodeId| (nodes.records().get(&id).is_some_and(&is_unfit), site(id) != site(lost));
     successors.iter().min_by_key(|(id, load)| (rank(**id), **load, **id)).map(|(id, _)| *id)

@@ -20,7 +20,8 @@ impl NodeRecord {
     /// Whether the node is known to relay no media over IPv6, or else over IPv4.
     pub fn lacks_family(&self, is_ipv6: bool) -> bool {
         self.phone_access.as_ref().is_some_and(|access| {
-            !access.rtp_addresses.is_empty() && access.rtp_addresses.iter().all(|own| own.is_ipv6() != is_ipv6)
+            !access.rtp_addresses.is_empty()
+                && access.rtp_addresses.iter().all(|own| own.is_ipv6() != is_ipv6)
         })
     }
 }
@@ -78,6 +79,10 @@ mod tests {
     fn without_an_advertised_address_of_its_family_a_peer_sees_the_listener() {
         let six = "[2001:db8:7::7]:5060";
         assert_eq!(host(("192.0.2.1", ""), "[2001:db8::1]:5060", six), None);
-        assert_eq!(host(("192.0.2.1", ""), "[::]:5060", six).unwrap(), "192.0.2.1", "a wildcard is no address");
+        assert_eq!(
+            host(("192.0.2.1", ""), "[::]:5060", six).unwrap(),
+            "192.0.2.1",
+            "a wildcard is no address"
+        );
     }
 }

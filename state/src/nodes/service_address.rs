@@ -136,7 +136,8 @@ impl Nodes {
     }
 
     /// Selects the next holder among the live nodes of the address's site that have service addresses. Prefers a node
-    /// that is not draining, then the home node, then the node that holds the fewest.
+    /// that has the address's family, then one that is not draining, then the home node, then the node that holds the
+    /// fewest.
     fn address_successor(&self, address: IpAddr, lost: NodeId) -> Option<NodeId> {
         let home = self.service_addresses.get(&address)?.home;
         let can_hold = |node: NodeId| self.service_addresses.values().any(|known| known.home == node);
@@ -145,7 +146,15 @@ impl Nodes {
             successors.filter(|record| self.share_a_site(record.id, home) && can_hold(record.id));
         let load =
             |node: NodeId| self.service_addresses.values().filter(|known| known.holder == node).count();
-        let order = |record: &&NodeRecord| (record.draining, record.id != home, load(record.id), record.id);
+        let order = |record: &&NodeRecord| {
+            (
+                record.lacks_family(address.is_ipv6()),
+                record.draining,
+                record.id != home,
+                load(record.id),
+                record.id,
+            )
+        };
         successors.min_by_key(order).map(|record| record.id)
     }
 

@@ -121,8 +121,11 @@ impl UdpSockets {
         let sockets = self.sockets.load();
         // Earlier releases stored an IPv4 phone's flow to `[::]` with a mapped address.
         let remote = unmapped(path.remote);
-        let local =
-            if remote == path.remote { path.local } else { (Ipv4Addr::UNSPECIFIED, path.local.port()).into() };
+        let local = if remote == path.remote {
+            path.local
+        } else {
+            (Ipv4Addr::UNSPECIFIED, path.local.port()).into()
+        };
         let bound = sockets.iter().find(|bound| bound.local == local).ok_or(SendError::Closed)?;
         if message.len() > self.limits.message_octets_max.min(DATAGRAM_MAX) {
             return Err(SendError::TooLarge);

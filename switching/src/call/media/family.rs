@@ -103,7 +103,9 @@ impl Leg {
         let agreed = || self.media.local_sdp().filter(|_| self.stage == Stage::Confirmed).and_then(main_host);
         match self.media.remote_sdp().and_then(main_host).or_else(agreed) {
             Some(host) => host.is_ipv6(),
-            None => self.media.families.rejected_by != Some(self.flow.remote) && self.signalling_host().is_ipv6(),
+            None => {
+                self.media.families.rejected_by != Some(self.flow.remote) && self.signalling_host().is_ipv6()
+            }
         }
     }
 

@@ -58,7 +58,8 @@ fn a_hold_with_the_null_address_keeps_the_family() {
 
 #[test]
 fn a_rejected_ipv6_offer_is_repeated_with_ipv4_before_each_other_retry() {
-    let rejections = "0 start sdp\n5 log create ok\n10 102a > 488\n20 102a > 488\n30 102a > 488\n40 102a > 488";
+    let rejections =
+        "0 start sdp\n5 log create ok\n10 102a > 488\n20 102a > 488\n30 102a > 488\n40 102a > 488";
     let sent = families(&mut dual_stack(&["102a"]), rejections);
     assert_eq!(sent, ["102a IP6", "102a IP4", "102a IP6", "102a IP4"]);
 }

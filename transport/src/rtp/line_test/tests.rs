@@ -15,7 +15,15 @@ const PATIENCE: Duration = Duration::from_secs(14);
 fn responder(host: u8, pairs: u16) -> (LineResponder, Engine) {
     let (listen, media_timeout) = ([127, 74, 0, host].into(), PATIENCE);
     let ports = 24_000..=23_999 + 2 * pairs;
-    let config = RtpConfig { listen, advertise: listen, listen_ipv6: None, ports, workers: 1, media_timeout, identity: [7; 32] };
+    let config = RtpConfig {
+        listen,
+        advertise: listen,
+        listen_ipv6: None,
+        ports,
+        workers: 1,
+        media_timeout,
+        identity: [7; 32],
+    };
     let (engine, _events) = Engine::start(config).unwrap();
     (LineResponder::new(engine.clone()), engine)
 }

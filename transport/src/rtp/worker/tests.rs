@@ -72,7 +72,15 @@ async fn audio_queued_during_a_freeze_is_dropped_wherever_the_worker_stopped() {
     let (fixture, listener) = (Arc::new(Fixture { time, phone: phone(), sequence, freeze }), phone());
     let (listen, media_timeout) = (IpAddr::from(HOST), Duration::from_secs(3_600));
     let ports = 21_000..=21_099;
-    let config = RtpConfig { listen, advertise: listen, listen_ipv6: None, ports, workers: 1, media_timeout, identity: [7; 32] };
+    let config = RtpConfig {
+        listen,
+        advertise: listen,
+        listen_ipv6: None,
+        ports,
+        workers: 1,
+        media_timeout,
+        identity: [7; 32],
+    };
     let (engine, _events) = Engine::start_with(config, fixture.clone()).unwrap();
     let session = engine.open(2).unwrap();
     let end = |number, phone: &UdpSocket| EndPlan::symmetric(EndId(number), phone.local_addr().ok());
@@ -98,7 +106,15 @@ async fn audio_queued_during_a_freeze_is_dropped_wherever_the_worker_stopped() {
 async fn an_end_receives_on_all_its_ports_and_sends_from_the_one_last_used() {
     let (listen, media_timeout) = (IpAddr::from(HOST), Duration::from_secs(3_600));
     let ports = 21_100..=21_199;
-    let config = RtpConfig { listen, advertise: listen, listen_ipv6: None, ports, workers: 1, media_timeout, identity: [7; 32] };
+    let config = RtpConfig {
+        listen,
+        advertise: listen,
+        listen_ipv6: None,
+        ports,
+        workers: 1,
+        media_timeout,
+        identity: [7; 32],
+    };
     let (engine, _events) = Engine::start_with(config, Arc::new(ManualClock::default())).unwrap();
     let [ann, ben] = [phone(), phone()].map(|phone| {
         phone.set_read_timeout(Some(Duration::from_secs(10))).unwrap();
