@@ -22,7 +22,6 @@ use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
 const EDGES: [(&str, &[&str]); 23] = [
-    ("base2histogram", &[]),
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),

@@ -253,7 +253,7 @@ impl Node {
         self.health.update_gauges();
         metrics::gauge!("tandem_cluster_other_forks").set(self.forks.running().len() as f64);
         metrics::gauge!("tandem_raft_voters").set(metrics.membership_config.voter_ids().count() as f64);
-        let learners = metrics.membership_config.membership().learner_ids().count();
+        let learners = metrics.membership_config.membership().non_write_voter_ids().count();
         metrics::gauge!("tandem_raft_learners").set(learners as f64);
     }
 

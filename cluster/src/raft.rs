@@ -9,7 +9,6 @@ pub(crate) mod machine;
 pub(crate) mod messages;
 pub(crate) mod network;
 pub(crate) mod records;
-mod runtime;
 pub(crate) mod snapshot;
 #[cfg(test)]
 mod suite;
@@ -20,8 +19,7 @@ pub(crate) use records::LogBatch;
 openraft::declare_raft_types!(
     /// Node IDs are those of [`tandem_state::NodeId`]. The address in `Node` is only an initial hint; the node's record
     /// in the state takes precedence.
-    pub(crate) Types: D = LogBatch, R = (), NodeId = u64, Node = openraft::BasicNode,
-        AsyncRuntime = runtime::Runtime
+    pub(crate) Types: D = LogBatch, R = (), NodeId = u64, Node = openraft::BasicNode
 );
 
 pub(crate) type Raft = openraft::Raft<Types, machine::Machine>;

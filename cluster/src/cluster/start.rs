@@ -341,7 +341,7 @@ fn raft_config(cluster_name: String, timing: Timing) -> Config {
         enable_pre_vote: Some(true),
         // A restarted leader must win a new election, because its commit index is not synced to disk.
         enable_leader_restore: Some(false),
-        backoff: "50ms 100ms 200ms ..400ms".to_owned(),
+        backoff: Some("50ms 100ms 200ms ..400ms".to_owned()),
         ..Config::default()
     }
 }

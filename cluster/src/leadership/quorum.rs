@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::RaftMetrics;
-use openraft::raft::AppendEntriesResponse;
+use openraft::raft::{AppendError, AppendResult};
 use tokio::time::Instant;
 
 use crate::node::Node;
@@ -37,8 +37,8 @@ impl LastContact {
     }
 
     /// Records the response to an append. `HigherVote` means that the sender is not the current leader.
-    pub(crate) fn on_append(&self, response: &AppendEntriesResponse<Types>) {
-        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+    pub(crate) fn on_append(&self, response: &AppendResult<Types>) {
+        if !matches!(response, Err(AppendError::HigherVote(_))) {
             self.note(Duration::ZERO);
         }
     }
@@ -120,9 +120,9 @@ mod tests {
     fn an_append_with_a_stale_vote_is_not_leader_contact() {
         let contact = LastContact::never();
         assert_eq!(contact.age(), None);
-        contact.on_append(&AppendEntriesResponse::HigherVote(crate::raft::Vote::new(2, 1)));
+        contact.on_append(&Err(AppendError::HigherVote(crate::raft::Vote::new(2, 1))));
         assert_eq!(contact.age(), None);
-        contact.on_append(&AppendEntriesResponse::Success);
+        contact.on_append(&Ok(None));
         assert!(contact.age().is_some());
     }
 }

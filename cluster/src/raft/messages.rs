@@ -1,13 +1,13 @@
 //! The wire format of openraft's messages, as records.
 
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderError,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError,
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use tandem_encoding::Record;
 
-use super::Types;
 use super::records::{ENVELOPE_BYTES, EntryRecord, LogIdRecord, VoteRecord};
+use super::{Types, Vote};
 
 /// [`AppendEntriesRequest`].
 #[derive(Debug, Record)]
@@ -22,7 +22,7 @@ pub(crate) struct Append {
     committed: Option<LogIdRecord>,
 }
 
-/// [`AppendEntriesResponse`].
+/// [`AppendResult`].
 #[derive(Debug, Record)]
 pub(crate) enum Appended {
     #[n(1)]
@@ -44,6 +44,8 @@ pub(crate) struct RequestVote {
     last: Option<LogIdRecord>,
     #[n(3)]
     is_transfer: bool,
+    #[n(4)]
+    transfer_from: Option<VoteRecord>,
 }
 
 /// [`VoteResponse`].
@@ -118,40 +120,49 @@ impl From<Append> for AppendEntriesRequest<Types> {
     }
 }
 
-impl From<AppendEntriesResponse<Types>> for Appended {
-    fn from(response: AppendEntriesResponse<Types>) -> Self {
-        match response {
-            AppendEntriesResponse::Success => Appended::All,
-            AppendEntriesResponse::PartialSuccess(last) => Appended::UpTo(last.map(Into::into)),
-            AppendEntriesResponse::Conflict => Appended::Conflict,
-            AppendEntriesResponse::HigherVote(vote) => Appended::HigherVote(vote.into()),
+/// A node appends all entries of a request or none.
+impl From<AppendResult<Types>> for Appended {
+    fn from(result: AppendResult<Types>) -> Self {
+        match result {
+            Ok(_) => Appended::All,
+            Err(AppendError::Conflict { .. }) => Appended::Conflict,
+            Err(AppendError::HigherVote(vote)) => Appended::HigherVote(vote.into()),
         }
     }
 }
 
-impl From<Appended> for AppendEntriesResponse<Types> {
-    fn from(record: Appended) -> Self {
-        match record {
-            Appended::All => AppendEntriesResponse::Success,
-            Appended::UpTo(last) => AppendEntriesResponse::PartialSuccess(last.map(Into::into)),
-            Appended::Conflict => AppendEntriesResponse::Conflict,
-            Appended::HigherVote(vote) => AppendEntriesResponse::HigherVote(vote.into()),
-        }
+impl Appended {
+    /// The result of `request`. `None` is a conflict with a request that names no previous entry, which cannot be.
+    pub(super) fn into_result(self, request: &AppendEntriesRequest<Types>) -> Option<AppendResult<Types>> {
+        Some(match self {
+            Appended::All => Ok(request.last_log_id()),
+            Appended::UpTo(last) => Ok(last.map(Into::into)),
+            Appended::Conflict => Err(AppendError::Conflict { log_id: request.prev_log_id?, hint: None }),
+            Appended::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
+        })
     }
 }
 
 impl From<&VoteRequest<Types>> for RequestVote {
     fn from(request: &VoteRequest<Types>) -> Self {
-        let last = request.last_log_id.map(Into::into);
-        RequestVote { vote: request.vote.into(), last, is_transfer: request.leadership_transfer }
+        RequestVote {
+            vote: request.vote.into(),
+            last: request.last_log_id.map(Into::into),
+            is_transfer: request.leadership_transfer_from.is_some(),
+            transfer_from: request.leadership_transfer_from.map(Into::into),
+        }
     }
 }
 
-impl From<RequestVote> for VoteRequest<Types> {
-    fn from(RequestVote { vote, last, is_transfer }: RequestVote) -> Self {
-        let mut request = VoteRequest::new(vote.into(), last.map(Into::into));
-        request.leadership_transfer = is_transfer;
-        request
+impl RequestVote {
+    /// The request for a voter whose vote is `own`. An older release does not say which leader transferred its
+    /// leadership, so its transfer counts as one from the leader of the term before the candidate's.
+    pub(crate) fn into_request(self, own: Vote) -> VoteRequest<Types> {
+        let vote = Vote::from(self.vote);
+        let is_next_term = vote.leader_id.term.checked_sub(1) == Some(own.leader_id.term);
+        let assumed = (self.is_transfer && is_next_term).then_some(own);
+        let leadership_transfer_from = self.transfer_from.map(Into::into).or(assumed);
+        VoteRequest { vote, last_log_id: self.last.map(Into::into), leadership_transfer_from }
     }
 }
 
@@ -223,5 +234,30 @@ impl From<SnapshotResponse<Types>> for VoteRecord {
 impl From<VoteRecord> for SnapshotResponse<Types> {
     fn from(vote: VoteRecord) -> Self {
         SnapshotResponse::new(vote.into())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn request(term: u64, transfer_from: Option<Vote>) -> RequestVote {
+        let vote = Vote::new(term, 2);
+        RequestVote::from(&VoteRequest { vote, last_log_id: None, leadership_transfer_from: transfer_from })
+    }
+
+    #[test]
+    fn a_transfer_names_the_leader_that_began_it() {
+        let (old, own) = (Vote::new_committed(3, 1), Vote::new_committed(3, 3));
+        assert_eq!(request(4, Some(old)).into_request(own).leadership_transfer_from, Some(old));
+        assert_eq!(request(4, None).into_request(own).leadership_transfer_from, None);
+    }
+
+    #[test]
+    fn an_older_releases_transfer_counts_only_for_the_next_term() {
+        let own = Vote::new_committed(3, 1);
+        let from = |term| RequestVote { is_transfer: true, ..request(term, None) }.into_request(own);
+        assert_eq!(from(4).leadership_transfer_from, Some(own));
+        assert_eq!(from(3).leadership_transfer_from, None);
     }
 }

@@ -8,8 +8,8 @@ use bytes::Bytes;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    VoteRequest, VoteResponse,
 };
 use openraft::{BasicNode, OptionalSend};
 use tandem_encoding::{Record, encode, encode_with_capacity};
@@ -123,15 +123,16 @@ impl RaftNetworkV2<Types> for NetworkClient {
         &mut self,
         rpc: AppendEntriesRequest<Types>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types>, RPCError<Types>> {
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
         let timeout = option.hard_ttl().max(self.disk_wait);
         let append = Append::from(&rpc);
         let request = encode_with_capacity(&append, append.size_hint()).into();
-        let answer = self.call_encoded::<Appended>(Method::Append, request, timeout).await?.into();
-        if let (AppendEntriesResponse::Success, Some(last)) = (&answer, rpc.entries.last()) {
+        let answer = self.call_encoded::<Appended>(Method::Append, request, timeout).await?;
+        if let (Appended::All, Some(last)) = (&answer, rpc.entries.last()) {
             self.peers.acknowledged(self.target, rpc.vote.leader_id.term, last.log_id.index);
         }
-        Ok(answer)
+        let impossible = || NetworkError::from_string("the node reports a conflict before the first entry");
+        Ok(answer.into_result(&rpc).ok_or_else(impossible)?)
     }
 
     async fn vote(

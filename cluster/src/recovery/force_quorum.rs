@@ -208,7 +208,7 @@ impl OfflineNode {
     fn all_lost(&self) -> Vec<LostVoter> {
         let is_back = |old: &LostVoter| self.membership.get_node(&old.node.0).is_some();
         let earlier = self.identity.lost.iter().filter(|old| !is_back(old)).cloned();
-        let learners = self.as_lost(self.membership.learner_ids());
+        let learners = self.as_lost(self.membership.non_write_voter_ids());
         self.lost().into_iter().chain(learners).chain(earlier).collect()
     }
 

@@ -181,11 +181,13 @@ impl Service for Node {
             match method {
                 Method::Append => self.append(&payload).await,
                 Method::Vote => {
-                    let voted = self.raft().vote(decode::<RequestVote>(&payload)?.into()).await;
+                    let request = decode::<RequestVote>(&payload)?.into_request(self.metrics().vote);
+                    let voted = self.raft().vote(request).await;
                     encode(&Voted::from(voted.map_err(text)?))
                 }
                 Method::PreVote => {
-                    let voted = self.raft().pre_vote(decode::<RequestVote>(&payload)?.into()).await;
+                    let request = decode::<RequestVote>(&payload)?.into_request(self.metrics().vote);
+                    let voted = self.raft().pre_vote(request).await;
                     encode(&Voted::from(voted.map_err(text)?))
                 }
                 Method::Transfer => {

@@ -196,7 +196,7 @@ impl Node {
             return self.commit_voter_change(change, "finished an interrupted change of voters").await;
         }
         let mut all_ok = true;
-        for learner in membership.learner_ids().map(NodeId) {
+        for learner in membership.non_write_voter_ids().map(NodeId) {
             if self.check_can_vote(learner).await.is_ok_and(|pong| !pong.non_voting) {
                 if let Some(why) = self.archive_defect(learner).await {
                     tracing::warn!(node = %learner, why, "cannot promote a learner: its archive is incomplete");
