@@ -23,6 +23,8 @@ pub(crate) struct RegistrationPorts {
 impl Ports for RegistrationPorts {
     type Machine = Registration;
     const KIND: &'static str = "registration";
+    /// Longer than the wait for a ping's response, and than a browser's time between pings.
+    const HIBERNATES_BEYOND_MS: Option<u64> = Some(5_000);
 
     fn now(&self) -> Now {
         self.registrations.client.node.now()

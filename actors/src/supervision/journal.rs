@@ -13,7 +13,7 @@ pub(super) struct Journaled<M: Machine> {
     base: Option<Box<M>>,
     /// The time and the input of each completed step. A timeout has no input.
     steps: Vec<(Now, Option<M::Input>)>,
-    poison: Option<M::Input>,
+    poison: Option<Box<M::Input>>,
 }
 
 impl<M: Machine> Journaled<M> {
@@ -45,7 +45,7 @@ impl<M: Machine> Journaled<M> {
         let outputs = match catch_unwind(AssertUnwindSafe(|| run(&mut self.machine, now, input))) {
             Ok(outputs) => outputs,
             Err(panic) => {
-                self.poison = recorded;
+                self.poison = recorded.map(Box::new);
                 self.restore();
                 resume_unwind(panic)
             }
@@ -61,7 +61,7 @@ impl<M: Machine> Journaled<M> {
 
     /// The input whose step panicked.
     pub(super) fn take_poison(&mut self) -> Option<M::Input> {
-        self.poison.take()
+        self.poison.take().map(|input| *input)
     }
 
     /// Repeats the completed steps on the copy. Their outputs have been executed already.

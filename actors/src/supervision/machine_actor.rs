@@ -10,9 +10,13 @@ use ractor::{Actor, ActorProcessingErr, ActorRef};
 use tandem_state::TenantId;
 use tandem_switching::{Machine, Now};
 
+use crate::supervision::handle::Supervision;
 use crate::supervision::registry::Member;
 use crate::supervision::slot::{Slot, Wake};
 use crate::supervision::timer::Alarm;
+
+/// The reason with which a hibernating actor stops.
+pub(super) const HIBERNATES: &str = "hibernates";
 
 /// Connects one kind of machine to the node: executes its outputs and cleans up after it. No method may block. Slow
 /// work is spawned, and its result returns as an input.
@@ -24,6 +28,8 @@ pub(crate) trait Ports: Send + Sync + Sized + 'static {
     /// The number of steps that share one copy of the machine, from which it is restored after a panic. Above 1, the
     /// copy and the inputs stay in memory between steps.
     const STEPS_PER_COPY: usize = 1;
+    /// The actor hibernates if the machine's next deadline is further away than this (decision 0121).
+    const HIBERNATES_BEYOND_MS: Option<u64> = None;
 
     /// The current monotonic time and cluster time.
     fn now(&self) -> Now;
@@ -54,25 +60,26 @@ impl<P> MachineActor<P> {
 pub(crate) struct MachineActorState<P: Ports> {
     slot: Arc<Slot<P::Machine>>,
     ports: Arc<P>,
+    supervision: Arc<Supervision>,
     alarm: Alarm,
 }
 
 impl<P: Ports> Actor for MachineActor<P> {
     type Msg = Wake;
     type State = MachineActorState<P>;
-    type Arguments = Member<P>;
+    type Arguments = (Member<P>, Arc<Supervision>);
 
     async fn pre_start(
         &self,
         myself: ActorRef<Wake>,
-        Member { slot, ports }: Self::Arguments,
+        (Member { slot, ports }, supervision): Self::Arguments,
     ) -> Result<Self::State, ActorProcessingErr> {
         // The first wake-up must be this one, which executes the initial outputs and then empties the inbox.
         myself.cast(Wake::Timer)?;
-        slot.set_actor(myself.clone());
-        // A stopped actor needs no waking.
-        let alarm = Alarm::new(move || drop(myself.cast(Wake::Timer)));
-        Ok(MachineActorState { slot, ports, alarm })
+        slot.set_actor(myself);
+        let timed = Arc::downgrade(&slot);
+        let alarm = Alarm::new(move || timed.upgrade().iter().for_each(|slot| slot.wake(Wake::Timer)));
+        Ok(MachineActorState { slot, ports, supervision, alarm })
     }
 
     async fn handle(
@@ -97,6 +104,9 @@ impl<P: Ports> Actor for MachineActor<P> {
             Some(deadline_ms) => running.alarm.set(running.ports.now().steady_ms, deadline_ms),
             None => running.alarm.clear(),
         }
+        if !is_finished && running.try_hibernate(deadline) {
+            myself.stop(Some(HIBERNATES.to_owned()));
+        }
         Ok(())
     }
 }
@@ -105,6 +115,16 @@ impl<P: Ports> MachineActorState<P> {
     /// Handles an input, or a timeout for `None`. Outputs are executed only after the step has completed.
     fn step(&self, input: Option<<P::Machine as Machine>::Input>) {
         self.execute(self.slot.step(self.ports.now(), input, P::STEPS_PER_COPY));
+    }
+
+    fn try_hibernate(&mut self, deadline_ms: Option<u64>) -> bool {
+        let Some(beyond_ms) = P::HIBERNATES_BEYOND_MS else { return false };
+        if deadline_ms.is_some_and(|at_ms| at_ms.saturating_sub(self.ports.now().steady_ms) <= beyond_ms) {
+            return false;
+        }
+        let member = Member { slot: Arc::clone(&self.slot), ports: Arc::clone(&self.ports) };
+        let supervision = Arc::clone(&self.supervision);
+        self.slot.hibernate(&mut self.alarm, move || supervision.adopt(member))
     }
 
     fn execute(&self, outputs: Vec<<P::Machine as Machine>::Output>) {

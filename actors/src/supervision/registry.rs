@@ -12,6 +12,7 @@ use ractor::{Actor, ActorCell, ActorId, SpawnErr};
 use tandem_state::TenantId;
 use tandem_switching::Machine;
 
+use crate::supervision::handle::Supervision;
 use crate::supervision::machine_actor::{MachineActor, Ports};
 use crate::supervision::slot::Slot;
 
@@ -42,7 +43,7 @@ pub(crate) trait Child: Send + Sync {
     /// Identifies it in logs and in fixture file names.
     fn name(&self) -> String;
     /// Starts an actor that resumes from the machine's last completed step.
-    fn start(&self, supervisor: ActorCell) -> Starting<'_>;
+    fn start(&self, supervisor: ActorCell, supervision: Arc<Supervision>) -> Starting<'_>;
     /// The input whose step panicked, as text.
     fn take_poison(&self) -> Option<String>;
     /// Called when the machine has finished.
@@ -67,10 +68,10 @@ impl<P: Ports> Child for Member<P> {
         self.ports.name()
     }
 
-    fn start(&self, supervisor: ActorCell) -> Starting<'_> {
-        let member = self.clone();
+    fn start(&self, supervisor: ActorCell, supervision: Arc<Supervision>) -> Starting<'_> {
+        let arguments = (self.clone(), supervision);
         Box::pin(async move {
-            let (actor, _) = Actor::spawn_linked(None, MachineActor::new(), member, supervisor).await?;
+            let (actor, _) = Actor::spawn_linked(None, MachineActor::new(), arguments, supervisor).await?;
             Ok(actor.get_id())
         })
     }

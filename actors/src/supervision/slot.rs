@@ -3,6 +3,8 @@
 //! A ractor mailbox is unbounded and dies with its actor. A [`Slot`] holds a bounded inbox and the machine instead, and
 //! the mailbox carries only wake-ups. After a panic the slot has the machine from before the step, the input that
 //! caused the panic (the poison), and the rest of the inbox.
+//!
+//! A slot also lets an idle actor hibernate: it keeps the timer, and has a new actor started for the next wake-up.
 
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -11,6 +13,7 @@ use ractor::ActorRef;
 use tandem_switching::{Machine, Now};
 
 use crate::supervision::journal::Journaled;
+use crate::supervision::timer::Alarm;
 
 /// The capacity of a machine's inbox.
 pub(crate) const INBOX_MAX: usize = 256;
@@ -29,11 +32,24 @@ pub(crate) enum Wake {
 #[error("the inbox is full")]
 pub(crate) struct InboxFull;
 
+/// The actor of a slot.
+#[derive(Default)]
+enum Runner {
+    /// A supervisor is about to start one, which will check the inbox and the time.
+    #[default]
+    Starting,
+    Running(ActorRef<Wake>),
+    Hibernating {
+        _alarm: Alarm,
+        resume: Box<dyn FnOnce() + Send>,
+    },
+}
+
 /// A machine and its inbox.
 pub(crate) struct Slot<M: Machine> {
     inbox: Mutex<VecDeque<M::Input>>,
     machine: Mutex<Journaled<M>>,
-    actor: Mutex<Option<ActorRef<Wake>>>,
+    runner: Mutex<Runner>,
 }
 
 impl<M: Machine> Slot<M> {
@@ -41,7 +57,7 @@ impl<M: Machine> Slot<M> {
         Slot {
             inbox: Mutex::default(),
             machine: Mutex::new(Journaled::new(machine)),
-            actor: Mutex::default(),
+            runner: Mutex::default(),
         }
     }
 
@@ -68,7 +84,7 @@ impl<M: Machine> Slot<M> {
         inbox.push_back(input);
         drop(inbox);
         if is_first {
-            self.wake();
+            self.wake(Wake::Inbox);
         }
     }
 
@@ -76,16 +92,36 @@ impl<M: Machine> Slot<M> {
     pub(crate) fn replace_inbox(&self, input: M::Input) -> VecDeque<M::Input> {
         let replacement = VecDeque::from([input]);
         let previous = std::mem::replace(&mut *lock(&self.inbox), replacement);
-        self.wake();
+        self.wake(Wake::Inbox);
         previous
     }
 
-    /// Wakes the actor, if there is one. A new actor checks the inbox when it starts.
-    pub(crate) fn wake(&self) {
-        if let Some(actor) = lock(&self.actor).as_ref() {
+    /// Wakes the actor, or has a new one started if it hibernates.
+    pub(super) fn wake(&self, wake: Wake) {
+        let mut runner = lock(&self.runner);
+        if let Runner::Running(actor) = &*runner {
             // A stopped actor needs no waking.
-            let _ = actor.cast(Wake::Inbox);
+            let _ = actor.cast(wake);
+            return;
         }
+        let previous = std::mem::take(&mut *runner);
+        drop(runner);
+        if let Runner::Hibernating { resume, .. } = previous {
+            resume();
+        }
+    }
+
+    /// Takes over the actor's timer, and calls `resume` at the next wake-up. The actor must then stop without a further
+    /// step. Returns false and changes nothing if a wake-up is already on its way to that actor.
+    pub(super) fn hibernate(&self, alarm: &mut Alarm, resume: impl FnOnce() + Send + 'static) -> bool {
+        let mut runner = lock(&self.runner);
+        let mut inbox = lock(&self.inbox);
+        if !inbox.is_empty() || alarm.has_fired() {
+            return false;
+        }
+        inbox.shrink_to_fit();
+        *runner = Runner::Hibernating { _alarm: alarm.take(), resume: Box::new(resume) };
+        true
     }
 
     /// A copy of the machine as of its last completed step.
@@ -124,11 +160,103 @@ impl<M: Machine> Slot<M> {
     }
 
     pub(crate) fn set_actor(&self, actor: ActorRef<Wake>) {
-        *lock(&self.actor) = Some(actor);
+        *lock(&self.runner) = Runner::Running(actor);
     }
 }
 
 /// A step that panics is undone before its lock is released, so a poisoned lock still guards consistent data.
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::time::Duration;
+
+    use super::*;
+
+    #[derive(Clone)]
+    struct Inert;
+
+    impl Machine for Inert {
+        type Input = u8;
+        type Output = ();
+
+        fn handle_input(&mut self, _: Now, _: u8) {}
+
+        fn poll_output(&mut self) -> Option<()> {
+            None
+        }
+
+        fn poll_timeout(&self) -> Option<u64> {
+            None
+        }
+
+        fn handle_timeout(&mut self, _: Now) {}
+
+        fn is_finished(&self) -> bool {
+            false
+        }
+    }
+
+    /// A slot whose actor has set its timer to one second, and that counts the requests for a new actor.
+    struct Fixture {
+        slot: Arc<Slot<Inert>>,
+        alarm: Alarm,
+        resumed: Arc<AtomicUsize>,
+    }
+
+    impl Fixture {
+        fn new() -> Fixture {
+            let slot = Arc::new(Slot::new(Inert));
+            let timed = Arc::clone(&slot);
+            let mut alarm = Alarm::new(move || timed.wake(Wake::Timer));
+            alarm.set(0, 1_000);
+            Fixture { slot, alarm, resumed: Arc::default() }
+        }
+
+        fn hibernate(&mut self) -> bool {
+            let resumed = Arc::clone(&self.resumed);
+            self.slot.hibernate(&mut self.alarm, move || {
+                resumed.fetch_add(1, Ordering::Relaxed);
+            })
+        }
+
+        async fn resumed_after(&self, ms: u64) -> usize {
+            tokio::time::sleep(Duration::from_millis(ms)).await;
+            self.resumed.load(Ordering::Relaxed)
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_timer_resumes_a_hibernating_actor_once() {
+        let mut fixture = Fixture::new();
+        assert!(fixture.hibernate());
+        assert_eq!(fixture.resumed_after(990).await, 0);
+        assert_eq!(fixture.resumed_after(20).await, 1);
+        fixture.slot.answer(1);
+        assert_eq!(fixture.resumed_after(5_000).await, 1, "the new actor will find the input");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_input_resumes_a_hibernating_actor_and_waits_for_it() {
+        let mut fixture = Fixture::new();
+        assert!(fixture.hibernate());
+        fixture.slot.send(7).unwrap();
+        assert_eq!(fixture.resumed_after(0).await, 1);
+        assert_eq!((fixture.resumed_after(5_000).await, fixture.slot.next()), (1, Some(7)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_actor_with_a_pending_wake_up_stays() {
+        let mut fixture = Fixture::new();
+        fixture.slot.send(7).unwrap();
+        assert!(!fixture.hibernate(), "an input waits");
+        fixture.slot.next();
+        fixture.resumed_after(1_010).await;
+        assert!(!fixture.hibernate(), "the timer has fired");
+        assert_eq!(fixture.alarm.deadline_ms(), Some(1_000));
+    }
 }

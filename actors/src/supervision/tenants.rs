@@ -11,6 +11,7 @@ use tandem_state::TenantId;
 
 use crate::supervision::handle::{Adopt, Supervision};
 use crate::supervision::intensity::Intensity;
+use crate::supervision::machine_actor::HIBERNATES;
 use crate::supervision::registry::Child;
 
 /// The maximum number of restarts of one child within ten seconds.
@@ -132,6 +133,9 @@ impl Actor for Tenant {
         state: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
         match event {
+            SupervisionEvent::ActorTerminated(cell, _, Some(reason)) if reason == HIBERNATES => {
+                state.children.remove(&cell.get_id());
+            }
             SupervisionEvent::ActorTerminated(cell, ..) => state.on_child_finished(&cell),
             SupervisionEvent::ActorFailed(cell, error) => {
                 state.on_child_failed(&myself, &cell, &error).await?
@@ -149,7 +153,7 @@ impl TenantState {
         child: Arc<dyn Child>,
         intensity: Intensity,
     ) -> Result<(), ActorProcessingErr> {
-        let id = child.start(myself.get_cell()).await?;
+        let id = child.start(myself.get_cell(), Arc::clone(&self.supervision)).await?;
         self.children.insert(id, (child, intensity));
         Ok(())
     }

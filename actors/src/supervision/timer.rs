@@ -59,6 +59,16 @@ impl Alarm {
         self.armed = None;
     }
 
+    /// Whether the deadline has come. Until then, `on_fire` has not been called for it.
+    pub(super) fn has_fired(&self) -> bool {
+        self.armed.as_ref().is_some_and(|(_, sleep)| sleep.is_elapsed())
+    }
+
+    /// Moves the running timer into a new `Alarm`, and leaves this one cleared.
+    pub(super) fn take(&mut self) -> Alarm {
+        Alarm { waker: self.waker.clone(), armed: self.armed.take() }
+    }
+
     /// The deadline that is set.
     pub(super) fn deadline_ms(&self) -> Option<u64> {
         self.armed.as_ref().map(|(deadline_ms, _)| *deadline_ms)
