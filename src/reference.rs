@@ -4,6 +4,7 @@
 
 mod alerts;
 mod api;
+mod api_types;
 mod cdrs;
 mod cli;
 mod configuration;
@@ -83,7 +84,6 @@ fn the_generated_reference_pages_are_current() {
     let pages = [
         ("alerts.md", alerts::page()),
         ("api.md", api::operations()),
-        ("api-types.md", api::types()),
         ("apply-file.md", resources::apply_file()),
         ("call-flow-steps.md", resources::call_flow_steps()),
         ("cdrs.md", cdrs::page()),
@@ -93,7 +93,7 @@ fn the_generated_reference_pages_are_current() {
         ("metrics.md", metrics::page()),
     ];
     let mut stale = Vec::new();
-    for (name, Page(text)) in pages {
+    for (name, Page(text)) in pages.into_iter().chain(api_types::pages()) {
         let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/reference").join(name);
         let text = format!("{}\n", text.trim_end());
         if std::env::var_os("TANDEM_REWRITE").is_some() {

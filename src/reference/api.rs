@@ -1,4 +1,4 @@
-//! The reference of the HTTP API: one page of operations, and one of their types.
+//! The reference of the HTTP API's operations.
 
 use std::collections::BTreeMap;
 
@@ -6,9 +6,10 @@ use serde_json::Value;
 use tandem_api::{ErrorCode, ReasonCode};
 
 use super::Page;
-use super::schema::{Schemas, in_api_types, kind, list, on_this_page, text};
+use super::api_types::in_api_types;
+use super::schema::{kind, list, text};
 
-const ORIGIN: &str = "the OpenAPI document";
+pub(super) const ORIGIN: &str = "the OpenAPI document";
 
 const INTRODUCTION: &str = "\
 Every node serves the API on its `api.listen` address, and this reference as OpenAPI 3.1 at `/v1/openapi.json`. \
@@ -71,7 +72,7 @@ fn heading(tag: &str) -> String {
     known.map_or_else(|| first.to_uppercase() + &rest.replace('_', " "), |(_, heading)| (*heading).to_owned())
 }
 
-fn entries<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
+pub(super) fn entries<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
     value.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
 }
 
@@ -156,35 +157,4 @@ fn parameter_row(parameter: &Value) -> [String; 3] {
         meaning.extend(schema.get(key).map(|value| format!(" {label}: `{value}`.")));
     }
     [format!("`{}`{header}", text(parameter, "name")), kind(schema, &in_api_types), meaning]
-}
-
-pub(super) fn types() -> Page {
-    let schemas = Schemas::of_api();
-    // `TenantFile` has the fields of `Tenant`.
-    let mut configuration = vec!["Tenant"];
-    schemas.used_by(schemas.get("ConfigFile"), &mut configuration);
-    let mut page = Page::new("API types", ORIGIN);
-    page.text("These are the JSON bodies of the [HTTP API](api.md), in alphabetical order. [Events](events.md) have their own page.");
-    let is_listed = |name: &&str| !name.starts_with("List_") && schemas.get(name).get("x-event").is_none();
-    for name in schemas.names().filter(is_listed) {
-        page.heading(2, name);
-        if let Some(original) = name.strip_prefix("Exported") {
-            page.text(&format!(
-                "{} See [{original}]({}).",
-                text(schemas.get(name), "description"),
-                on_this_page(original)
-            ));
-            continue;
-        }
-        if name != "ConfigFile" && !configuration.contains(&name) {
-            schemas.write(&mut page, schemas.get(name), &on_this_page);
-            continue;
-        }
-        let mut fields = schemas.fields(schemas.get(name));
-        fields.retain(|field| field.schema.get("readOnly").is_some());
-        let addition = if fields.is_empty() { "" } else { " Responses also have these fields:" };
-        page.text(&format!("See {}.{addition}", super::resources::link_to(&schemas, name)));
-        schemas.write_fields(&mut page, fields, &on_this_page);
-    }
-    page
 }

@@ -3,7 +3,8 @@
 use tandem_state::Cause;
 use tandem_switching::refusal::{q850, response_for};
 
-use super::schema::{Schemas, in_api_types};
+use super::api_types::in_api_types;
+use super::schema::Schemas;
 use super::{Page, source};
 
 const INTRODUCTION: &str = "\

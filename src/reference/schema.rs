@@ -165,11 +165,6 @@ pub(super) fn kind(schema: &Value, link: &dyn Fn(&str) -> String) -> String {
     }
 }
 
-/// The address of a schema on the page of all API types.
-pub(super) fn in_api_types(name: &str) -> String {
-    format!("api-types.md#{}", name.to_lowercase())
-}
-
 /// The address of a schema on the page that is being written.
 pub(super) fn on_this_page(name: &str) -> String {
     format!("#{}", name.to_lowercase())
