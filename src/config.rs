@@ -4,6 +4,7 @@ pub(crate) mod addresses;
 mod families;
 mod file;
 mod location;
+mod manual;
 mod role;
 mod shares;
 
@@ -64,6 +65,8 @@ pub(crate) struct Config {
     pub(crate) provisioning_url: Option<String>,
     /// The node reads the file at its start. Other commands do not need to be able to.
     pub(crate) metrics_token_file: Option<PathBuf>,
+    /// The folders in which the manual's site may be.
+    pub(crate) manual: Vec<PathBuf>,
     pub(crate) shares: shares::NodeShares,
 }
 
@@ -206,6 +209,7 @@ impl Config {
             api_host,
             provisioning_url: api.provisioning_url.map(|url| url.0),
             metrics_token_file: api.metrics_token_file.map(|file| folder.join(file)),
+            manual: manual::folders(api.manual, folder),
             shares,
             path,
         })

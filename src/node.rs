@@ -112,7 +112,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let api = Api::new(egress.clone(), switch.for_api(), mailer, prometheus, limits);
     let api = api.with_suppliers(Arc::new(suppliers::SupplierApis(egress.http().clone())));
     let api = api.with_importer(Arc::new(importer::ChildImporter));
-    let api = api.with_metrics_access(metrics_access);
+    let api = api.with_metrics_access(metrics_access).with_manual(config.manual.clone());
     let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {

@@ -15,6 +15,7 @@ use crate::freshness::ConsistentReads;
 use crate::liveness::Liveness;
 use crate::login::LoginThrottle;
 use crate::mailer::Mailer;
+use crate::manual::Manual;
 use crate::password_link::LinkLimits;
 use crate::problem::Problem;
 use crate::routes::migration::imports::Importer;
@@ -77,6 +78,7 @@ pub struct Api {
     pub(crate) imports: Arc<Semaphore>,
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) metrics_access: crate::MetricsAccess,
+    pub(crate) manual: Arc<Manual>,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
     /// Each user's console has a chat stream. They have their own pool, so that they evict no other stream.
@@ -121,9 +123,16 @@ impl Api {
             importer: None,
             imports: Arc::new(Semaphore::new(1)),
             metrics_access: Default::default(),
+            manual: Arc::default(),
             prometheus,
             limits,
         }
+    }
+
+    /// Serves the manual's site from the first of these folders that has it.
+    #[must_use]
+    pub fn with_manual(self, folders: Vec<std::path::PathBuf>) -> Api {
+        Api { manual: Arc::new(Manual(folders)), ..self }
     }
 
     /// Sets the token for `/metrics`.

@@ -27,6 +27,7 @@ mod lists;
 mod liveness;
 mod login;
 mod mailer;
+mod manual;
 pub mod media_file;
 mod metrics;
 mod metrics_access;

@@ -43,6 +43,7 @@ pub(crate) fn router(api: Api) -> Router {
             idempotency::middleware,
         ))
         .merge(crate::routes::phones::provision::old_path::routes())
+        .merge(crate::manual::routes())
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))

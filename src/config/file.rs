@@ -124,6 +124,9 @@ pub(super) struct ApiTable {
     /// A file with the [bearer token](../operations/monitoring.md#a-token-for-metrics) that `/metrics` requires.
     /// Type: path. Default: none.
     pub(super) metrics_token_file: Option<PathBuf>,
+    /// The folder with this manual's site, which anybody can read at `/manual/`; `""` turns that off. Type: path.
+    /// Default: the package's, or the one that `make docs` built beside the program.
+    pub(super) manual: Option<PathBuf>,
 }
 
 /// This table divides the node's own capacity among [tenants](../operations/sizing.md#shares-of-a-node). A *pool* has
@@ -265,7 +268,13 @@ impl Default for RtpTable {
 
 impl Default for ApiTable {
     fn default() -> Self {
-        ApiTable { listen: local(8080), advertise: None, provisioning_url: None, metrics_token_file: None }
+        ApiTable {
+            listen: local(8080),
+            advertise: None,
+            provisioning_url: None,
+            metrics_token_file: None,
+            manual: None,
+        }
     }
 }
 

@@ -72,7 +72,10 @@ fn heading(tag: &str) -> String {
     known.map_or_else(|| first.to_uppercase() + &rest.replace('_', " "), |(_, heading)| (*heading).to_owned())
 }
 
-pub(super) fn entries<'a>(value: &'a Value, pointer: &str) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
+pub(super) fn entries<'a>(
+    value: &'a Value,
+    pointer: &str,
+) -> impl Iterator<Item = (&'a String, &'a Value)> + use<'a> {
     value.pointer(pointer).and_then(Value::as_object).into_iter().flatten()
 }
 

@@ -16,7 +16,11 @@ const COMMON_FROM: usize = 4;
 
 /// The page, the title and the operations' tags of each subject. The last one also has all other tags.
 const SUBJECTS: [(&str, &str, &str); 7] = [
-    ("api-types-calls.md", "Calls and reports", "appointments calls cdr_feeds cdrs line_tests recordings reports"),
+    (
+        "api-types-calls.md",
+        "Calls and reports",
+        "appointments calls cdr_feeds cdrs line_tests recordings reports",
+    ),
     (
         "api-types-pbx.md",
         "PBX and phones",
@@ -84,7 +88,9 @@ pub(super) fn in_api_types(name: &str) -> String {
 
 pub(super) fn pages() -> Vec<(&'static str, Page)> {
     let mut common = Page::new("API types", ORIGIN);
-    common.text("The JSON bodies of the [HTTP API](api.md) are on these pages, and [events](events.md) on their own:");
+    common.text(
+        "The JSON bodies of the [HTTP API](api.md) are on these pages, and [events](events.md) on their own:",
+    );
     common.text(&SUBJECTS.map(|(file, title, _)| format!("- [{title}]({file})")).join("\n"));
     common.text("The types below belong to no single subject.");
     let subjects = SUBJECTS.map(|(file, title, _)| {

@@ -1,5 +1,5 @@
 import { Avatar, Menu, Text, UnstyledButton, useMantineColorScheme } from "@mantine/core";
-import { BookOpen, Check, Headset, Languages, LogOut, Monitor, Moon, Sun, UserRound } from "lucide-react";
+import { BookOpen, Check, Headset, Languages, Library, LogOut, Monitor, Moon, Sun, UserRound } from "lucide-react";
 import { Link } from "wouter";
 import { activeNode, api, isProvider, useSession } from "../api";
 import { logOut } from "../api/session";
@@ -63,6 +63,11 @@ export function UserMenu() {
         {isProvider(session) && session.phone && (
           <Menu.Item component={Link} href={`/t/${session.tenant}/reception`} leftSection={<Headset size={15} />}>
             {t("My workspace")}
+          </Menu.Item>
+        )}
+        {session.role === "operator" && (
+          <Menu.Item component="a" href={`${activeNode()}/manual/`} target="_blank" leftSection={<Library size={15} />}>
+            {t("Manual")}
           </Menu.Item>
         )}
         <Menu.Item component="a" href={`${activeNode()}/v1/docs`} target="_blank" leftSection={<BookOpen size={15} />}>
