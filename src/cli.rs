@@ -18,6 +18,7 @@ pub(crate) mod line_test;
 mod objects;
 mod people;
 pub(crate) mod quality;
+pub(crate) mod setup;
 pub(crate) mod sms;
 pub(crate) mod tenant;
 mod trash;
@@ -58,6 +59,13 @@ pub(crate) struct Cli {
 pub(crate) enum Command {
     /// Run a cluster on this machine, by default of three nodes, with two tenants of ten extensions each
     Demo(DemoArgs),
+    /// Set up this machine as a node: write its configuration file, start or join a cluster, and check it. Asks for
+    /// what the flags do not give, and is safe to run again
+    #[command(
+        after_help = "Examples:\n  tandem setup\n  tandem setup --new --yes --dns-name n1.example.net --acme --email \
+            ops@example.net\n  tandem setup --join --yes --dns-name n2.example.net --acme < join-token.txt"
+    )]
+    Setup(Box<setup::SetupArgs>),
     /// Run or drain a node, or move its data
     #[command(subcommand, after_help = "Example:\n  tandem node run --config /etc/tandem/tandem.toml")]
     Node(NodeCommand),

@@ -451,17 +451,21 @@ async fn check_status(response: Response) -> anyhow::Result<Response> {
 }
 
 /// The user's token, from TANDEM_TOKEN or else from the token file.
-fn token() -> anyhow::Result<String> {
+pub(crate) fn token() -> anyhow::Result<String> {
     if let Ok(token) = std::env::var("TANDEM_TOKEN") {
         return Ok(token.trim().to_owned());
     }
-    let folder = std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from);
-    let folder = folder.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".config")));
-    let file = folder.map(|folder| folder.join("tandem/token"));
-    match file.and_then(|file| std::fs::read_to_string(file).ok()) {
+    match token_file().and_then(|file| std::fs::read_to_string(file).ok()) {
         Some(token) => Ok(token.trim().to_owned()),
         None => Err(refused("no token", "put an API token in TANDEM_TOKEN or ~/.config/tandem/token")),
     }
+}
+
+/// The file that holds the user's token. `None` if the user has no home directory.
+pub(crate) fn token_file() -> Option<PathBuf> {
+    let folder = std::env::var_os("XDG_CONFIG_HOME").map(PathBuf::from);
+    let folder = folder.or_else(|| Some(PathBuf::from(std::env::var_os("HOME")?).join(".config")));
+    folder.map(|folder| folder.join("tandem/token"))
 }
 
 /// Percent-encodes text as one path segment.

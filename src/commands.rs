@@ -35,6 +35,7 @@ mod registrations;
 mod resources;
 mod runbook;
 mod salvage;
+mod setup;
 mod sms;
 pub(crate) mod storage_key;
 mod table_import;
@@ -62,6 +63,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
     match cli.command {
         Command::Demo(args) if args.write_sample_history => demo::write_history(&args),
         Command::Demo(args) => wait(demo::run(args)),
+        Command::Setup(args) => setup::run(&args),
         Command::Node(NodeCommand::Run { config, log_json, guarded_by }) => {
             node::run(&config, log_json, guarded_by)
         }

@@ -41,8 +41,8 @@ pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
 pub use leadership::time_steps::TimeReport;
-pub use membership::invitation::invited_node;
-pub use membership::setup::{InitError, Initialised, JoinError, Joined, init, init_with, join};
+pub use membership::invitation::{invited_node, inviting_cluster};
+pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
 pub use recovery::backup::tenant::{
     ArchiveTotals, Copied, TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part,
     export_tenant_of_backup, install_part,

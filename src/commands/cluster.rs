@@ -92,7 +92,17 @@ pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::
     let config = Config::load(config)?;
     super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;
-    ensure_not_running(&config)?;
+    let joined = prepare_joined(&config, token).await?;
+    let joined = Joined { cluster_id: joined.cluster_id.to_string(), node_id: joined.node_id.to_string() };
+    show(format, &joined, |joined| {
+        let next = format!("next: tandem node run --config {}", config.path.display());
+        format!("node {} has joined cluster {}; {next}\n", joined.node_id, joined.cluster_id)
+    })
+}
+
+/// Initialises a further node's data directory.
+pub(super) async fn prepare_joined(config: &Config, token: &str) -> anyhow::Result<tandem_cluster::Joined> {
+    ensure_not_running(config)?;
     if let Some(name) = tandem_cluster::invited_node(token).filter(|name| *name != config.name) {
         let what = format!("this token is for a node named {name}, but node.name is {}", config.name);
         return Err(refused(what, "correct node.name, or create another token"));
@@ -100,15 +110,11 @@ pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::
     let joined = tandem_cluster::join(&config.data, token, &config.name).await;
     let hint = "a join token works once and expires; create another with `tandem cluster invite`";
     let joined = joined.map_err(|error| refused(error.to_string(), hint))?;
-    warn_if_copies_undetectable(&config, joined.detects_copies);
+    warn_if_copies_undetectable(config, joined.detects_copies);
     if let Some(warning) = config.role_warning(joined.role) {
         progress(warning);
     }
-    let joined = Joined { cluster_id: joined.cluster_id.to_string(), node_id: joined.node_id.to_string() };
-    show(format, &joined, |joined| {
-        let next = format!("next: tandem node run --config {}", config.path.display());
-        format!("node {} has joined cluster {}; {next}\n", joined.node_id, joined.cluster_id)
-    })
+    Ok(joined)
 }
 
 pub(super) async fn invite(

@@ -1,5 +1,7 @@
 //! The first operator token. `cluster init` generates it offline, and the first node commits it when it starts.
 //!
+//! `tandem setup` gives a joining node a temporary token in the same way, with which it checks the cluster.
+//!
 //! In between, its SHA-256 hash is stored in the data directory. The node never stores the token itself.
 
 use std::fs::OpenOptions;
@@ -18,6 +20,8 @@ use crate::failure::refused;
 
 /// The token's public ID.
 const ID: &str = "admin";
+/// How long a temporary token works, if nothing revokes it.
+const TEMPORARY_MS: u64 = 3_600_000;
 /// The retry delay while there is no quorum.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
@@ -25,6 +29,8 @@ const RETRY_DELAY: Duration = Duration::from_millis(200);
 struct StoredToken {
     id: String,
     sha256: [u8; 32],
+    #[serde(default)]
+    is_temporary: bool,
 }
 
 /// Generates an operator token and returns it with its hash.
@@ -36,7 +42,24 @@ pub(crate) fn generate() -> anyhow::Result<(String, [u8; 32])> {
 
 /// Stores the hash in the data directory.
 pub(crate) fn store(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
-    let text = serde_json::to_string(&StoredToken { id: ID.to_owned(), sha256: hash })?;
+    write(config, &StoredToken { id: ID.to_owned(), sha256: hash, is_temporary: false })
+}
+
+/// Stores the hash of a token that expires an hour after the node's start. Returns the token's ID.
+pub(crate) fn store_temporary(config: &Config, hash: [u8; 32]) -> std::io::Result<String> {
+    let [a, b, c, d, ..] = hash;
+    let id = format!("setup-{:08x}", u32::from_be_bytes([a, b, c, d]));
+    write(config, &StoredToken { id: id.clone(), sha256: hash, is_temporary: true })?;
+    Ok(id)
+}
+
+/// Whether the node has yet to commit a stored token.
+pub(crate) fn is_pending(config: &Config) -> bool {
+    path(config).exists()
+}
+
+fn write(config: &Config, token: &StoredToken) -> std::io::Result<()> {
+    let text = serde_json::to_string(token)?;
     let mut options = OpenOptions::new();
     let mut file = options.write(true).create_new(true).mode(0o600).open(path(config))?;
     file.write_all(text.as_bytes())?;
@@ -51,11 +74,12 @@ pub(crate) async fn commit(config: Config, cluster: Cluster) {
     else {
         return;
     };
-    let StoredToken { id, sha256: hash } = stored;
+    let StoredToken { id, sha256: hash, is_temporary } = stored;
     // A new cluster has no time until its first log entry is applied.
     let since_epoch = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).unwrap_or_default();
     let created = ClusterTime(u64::try_from(since_epoch.as_millis()).unwrap_or_default());
-    let token = Token { id, hash, created, ..Token::default() };
+    let until = is_temporary.then_some(ClusterTime(created.0.saturating_add(TEMPORARY_MS)));
+    let token = Token { id, hash, created, until, ..Token::default() };
     let command = Command::Configure { changes: vec![ConfigChange::put("", token)] };
     let principal = Principal::Node(cluster.node_id());
     while let Err(error) = cluster.propose(principal.clone(), None, command.clone()).await {

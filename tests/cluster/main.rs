@@ -18,6 +18,7 @@ mod quorum;
 mod replace;
 mod sample_data;
 mod service;
+mod setup;
 #[path = "../support/mod.rs"]
 mod support;
 mod upgrade;

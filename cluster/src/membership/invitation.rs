@@ -45,6 +45,11 @@ pub fn invited_node(token: &str) -> Option<String> {
     JoinToken::parse(token)?.node
 }
 
+/// The cluster that issued a join token. `None` if the text is not a join token.
+pub fn inviting_cluster(token: &str) -> Option<ClusterId> {
+    Some(JoinToken::parse(token)?.cluster)
+}
+
 const PREFIX: &str = "tandem-join-2-";
 
 impl JoinToken {
@@ -157,6 +162,7 @@ mod tests {
         let text = token.to_text();
         assert_eq!(JoinToken::parse(&text), Some(token.clone()));
         assert_eq!((invited_node(&text), invited_node("hello")), (Some("n4".into()), None));
+        assert_eq!((inviting_cluster(&text), inviting_cluster("hello")), (Some(ClusterId(1)), None));
         assert_eq!(JoinToken::parse(&text[..text.len() - 2]), None);
         assert_eq!(JoinToken::parse(&format!("{text}00")), None);
         assert_eq!(JoinToken::parse(&JoinToken { addresses: Vec::new(), ..token }.to_text()), None);

@@ -94,6 +94,11 @@ fn expiry_hint(late: bool) -> &'static str {
     if late { " (by this machine's clock the token has expired, too)" } else { "" }
 }
 
+/// The cluster whose node `data` holds. `None` if it holds none, or cannot be read.
+pub fn cluster_of(data: &Path) -> Option<ClusterId> {
+    Identity::read(data).ok().map(|(identity, _)| identity.cluster)
+}
+
 /// Prepares `data` as the first node of a new cluster, offline. The node gets its name, site and addresses at startup.
 pub fn init(data: &Path) -> Result<Initialised, InitError> {
     init_with(data, || Ok(()))
@@ -304,6 +309,7 @@ mod tests {
         let data = dir.path().join("data");
         let made = init(&data).unwrap();
         assert_eq!(Identity::load(&data).unwrap().node, made.node_id);
+        assert_eq!((cluster_of(&data), cluster_of(dir.path())), (Some(made.cluster_id), None));
         for file in ["identity.json", "secrets.json"] {
             let mode = std::fs::metadata(data.join(file)).unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600, "{file}");

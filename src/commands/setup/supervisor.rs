@@ -1,0 +1,127 @@
+//! Starts the node: through systemd if its unit runs this configuration file, and otherwise in the background.
+
+use std::fs::{Metadata, OpenOptions};
+use std::os::unix::fs::MetadataExt;
+use std::os::unix::process::CommandExt;
+use std::path::{Path, PathBuf};
+use std::process::{Child, Command, Stdio};
+
+use anyhow::Context;
+
+use crate::config::Config;
+use crate::failure::refused;
+use crate::output::progress;
+
+const UNIT: &str = "tandem.service";
+
+pub(super) enum Supervisor {
+    /// The unit runs the node as this user, or as root if it is empty.
+    Systemd {
+        user: String,
+    },
+    Background,
+}
+
+impl Supervisor {
+    pub(super) fn of(config: &Path) -> Supervisor {
+        let config = std::path::absolute(config).unwrap_or_else(|_| config.to_owned());
+        match Path::new("/run/systemd/system").exists() && runs_config(&property("ExecStart"), &config) {
+            true => Supervisor::Systemd { user: property("User") },
+            false => Supervisor::Background,
+        }
+    }
+
+    /// New data belongs to the owner of its parent directory, so that must be the unit's user.
+    pub(super) fn check_owner(&self, config: &Config) -> anyhow::Result<()> {
+        let Supervisor::Systemd { user } = self else { return Ok(()) };
+        if matches!(user.as_str(), "" | "root") || owner(config).is_some_and(|owner| owner.uid() != 0) {
+            return Ok(());
+        }
+        let folder = config.data.parent().unwrap_or(&config.data).display();
+        Err(refused(
+            format!("{UNIT} runs as {user}, but {folder} does not belong to that user"),
+            format!("run `install -d -o {user} -g {user} -m 700 {folder}`, and then this command again"),
+        ))
+    }
+
+    pub(super) fn start_command(&self, config: &Config) -> String {
+        match self {
+            Supervisor::Systemd { .. } => "systemctl enable --now tandem".to_owned(),
+            Supervisor::Background => format!("tandem node run --config {}", config.path.display()),
+        }
+    }
+
+    pub(super) fn log_hint(&self, config: &Config) -> String {
+        match self {
+            Supervisor::Systemd { .. } => "see `journalctl -u tandem`".to_owned(),
+            Supervisor::Background => format!("see {}", log(config).display()),
+        }
+    }
+
+    /// Returns the node's process, if it is a child of this one.
+    pub(super) fn start(&self, config: &Config) -> anyhow::Result<Option<Child>> {
+        if matches!(self, Supervisor::Background) {
+            return start_in_background(config).map(Some);
+        }
+        // After failed starts, systemd refuses further ones for a while.
+        let _ = Command::new("systemctl").args(["reset-failed", UNIT]).output();
+        let status = Command::new("systemctl").args(["enable", "--quiet", "--now", UNIT]).status();
+        if !status.context("systemctl")?.success() {
+            return Err(refused(format!("{UNIT} did not start"), self.log_hint(config)));
+        }
+        progress(&format!("started {UNIT}, which also starts with the machine"));
+        Ok(None)
+    }
+}
+
+fn property(name: &str) -> String {
+    let output = Command::new("systemctl").args(["show", "--value", "--property", name, UNIT]).output();
+    output.map(|output| String::from_utf8_lossy(&output.stdout).trim().to_owned()).unwrap_or_default()
+}
+
+fn runs_config(exec_start: &str, config: &Path) -> bool {
+    exec_start.split([' ', '=']).any(|word| Path::new(word) == config)
+}
+
+fn owner(config: &Config) -> Option<Metadata> {
+    config.data.ancestors().find_map(|folder| folder.metadata().ok())
+}
+
+fn log(config: &Config) -> PathBuf {
+    config.folder().join("tandem.log")
+}
+
+fn start_in_background(config: &Config) -> anyhow::Result<Child> {
+    let path = log(config);
+    let log = OpenOptions::new().create(true).append(true).open(&path);
+    let log = log.with_context(|| path.display().to_string())?;
+    let mut command = Command::new(std::env::current_exe()?);
+    command.args(["node", "run", "--config"]).arg(&config.path);
+    command.env_remove("TANDEM_TOKEN").env_remove(super::JOIN_TOKEN_VARIABLE);
+    // In its own process group, the node gets no signal from the terminal.
+    command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
+    if let Some(owner) = owner(config).filter(|_| rustix::process::geteuid().is_root()) {
+        command.uid(owner.uid()).gid(owner.gid());
+    }
+    let child = command.spawn().context("cannot start the node")?;
+    progress(&format!(
+        "started the node as process {}, with its log in {}\n\
+         warning: no systemd unit runs this file, so nothing restarts the node after a failure or a reboot",
+        child.id(),
+        path.display()
+    ));
+    Ok(child)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_unit_is_used_only_for_its_own_configuration_file() {
+        let unit = "{ path=/usr/bin/tandem ; argv[]=/usr/bin/tandem node run --config /etc/tandem/tandem.toml ; pid=0 }";
+        assert!(runs_config(unit, Path::new("/etc/tandem/tandem.toml")));
+        assert!(!runs_config(unit, Path::new("/tandem/tandem.toml")));
+        assert!(!runs_config("", Path::new("/etc/tandem/tandem.toml")));
+    }
+}
