@@ -1,0 +1,48 @@
+# shellcheck shell=bash
+# Lets `tests/run chaos` continue after an interruption. The results so far are kept for one state of the source and one
+# set of seeds. Failures are kept too, so that resuming is no retry.
+
+# A digest of all that a result depends on.
+progress_key() {
+    {
+        env | grep -E '^(SEED|[A-Z]+_SEEDS)=' | sort
+        if [ -e .git ]; then
+            git ls-files -z --cached --others --exclude-standard --deduplicate
+        else
+            find . \( -name target -o -name node_modules -o -name dist -o -name chaos-report -o -name demo-data \
+                -o -path "./${CARGO_TARGET_DIR#"$PWD"/}" \) -prune -o -type f -print0
+        fi | sort -z | xargs -0 sha256sum 2>/dev/null
+    } | sha256sum | cut -c 1-16
+}
+
+# Takes up the interrupted run in folder `$1` if it has this key, and otherwise begins a new one. The other arguments name
+# the variables that hold the results.
+progress_open() {
+    local key
+    progress=$1 progress_variables=("${@:2}" progress_done) progress_done=()
+    key=$(progress_key)
+    if [ "$(cat "$progress/key" 2>/dev/null)" = "$key" ]; then
+        echo "== resuming the interrupted run; delete $progress to begin again"
+        # shellcheck source=/dev/null
+        [ ! -e "$progress/results" ] || . "$progress/results"
+    else
+        rm -rf "$progress"
+        mkdir -p "$progress"
+        echo "$key" >"$progress/key"
+    fi
+}
+
+progress_has() {
+    printf '%s\n' "${progress_done[@]}" | grep -x -F -- "$1" >/dev/null
+}
+
+# Notes that stage `$1` has ended, with the results so far.
+progress_note() {
+    progress_done+=("$1")
+    declare -p "${progress_variables[@]}" | sed 's/^declare /declare -g /' >"$progress/results.new"
+    mv "$progress/results.new" "$progress/results"
+}
+
+progress_close() {
+    rm -rf "$progress"
+}
