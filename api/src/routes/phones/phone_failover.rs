@@ -130,7 +130,7 @@ fn sites(view: &State) -> Vec<SitePhonesView> {
     counts.into_iter().map(shown).collect()
 }
 
-/// An SRV record for each full node, and an address record for each that advertises no name. A phone waits for each
+/// An SRV record for each full node, and address records for each that advertises no name. A phone waits for each
 /// dead target, so no two neighbours share a site. The domain rotates the order, which spreads tenants over the nodes.
 /// Nodes that are down come last, because some phones try only the first target.
 fn dns_records(view: &State, domain: &str) -> Vec<String> {
@@ -139,7 +139,7 @@ fn dns_records(view: &State, domain: &str) -> Vec<String> {
     let (mut services, mut addresses) = (Vec::new(), Vec::new());
     for (node, rank) in nodes.into_iter().zip(1..) {
         let mut target = node.sip_advertise.clone();
-        if let Ok(address) = target.parse::<IpAddr>() {
+        for address in node.sip_addresses() {
             target = format!("{}.{domain}", node.name);
             addresses
                 .push(format!("{target}. 30 IN {} {address}", if address.is_ipv4() { "A" } else { "AAAA" }));
