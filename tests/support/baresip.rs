@@ -5,7 +5,7 @@ use super::demo::Account;
 use super::wan_link::Site;
 use super::{SOON, eventually, scratch, tone};
 use std::io::{Read as _, Write as _};
-use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -55,6 +55,12 @@ impl Baresip {
         hertz: f64,
     ) -> Baresip {
         Baresip::start_with((at, transport, "PCMU/8000/1"), account, server, hertz)
+    }
+
+    /// Like `start`, in any address family, and run by the command line `launcher`, such as one that makes a namespace.
+    pub fn start_by(launcher: &[&str], account: &Account, (host, server): (IpAddr, IpAddr), hertz: f64) -> Baresip {
+        let line = registered_account(account, SocketAddr::new(server, SIP_PORT), ("udp", "PCMU/8000/1"), "auto");
+        Baresip::run_by(launcher, SocketAddr::new(host, SIP_PORT), (8000, 1), &line, "", hertz)
     }
 
     /// Like `start`, for a phone that finds its server by the account's domain, and registers every 30 seconds.
@@ -115,6 +121,17 @@ impl Baresip {
         extra_config: &str,
         hertz: f64,
     ) -> Baresip {
+        Baresip::run_by(&[], at, audio_format, account_line, extra_config, hertz)
+    }
+
+    fn run_by(
+        launcher: &[&str],
+        at: SocketAddr,
+        audio_format: (u32, u16),
+        account_line: &str,
+        extra_config: &str,
+        hertz: f64,
+    ) -> Baresip {
         let dir = scratch(&format!("baresip-{}", at.to_string().replace(['.', ':', '[', ']'], "-")));
         tone::write_with_format(&dir.join("tone.wav"), hertz, 60, audio_format);
         let control = SocketAddr::new(at.ip(), at.port() - 600);
@@ -123,7 +140,9 @@ impl Baresip {
         std::fs::write(dir.join("accounts"), account_line).expect("baresip's account");
         std::fs::write(dir.join("contacts"), "").expect("baresip's contacts");
         let log = std::fs::File::create(dir.join("baresip.log")).expect("a log");
-        let child = Command::new("baresip")
+        let mut words = launcher.iter().chain(&["baresip"]);
+        let child = Command::new(words.next().expect("a program"))
+            .args(words)
             .arg("-f")
             .arg(&dir)
             .current_dir(&dir)
