@@ -58,8 +58,14 @@ impl Baresip {
     }
 
     /// Like `start`, in any address family, and run by the command line `launcher`, such as one that makes a namespace.
-    pub fn start_by(launcher: &[&str], account: &Account, (host, server): (IpAddr, IpAddr), hertz: f64) -> Baresip {
-        let line = registered_account(account, SocketAddr::new(server, SIP_PORT), ("udp", "PCMU/8000/1"), "auto");
+    pub fn start_by(
+        launcher: &[&str],
+        account: &Account,
+        (host, server): (IpAddr, IpAddr),
+        hertz: f64,
+    ) -> Baresip {
+        let line =
+            registered_account(account, SocketAddr::new(server, SIP_PORT), ("udp", "PCMU/8000/1"), "auto");
         Baresip::run_by(launcher, SocketAddr::new(host, SIP_PORT), (8000, 1), &line, "", hertz)
     }
 

@@ -60,7 +60,8 @@ fn phone(demo: &Demo, family: Family, server: u8, hertz: f64) -> (Baresip, Accou
     );
     let [host, server] = [host, family.server(server)].map(|text| address(&text));
     let account = demo.account();
-    let phone = Baresip::start_by(&["unshare", "--net", "sh", "-c", &script, "sh"], &account, (host, server), hertz);
+    let phone =
+        Baresip::start_by(&["unshare", "--net", "sh", "-c", &script, "sh"], &account, (host, server), hertz);
     (1..=3).for_each(|node| demo.await_registrations(node, &account, 1));
     (phone, account)
 }
@@ -87,8 +88,9 @@ fn both_hear([caller, callee]: &[Baresip; 2]) {
 
 #[track_caller]
 fn await_tones(listeners: &[(&Baresip, f64)]) {
-    let seconds =
-        |&(phone, hertz): &(&Baresip, f64)| phone.received_audio().map_or(0, |all| all.seconds_with_tone(hertz));
+    let seconds = |&(phone, hertz): &(&Baresip, f64)| {
+        phone.received_audio().map_or(0, |all| all.seconds_with_tone(hertz))
+    };
     let before: Vec<usize> = listeners.iter().map(seconds).collect();
     for (listener, before) in listeners.iter().zip(before) {
         let what = format!("{} Hz at this phone:\n{}", listener.1, listener.0.log());
@@ -154,7 +156,8 @@ fn a_node_without_ipv6_media_is_reported_and_gets_no_ipv6_call() {
         let only_ipv4 = format!("[rtp]\nlisten = '{}'\n", Family::Ipv4.server(2));
         let demo = cluster(|node| if node == 2 { only_ipv4.clone() } else { String::new() });
         let (_, what) = eventually(SOON * 2, "doctor compares the nodes", || {
-            demo.doctor_finding(1, 2, "address families").filter(|(_, what)| what.contains("cannot take over"))
+            demo.doctor_finding(1, 2, "address families")
+                .filter(|(_, what)| what.contains("cannot take over"))
         });
         assert!(what.contains("SIP listens on IPv6, but RTP does not"), "{what}");
         let phones = call(&demo, (Family::Ipv4, 1), (Family::Ipv6, 1));

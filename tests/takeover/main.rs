@@ -4,6 +4,7 @@
 
 mod callflows;
 mod drains;
+mod dual_stack;
 mod multiple_faults;
 mod non_voting;
 mod pjsip;
