@@ -11,6 +11,7 @@ use std::io;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -56,6 +57,8 @@ enum AddressBackend {
 struct Commands {
     path: PathBuf,
     last: Option<JoinHandle<()>>,
+    /// When the last `take` of an address failed. A cloud's API fails at times, and nobody else would move the address.
+    failed: Arc<Mutex<BTreeMap<IpAddr, Instant>>>,
 }
 
 struct AddressTimes {
@@ -75,13 +78,17 @@ const TICK: Duration = Duration::from_millis(100);
 const WORKER_SILENT: Duration = Duration::from_secs(1);
 /// The timeout for the operator's command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
+/// The pause before a failed `take` runs again.
+const COMMAND_RETRY: Duration = Duration::from_secs(1);
 
 impl Addresses {
     pub(super) fn new(config: Option<&Service>) -> Addresses {
         let mover = config.and_then(|config| match &config.mover {
-            Mover::Command(path) => {
-                Some(AddressBackend::Command(Commands { path: path.clone(), last: None }))
-            }
+            Mover::Command(path) => Some(AddressBackend::Command(Commands {
+                path: path.clone(),
+                last: None,
+                failed: Arc::default(),
+            })),
             Mover::Interface(name) => match Interface::open(name) {
                 Ok(interface) => Some(AddressBackend::Interface(interface)),
                 Err(error) => {
@@ -136,6 +143,9 @@ impl Addresses {
         }
         for address in allowed {
             self.take(address).await;
+            if let Some(AddressBackend::Command(commands)) = &mut self.mover {
+                commands.retry_take(address);
+            }
         }
     }
 
@@ -212,17 +222,25 @@ fn log_failure(what: &str, address: IpAddr, done: io::Result<()>) {
 
 impl Commands {
     fn begin(&mut self, verb: &'static str, address: IpAddr) {
-        let (path, before) = (self.path.clone(), self.last.take());
+        self.failed.lock().unwrap_or_else(PoisonError::into_inner).remove(&address);
+        let (path, before, failed) = (self.path.clone(), self.last.take(), Arc::clone(&self.failed));
         self.last = Some(tokio::spawn(async move {
             if let Some(before) = before {
                 let _ = before.await;
             }
-            log_failure(
-                if verb == "take" { "taken" } else { "left" },
-                address,
-                run(&path, verb, address).await,
-            );
+            let done = run(&path, verb, address).await;
+            if verb == "take" && done.is_err() {
+                failed.lock().unwrap_or_else(PoisonError::into_inner).insert(address, Instant::now());
+            }
+            log_failure(if verb == "take" { "taken" } else { "left" }, address, done);
         }));
+    }
+
+    fn retry_take(&mut self, address: IpAddr) {
+        let failed = self.failed.lock().unwrap_or_else(PoisonError::into_inner).get(&address).copied();
+        if failed.is_some_and(|failed| failed.elapsed() >= COMMAND_RETRY) {
+            self.begin("take", address);
+        }
     }
 }
 
@@ -231,4 +249,31 @@ async fn run(command: &Path, verb: &str, address: IpAddr) -> io::Result<()> {
     command.arg(verb).arg(address.to_string()).stdin(Stdio::null()).kill_on_drop(true);
     let status = timeout(COMMAND_TIMEOUT, command.status()).await.map_err(|_| io::ErrorKind::TimedOut)??;
     if status.success() { Ok(()) } else { Err(io::Error::other(status.to_string())) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Runs `PROGRAM take ADDRESS` to its end.
+    async fn after_take(program: &str, address: IpAddr) -> Commands {
+        let mut commands = Commands { path: program.into(), last: None, failed: Arc::default() };
+        commands.begin("take", address);
+        commands.last.take().unwrap().await.unwrap();
+        commands
+    }
+
+    #[tokio::test]
+    async fn only_a_failed_take_runs_again_and_only_after_a_pause() {
+        let address = IpAddr::from([192, 0, 2, 11]);
+        assert!(after_take("true", address).await.failed.lock().unwrap().is_empty());
+        let mut commands = after_take("false", address).await;
+        let later = Instant::now() + Duration::from_secs(3600);
+        assert!(commands.failed.lock().unwrap().insert(address, later).is_some());
+        commands.retry_take(address);
+        assert!(commands.last.is_none());
+        commands.failed.lock().unwrap().insert(address, Instant::now() - COMMAND_RETRY);
+        commands.retry_take(address);
+        assert!(commands.last.is_some());
+    }
 }
