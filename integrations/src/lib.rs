@@ -24,6 +24,7 @@ pub mod stir;
 pub mod streams;
 pub mod stripe;
 pub mod suppliers;
+pub mod turn;
 pub mod webhook;
 mod wire;
 
