@@ -9,6 +9,7 @@ mod key_owners;
 pub mod lease;
 pub(crate) mod lifecycle;
 mod liveness;
+pub mod nat;
 pub(crate) mod record;
 pub(crate) mod service_address;
 pub(crate) mod time;

@@ -89,6 +89,8 @@ pub struct Settings {
     pub second_fingerprint: Arc<str>,
     /// With dual stack, the address in the SDP for IPv6 parties. The addresses of media ends are IPv4 then.
     pub rtp_ipv6: Option<std::net::Ipv6Addr>,
+    /// Set if parties inside the node's NAT get its local RTP address.
+    pub nat: Option<Arc<tandem_state::nodes::nat::Nat>>,
 }
 
 impl Default for Settings {
@@ -101,6 +103,7 @@ impl Default for Settings {
             fingerprint: "".into(),
             second_fingerprint: "".into(),
             rtp_ipv6: None,
+            nat: None,
         }
     }
 }

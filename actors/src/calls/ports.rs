@@ -341,7 +341,8 @@ impl CallPorts {
     /// Until then, a browser may still get its audio from this node.
     async fn until_media_has_moved(&self) {
         let Some(here) = self.media.local_rtp(EndId(0)) else { return };
-        let own = [Some(here.ip()), self.calls.settings.rtp_ipv6.map(Into::into)];
+        let inside = self.calls.settings.nat.as_ref().and_then(|nat| nat.local_of(here.ip()));
+        let own = [Some(here.ip()), self.calls.settings.rtp_ipv6.map(Into::into), inside];
         let is_in_use = |address| takeover::has_media_at(&self.calls.node.cluster.view(), self.call, address);
         while own.into_iter().flatten().any(is_in_use) {
             tokio::time::sleep(LINGER_POLL).await;

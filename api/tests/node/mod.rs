@@ -99,6 +99,7 @@ impl Node {
             provisioning_url,
             second_sip_address: None,
             rtp_addresses: Vec::new(),
+            nat: None,
         });
         let cluster =
             Cluster::start(NodeConfig { phone_access, ..NodeConfig::test("n1", data) }).await.unwrap();

@@ -30,6 +30,12 @@ impl Nodes {
     /// The host in Via and Contact for the remote end of a flow. `None` stands for the flow's local address.
     pub fn advertised_host(&self, flow: &Flow) -> Option<String> {
         let node = self.records.get(&flow.node).filter(|node| !node.sip_advertise.is_empty())?;
+        let nat = self.nat_of(flow.node);
+        // Over TLS, the host must match the certificate.
+        let is_plain = matches!(flow.transport, Transport::Udp | Transport::Tcp);
+        if is_plain && nat.is_some_and(|nat| nat.is_inside(flow.remote.ip())) {
+            return None;
+        }
         let Ok(first) = node.sip_advertise.parse::<IpAddr>() else { return Some(node.sip_advertise.clone()) };
         // A WebSocket may come from a reverse proxy, whose addresses say nothing about the browser.
         let is_websocket = matches!(flow.transport, Transport::Ws | Transport::Wss);
@@ -38,6 +44,11 @@ impl Nodes {
         // A peer that uses the node's own address is not directed to a service address, which may be gone without a
         // quorum.
         let is_service = |address: IpAddr| self.service_addresses.contains_key(&address);
+        if let Some(nat) =
+            nat.filter(|nat| !flow.is_connection() && nat.local_of(address).is_some_and(is_service))
+        {
+            return nat.public_of(flow.local.ip()).map(|public| public.to_string());
+        }
         let is_bypassed = !flow.is_connection() && !is_service(flow.local.ip()) && is_service(address);
         (!is_bypassed).then(|| address.to_string())
     }
@@ -56,6 +67,7 @@ mod tests {
             provisioning_url: None,
             second_sip_address: second.parse().ok(),
             rtp_addresses: Vec::new(),
+            nat: None,
         };
         let mut state = started();
         let record = NodeRecord { sip_advertise: first.into(), phone_access: Some(access), ..node(1) };

@@ -109,6 +109,9 @@ fn check_node(node: &NodeRecord) -> Result<(), Refusal> {
             return Err(invalid(field, reason!(BadName, "may have letters, digits, '.', '_' and '-' only")));
         }
     }
+    if let Some(nat) = node.phone_access.as_ref().and_then(|access| access.nat.as_ref()) {
+        nat.check()?;
+    }
     check_non_blank_len("node.cluster_address", &node.cluster_address, HOST_MAX + 6)?;
     check_non_blank_len("node.sip_advertise", &node.sip_advertise, HOST_MAX)?;
     check_non_blank_len("node.api_url", &node.api_url, 2 * HOST_MAX)?;

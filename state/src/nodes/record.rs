@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
 use crate::ids::{ClusterTime, Incarnation, NodeEpoch, NodeId};
+use crate::nodes::nat::Nat;
 use crate::registrations::Transport;
 
 /// Whether a node or site name is valid in a configuration file or an invitation. The records of older clusters may
@@ -75,6 +76,9 @@ pub struct PhoneAccess {
     /// The addresses in the node's SDP, one for each family. Empty if they are not known.
     #[n(311, since = 5)]
     pub rtp_addresses: Vec<IpAddr>,
+    /// Set if the node is behind 1:1 NAT.
+    #[n(320, since = 5)]
+    pub nat: Option<Nat>,
 }
 
 impl NodeRecord {

@@ -6,6 +6,7 @@ mod events;
 mod harness;
 mod interaction;
 mod interop;
+mod local_networks;
 mod media_faults;
 mod phone;
 mod push;

@@ -363,6 +363,7 @@ fn a_call_leaves_its_site_for_a_node_that_has_its_address_family() {
             provisioning_url: None,
             second_sip_address: None,
             rtp_addresses: addresses.split(' ').map(|address| address.parse().unwrap()).collect(),
+            nat: None,
         };
         let node = NodeRecord { phone_access: Some(access), ..state.nodes.records()[&id].clone() };
         let applied = run(&mut state, propose(id.0, 95, Command::NodeStarted { node }));

@@ -4,9 +4,12 @@
 //! [`Leg::rtp_address`] is the one place that chooses it.
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::sync::Arc;
 
 use tandem_sip::message::Message;
 use tandem_sip::sdp::{Media, Sdp, relay};
+use tandem_state::Transport;
+use tandem_state::nodes::nat::Nat;
 
 use super::SdpText;
 use crate::call::Settings;
@@ -16,13 +19,14 @@ use crate::endpoint::nat::address_of;
 use crate::endpoint::relay::host_behind;
 use crate::routing::ThisNode;
 
-/// What a leg needs to choose between the families of a dual-stack node.
-#[derive(Debug, Clone, Copy, Default)]
+/// What a leg needs to choose between the node's RTP addresses.
+#[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Families {
     /// The node's RTP address beside the IPv4 one. `None` on a node with one family.
     ipv6: Option<Ipv6Addr>,
     /// The SIP peer that has rejected the current offer with an IPv6 address.
     rejected_by: Option<SocketAddr>,
+    nat: Option<Arc<Nat>>,
 }
 
 /// Whether a request offers audio in an address family that the node lacks. No answer can serve that offer (RFC 6157
@@ -68,6 +72,7 @@ impl Leg {
     /// Gives the leg the families of this node. It must precede the leg's first SDP.
     pub(in crate::call) fn use_families(&mut self, settings: &Settings) {
         self.media.families.ipv6 = settings.rtp_ipv6;
+        self.media.families.nat.clone_from(&settings.nat);
     }
 
     /// The same before each initial INVITE. The early media of an earlier route says nothing about this one's family,
@@ -87,8 +92,17 @@ impl Leg {
         let first = self.media.local_address;
         match self.media.families.ipv6 {
             Some(ipv6) if self.uses_ipv6() => SocketAddr::new(ipv6.into(), first.port()),
-            _ => first,
+            _ => SocketAddr::new(self.address_inside_nat().unwrap_or(first.ip()), first.port()),
         }
+    }
+
+    /// The node's local RTP address, for a party that reaches it without the NAT. A browser never gets it, because a
+    /// reverse proxy hides where the browser is.
+    fn address_inside_nat(&self) -> Option<IpAddr> {
+        let nat = self.media.families.nat.as_deref()?;
+        let is_browser = matches!(self.flow.transport, Transport::Ws | Transport::Wss);
+        let is_inside = nat.is_inside(self.flow.remote.ip()) && nat.is_inside(self.signalling_host());
+        nat.local_of(self.media.local_address.ip()).filter(|_| is_inside && !is_browser)
     }
 
     /// The same port in the node's other family, for a second ICE candidate.
