@@ -6,6 +6,7 @@ use std::time::Duration;
 use metrics_exporter_prometheus::PrometheusHandle;
 use tandem_cluster::Cluster;
 use tandem_integrations::Egress;
+use tandem_integrations::turn::Turn;
 use tandem_state::State;
 use tokio::sync::{Semaphore, watch};
 
@@ -79,6 +80,7 @@ pub struct Api {
     pub(crate) prometheus: PrometheusHandle,
     pub(crate) metrics_access: crate::MetricsAccess,
     pub(crate) manual: Arc<Manual>,
+    pub(crate) turn: Option<Arc<Turn>>,
     pub(crate) limits: Limits,
     pub(crate) streams: Arc<ClientPool<String>>,
     /// Each user's console has a chat stream. They have their own pool, so that they evict no other stream.
@@ -124,6 +126,7 @@ impl Api {
             imports: Arc::new(Semaphore::new(1)),
             metrics_access: Default::default(),
             manual: Arc::default(),
+            turn: None,
             prometheus,
             limits,
         }
@@ -139,6 +142,12 @@ impl Api {
     #[must_use]
     pub fn with_metrics_access(self, metrics_access: crate::MetricsAccess) -> Api {
         Api { metrics_access, ..self }
+    }
+
+    /// Sets the TURN servers that browsers get.
+    #[must_use]
+    pub fn with_turn(self, turn: Option<Arc<Turn>>) -> Api {
+        Api { turn, ..self }
     }
 
     /// Lets the API search for numbers at suppliers.

@@ -47,12 +47,13 @@ async fn bad_input_names_its_field_and_a_node_without_media_starts_no_run() {
     let node = Node::with_tenants().await;
     let (path, link) = create(&node, &node.operator, "Bakery").await;
     let sessions = format!("{link}/sessions");
-    let cases: [(&str, Value, &str); 5] = [
+    let cases: [(&str, Value, &str); 6] = [
         (LINKS, json!({"name": " "}), "name"),
         (LINKS, json!({"name": "x", "calls": 101}), "calls"),
         (LINKS, json!({"name": "x", "valid_s": 0}), "valid_s"),
         (&sessions, json!({"calls": 5}), "calls"),
         (&sessions, json!({"calls": 2, "steady_calls": 3}), "steady_calls"),
+        (&sessions, json!({"relayed": true}), "relayed"),
     ];
     for (path, body, field) in cases {
         let reply = node.request("POST", path, &node.operator, Some(&body), &[]).await;

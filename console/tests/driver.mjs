@@ -1,13 +1,13 @@
 // Chromium for the Rust end-to-end tests and the benchmark. Each line of input is a JSON command, and each line of
 // output is its result.
 //
-//   node driver.mjs AUDIO.wav     the microphone plays AUDIO in a loop
+//   node driver.mjs AUDIO.wav [FLAG...]     the microphone plays AUDIO in a loop, and Chromium gets the FLAGs
 
 import { createInterface } from "node:readline";
 import { chromium } from "playwright-core";
 
 const TIMEOUT_MS = 20_000;
-const [audio] = process.argv.slice(2);
+const [audio, ...flags] = process.argv.slice(2);
 
 const browser = await chromium.launch({
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
@@ -17,6 +17,7 @@ const browser = await chromium.launch({
     `--use-file-for-fake-audio-capture=${audio}`,
     "--allow-loopback-in-peer-connection",
     "--autoplay-policy=no-user-gesture-required",
+    ...flags,
   ],
 });
 
@@ -25,6 +26,7 @@ function analyseReceivedAudio() {
   window.RTCPeerConnection = class extends RTCPeerConnection {
     constructor(...options) {
       super(...options);
+      window.connection = this;
       this.addEventListener("track", ({ track }) => {
         const context = new AudioContext();
         window.analyser = new AnalyserNode(context, { fftSize: 8192, smoothingTimeConstant: 0 });
@@ -42,6 +44,14 @@ function loudestTone() {
   analyser.getFloatFrequencyData(levels);
   const loudest = levels.reduce((best, level, index) => (level > levels[best] ? index : best), 0);
   return levels[loudest] > -50 ? (loudest * analyser.context.sampleRate) / analyser.fftSize : 0;
+}
+
+/** Runs in the page, and returns how the newest call reaches its TURN server, or "direct". */
+async function mediaPath() {
+  const report = await window.connection.getStats();
+  const transport = [...report.values()].find(({ type }) => type === "transport");
+  const local = report.get(report.get(transport?.selectedCandidatePairId)?.localCandidateId);
+  return local && (local.relayProtocol ?? "direct");
 }
 
 // A public demo has a self-signed certificate.
@@ -102,6 +112,10 @@ const commands = {
   /** The time of the first contentful paint, in milliseconds after the navigation started. */
   paint: async () => page.evaluate(() => performance.getEntriesByName("first-contentful-paint")[0]?.startTime),
   tone: async () => page.evaluate(loudestTone),
+  "media path": async () => page.evaluate(mediaPath),
+  gathering: async () => page.evaluate(() => window.connection.iceGatheringState),
+  /** Waits for a text that takes long to appear. */
+  "sees later": async ({ text }) => visibleText(text).waitFor({ timeout: 6 * TIMEOUT_MS }),
 };
 
 for await (const line of createInterface({ input: process.stdin })) {

@@ -11,14 +11,17 @@ export interface ReadOptions {
   every?: number;
   /** If false, events and polling do not reload the data. Use it for expensive reads, such as reports. */
   live?: boolean;
+  /** Polls also while the tab is hidden. */
+  inBackground?: boolean;
   /** Keeps showing the previous data while the data of a new URL loads. */
   keepPrevious?: boolean;
 }
 
-export const queryOptions = ({ enabled, every, live = true, keepPrevious }: ReadOptions) => ({
+export const queryOptions = ({ enabled, every, live = true, inBackground, keepPrevious }: ReadOptions) => ({
   enabled,
   meta: { live },
   refetchInterval: every ?? (live && POLL_MS),
+  refetchIntervalInBackground: inBackground,
   refetchOnWindowFocus: live,
   placeholderData: keepPrevious ? keepPreviousData : undefined,
 });

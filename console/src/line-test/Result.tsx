@@ -1,6 +1,6 @@
 // The result of a run, in words and in figures. The prospect and the staff see the same.
 
-import { Stack, Text } from "@mantine/core";
+import { Alert, Stack, Text } from "@mantine/core";
 import type { Schemas } from "../api";
 import { Stat, StatGrid, type Tone, plural } from "../kit";
 
@@ -55,6 +55,12 @@ export function Figures({ run }: { run: Run }) {
   });
   return (
     <Stack gap="sm">
+      {run.relayed && (
+        <Alert color="yellow" title="This result holds only for the browser phone">
+          The network blocks the kind of traffic that calls use (UDP), so the test went through a relay. Desk phones
+          have no audio until the network&apos;s administrator allows UDP.
+        </Alert>
+      )}
       <Explanation run={run} />
       <StatGrid>
         <Stat label="Voice quality (MOS)" {...figure("mos", (mos) => mos >= MOS_MIN)} />

@@ -14,9 +14,10 @@ export function RunBadge({ run }: { run: Schemas["LineRunView"] }) {
   if (calls_fit === 0) return <StatusBadge tone="bad">No call fits</StatusBadge>;
   const isSteady = quality?.good && interruptions === 0;
   return (
-    <StatusBadge tone={isSteady ? "good" : "warning"}>
+    <StatusBadge tone={isSteady && !run.relayed ? "good" : "warning"}>
       Carries {capacity(calls_fit, run)}
       {!isSteady && ", at times poorly"}
+      {run.relayed && ", only in browsers"}
     </StatusBadge>
   );
 }

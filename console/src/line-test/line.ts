@@ -66,6 +66,8 @@ export class Line {
 
   async connect(session: Session) {
     const { peer } = this;
+    const { ice_servers: iceServers } = session;
+    if (iceServers) peer.setConfiguration({ ...peer.getConfiguration(), iceServers, iceTransportPolicy: "relay" });
     await peer.setLocalDescription();
     const mids = peer.getTransceivers().map(({ mid }) => mid ?? "");
     await peer.setRemoteDescription({ type: "answer", sdp: answerOf(session, mids) });

@@ -21,11 +21,12 @@ async function post<T>(url: string, body: object): Promise<T> {
 }
 
 /** Opens a session at the page's own node, or else at another. Returns it with the link's URL at that node. */
-async function openSession(link: Link, path: string): Promise<[Session, string]> {
+async function openSession(link: Link, path: string, relayed: boolean): Promise<[Session, string]> {
+  const body = { calls: callsTried(link), ...(relayed && { relayed }) };
   let firstError: unknown;
   for (const node of new Set([location.origin, ...link.nodes])) {
     try {
-      return [await post<Session>(`${node}${path}/sessions`, { calls: callsTried(link) }), node + path];
+      return [await post<Session>(`${node}${path}/sessions`, body), node + path];
     } catch (error) {
       firstError ??= error;
       if (error instanceof ApiError && error.status !== 0 && error.status < 500) break;
@@ -34,12 +35,21 @@ async function openSession(link: Link, path: string): Promise<[Session, string]>
   throw firstError;
 }
 
-/** `onStep` gets the calls of each step as it begins. */
+/** `onStep` gets the calls of each step as it begins. A line without UDP gets a second run, through a TURN server. */
 export async function runTest(link: Link, path: string, onStep: (calls: number) => void): Promise<Run> {
   if (!("RTCPeerConnection" in window)) throw new NoUdpError();
+  try {
+    return await runOnce(link, path, false, onStep);
+  } catch (error) {
+    if (error instanceof NoUdpError && link.turn) return runOnce(link, path, true, onStep);
+    throw error;
+  }
+}
+
+async function runOnce(link: Link, path: string, relayed: boolean, onStep: (calls: number) => void): Promise<Run> {
   const line = new Line(callsTried(link));
   try {
-    const [session, url] = await openSession(link, path);
+    const [session, url] = await openSession(link, path, relayed);
     await line.connect(session);
     for (let load: Load = session.load; ;) {
       onStep(load.calls);

@@ -3,6 +3,7 @@ import { Phone } from "lucide-react";
 import { type ReactElement, useEffect, useRef, useState } from "react";
 import { useGet } from "../api";
 import { t } from "../i18n";
+import { setIceServers } from "./engine/ice";
 import type { SipAccount } from "./engine/phone";
 import { startPhone } from "./engine/tabs";
 import { PANEL_ID, Panel } from "./Panel";
@@ -12,9 +13,14 @@ import { setPanelOpen, usePhoneState } from "./store";
 
 const SESSION_POLL_MS = 30_000;
 
-/** Follows a change of the tenant's domain. That restarts the phone, so it waits until a call has ended. */
+/**
+ * Follows the TURN credentials, which expire, and a change of the tenant's domain. That change restarts the phone, so
+ * it waits until a call has ended.
+ */
 function useCurrentAccount(account: SipAccount, isInCall: boolean): SipAccount {
-  const current = useGet("/v1/session", { live: false, every: SESSION_POLL_MS }).data?.phone;
+  const current = useGet("/v1/session", { live: false, every: SESSION_POLL_MS, inBackground: true }).data?.phone;
+  const { ice_servers } = current ?? account;
+  useEffect(() => setIceServers(ice_servers ?? []), [ice_servers]);
   const [uri, setUri] = useState(account.uri);
   if (current?.username === account.username && current.uri !== uri && !isInCall) setUri(current.uri);
   return { ...account, uri };

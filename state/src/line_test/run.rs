@@ -83,6 +83,9 @@ pub struct Run {
     pub interrupted_ms: u64,
     #[n(12)]
     pub is_finished: bool,
+    /// The line carries no UDP to the node, so the browser measures through a TURN server.
+    #[n(320, since = 5)]
+    pub is_relayed: bool,
 }
 
 impl Direction {

@@ -11,6 +11,7 @@ use axum::http::{HeaderMap, HeaderName, StatusCode, header};
 use axum::response::{AppendHeaders, IntoResponse, Response};
 use axum::{Extension, Json};
 use serde::Deserialize;
+use tandem_integrations::turn::TurnUser;
 use tandem_state::config::{ConfigChange, Digests, Kind, Resource, ResourceEnv, Token, User};
 use tandem_state::{Command, Principal, State, TenantId};
 use utoipa::ToSchema;
@@ -29,6 +30,7 @@ use crate::server::OverTls;
 use crate::session::{TokenIdentity, bearer};
 use crate::time::rfc3339;
 use crate::token::{self, owner_name};
+use crate::views::phones::ice_server::IceServerView;
 use crate::views::{PhoneView, SessionView};
 
 const SESSION_TTL_S: u32 = 12 * 3_600;
@@ -419,6 +421,7 @@ fn session_view(api: &Api, session: &ConsoleSession) -> Result<SessionView, Prob
                 .all_of::<tandem_state::config::PushService>(tandem_state::TenantId::PROVIDER)
                 .map(|service| service.public_key.clone())
                 .find(|key| !key.is_empty()),
+            ice_servers: IceServerView::list(api.turn.as_deref(), TurnUser::Tenant(home.unwrap_or(*owner))),
         }),
         sip_proxies: nodes
             .iter()

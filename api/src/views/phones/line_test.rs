@@ -9,6 +9,7 @@ use tandem_state::config::Brand;
 use tandem_state::line_test::{Direction, LineTest, Run, Sample};
 use utoipa::ToSchema;
 
+use super::ice_server::IceServerView;
 use crate::time::rfc3339;
 
 /// A run without a sample for this long has been abandoned.
@@ -54,6 +55,9 @@ pub struct LineLinkView {
     pub brand: Option<Brand>,
     /// Nodes. The API URLs of the nodes that answer line tests. Example: `["https://n1.example.com:8080"]`.
     pub nodes: Vec<String>,
+    /// TURN. A browser without UDP can open a session with `relayed`.
+    #[serde(default)]
+    pub turn: bool,
 }
 
 /// The result of one use of a link.
@@ -69,6 +73,10 @@ pub struct LineRunView {
     pub started_at: String,
     /// Node. The node at which the run started. Example: `"n1"`.
     pub node: String,
+    /// Relayed. The line carried no UDP, so the run went through a TURN server. Its result holds only for browser
+    /// phones.
+    #[serde(default)]
+    pub relayed: bool,
     /// Calls that fit. The most simultaneous G.711 calls that had good quality. `null` until the ramp is complete.
     /// Example: `12`.
     pub calls_fit: Option<u32>,
@@ -138,6 +146,9 @@ pub struct LineSessionView {
     pub fingerprint: String,
     /// Load. The first interval, which begins with the end of the handshake.
     pub load: LineLoadView,
+    /// ICE servers. The TURN servers of a relayed run. Absent otherwise.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ice_servers: Vec<IceServerView>,
 }
 
 /// The interval that a client measures next. The node's streams have the SSRCs 1, 2, and so on.
@@ -205,6 +216,7 @@ impl LineRunView {
             status: status.to_owned(),
             started_at: rfc3339(run.started),
             node: run.node.clone(),
+            relayed: run.is_relayed,
             calls_fit: run.next_step().is_none().then(|| run.calls_fit()),
             calls_max: run.calls_max,
             quality: run.total().as_ref().map(LineSampleView::of),

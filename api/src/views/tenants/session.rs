@@ -4,6 +4,8 @@ use serde::{Deserialize, Serialize};
 use tandem_state::config::{Brand, UserRole};
 use utoipa::ToSchema;
 
+use crate::views::phones::ice_server::IceServerView;
+
 /// A console session. It is valid at every node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct SessionView {
@@ -74,6 +76,10 @@ pub struct PhoneView {
     /// has no Web Push service. The example is shortened. Example: `"BP4z9KsN6nGRTbVYI_c7VJSPQTBtkgcy27mlmlMoZIIg"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub push_key: Option<String>,
+    /// ICE servers. The TURN servers for calls without UDP. Read the session again for fresh credentials. Absent if
+    /// the node has no `[turn]`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ice_servers: Vec<IceServerView>,
 }
 
 /// A new TOTP secret for two-factor authentication (RFC 6238).

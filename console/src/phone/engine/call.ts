@@ -6,6 +6,7 @@ import type { CallState } from "../state";
 import type { SavedCall } from "../storage";
 import { awaitFirstCandidate, onDialog, onParty } from "./dialog";
 import { INVALID_NUMBER, NO_NETWORK, describeEnd, describeMicrophoneError, statusOf } from "./errors";
+import { connectionSettings, renewIceServers } from "./ice";
 import { CallMedia } from "./media";
 
 /** A call that is moving between nodes cannot be replaced yet, so the INVITE is repeated. */
@@ -13,8 +14,6 @@ const RECOVERY_ATTEMPTS = 40;
 const RECOVERY_RETRY_MS = 300;
 const HOLD_RETRY_MS = 100;
 const DIGITS_KEPT = 24;
-/** The server is ICE-lite and has a reachable address, so the browser needs no STUN server. */
-const pcConfig: RTCConfiguration = { iceServers: [] };
 /** JsSIP leaves `Allow` out of its 200. The server sends the party's name after a transfer only if it has seen it. */
 const ALLOW = "Allow: INVITE,ACK,CANCEL,BYE,UPDATE,OPTIONS,INFO,NOTIFY";
 
@@ -65,7 +64,7 @@ export class Call {
     const mediaStream = await this.media.open().catch((error) => this.end(describeMicrophoneError(error)));
     if (!mediaStream || this.isEnded) return;
     try {
-      this.attach(this.agent.call(this.state.target, { mediaStream, pcConfig, extraHeaders }));
+      this.attach(this.agent.call(this.state.target, { mediaStream, pcConfig: connectionSettings(), extraHeaders }));
     } catch {
       this.end(INVALID_NUMBER);
     }
@@ -93,7 +92,7 @@ export class Call {
     this.update({ isAnswering: true });
     const mediaStream = await this.media.open().catch((error) => this.events.failed(describeMicrophoneError(error)));
     if (this.isEnded) return;
-    if (mediaStream) this.session?.answer({ mediaStream, pcConfig, extraHeaders: [ALLOW] });
+    if (mediaStream) this.session?.answer({ mediaStream, pcConfig: connectionSettings(), extraHeaders: [ALLOW] });
     else this.update({ isAnswering: false });
   }
 
@@ -145,6 +144,8 @@ export class Call {
       this.needsRingback = "response" in event && Boolean(event.response) && !event.response.body;
       this.update({});
     });
+    // A node that takes the call over restarts ICE.
+    session.on("reinvite", () => renewIceServers(session.connection));
     session.on("confirmed", () => this.onConfirmed(session));
     session.on("ended", (event) => {
       if (session === this.session && session !== this.stalled) this.end(describeEnd(event));

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use serde::Deserialize;
+use tandem_integrations::turn::TurnUser;
 use tandem_media::line_test::{Busy, Load, Reading, Responder, Session};
 use tandem_state::line_test::{Direction, LineTest, LineTestAction, Run, STARTS_MAX, Sample};
 use tandem_state::{Principal, Role, State};
@@ -18,6 +19,7 @@ use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::token;
+use crate::views::phones::ice_server::IceServerView;
 use crate::views::phones::line_test::{
     LineLinkView, LineLoadView, LineProgressView, LineRunView, LineSessionView, scored,
 };
@@ -42,6 +44,9 @@ struct LineSessionBody {
     steady_calls: Option<u32>,
     /// Run. The ID of an interrupted run to continue. If omitted, a new run starts. Example: `"7b3d4c2e9c1f0e5a"`.
     run: Option<String>,
+    /// Relayed. A new run goes through a TURN server, because the line carries no UDP.
+    #[serde(default)]
+    relayed: bool,
 }
 
 /// The client's measurements of the downstream in one interval.
@@ -81,6 +86,7 @@ async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonRespons
         expires_at: crate::time::rfc3339(link.expires),
         brand: tandem_state::tenants::brand_for(&view.common, &view.commerce, link.owner).cloned(),
         nodes: nodes.map(|node| node.api_url.clone()).collect(),
+        turn: api.turn.is_some(),
     };
     Ok(JsonResponse::ok(view.position, shown))
 }
@@ -98,6 +104,9 @@ async fn open_session(
     SmallJson(body): SmallJson<LineSessionBody>,
 ) -> Result<JsonResponse<LineSessionView>, Problem> {
     let ((view, link), id) = (find(&api, &secret).await?, id_of(&secret));
+    if body.relayed && api.turn.is_none() {
+        return Err(Problem::invalid("relayed", "this node has no TURN server"));
+    }
     let run = match &body.run {
         Some(run) => find_in(&*api.consistent_view().await?, &secret)?.run(run).cloned(),
         None => Some(new_run(view.nodes.node_name(api.cluster.node_id()), &link, &body)?),
@@ -105,7 +114,7 @@ async fn open_session(
     let (load, run) = (run.as_ref().and_then(next_load).zip(run))
         .ok_or_else(|| Problem::not_found("this run is finished or unknown; start a new one"))?;
     let session = open(&api, &id, &run, load).await?;
-    let shown = session_view(&session, &run, load);
+    let shown = session_view(&api, &session, &run, load);
     if body.run.is_none()
         && let Err(problem) = commit(&api, LineTestAction::Start(id.clone(), run)).await
     {
@@ -185,7 +194,14 @@ fn new_run(node: String, link: &LineTest, body: &LineSessionBody) -> Result<Run,
     if link.starts >= STARTS_MAX {
         return Err(Problem::conflict(format!("this link was used {STARTS_MAX} times; ask for a new one")));
     }
-    Ok(Run { id: random_hex::<8>()?, node, calls_max, steady_calls, ..Run::default() })
+    Ok(Run {
+        id: random_hex::<8>()?,
+        node,
+        calls_max,
+        steady_calls,
+        is_relayed: body.relayed,
+        ..Run::default()
+    })
 }
 
 fn next_load(run: &Run) -> Option<Load> {
@@ -210,7 +226,7 @@ async fn open(api: &Api, id: &str, run: &Run, load: Load) -> Result<Session, Pro
     })
 }
 
-fn session_view(session: &Session, run: &Run, load: Load) -> LineSessionView {
+fn session_view(api: &Api, session: &Session, run: &Run, load: Load) -> LineSessionView {
     LineSessionView {
         id: session.credentials.ufrag.clone(),
         run: run.id.clone(),
@@ -219,6 +235,7 @@ fn session_view(session: &Session, run: &Run, load: Load) -> LineSessionView {
         ice_password: session.credentials.password.clone(),
         fingerprint: token::hex(&session.fingerprint),
         load: LineLoadView::of(load),
+        ice_servers: IceServerView::list(api.turn.as_deref().filter(|_| run.is_relayed), TurnUser::LineTests),
     }
 }
 
