@@ -5,8 +5,10 @@ mod families;
 mod file;
 mod location;
 mod manual;
+mod nat;
 mod role;
 mod shares;
+mod turn;
 
 use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -15,6 +17,7 @@ use std::time::Duration;
 use anyhow::Context;
 use tandem_cluster::{DataDirectory, KeyLocation, STORAGE_KEY_FILE, Timing};
 use tandem_state::bounds::ADDRESSES_MAX;
+use tandem_state::nodes::nat::{AddressPair, Nat};
 use tandem_state::{PhoneAccess, Transport};
 
 use self::addresses::{Addresses, RtpAddress};
@@ -46,6 +49,9 @@ pub(crate) struct Config {
     /// The host for peers of the other address family, if `sip_advertise` is an IP address.
     pub(crate) second_sip_address: Option<IpAddr>,
     pub(crate) service: Option<Service>,
+    /// Empty without 1:1 NAT.
+    pub(crate) nat: Nat,
+    pub(crate) turn: Option<turn::TurnConfig>,
     pub(crate) rtp_listen: IpAddr,
     /// The address in SDP.
     pub(crate) rtp_advertise: IpAddr,
@@ -80,6 +86,7 @@ pub(crate) struct Tls {
 /// This node's service addresses: floating IPs that another node takes over when it fails.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Service {
+    /// The local addresses, which the node binds and moves.
     pub(crate) addresses: Vec<IpAddr>,
     pub(crate) mover: Mover,
 }
@@ -100,7 +107,8 @@ impl ServiceTable {
         if self.addresses.is_empty() || self.addresses.len() > ADDRESSES_MAX {
             return Err(("service.addresses", "must name one to eight addresses"));
         }
-        if self.addresses.iter().any(|address| address.is_unspecified() || own().any(|own| own == *address)) {
+        let mut all = self.addresses.iter().flat_map(|entry| [entry.0.local, entry.0.public]);
+        if all.any(|address| address.is_unspecified() || own().any(|own| own == address)) {
             return Err(("service.addresses", "must differ from the addresses of the SIP listeners"));
         }
         if own().any(|own| own.is_unspecified()) {
@@ -114,7 +122,7 @@ impl ServiceTable {
             (None, Some(command)) => Mover::Command(folder.join(command)),
             _ => return Err(("service", "must have an interface or a command, but not both")),
         };
-        Ok(Service { addresses: self.addresses, mover })
+        Ok(Service { addresses: self.addresses.iter().map(|entry| entry.0.local).collect(), mover })
     }
 }
 
@@ -137,7 +145,7 @@ impl Config {
     }
 
     fn complete(file: File, folder: &Path, path: PathBuf) -> anyhow::Result<Config> {
-        let File { node, cluster, sip, rtp, api, shares, tls, service } = file;
+        let File { node, cluster, sip, rtp, api, shares, tls, service, turn } = file;
         let (has_sip, sip) = (sip.is_some(), sip.unwrap_or_default().with_ipv4_wildcards());
         let wrong = |key: &str, why: &str| Err(refused(format!("{}: {key}: {why}", path.display()), ""));
         if sip.udp.is_empty() && sip.tcp.is_empty() && sip.tls.is_empty() {
@@ -155,6 +163,12 @@ impl Config {
         if !(shortest..=longest).contains(&expires_max_s) {
             return wrong("sip.expires_max_s", &format!("must be from {shortest} to {longest} seconds"));
         }
+        let pairs: Vec<AddressPair> =
+            service.iter().flat_map(|service| &service.addresses).map(|entry| entry.0).collect();
+        let turn = match turn.map(|turn| turn.complete(folder)).transpose() {
+            Ok(turn) => turn,
+            Err((key, why)) => return wrong(key, why),
+        };
         let service = match service.map(|service| service.complete(folder, &sip)).transpose() {
             Ok(service) => service,
             Err((key, why)) => return wrong(key, why),
@@ -163,12 +177,16 @@ impl Config {
             Ok(shares) => shares,
             Err((key, why)) => return wrong(&key, why),
         };
-        let service_addresses = service.as_ref().map(|service| service.addresses.clone()).unwrap_or_default();
+        let service_addresses: Vec<IpAddr> = pairs.iter().map(|pair| pair.public).collect();
         let Addresses { sip_advertise, second_sip_address, rtp: media, rtp_ipv6 } =
             match Addresses::of(&sip, &rtp, &service_addresses) {
                 Ok(addresses) => addresses,
                 Err((key, why)) => return wrong(key, &why),
             };
+        let nat = match nat::of(&sip, media, &pairs) {
+            Ok(nat) => nat,
+            Err((key, why)) => return wrong(key, why),
+        };
         let api_address =
             if api.listen.ip().is_unspecified() { cluster.listen.ip() } else { api.listen.ip() };
         let api_host = match api.advertise {
@@ -197,6 +215,8 @@ impl Config {
             sip_advertise,
             second_sip_address,
             service,
+            nat,
+            turn,
             rtp_listen: media.listen,
             rtp_advertise: media.advertise,
             rtp_ipv6,
@@ -248,6 +268,7 @@ impl Config {
             provisioning_url: self.provisioning_url.clone(),
             second_sip_address: self.second_sip_address,
             rtp_addresses: self.rtp_addresses(),
+            nat: Some(self.nat.clone()).filter(|nat| *nat != Nat::default()),
         })
     }
 

@@ -268,6 +268,7 @@ const REGISTRATION: &[Metric] = &[
         "SIP requests dropped without a response because their source is throttled or banned after failed \
          logins.",
     ),
+    gauge("tandem_turn_up", "1 if the TURN server at `url` passed this node's last probe, or else 0.").by(&["url"]),
     counter(
         "tandem_line_test_sessions_total",
         "Requests for a session of a line test. `result` is `opened`, `link_busy` or `node_busy`.",

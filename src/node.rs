@@ -15,12 +15,15 @@ mod limits;
 mod logs;
 pub(crate) mod mailer;
 mod metrics_access;
+mod nat_check;
 mod notify;
 pub(crate) mod pid;
 mod rtp_check;
+mod secret_file;
 pub(crate) mod signals;
 mod suppliers;
 mod switch;
+mod turn;
 mod watchdog;
 
 use std::path::Path;
@@ -85,6 +88,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let prometheus = prometheus.install_recorder().context("metrics")?;
     crate::metric_catalogue::describe();
     let metrics_access = metrics_access::load(config)?;
+    let turn = turn::load(config)?;
     let api_listener = bind_with_retry(|| TcpListener::bind(config.api))
         .await
         .with_context(|| format!("api.listen {}", config.api))?;
@@ -105,6 +109,10 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let (watchdog_link, wanted) = (watchdog::WatchdogLink::new(cluster.clone())?, service.wanted.subscribe());
     services.spawn_urgent("guard", move || watchdog_link.clone().report_loop(wanted.clone()));
     start_services(&services, config, &egress, prometheus.clone());
+    if let Some(turn) = turn.clone().filter(|_| cluster.role() == Role::Full) {
+        let (node, rtp) = (cluster.clone(), config.rtp_advertise);
+        services.spawn("turn-check", move || turn::serve(node.clone(), Arc::clone(&turn), rtp));
+    }
     let certificates = certificate::reloadable(config, &cluster, &services)?;
     let switch = switch::Switch::new(&egress, services, service.clone(), shares, certificates.clone());
     let limits = Limits { connections_max: shares.api, pools: config.shares.pools, ..Limits::default() };
@@ -112,7 +120,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let api = Api::new(egress.clone(), switch.for_api(), mailer, prometheus, limits);
     let api = api.with_suppliers(Arc::new(suppliers::SupplierApis(egress.http().clone())));
     let api = api.with_importer(Arc::new(importer::ChildImporter));
-    let api = api.with_metrics_access(metrics_access).with_manual(config.manual.clone());
+    let api = api.with_metrics_access(metrics_access).with_turn(turn).with_manual(config.manual.clone());
     let https = config.tls.is_some().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {
@@ -159,6 +167,10 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     if cluster.role() == Role::Full {
         let (node, config) = (cluster.clone(), config.clone());
         services.spawn("family-check", move || family_check::serve(node.clone(), config.clone()));
+    }
+    if cluster.role() == Role::Full && !config.rtp_listen.is_loopback() {
+        let (node, config) = (cluster.clone(), config.clone());
+        services.spawn("nat-check", move || nat_check::serve(node.clone(), config.clone()));
     }
     let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_advertise);
     let (node, config) = (cluster.clone(), config.clone());

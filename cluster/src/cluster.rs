@@ -421,6 +421,11 @@ impl Cluster {
         self.node().warnings.set(check, &faults.collect::<Vec<_>>(), todo);
     }
 
+    /// Makes [`Cluster::doctor`] report that `check` has passed, in place of its warnings.
+    pub fn confirm(&self, check: &'static str, what: String) {
+        self.node().warnings.confirm(check, what);
+    }
+
     /// Every node's state hash at one log position.
     pub async fn hash(&self) -> Result<HashReport, HashError> {
         self.node().hash_report().await

@@ -6,10 +6,13 @@ use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 use serde::Deserialize;
+use tandem_integrations::turn::TurnUrl;
+use tandem_state::config::Network;
 use tandem_state::is_node_name;
 use tandem_transport::dscp::Dscp;
 
 use super::families::{Hosts, IpAddresses};
+use super::nat::ServiceEntry;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -26,6 +29,7 @@ pub(super) struct File {
     pub(super) shares: SharesTable,
     pub(super) tls: Option<TlsTable>,
     pub(super) service: Option<ServiceTable>,
+    pub(super) turn: Option<TurnTable>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -80,6 +84,9 @@ pub(super) struct SipTable {
     /// The host by which phones reach this node, without a port. Type: host name, IP address, or list with one address
     /// of each family. Default: see below.
     pub(super) advertise: Option<Hosts>,
+    /// The networks whose peers reach this node without its [1:1 NAT](../guide/cloud.md#peers-in-the-private-network).
+    /// They get its local addresses in SIP and SDP. Type: list of networks. Default: `[]`.
+    pub(super) local_networks: Vec<Network>,
     /// The longest registration that the node grants. A phone notices the loss of its site at its next refresh.
     /// Type: integer, 20 to 3600 seconds. Default: `3600`.
     pub(super) expires_max_s: Option<u32>,
@@ -181,13 +188,26 @@ pub(super) struct TlsTable {
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct ServiceTable {
-    /// One to eight addresses, different from those of the SIP listeners. Type: list of IP addresses.
-    /// Default: required.
-    pub(super) addresses: Vec<IpAddr>,
+    /// One to eight addresses, different from those of the SIP listeners. Behind [1:1 NAT](../guide/cloud.md), write
+    /// `{ local = "10.0.0.11", public = "192.0.2.11" }`. Type: list of IP addresses or pairs. Default: required.
+    pub(super) addresses: Vec<ServiceEntry>,
     /// The network interface to which Tandem adds the addresses. Type: string. Default: none.
     pub(super) interface: Option<String>,
     /// A program that moves an address, run with `take ADDRESS` or `leave ADDRESS`. Type: path. Default: none.
     pub(super) command: Option<PathBuf>,
+}
+
+/// This table is optional. It gives browsers a [TURN server](../guide/turn.md) for networks that block UDP. Give all
+/// full nodes the same table.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct TurnTable {
+    /// One to four servers, such as `"turns:turn.example.net:443"`. Type: list of URLs. Default: required.
+    pub(super) urls: Vec<TurnUrl>,
+    /// A file with the servers' `static-auth-secret`, of at least 16 characters. Type: path. Default: required.
+    pub(super) secret_file: PathBuf,
+    /// How long credentials are valid. It does not limit a call. Type: integer, 60 to 86400 seconds. Default: `3600`.
+    pub(super) lifetime_s: Option<u32>,
 }
 
 /// The sizes of one of the API's pools.
@@ -249,6 +269,7 @@ impl Default for SipTable {
             tls: Vec::new(),
             dscp: Marking(Dscp::CS3),
             expires_max_s: None,
+            local_networks: Vec::new(),
             advertise: None,
         }
     }

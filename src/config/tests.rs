@@ -184,3 +184,18 @@ fn a_node_without_sip_settings_has_an_api_url_that_others_can_reach() {
     let named = format!("listen = \"0.0.0.0:8080\"\nadvertise = \"w1.example.net\"\n{tls}");
     assert_eq!(url(&named), "https://w1.example.net:8080");
 }
+
+#[test]
+fn turn_needs_urls_that_a_browser_accepts() {
+    let with = |keys: &str| parse(&format!("{WHOLE}[turn]\nsecret_file = 'turn.secret'\n{keys}\n"));
+    let turn = with("urls = ['turns:turn.example:443']").unwrap().turn.unwrap();
+    assert_eq!((turn.secret_file, turn.lifetime_s), (PathBuf::from("/etc/tandem/turn.secret"), 3600));
+    for (keys, expected) in [
+        ("urls = []", "turn.urls: must name one to four"),
+        ("urls = ['turn://turn.example']", "give a URL such as"),
+        ("urls = ['turn:turn.example']\nlifetime_s = 59", "turn.lifetime_s: must be from 60"),
+    ] {
+        let error = with(keys).unwrap_err();
+        assert!(error.contains(expected), "{error}");
+    }
+}

@@ -58,6 +58,7 @@ fn switch_config(
         connections_max: shares.phones,
         settings: tandem_actors::CallSettings {
             rtp_ipv6: config.rtp_ipv6.map(|rtp| rtp.advertise),
+            nat: (!config.nat.local_networks.is_empty()).then(|| Arc::new(config.nat.clone())),
             ..Default::default()
         },
         bounds: tandem_actors::RegistrarLimits { expires_max_s: config.expires_max_s, ..Default::default() },

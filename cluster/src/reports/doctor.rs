@@ -78,6 +78,11 @@ impl Warnings {
         };
     }
 
+    /// See `Cluster::confirm`.
+    pub(crate) fn confirm(&self, check: &'static str, what: String) {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(check, Finding::ok(check, what));
+    }
+
     /// The text of a check's warning, while it is raised.
     pub(crate) fn text_of(&self, check: &str) -> Option<String> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(check).map(|found| found.what.clone())
