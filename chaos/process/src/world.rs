@@ -1,5 +1,6 @@
 //! The cluster under test: creates three node processes, kills and restarts them, and stops them when the run ends.
 
+mod cloud;
 pub(crate) mod content;
 mod process;
 mod site_delay;
@@ -28,6 +29,8 @@ pub(crate) struct World {
     token: String,
     /// Phones use service addresses instead of the nodes' own addresses.
     has_service: bool,
+    /// Set if the nodes are behind a cloud's 1:1 NAT.
+    cloud_move_ms: Option<u32>,
     layout: Layout,
     /// The one-way delay between sites.
     site_delay_ms: u32,
@@ -70,9 +73,18 @@ impl World {
         let node = |number: usize| Mutex::new(Node { name: format!("n{number}"), processes: Vec::new() });
         let nodes = [node(1), node(2), node(3)];
         let (has_service, layout, site_delay_ms) = (script.has_nat(), script.layout, script.site_delay_ms);
-        let token = String::new();
-        let mut world =
-            World { network_mode, program, dir, token, has_service, layout, site_delay_ms, nodes };
+        let (token, cloud_move_ms) = (String::new(), script.cloud_move_ms);
+        let mut world = World {
+            network_mode,
+            program,
+            dir,
+            token,
+            has_service,
+            cloud_move_ms,
+            layout,
+            site_delay_ms,
+            nodes,
+        };
         for index in 0..3 {
             world.write_config(index)?;
         }
@@ -118,8 +130,11 @@ impl World {
 
     /// A node's SIP address.
     pub(crate) fn sip(&self, index: usize) -> SocketAddrV4 {
-        let host =
-            if self.has_service { self.network_mode.service(index) } else { self.network_mode.node(index) };
+        let host = match self.cloud_move_ms {
+            Some(_) => cloud::service(index),
+            None if self.has_service => self.network_mode.service(index),
+            None => self.network_mode.node(index),
+        };
         SocketAddrV4::new(host, 5060)
     }
 
@@ -171,7 +186,11 @@ impl World {
             "[sip]\nudp = [\"{host}:5060\"]\ntcp = [\"{host}:5060\"]\n\
              [rtp]\nlisten = \"{host}\"\nports = \"{first}-{last}\"\n"
         );
-        let telephony = if self.has_service { telephony + &service } else { telephony };
+        let telephony = match self.cloud_move_ms {
+            Some(move_ms) => self.write_cloud_config(index, move_ms)?,
+            None if self.has_service => telephony + &service,
+            None => telephony,
+        };
         let text = if self.layout.is_witness(index) { text } else { text + &telephony };
         fs::write(self.config(index), text).with_context(|| self.config(index).display().to_string())
     }

@@ -8,12 +8,12 @@ shift 2
 
 cleaned() {
     trap - EXIT INT TERM
-    for n in 0 1 2 3 4; do ip netns del "$prefix-$n" 2>/dev/null; done
+    for n in 0 1 2 3 4 5; do ip netns del "$prefix-$n" 2>/dev/null; done
 }
 trap cleaned EXIT
 trap 'cleaned; exit 130' INT TERM
 
-for n in 0 1 2 3 4; do
+for n in 0 1 2 3 4 5; do
     ip netns add "$prefix-$n" && ip -n "$prefix-$n" link set lo up || exit 1
 done
 ip -n "$prefix-0" link add bridge0 type bridge && ip -n "$prefix-0" link set bridge0 up || exit 1
@@ -46,6 +46,37 @@ table ip home {
     chain through { type filter hook forward priority filter; policy drop; ct state established accept; iifname "home0" accept; }
 }
 EOF
+fi
+
+# PREFIX-5 is a cloud's gateway, which maps 10.88.0.N to 10.77.0.N without state. Phones whose addresses begin with 192.168.78 are
+# behind the router, and reach only 10.88.0.N.
+ip -n "$prefix-0" link add gateway type veth peer name eth0 netns "$prefix-5" || exit 1
+ip -n "$prefix-0" link set gateway master bridge0 up || exit 1
+ip -n "$prefix-4" link add wan0 type veth peer name wan0 netns "$prefix-5" || exit 1
+ip -n "$prefix-5" addr add 10.77.0.201/24 dev eth0 && ip -n "$prefix-5" link set eth0 up || exit 1
+ip -n "$prefix-5" addr add 172.31.0.1/24 dev wan0 && ip -n "$prefix-5" link set wan0 up || exit 1
+ip -n "$prefix-4" addr add 172.31.0.2/24 dev wan0 && ip -n "$prefix-4" link set wan0 up || exit 1
+ip -n "$prefix-4" route add 10.88.0.0/24 via 172.31.0.1 && ip -n "$prefix-4" addr add 192.168.78.1/24 dev home0 || exit 1
+for host in $(seq 100 103); do
+    ip -n "$prefix-0" addr add "192.168.78.$host/24" dev home0 || exit 1
+done
+ip -n "$prefix-0" rule add from 192.168.78.0/24 lookup 77 || exit 1
+for n in 1 2 3; do
+    ip -n "$prefix-$n" route add 172.31.0.0/24 via 10.77.0.201 && ip -n "$prefix-$n" route add 10.88.0.0/24 via 10.77.0.201 || exit 1
+done
+ip netns exec "$prefix-5" sysctl -qw net.ipv4.ip_forward=1 net.ipv4.conf.{all,eth0}.{rp_filter,send_redirects}=0 || exit 1
+if ip netns exec "$prefix-5" nft list ruleset >/dev/null 2>&1; then
+    ip netns exec "$prefix-4" nft -f - <<'EOF' || exit 1
+add rule ip home out oifname "wan0" masquerade random
+insert rule ip home through ip saddr 192.168.78.0/24 oifname "eth0" drop
+EOF
+    {
+        echo 'table ip cloud { chain one_to_one { type filter hook prerouting priority raw; }; }'
+        for n in 1 2 3 61 62 63; do
+            echo "add rule ip cloud one_to_one ip daddr 10.88.0.$n ip daddr set 10.77.0.$n"
+            echo "add rule ip cloud one_to_one ip saddr 10.77.0.$n ip saddr set 10.88.0.$n"
+        done
+    } | ip netns exec "$prefix-5" nft -f - || exit 1
 fi
 
 if [ "$order" = probe ]; then

@@ -34,7 +34,7 @@ struct Parties {
 fn options(world: &World, parties: &Parties) -> Options {
     let phones = |first, node: usize, port| Phones {
         local: SocketAddrV4::new(parties.host, port),
-        targets: vec![world.sip(node)],
+        targets: vec![world.sip_from(parties.host, node)],
         domain: parties.tenant.domain.to_owned(),
         first,
         count: parties.count,
@@ -88,7 +88,6 @@ pub(super) fn long_calls<'scope>(
         callees: first(CALLEES),
         count: group.count,
         host: world
-            .network_mode()
             .phones_behind_nat(number)
             .filter(|_| group.nat)
             .unwrap_or(world.network_mode().phones(number)),

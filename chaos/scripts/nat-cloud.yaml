@@ -1,0 +1,17 @@
+# The nodes are behind a cloud's 1:1 NAT, and a node's process dies. The cloud needs two seconds to move its service
+# address. Phones behind their own NAT reach only the public addresses, and the other phones only the private ones.
+cloud_move_ms: 2000
+workload:
+  for_s: 24
+  calls:
+    - {count: 4, from: n1, to: n1, nat: true}
+    - {count: 4, from: n1, to: n3, nat: true}
+    - {count: 4, from: n1, to: n2}
+  short_calls: {per_second: 1, talk_s: 2, from: n2, to: n3}
+  registrations_per_second: 4
+  writes_per_second: 2
+steps:
+  - {at_s: 4, fault: kill-worker, node: n1, for_s: 8}
+invariants: [all]
+# The re-INVITE's third retransmission, 3.5 s after the first attempt, is the first that follows the move.
+bounds: {audio_gap_ms: 5000}
