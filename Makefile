@@ -73,6 +73,7 @@ chaos: ## every test, all of chaos/scripts into chaos-report/index.html (SEED=n)
 	@deploy/install/browser.sh
 	@deploy/install/lint.sh
 	@deploy/install/chaos.sh
+	@deploy/install/coturn.sh
 	@deploy/install/firefox.sh
 	@deploy/install/linphone.sh
 	@deploy/install/sngrep.sh

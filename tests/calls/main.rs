@@ -62,6 +62,7 @@ mod tls;
 mod torture;
 mod transfers;
 mod trash;
+mod turn;
 mod unauthenticated;
 mod video;
 mod voicemail;

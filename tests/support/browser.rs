@@ -18,6 +18,11 @@ pub struct Browser {
 impl Browser {
     /// Starts the browser with an empty page. `name` must be unique among the running browsers.
     pub fn start(name: &str, hertz: f64) -> Browser {
+        Browser::start_with_flags(name, hertz, &[])
+    }
+
+    /// Like [`Browser::start`], with further flags for Chromium.
+    pub fn start_with_flags(name: &str, hertz: f64, flags: &[&str]) -> Browser {
         let dir = scratch(&format!("browser-{name}"));
         let wav = dir.join("tone.wav");
         tone::write_with_format(&wav, hertz, 60, (48_000, 1));
@@ -26,6 +31,7 @@ impl Browser {
         let mut child = Command::new("node")
             .arg(driver)
             .arg(wav)
+            .args(flags)
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(log)
