@@ -86,7 +86,12 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: &Certif
             row.is_ordering = true;
         }
         CertificateAction::Fail(owner, name, error, wait_s) => {
-            row(state, *owner, name)?.fail(now, error, *wait_s);
+            let is_due = state.certificates.is_due(&state.common, &state.nodes, &(*owner, name.clone()));
+            let row = row(state, *owner, name)?;
+            // A former leader's failure must not mark a name that the new one has certified.
+            if is_due || row.is_ordering {
+                row.fail(now, error, *wait_s);
+            }
         }
         CertificateAction::Store(owner, name, issued) => {
             check_len("chain", &issued.chain, PEM_BYTES_MAX)?;

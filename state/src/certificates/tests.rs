@@ -81,6 +81,9 @@ fn renewal_and_alerts_go_by_the_share_of_the_lifetime() {
         assert_eq!(seen, [(false, vec![]), (true, vec![]), (true, vec![warning]), (true, vec![critical])]);
         issue(&mut state, PROVIDER, N1, days);
         assert!(!is_due(&state, PROVIDER, N1) && alerts(&state).is_empty());
+        let renewed = state.certificates.clone();
+        commit(&mut state, Fail(PROVIDER, N1.into(), "late".into(), 0)).unwrap();
+        assert_eq!(state.certificates, renewed);
     }
 }
 
