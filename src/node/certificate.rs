@@ -1,6 +1,10 @@
 //! The TLS certificates that this node presents: one to phones and browsers, and one to carriers that ask for it. They
-//! come from files, which are reloaded when they change. Without files, phones get one from the cluster's CA.
+//! come from files, which are reloaded when they change, or by ACME. Without either, phones get one from the cluster's
+//! CA.
 
+mod acme;
+mod checks;
+mod choice;
 mod files;
 
 use std::path::Path;
@@ -10,12 +14,12 @@ use std::time::Duration;
 use rustls::crypto::ring;
 use rustls::pki_types::{CertificateDer, PrivatePkcs8KeyDer};
 use rustls::sign::CertifiedKey;
-use rustls::{ServerConfig, version};
 use tandem_actors::{Certificate, ClientCertificate, Services};
 use tandem_cluster::Cluster;
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::nodes::clock::span;
 
+use self::choice::Presented;
 use self::files::File;
 use crate::config::{Config, Tls};
 use crate::failure::refused;
@@ -43,7 +47,7 @@ enum RawCertificate {
 /// The place where a loaded certificate is put into use.
 #[derive(Clone)]
 enum Slot {
-    Server(Certificate),
+    Server(Presented),
     Client(ClientCertificate),
 }
 
@@ -65,10 +69,14 @@ pub(super) fn reloadable(
 ) -> anyhow::Result<Certificates> {
     let certificates = Certificates::default();
     let loader = |files: Option<Tls>, slot: Slot| Loader { files, cluster: cluster.clone(), slot };
-    if !config.sip_tls.is_empty() || config.tls.is_some() {
-        let slot = Slot::Server(Arc::clone(&certificates.server));
-        loader(config.tls.clone(), slot).start("certificate", services)?;
+    // Files remain the fallback. Without them, the node's own names precede the certificate of the cluster's CA.
+    let default_names = config.acme.as_ref().filter(|_| config.tls.is_none()).map(|acme| acme.names.clone());
+    let presented = (!config.sip_tls.is_empty() || config.has_https())
+        .then(|| Presented::new(Arc::clone(&certificates.server), default_names.unwrap_or_default()));
+    if let Some(presented) = &presented {
+        loader(config.tls.clone(), Slot::Server(presented.clone())).start("certificate", services)?;
     }
+    acme::start(config, cluster, services, presented, &certificates.client)?;
     if config.client_tls.is_some() {
         let slot = Slot::Client(Arc::clone(&certificates.client));
         loader(config.client_tls.clone(), slot).start("client-certificate", services)?;
@@ -153,16 +161,10 @@ impl Loader {
                 (chain, PrivatePkcs8KeyDer::from(key).into())
             }
         };
-        let provider = ring::default_provider();
+        let key = CertifiedKey::from_der(chain, key, &ring::default_provider())?;
         match &self.slot {
-            Slot::Server(slot) => {
-                let config = ServerConfig::builder_with_provider(Arc::new(provider))
-                    .with_protocol_versions(&[&version::TLS13, &version::TLS12])?
-                    .with_no_client_auth()
-                    .with_single_cert(chain, key)?;
-                slot.store(Some(Arc::new(config)));
-            }
-            Slot::Client(slot) => slot.store(Some(Arc::new(CertifiedKey::from_der(chain, key, &provider)?))),
+            Slot::Server(presented) => presented.set_fallback(key)?,
+            Slot::Client(slot) => slot.store(Some(Arc::new(key))),
         }
         Ok(())
     }

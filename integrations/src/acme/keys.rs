@@ -1,0 +1,72 @@
+//! The keys, signing requests and certificates of an order.
+
+use rcgen::{CertificateParams, DistinguishedName, KeyPair};
+use rustls::sign::CertifiedKey;
+use rustls_pki_types::pem::PemObject;
+use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use tandem_state::ClusterTime;
+use tandem_state::config::Secret;
+use x509_parser::time::ASN1Time;
+
+/// Checks an operator's key. `ring` signs with RSA keys, but cannot generate one.
+pub fn check_rsa_key(pem: &str) -> Result<(), &'static str> {
+    match KeyPair::from_pem(pem) {
+        Ok(key) if key.is_compatible(&rcgen::PKCS_RSA_SHA256) => Ok(()),
+        _ => Err("is not an unencrypted RSA key of 2048 to 4096 bits in PKCS #8 PEM"),
+    }
+}
+
+/// Checks the CA certificates of a private directory.
+pub fn check_ca(pem: &str) -> Result<(), &'static str> {
+    chain_of(pem).map(drop).ok_or("has no certificate in PEM")
+}
+
+fn chain_of(pem: &str) -> Option<Vec<CertificateDer<'static>>> {
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    chain.ok().filter(|chain| !chain.is_empty())
+}
+
+/// The key in PEM, and its signing request for the name in DER.
+pub(super) fn signing_request(name: &str, rsa_key: Option<&Secret>) -> Result<(Secret, Vec<u8>), String> {
+    let failed = |error: rcgen::Error| format!("cannot make the signing request: {error}");
+    let key = rsa_key.map_or_else(KeyPair::generate, |pem| KeyPair::from_pem(&pem.0)).map_err(failed)?;
+    let mut params = CertificateParams::new(vec![name.to_owned()]).map_err(failed)?;
+    params.distinguished_name = DistinguishedName::new();
+    let request = params.serialize_request(&key).map_err(failed)?;
+    Ok((rsa_key.cloned().unwrap_or_else(|| Secret(key.serialize_pem())), request.der().to_vec()))
+}
+
+/// The period in which a chain is valid. A chain for another name or key is refused, so that it replaces no good one.
+pub(super) fn validity(pem: &str, key: &Secret, name: &str) -> Result<(ClusterTime, ClusterTime), &'static str> {
+    let unreadable = "the CA sent no readable certificate";
+    let chain = chain_of(pem).ok_or(unreadable)?;
+    let own = chain.first().ok_or(unreadable)?;
+    let (_, parsed) = x509_parser::parse_x509_certificate(own).map_err(|_| unreadable)?;
+    let time = |at: ASN1Time| ClusterTime(u64::try_from(at.timestamp()).unwrap_or(0).saturating_mul(1_000));
+    let period = (time(parsed.validity().not_before), time(parsed.validity().not_after));
+    let subject = ServerName::try_from(name).map_err(|_| "the name is invalid")?;
+    let entity = webpki::EndEntityCert::try_from(own).map_err(|_| unreadable)?;
+    entity.verify_is_valid_for_subject_name(&subject).map_err(|_| "the CA sent a certificate for another name")?;
+    let key = PrivateKeyDer::from_pem_slice(key.0.as_bytes()).map_err(|_| "the key is unreadable")?;
+    CertifiedKey::from_der(chain.clone(), key, &rustls::crypto::ring::default_provider())
+        .map_err(|_| "the CA sent a certificate for another key")?;
+    Ok(period)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chain_must_fit_the_name_and_the_key() {
+        let [key, other] = ["a.example"; 2].map(|name| signing_request(name, None).unwrap().0);
+        let mut params = CertificateParams::new(vec!["a.example".to_owned()]).unwrap();
+        (params.not_before, params.not_after) = (rcgen::date_time_ymd(1970, 1, 2), rcgen::date_time_ymd(1970, 1, 3));
+        let chain = params.self_signed(&KeyPair::from_pem(&key.0).unwrap()).unwrap().pem();
+        assert_eq!(validity(&chain, &key, "a.example"), Ok((ClusterTime(86_400_000), ClusterTime(172_800_000))));
+        assert_eq!(validity(&chain, &key, "b.example"), Err("the CA sent a certificate for another name"));
+        assert_eq!(validity(&chain, &other, "a.example"), Err("the CA sent a certificate for another key"));
+        assert_eq!(validity("<html>", &key, "a.example"), Err("the CA sent no readable certificate"));
+        assert!(check_rsa_key(&key.0).is_err() && check_ca(&key.0).is_err() && check_ca(&chain).is_ok());
+    }
+}

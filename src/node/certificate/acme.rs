@@ -1,0 +1,174 @@
+//! A node's part in ACME: it announces its `[acme]` section, answers challenges, and presents the certificates of the
+//! replicated state. The leader's job orders them.
+
+use std::net::SocketAddr;
+use std::path::Path;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use tandem_actors::{ClientCertificate, Services};
+use tandem_cluster::Cluster;
+use tandem_integrations::acme::{check_ca, check_rsa_key};
+use tandem_state::certificates::{AcmeSettings, CertificateAction};
+use tandem_state::config::Secret;
+use tandem_state::{Principal, State, TenantId};
+use tokio::net::TcpListener;
+use tokio::task::JoinSet;
+use tokio::time::sleep;
+
+use super::choice::{Issued, Presented};
+use super::{checks, read_file};
+use crate::config::{Acme, Config};
+use crate::failure::refused;
+
+/// How soon a new certificate is in use.
+const FOLLOW_INTERVAL: Duration = Duration::from_millis(250);
+/// How soon an expired certificate goes out of use, and `tandem doctor` sees a change.
+const REVIEW_INTERVAL: Duration = Duration::from_secs(5);
+const ANNOUNCE_RETRY: Duration = Duration::from_secs(1);
+
+/// Keeps the listeners' certificates in step with the replicated state.
+#[derive(Clone)]
+struct Follower {
+    cluster: Cluster,
+    settings: Option<Arc<AcmeSettings>>,
+    /// `None` on a node without a TLS listener.
+    presented: Option<Presented>,
+    /// The certificate for carriers, unless files give it.
+    client: Option<ClientCertificate>,
+}
+
+/// Starts the services. A node without `[acme]` runs them too, to present the tenants' certificates.
+pub(super) fn start(
+    config: &Config,
+    cluster: &Cluster,
+    services: &Services,
+    presented: Option<Presented>,
+    client: &ClientCertificate,
+) -> anyhow::Result<()> {
+    let settings = config.acme.as_ref().map(settings_of).transpose()?.map(Arc::new);
+    let client = (config.tls.is_none() && settings.is_some()).then(|| Arc::clone(client));
+    let follower = Follower { cluster: cluster.clone(), settings: settings.clone(), presented, client };
+    follower.present(&cluster.view());
+    services.spawn("acme-certificates", move || follower.clone().follow());
+    let listen = config.acme.as_ref().map(|acme| acme.listen.clone()).unwrap_or_default();
+    let node = cluster.clone();
+    services.spawn("acme-challenges", move || answer_challenges(node.clone(), listen.clone()));
+    let node = cluster.clone();
+    services.spawn("acme-names", move || announce(node.clone(), settings.clone()));
+    Ok(())
+}
+
+fn settings_of(acme: &Acme) -> anyhow::Result<AcmeSettings> {
+    let ca = acme.ca_file.as_deref().map(|path| read_pem("acme.ca_file", path, check_ca)).transpose()?;
+    let rsa_key = acme.rsa_key.as_deref().map(|path| read_pem("acme.rsa_key", path, check_rsa_key)).transpose()?;
+    Ok(AcmeSettings {
+        directory: acme.directory.clone(),
+        email: acme.email.clone(),
+        directory_ca: ca.unwrap_or_default(),
+        names: acme.names.clone(),
+        rsa_key: rsa_key.map(Secret),
+    })
+}
+
+fn read_pem(
+    setting: &'static str,
+    path: &Path,
+    check: fn(&str) -> Result<(), &'static str>,
+) -> anyhow::Result<String> {
+    let text = String::from_utf8_lossy(&read_file(setting, path)?.bytes).into_owned();
+    let hint = "see docs/operations/certificates.md";
+    check(&text).map_err(|why| refused(format!("{setting}: {} {why}", path.display()), hint))?;
+    Ok(text)
+}
+
+/// Commits this node's section if the state has another one.
+async fn announce(cluster: Cluster, settings: Option<Arc<AcmeSettings>>) {
+    const CHECK: &str = "ACME";
+    while !cluster.announced(REVIEW_INTERVAL).await {
+        sleep(ANNOUNCE_RETRY).await;
+    }
+    let principal = || Principal::Node(cluster.node_id());
+    let is_current = |view: &State| {
+        view.certificates.announced().get(&cluster.node_id()).map(|(_, known)| known) == settings.as_ref()
+    };
+    // These orders may have failed only because this node was down.
+    for name in failing_names(&cluster.view(), settings.as_deref()) {
+        let _ = cluster.propose(principal(), None, CertificateAction::Renew(TenantId::PROVIDER, name).into()).await;
+    }
+    while !is_current(&cluster.view()) {
+        let action = CertificateAction::Announce(cluster.node_id(), settings.as_deref().cloned());
+        if let Ok(committed) = cluster.propose(principal(), None, action.into()).await {
+            let fault = committed.outcome.err().map(|refusal| format!("the cluster refuses [acme]: {refusal}"));
+            let todo = "finish the upgrade of the cluster, or correct [acme]: docs/operations/certificates.md";
+            cluster.warn(CHECK, fault.into_iter(), todo);
+        }
+        sleep(ANNOUNCE_RETRY).await;
+    }
+    std::future::pending().await
+}
+
+fn failing_names(view: &State, settings: Option<&AcmeSettings>) -> Vec<String> {
+    let own = view.certificates.of_owner(TenantId::PROVIDER).filter(|((_, name), row)| {
+        !row.error.is_empty() && settings.is_some_and(|settings| settings.names.contains(name))
+    });
+    own.map(|((_, name), _)| name.clone()).collect()
+}
+
+/// A port that is taken does not stop the node: a proxy there can forward the challenges to the API's port.
+async fn answer_challenges(cluster: Cluster, mut unbound: Vec<SocketAddr>) {
+    let mut serving = JoinSet::new();
+    while !unbound.is_empty() {
+        let mut faults = Vec::new();
+        for address in std::mem::take(&mut unbound) {
+            match TcpListener::bind(address).await {
+                Ok(listener) => drop(serving.spawn(tandem_api::serve_challenges(&cluster, listener))),
+                Err(error) => {
+                    faults.push(format!("cannot listen on {address}: {error}"));
+                    unbound.push(address);
+                }
+            }
+        }
+        let todo = "free the port, or change acme.listen: docs/operations/certificates.md";
+        cluster.warn("ACME challenges", faults.into_iter(), todo);
+        sleep(REVIEW_INTERVAL).await;
+    }
+    // A listener ends only with a panic, which this passes on to the supervisor.
+    serving.join_all().await;
+    std::future::pending().await
+}
+
+impl Follower {
+    async fn follow(self) {
+        loop {
+            let (view, since) = (self.cluster.view(), Instant::now());
+            self.present(&view);
+            checks::report(&self.cluster, &view, self.settings.as_deref(), self.presented.as_ref());
+            let known = view.certificates.by_name().clone();
+            drop(view);
+            sleep(FOLLOW_INTERVAL).await;
+            while since.elapsed() < REVIEW_INTERVAL && known.ptr_eq(self.cluster.view().certificates.by_name()) {
+                sleep(FOLLOW_INTERVAL).await;
+            }
+        }
+    }
+
+    fn present(&self, view: &State) {
+        let Some(presented) = &self.presented else { return };
+        let is_own = |name: &String| self.settings.as_ref().is_some_and(|own| own.names.contains(name));
+        let mut all = Issued::new();
+        for (key, row) in view.certificates.by_name() {
+            if let Some(issued) = row.valid(view.time)
+                && (is_own(&key.1) || view.certificates.is_wanted(&view.nodes, key))
+            {
+                all.entry(key.1.clone()).or_insert_with(|| Arc::clone(issued));
+            }
+        }
+        if let Err(error) = presented.set_issued(all) {
+            tracing::warn!(%error, "cannot put the certificates into use");
+        }
+        if let Some(client) = &self.client {
+            client.store(presented.default_by_acme());
+        }
+    }
+}
