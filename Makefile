@@ -80,6 +80,7 @@ chaos: ## every test, all of chaos/scripts into chaos-report/index.html (SEED=n)
 	@deploy/install/tools.sh
 	@deploy/install/secsipid.sh
 	@deploy/install/postgres.sh
+	@deploy/install/pebble.sh
 	@deploy/install/openapi.sh
 	@deploy/install/docs.sh
 	@deploy/install/deb.sh

@@ -6,6 +6,7 @@ mod billing;
 pub(crate) mod call_control;
 mod calls;
 mod cdrs;
+pub(crate) mod certificates;
 mod cluster;
 pub(crate) mod commerce;
 mod delete;
@@ -150,6 +151,9 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
+    /// List the TLS certificates that the cluster orders by ACME, or add, renew or remove one
+    #[command(after_help = "Example:\n  tandem certificates")]
+    Certificates(certificates::CertificatesArgs),
     /// List or lift bans of IP addresses with too many failed logins
     #[command(subcommand, after_help = "Example:\n  tandem bans list")]
     Bans(BansCommand),

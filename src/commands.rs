@@ -8,6 +8,7 @@ mod bucket_backup;
 mod call_control;
 mod calls;
 mod cdrs;
+mod certificates;
 mod cluster;
 mod commerce;
 mod completion;
@@ -109,6 +110,7 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Trunks { action: None, remote } => {
             with_client(&remote, |client| resources::list(client, "trunks".to_owned(), None, remote.format()))
         }
+        Command::Certificates(args) => certificates::run(args),
         Command::Trash(TrashCommand::List { tenant, remote }) => {
             with_client(&remote, |client| trash::list(client, tenant, remote.format()))
         }

@@ -1,5 +1,6 @@
 //! A node's configuration file, `tandem.toml`. All other configuration is replicated.
 
+mod acme;
 pub(crate) mod addresses;
 mod families;
 mod file;
@@ -20,6 +21,7 @@ use tandem_state::bounds::ADDRESSES_MAX;
 use tandem_state::nodes::nat::{AddressPair, Nat};
 use tandem_state::{PhoneAccess, Transport};
 
+pub(crate) use self::acme::Acme;
 use self::addresses::{Addresses, RtpAddress};
 use self::file::{File, Ports, ServiceTable, SipTable};
 use crate::failure::refused;
@@ -42,6 +44,7 @@ pub(crate) struct Config {
     pub(crate) sip_tls: Vec<SocketAddr>,
     /// Without it, SIP TLS listeners present a certificate from the cluster's own CA.
     pub(crate) tls: Option<Tls>,
+    pub(crate) acme: Option<Acme>,
     /// The certificate for carriers that ask for one.
     pub(crate) client_tls: Option<Tls>,
     /// The host in Via and Contact.
@@ -145,7 +148,7 @@ impl Config {
     }
 
     fn complete(file: File, folder: &Path, path: PathBuf) -> anyhow::Result<Config> {
-        let File { node, cluster, sip, rtp, api, shares, tls, service, turn } = file;
+        let File { node, cluster, sip, rtp, api, shares, tls, acme, service, turn } = file;
         let (has_sip, sip) = (sip.is_some(), sip.unwrap_or_default().with_ipv4_wildcards());
         let wrong = |key: &str, why: &str| Err(refused(format!("{}: {key}: {why}", path.display()), ""));
         if sip.udp.is_empty() && sip.tcp.is_empty() && sip.tls.is_empty() {
@@ -194,6 +197,10 @@ impl Config {
             None if has_sip => sip_advertise.clone(),
             None => api_address.to_string(),
         };
+        let acme = match acme.map(|acme| acme.complete(folder, api.listen, &sip_advertise)).transpose() {
+            Ok(acme) => acme,
+            Err((key, why)) => return wrong(key, &why),
+        };
         Ok(Config {
             name: node.name.0,
             site: node.site.0,
@@ -207,6 +214,7 @@ impl Config {
             sip_udp: sip.udp,
             sip_tcp: sip.tcp,
             sip_tls: sip.tls,
+            acme,
             client_tls: tls.as_ref().filter(|tls| tls.client_auth != Some(false)).map(|tls| Tls {
                 certificate: folder.join(tls.client_certificate.as_ref().unwrap_or(&tls.certificate)),
                 key: folder.join(tls.client_key.as_ref().unwrap_or(&tls.key)),
@@ -272,16 +280,20 @@ impl Config {
         })
     }
 
+    pub(crate) fn has_https(&self) -> bool {
+        self.tls.is_some() || self.acme.is_some()
+    }
+
     /// The base URL of this node's HTTP API, as others reach it: a certificate names `api.advertise`.
     pub(crate) fn api_url(&self) -> String {
         let named = || match self.api_host.parse::<IpAddr>() {
             Ok(address) => SocketAddr::new(address, self.api.port()).to_string(),
             Err(_) => format!("{}:{}", self.api_host, self.api.port()),
         };
-        match &self.tls {
-            Some(_) => format!("https://{}", named()),
-            None if self.api.ip().is_unspecified() => format!("http://{}", named()),
-            None => format!("http://{}", self.api),
+        match self.has_https() {
+            true => format!("https://{}", named()),
+            false if self.api.ip().is_unspecified() => format!("http://{}", named()),
+            false => format!("http://{}", self.api),
         }
     }
 }

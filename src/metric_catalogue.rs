@@ -673,6 +673,15 @@ const NODES: &[Metric] = &[
         .by(&["share"]),
     gauge("tandem_share_rows_limit", "The most rows that a shared table can hold.").by(&["share"]),
     gauge(
+        "tandem_acme_certificates",
+        "Names for which the cluster orders certificates. `state` is `pending`, `failed`, `valid` or `expired`.",
+    )
+    .by(&["state"]),
+    gauge(
+        "tandem_acme_certificate_remaining_seconds",
+        "The time until the first of the provider's certificates by ACME expires; infinite without one.",
+    ),
+    gauge(
         "tandem_tls_certificate_remaining_seconds",
         "The time until the certificate that `setting` names in `tandem.toml` expires.",
     )
@@ -798,7 +807,7 @@ const ACTORS: &[Metric] = &[
         "tandem_job_tasks_total",
         "Finished tasks of a background job. `service` is `account-reviews`, `backups`, \
          `billing-periods`, `calendars`, \
-         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `crm-logging`, \
+         `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `certificates`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, `invitations`, \
          `invoices`, `mail`, `night-modes`, `notices`, `object-stores`, `transcripts`, `webhooks`, \
          `number-suppliers`, `payments`, `port-outs`, `redeliveries`, `redirect-services` or `sms`; \

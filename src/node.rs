@@ -121,7 +121,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let api = api.with_suppliers(Arc::new(suppliers::SupplierApis(egress.http().clone())));
     let api = api.with_importer(Arc::new(importer::ChildImporter));
     let api = api.with_metrics_access(metrics_access).with_turn(turn).with_manual(config.manual.clone());
-    let https = config.tls.is_some().then_some(certificates.server);
+    let https = config.has_https().then_some(certificates.server);
     let serving = tokio::spawn(tandem_api::serve(api.clone(), api_listener, https));
     let serving = tokio::spawn(async {
         // The panic has closed the listener. Abort, so that the whole node is restarted.

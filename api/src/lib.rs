@@ -15,6 +15,7 @@ mod audit_queue;
 mod body;
 mod caller_id;
 mod carrier_costs;
+mod challenges;
 mod change;
 mod config_edge;
 mod connections;
@@ -58,6 +59,7 @@ mod warnings;
 mod workers;
 
 pub use api::{Api, Limits};
+pub use challenges::serve_challenges;
 pub use config_edge::HostEnv;
 pub use console::has_console;
 pub use mailer::{LinkMail, MailFuture, Mailer};

@@ -11,6 +11,7 @@ use tandem_state::outbox::TaskStatus;
 use tandem_state::{Role, State};
 
 use crate::api::Api;
+use crate::views::nodes::certificate::CertificateState;
 
 /// Updates the gauges before a scrape.
 pub(crate) async fn refresh(api: &Api) {
@@ -32,6 +33,7 @@ pub(crate) async fn refresh(api: &Api) {
     gauge!("tandem_api_audits").set(saturating_u32(api.audit_queue.slots_in_use()));
     gauge!("tandem_api_streams").set(saturating_u32(api.streams.len()));
     refresh_commerce(&view);
+    refresh_certificates(&view);
     gauge!("tandem_trash_entries").set(saturating_u32(view.trash.entries().len()));
     gauge!("tandem_trash_bytes").set(u32::try_from(*view.trash.size()).unwrap_or(u32::MAX));
     let profiles = view.all_of::<tandem_state::config::StirShaken>(tandem_state::TenantId::PROVIDER);
@@ -39,6 +41,19 @@ pub(crate) async fn refresh(api: &Api) {
     let left_s = left_s.and_then(|left_s| u32::try_from(left_s).ok()).map_or(f64::INFINITY, f64::from);
     gauge!("tandem_stir_certificate_remaining_seconds").set(left_s);
     api.switch.refresh_gauges();
+}
+
+fn refresh_certificates(view: &State) {
+    use CertificateState::{Expired, Failed, Pending, Valid};
+    let wanted: Vec<_> = view.certificates.wanted(&view.nodes).collect();
+    for state in [Pending, Failed, Valid, Expired] {
+        let count = wanted.iter().filter(|(_, row)| CertificateState::of(row, view.time) == state).count();
+        gauge!("tandem_acme_certificates", "state" => state.name()).set(saturating_u32(count));
+    }
+    let own = wanted.iter().filter(|((owner, _), _)| *owner == tandem_state::TenantId::PROVIDER);
+    let left_ms = own.filter_map(|(_, row)| Some(row.issued.as_ref()?.not_after.since_ms(view.time))).min();
+    let left_s = left_ms.and_then(|left_ms| u32::try_from(left_ms / 1_000).ok());
+    gauge!("tandem_acme_certificate_remaining_seconds").set(left_s.map_or(f64::INFINITY, f64::from));
 }
 
 fn refresh_commerce(view: &State) {

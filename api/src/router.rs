@@ -44,6 +44,7 @@ pub(crate) fn router(api: Api) -> Router {
         ))
         .merge(crate::routes::phones::provision::old_path::routes())
         .merge(crate::manual::routes())
+        .merge(crate::challenges::routes(&api.cluster))
         .fallback(console::serve)
         .method_not_allowed_fallback(|method: Method| async move {
             Problem::method_not_allowed(format!("{method} is not allowed on this path; see the Allow header"))
@@ -58,7 +59,7 @@ fn cors_layer(api: &Api) -> CorsLayer {
     let is_node = move |origin: &HeaderValue, _: &Parts| {
         let (view, origin) = (cluster.view(), origin.as_bytes());
         let mut pages = view.all_of::<tandem_state::config::SignupPage>(tandem_state::TenantId::PROVIDER);
-        view.nodes.records().values().any(|node| node.api_url.as_bytes() == origin)
+        view.nodes.records().values().any(|node| origin_of(&node.api_url).as_bytes() == origin)
             || pages.any(|page| !page.url.is_empty() && page.url.as_bytes() == origin)
     };
     CorsLayer::new()
@@ -76,6 +77,11 @@ fn cors_layer(api: &Api) -> CorsLayer {
         ])
         .expose_headers([header::ETAG, crate::warnings::WARNING])
         .max_age(Duration::from_secs(600))
+}
+
+/// A browser leaves the scheme's default port out of an origin (RFC 6454 section 6.2).
+fn origin_of(url: &str) -> &str {
+    url.strip_suffix(if url.starts_with("https:") { ":443" } else { ":80" }).unwrap_or(url)
 }
 
 const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
@@ -98,4 +104,16 @@ fn on_panic(_: Box<dyn std::any::Any + Send>) -> Response {
     metrics::counter!("tandem_api_panics_total").increment(1);
     tracing::error!("an API handler panicked");
     Problem::internal().into_response()
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn an_origin_has_no_default_port() {
+        let urls = ["https://n1.example:443", "http://n1.example:80", "http://n1.example:443"];
+        assert_eq!(
+            urls.map(super::origin_of),
+            ["https://n1.example", "http://n1.example", "http://n1.example:443"]
+        );
+    }
 }

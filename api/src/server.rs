@@ -82,7 +82,7 @@ async fn connection(
         }
         Ok(Ok(DetectedStream::Plain(stream))) => serve_http(api, stream, router, slot).await,
         Ok(Ok(DetectedStream::PlainRejected(stream))) => {
-            serve_http(api, stream, https_required(), slot).await
+            serve_http(api, stream, https_required(api), slot).await
         }
         Ok(Err(error)) => tracing::debug!(%error, "cannot establish an API connection"),
         Err(_) => {}
@@ -93,9 +93,11 @@ async fn connection(
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct OverTls;
 
-/// Rejects every plain HTTP request from another host, because its token would be exposed in transit.
-fn https_required() -> Router {
-    Router::new().fallback(async || Problem::bad_request("this port requires HTTPS; use an https:// URL"))
+/// Rejects every plain HTTP request from another host, because its token would be exposed in transit. Only the
+/// challenges of ACME pass.
+fn https_required(api: &Api) -> Router {
+    crate::challenges::routes::<()>(&api.cluster)
+        .fallback(async || Problem::bad_request("this port requires HTTPS; use an https:// URL"))
 }
 
 async fn serve_http(

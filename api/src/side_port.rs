@@ -1,4 +1,5 @@
-//! Serves another router with the API's protection against slow clients. The demo's public control port uses it.
+//! Serves another router with the API's protection against slow clients. The demo's control port and the
+//! port for the challenges of ACME use it.
 
 use std::time::Duration;
 

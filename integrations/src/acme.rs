@@ -8,8 +8,8 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use instant_acme::{
-    Account, AuthorizationStatus, ChallengeStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder, Order, OrderStatus,
-    RetryPolicy,
+    Account, AuthorizationStatus, ChallengeStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder,
+    Order, OrderStatus, RetryPolicy,
 };
 use rustls_pki_types::PrivatePkcs8KeyDer;
 use tandem_state::certificates::{AcmeAccount, AcmeSettings, IssuedCertificate};
@@ -42,7 +42,8 @@ impl Session {
     ) -> Result<Session, RemoteError> {
         let transport = Transport::new(egress, &settings.directory_ca)?;
         let opened = open_account(&transport, settings, known).await;
-        let (account, stored) = opened.map_err(|error| transport.explain(error).context("the ACME account"))?;
+        let (account, stored) =
+            opened.map_err(|error| transport.explain(error).context("the ACME account"))?;
         Ok(Session { account, stored, directory: settings.directory.clone(), transport })
     }
 
@@ -52,7 +53,11 @@ impl Session {
     }
 
     /// Orders a certificate for one name, with this RSA key or a new ECDSA key.
-    pub async fn order(&self, name: &str, rsa_key: Option<&Secret>) -> Result<IssuedCertificate, RemoteError> {
+    pub async fn order(
+        &self,
+        name: &str,
+        rsa_key: Option<&Secret>,
+    ) -> Result<IssuedCertificate, RemoteError> {
         let (key, request) = keys::signing_request(name, rsa_key)?;
         let chain = self.issue(name, &request).await.map_err(|error| self.transport.explain(error))?;
         let (not_before, not_after) = keys::validity(&chain, &key, name)?;

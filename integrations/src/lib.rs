@@ -4,6 +4,7 @@
 //! This crate never knows SIP, calls or actors. Start reading at [`Egress`].
 
 mod access_token;
+pub mod acme;
 pub mod buckets;
 mod clients;
 pub mod crm;

@@ -13,6 +13,7 @@ mod calendars;
 mod cdr_catalog;
 mod cdr_feeds;
 mod cdr_files;
+mod certificates;
 mod crm;
 mod cursors;
 mod emergency;
@@ -97,6 +98,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, invoices::Invoicing(cluster.clone())),
         Service::of(cluster, invoice_backfill::Backfilling::new(cluster)),
         Service::of(cluster, periods::Periods(cluster.clone())),
+        Service::of(cluster, certificates::Orders::new(egress)),
         Service::of(cluster, moves::Moves::new(egress)),
         Service::of(cluster, night_modes::NightModeEnds(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),

@@ -37,7 +37,8 @@ impl AcmeTable {
             return Err(("acme.names", format!("must have 1 to {NODE_NAMES_MAX} names")));
         }
         if let Some(name) = names.iter().find(|name| !is_certificate_name(name)) {
-            let why = format!("{name:?} is not a full DNS name; IP addresses and wildcards are not supported");
+            let why =
+                format!("{name:?} is not a full DNS name; IP addresses and wildcards are not supported");
             return Err(("acme.names", why));
         }
         // It is mostly desk phones that send no name.
@@ -63,7 +64,8 @@ mod tests {
     use crate::config::Config;
 
     fn parse(acme: &str) -> Result<Config, String> {
-        let node = "[node]\nname = 'n1'\n[sip]\nadvertise = 'sip.example.net'\n[api]\nlisten = '192.0.2.1:443'\n";
+        let node =
+            "[node]\nname = 'n1'\n[sip]\nadvertise = 'sip.example.net'\n[api]\nlisten = '192.0.2.1:443'\n";
         Config::parse(&format!("{node}[acme]\n{acme}"), "/etc/tandem/tandem.toml".into())
             .map_err(|error| error.to_string())
     }

@@ -28,6 +28,7 @@ pub(super) struct File {
     #[serde(default)]
     pub(super) shares: SharesTable,
     pub(super) tls: Option<TlsTable>,
+    pub(super) acme: Option<AcmeTable>,
     pub(super) service: Option<ServiceTable>,
     pub(super) turn: Option<TurnTable>,
 }
@@ -114,7 +115,8 @@ pub(super) struct RtpTable {
     pub(super) no_media_s: u32,
 }
 
-/// The node's API URL is `http://` and the `listen` address. With `[tls]`, or if the address is `0.0.0.0` or `::`, the
+/// The node's API URL is `http://` and the `listen` address. With `[tls]` or `[acme]`, or if the address is
+/// `0.0.0.0` or `::`, the
 /// URL uses `advertise` as its host. That key defaults to `sip.advertise`. A node without `[sip]`, such as a witness,
 /// falls back to the address in `listen`, or else in `cluster.listen`.
 #[derive(Debug, Deserialize)]
@@ -179,6 +181,28 @@ pub(super) struct TlsTable {
     pub(super) client_certificate: Option<PathBuf>,
     /// The PEM private key of `client_certificate`. Type: path. Default: `key`.
     pub(super) client_key: Option<PathBuf>,
+}
+
+/// This table is optional. With it, the cluster orders and renews this node's
+/// [certificates](../operations/certificates.md), and the API speaks HTTPS. Writing it accepts the CA's terms of service.
+#[derive(Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct AcmeTable {
+    /// One to 16 DNS names that lead to the cluster. Several nodes can list the same. Type: list of host names.
+    /// Default: required.
+    pub(super) names: Vec<String>,
+    /// The CA's ACME directory. Use the same on all nodes. Type: URL. Default: that of Let's Encrypt.
+    pub(super) directory: Option<String>,
+    /// The contact address for the CA. Type: string. Default: none.
+    pub(super) email: Option<String>,
+    /// Where the node answers HTTP-01 challenges, besides `api.listen`. Type: list of socket addresses.
+    /// Default: port 80 at the IP address of `api.listen`.
+    pub(super) listen: Option<Vec<SocketAddr>>,
+    /// The PEM certificates that verify a private directory. Type: path. Default: the system's.
+    pub(super) ca_file: Option<PathBuf>,
+    /// An RSA key for `names`, in PKCS #8 PEM. Microsoft Teams and some older phones need one. Type: path.
+    /// Default: a new ECDSA P-256 key for each certificate.
+    pub(super) rsa_key: Option<PathBuf>,
 }
 
 /// This table is optional. It defines floating SIP addresses; see

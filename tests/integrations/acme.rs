@@ -39,7 +39,8 @@ fn name_server(net: u8) -> ChildGuard {
         [(format!("n{node}.tandem.example"), node), (format!("after-n{node}.tandem.example"), node % 3 + 1)]
     });
     let records = of_nodes.chain([("acme.example".to_owned(), 2), ("globex.example".to_owned(), 99)]);
-    let mut own: Vec<String> = records.map(|(name, host)| format!("--host-record={name},127.0.{net}.{host}")).collect();
+    let mut own: Vec<String> =
+        records.map(|(name, host)| format!("--host-record={name},127.0.{net}.{host}")).collect();
     own.push(format!("--listen-address=127.0.{net}.53"));
     let fixed = "--keep-in-foreground --conf-file=/dev/null --no-resolv --no-hosts --bind-interfaces --user= \
         --pid-file= --local=/example/";
@@ -54,7 +55,8 @@ fn start_pebble(net: u8, dir: &Path) -> ChildGuard {
     let arguments = [&settings[..], &["pebble", "-config", &config, "-dnsserver", &names]].concat();
     let log = std::fs::File::create(dir.join("pebble.log")).expect("a log");
     let pebble = ChildGuard::start(Path::new("env"), &arguments, log.into(), Stdio::inherit());
-    let fetch = format!("curl -sf --noproxy '*' --cacert cert.pem https://127.0.{net}.54:15000/roots/0 >> roots.pem");
+    let fetch =
+        format!("curl -sf --noproxy '*' --cacert cert.pem https://127.0.{net}.54:15000/roots/0 >> roots.pem");
     eventually(SOON, "pebble serves its root", || shell(dir, &fetch));
     pebble
 }
@@ -152,7 +154,10 @@ fn each_listener_chooses_by_name_and_a_tenant_gets_only_its_own_names() {
     ca.await_certificate(3, n3, "");
     for port in [SIP_TLS, HTTPS] {
         assert_eq!(ca.verified(1, port, "", n1).as_ref(), Some(&first), "without a name");
-        assert!(ca.verified(3, port, "other.example", "files.example").is_some(), "the files are the fallback");
+        assert!(
+            ca.verified(3, port, "other.example", "files.example").is_some(),
+            "the files are the fallback"
+        );
     }
 
     let put = |path: &str| demo.request(1, "PUT", path, "").expect("the node answers").0;
@@ -194,7 +199,8 @@ fn the_names_of_a_lost_leader_are_renewed_through_another_node() {
     let lost = eventually(SOON, "a leader", || demo.leader(1));
     let other = lost % 3 + 1;
     let (own, moved) = (format!("n{lost}.tandem.example"), format!("after-n{lost}.tandem.example"));
-    let (own_before, moved_before) = (ca.await_certificate(other, &own, ""), ca.await_certificate(other, &moved, ""));
+    let (own_before, moved_before) =
+        (ca.await_certificate(other, &own, ""), ca.await_certificate(other, &moved, ""));
     demo.kill(lost);
     eventually(SOON, "another leader", || demo.leader(other).filter(|leader| *leader != lost));
 
@@ -224,7 +230,9 @@ fn a_cluster_starts_without_its_ca_and_outlives_its_account() {
         checks.contains("n1.tandem.example has no valid certificate").then_some(())
     });
     ca.pebble = start_pebble(ca.net, &ca.dir);
-    for name in (1..=3).flat_map(|node| ["", "after-"].map(|prefix| format!("{prefix}n{node}.tandem.example"))) {
+    for name in
+        (1..=3).flat_map(|node| ["", "after-"].map(|prefix| format!("{prefix}n{node}.tandem.example")))
+    {
         run(&demo, 1, &["certificates", "renew", &name]);
     }
     let first = ca.await_certificate(1, "n1.tandem.example", "");
@@ -242,7 +250,8 @@ fn a_call_over_tls_goes_on_while_its_certificate_is_renewed() {
     let demo = ca.cluster(|_| String::new());
     ca.await_certificate(1, name, "");
     let (a, b, low, high) = (demo.account(), demo.account(), 500.0, 1300.0);
-    let caller = Baresip::start_over("tls", &a, demo.host(), SocketAddrV4::new(*demo.sip(1).ip(), SIP_TLS), low);
+    let caller =
+        Baresip::start_over("tls", &a, demo.host(), SocketAddrV4::new(*demo.sip(1).ip(), SIP_TLS), low);
     let callee = Baresip::start(&b, demo.host(), demo.sip(3), high);
     demo.await_registrations(1, &a, 1);
     demo.await_registrations(1, &b, 1);

@@ -6,6 +6,7 @@
 #[path = "../support/mod.rs"]
 mod support;
 
+mod acme;
 mod audio_alarm;
 mod call_control;
 mod call_control_faults;

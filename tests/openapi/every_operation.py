@@ -8,6 +8,7 @@ import traceback
 from pathlib import Path
 
 import calls
+import certificates
 import chat
 import commerce
 import crm
@@ -68,6 +69,7 @@ SCENARIOS = [
     speech.prompt_sets,
     object_stores.object_store,
     stir.profile,
+    certificates.without_acme,
     calls.voicemail,
     calls.recordings,
     personal_data.erasure,

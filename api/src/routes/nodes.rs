@@ -3,6 +3,7 @@
 pub(crate) mod alerts;
 pub(crate) mod audit;
 pub(crate) mod backup;
+pub(crate) mod certificates;
 pub(crate) mod cluster;
 pub(crate) mod cluster_time;
 pub(crate) mod health;
@@ -17,6 +18,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     alerts::add_to(table);
     audit::add_to(table);
     backup::add_to(table);
+    certificates::add_to(table);
     cluster::add_to(table);
     cluster_time::add_to(table);
     health::add_to(table);

@@ -2,6 +2,7 @@
 
 pub(super) mod alert;
 pub(super) mod audit;
+pub mod certificate;
 pub(super) mod cluster;
 pub mod cluster_time;
 pub mod task;

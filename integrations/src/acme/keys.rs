@@ -37,7 +37,11 @@ pub(super) fn signing_request(name: &str, rsa_key: Option<&Secret>) -> Result<(S
 }
 
 /// The period in which a chain is valid. A chain for another name or key is refused, so that it replaces no good one.
-pub(super) fn validity(pem: &str, key: &Secret, name: &str) -> Result<(ClusterTime, ClusterTime), &'static str> {
+pub(super) fn validity(
+    pem: &str,
+    key: &Secret,
+    name: &str,
+) -> Result<(ClusterTime, ClusterTime), &'static str> {
     let unreadable = "the CA sent no readable certificate";
     let chain = chain_of(pem).ok_or(unreadable)?;
     let own = chain.first().ok_or(unreadable)?;
@@ -46,7 +50,9 @@ pub(super) fn validity(pem: &str, key: &Secret, name: &str) -> Result<(ClusterTi
     let period = (time(parsed.validity().not_before), time(parsed.validity().not_after));
     let subject = ServerName::try_from(name).map_err(|_| "the name is invalid")?;
     let entity = webpki::EndEntityCert::try_from(own).map_err(|_| unreadable)?;
-    entity.verify_is_valid_for_subject_name(&subject).map_err(|_| "the CA sent a certificate for another name")?;
+    entity
+        .verify_is_valid_for_subject_name(&subject)
+        .map_err(|_| "the CA sent a certificate for another name")?;
     let key = PrivateKeyDer::from_pem_slice(key.0.as_bytes()).map_err(|_| "the key is unreadable")?;
     CertifiedKey::from_der(chain.clone(), key, &rustls::crypto::ring::default_provider())
         .map_err(|_| "the CA sent a certificate for another key")?;
@@ -61,9 +67,13 @@ mod tests {
     fn a_chain_must_fit_the_name_and_the_key() {
         let [key, other] = ["a.example"; 2].map(|name| signing_request(name, None).unwrap().0);
         let mut params = CertificateParams::new(vec!["a.example".to_owned()]).unwrap();
-        (params.not_before, params.not_after) = (rcgen::date_time_ymd(1970, 1, 2), rcgen::date_time_ymd(1970, 1, 3));
+        (params.not_before, params.not_after) =
+            (rcgen::date_time_ymd(1970, 1, 2), rcgen::date_time_ymd(1970, 1, 3));
         let chain = params.self_signed(&KeyPair::from_pem(&key.0).unwrap()).unwrap().pem();
-        assert_eq!(validity(&chain, &key, "a.example"), Ok((ClusterTime(86_400_000), ClusterTime(172_800_000))));
+        assert_eq!(
+            validity(&chain, &key, "a.example"),
+            Ok((ClusterTime(86_400_000), ClusterTime(172_800_000)))
+        );
         assert_eq!(validity(&chain, &key, "b.example"), Err("the CA sent a certificate for another name"));
         assert_eq!(validity(&chain, &other, "a.example"), Err("the CA sent a certificate for another key"));
         assert_eq!(validity("<html>", &key, "a.example"), Err("the CA sent no readable certificate"));

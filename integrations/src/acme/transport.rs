@@ -58,7 +58,8 @@ impl Transport {
         let request = self.client.request(head.method, head.uri.to_string()).headers(head.headers);
         let request = if body.is_empty() { request } else { request.body(body) };
         let response = crate::send(request, TIMEOUT, BYTES_MAX).await;
-        let response = response.map_err(|error| Error::Other(format!("cannot reach the CA: {error}").into()))?;
+        let response =
+            response.map_err(|error| Error::Other(format!("cannot reach the CA: {error}").into()))?;
         if !response.status.is_success() {
             let wait = response.retry_after().unwrap_or_default();
             self.retry_after_s.store(wait.as_secs(), Ordering::Relaxed);

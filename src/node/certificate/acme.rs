@@ -61,7 +61,8 @@ pub(super) fn start(
 
 fn settings_of(acme: &Acme) -> anyhow::Result<AcmeSettings> {
     let ca = acme.ca_file.as_deref().map(|path| read_pem("acme.ca_file", path, check_ca)).transpose()?;
-    let rsa_key = acme.rsa_key.as_deref().map(|path| read_pem("acme.rsa_key", path, check_rsa_key)).transpose()?;
+    let rsa_key =
+        acme.rsa_key.as_deref().map(|path| read_pem("acme.rsa_key", path, check_rsa_key)).transpose()?;
     Ok(AcmeSettings {
         directory: acme.directory.clone(),
         email: acme.email.clone(),
@@ -94,13 +95,17 @@ async fn announce(cluster: Cluster, settings: Option<Arc<AcmeSettings>>) {
     };
     // These orders may have failed only because this node was down.
     for name in failing_names(&cluster.view(), settings.as_deref()) {
-        let _ = cluster.propose(principal(), None, CertificateAction::Renew(TenantId::PROVIDER, name).into()).await;
+        let _ = cluster
+            .propose(principal(), None, CertificateAction::Renew(TenantId::PROVIDER, name).into())
+            .await;
     }
     while !is_current(&cluster.view()) {
         let action = CertificateAction::Announce(cluster.node_id(), settings.as_deref().cloned());
         if let Ok(committed) = cluster.propose(principal(), None, action.into()).await {
-            let fault = committed.outcome.err().map(|refusal| format!("the cluster refuses [acme]: {refusal}"));
-            let todo = "finish the upgrade of the cluster, or correct [acme]: docs/operations/certificates.md";
+            let fault =
+                committed.outcome.err().map(|refusal| format!("the cluster refuses [acme]: {refusal}"));
+            let todo =
+                "finish the upgrade of the cluster, or correct [acme]: docs/operations/certificates.md";
             cluster.warn(CHECK, fault.into_iter(), todo);
         }
         sleep(ANNOUNCE_RETRY).await;
@@ -147,7 +152,9 @@ impl Follower {
             let known = view.certificates.by_name().clone();
             drop(view);
             sleep(FOLLOW_INTERVAL).await;
-            while since.elapsed() < REVIEW_INTERVAL && known.ptr_eq(self.cluster.view().certificates.by_name()) {
+            while since.elapsed() < REVIEW_INTERVAL
+                && known.ptr_eq(self.cluster.view().certificates.by_name())
+            {
                 sleep(FOLLOW_INTERVAL).await;
             }
         }

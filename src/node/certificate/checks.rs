@@ -38,7 +38,11 @@ fn acme_faults(view: &State, own: &AcmeSettings) -> Vec<String> {
 /// Teams Direct Routing offers only cipher suites with RSA authentication.
 fn teams_faults(view: &State, presented: &Presented) -> Vec<String> {
     let names = view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|trunk| trunk.teams.as_deref());
-    let is_rsa = |name: &str| presented.select(name).is_some_and(|own| own.key.algorithm() == SignatureAlgorithm::RSA);
+    let is_rsa =
+        |name: &str| presented.select(name).is_some_and(|own| own.key.algorithm() == SignatureAlgorithm::RSA);
     let wrong = names.map(|teams| &teams.fqdn).filter(|name| !is_rsa(name));
-    wrong.take(5).map(|name| format!("Teams cannot connect to {name}: its certificate has no RSA key")).collect()
+    wrong
+        .take(5)
+        .map(|name| format!("Teams cannot connect to {name}: its certificate has no RSA key"))
+        .collect()
 }

@@ -42,7 +42,8 @@ struct Parsed {
 impl Parsed {
     fn key(&self) -> Option<Arc<CertifiedKey>> {
         let parse = || {
-            let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(self.issued.chain.as_bytes()).collect();
+            let chain: Result<Vec<_>, _> =
+                CertificateDer::pem_slice_iter(self.issued.chain.as_bytes()).collect();
             let key = PrivateKeyDer::from_pem_slice(self.issued.key.0.as_bytes()).ok()?;
             CertifiedKey::from_der(chain.ok()?, key, &ring::default_provider()).ok().map(Arc::new)
         };
@@ -84,11 +85,13 @@ impl Presented {
         let known = |name: &str, issued: &Arc<IssuedCertificate>| {
             choice.by_name.get(name).filter(|parsed| parsed.issued == *issued).cloned()
         };
-        if all.len() == choice.by_name.len() && all.iter().all(|(name, issued)| known(name, issued).is_some()) {
+        if all.len() == choice.by_name.len() && all.iter().all(|(name, issued)| known(name, issued).is_some())
+        {
             return Ok(());
         }
         let entry = |(name, issued): (String, Arc<IssuedCertificate>)| {
-            let parsed = known(&name, &issued).unwrap_or_else(|| Arc::new(Parsed { issued, key: OnceLock::new() }));
+            let parsed =
+                known(&name, &issued).unwrap_or_else(|| Arc::new(Parsed { issued, key: OnceLock::new() }));
             (name, parsed)
         };
         let by_name = all.into_iter().map(entry).collect();

@@ -101,7 +101,11 @@ async fn remove(api: Shared, Path(name): Path<String>, write: WriteRequest) -> R
     params(("tenant" = String, Path),
         ("name" = String, Path, description = "The DNS name.", example = "acme.example.com")),
     responses((status = 200, body = CertificateView)))]
-async fn request_for_tenant(api: Shared, Path((tenant, name)): Path<(String, String)>, write: WriteRequest) -> Changed {
+async fn request_for_tenant(
+    api: Shared,
+    Path((tenant, name)): Path<(String, String)>,
+    write: WriteRequest,
+) -> Changed {
     let (owner, _) = write.session.tenant(&tenant)?;
     change(&api, write, (owner, name.to_ascii_lowercase()), CertificateAction::Request).await
 }
@@ -113,7 +117,11 @@ async fn request_for_tenant(api: Shared, Path((tenant, name)): Path<(String, Str
     params(("tenant" = String, Path),
         ("name" = String, Path, description = "The DNS name.", example = "acme.example.com")),
     responses((status = 200, body = CertificateView)))]
-async fn renew_for_tenant(api: Shared, Path((tenant, name)): Path<(String, String)>, write: WriteRequest) -> Changed {
+async fn renew_for_tenant(
+    api: Shared,
+    Path((tenant, name)): Path<(String, String)>,
+    write: WriteRequest,
+) -> Changed {
     let (owner, _) = write.session.tenant(&tenant)?;
     change(&api, write, (owner, name.to_ascii_lowercase()), CertificateAction::Renew).await
 }
@@ -125,7 +133,11 @@ async fn renew_for_tenant(api: Shared, Path((tenant, name)): Path<(String, Strin
     params(("tenant" = String, Path),
         ("name" = String, Path, description = "The DNS name.", example = "acme.example.com")),
     responses((status = 204, description = "The certificate is removed")))]
-async fn remove_for_tenant(api: Shared, Path((tenant, name)): Path<(String, String)>, write: WriteRequest) -> Result<NoContent, Problem> {
+async fn remove_for_tenant(
+    api: Shared,
+    Path((tenant, name)): Path<(String, String)>,
+    write: WriteRequest,
+) -> Result<NoContent, Problem> {
     let (owner, _) = write.session.tenant(&tenant)?;
     delete(&api, write, owner, &name).await
 }
