@@ -49,9 +49,9 @@ impl Call {
                 id,
                 &message,
             ) => {}
+            488 | 606 if self.dialling.retry_with_ipv4(&mut self.legs, &mut self.attempts, now, id) => {}
             400..=699
                 if self.dialling.retry_without_location(&mut self.legs, &mut self.attempts, now, id) => {}
-            488 | 606 if self.dialling.retry_with_ipv4(&mut self.legs, &mut self.attempts, now, id) => {}
             415 | 488 | 606
                 if self.dialling.retry_with_own_codecs(&mut self.legs, &mut self.attempts, now, id) => {}
             488 | 606 if self.dialling.retry_with_srtp(&mut self.legs, &mut self.attempts, now, id) => {}
