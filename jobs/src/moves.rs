@@ -137,7 +137,13 @@ impl Moves {
         let (view, mut hosts) = (self.cluster().view(), BTreeMap::new());
         for node in view.nodes.records().values() {
             let found = tokio::net::lookup_host((node.sip_advertise.as_str(), 0)).await;
-            hosts.extend(found.into_iter().flatten().min_by_key(std::net::SocketAddr::is_ipv6).map(|address| (node.id, address.ip())));
+            hosts.extend(
+                found
+                    .into_iter()
+                    .flatten()
+                    .min_by_key(std::net::SocketAddr::is_ipv6)
+                    .map(|address| (node.id, address.ip())),
+            );
         }
         for phones in forwarded_bindings(&view, name, &hosts).chunks(BINDINGS_MAX) {
             self.request(of, ArrivalStep::Adopt(phones.to_vec())).await?;

@@ -46,8 +46,8 @@ pub(crate) fn loopback_address(local: SocketAddr) -> SocketAddr {
     SocketAddr::new(ip, local.port())
 }
 
-/// Whether this is a node's flow to itself. It cannot be spoofed, because the kernel drops external packets that have a
-/// local source address.
+/// Whether this is a node's flow to itself. It cannot be spoofed, because external packets that have a local source
+/// address are dropped: by the kernel for IPv4, and by the transport for IPv6.
 pub(crate) fn is_loopback_flow(flow: &Flow) -> bool {
     flow.transport == Transport::Udp && flow.remote == loopback_address(flow.local)
 }

@@ -134,6 +134,13 @@ impl UdpSockets {
             self.counters.fenced.add();
             return Err(SendError::Fenced);
         }
+        if is_own_ipv6_address(path) {
+            let message = Incoming::Message { path: *path, bytes: message.clone() };
+            self.consumer.try_send(message).map_err(|_| SendError::Full)?;
+            self.counters.sent.add();
+            self.counters.received.add();
+            return Ok(());
+        }
         match bound.socket.get_ref().send_to(message, remote) {
             Ok(_) => {
                 self.counters.sent.add();
@@ -146,6 +153,13 @@ impl UdpSockets {
             Err(error) => Err(SendError::Io(error.kind())),
         }
     }
+}
+
+/// Whether a path leads from an IPv6 socket to itself. The switch trusts such a flow, but Linux accepts IPv6 packets from
+/// the network that have a local source address. These messages therefore bypass the socket, which drops any that claim
+/// to be one.
+fn is_own_ipv6_address(path: &Path) -> bool {
+    path.local.is_ipv6() && (path.local.ip(), path.local.port()) == (path.remote.ip(), path.remote.port())
 }
 
 impl Reader {
@@ -192,6 +206,9 @@ impl Reader {
             return self.counters.malformed.add();
         }
         let path = Path { transport: Transport::Udp, local: self.local, remote, connection: 0 };
+        if is_own_ipv6_address(&path) {
+            return self.counters.malformed.add();
+        }
         if stun::is_binding_request(datagram) {
             return self.keep_alive(&path, datagram);
         }
@@ -213,5 +230,28 @@ impl Reader {
             Some(_) => self.counters.fenced.add(),
             None => self.counters.malformed.add(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sip::OpenGate;
+
+    #[tokio::test]
+    async fn only_the_node_itself_can_send_from_its_own_ipv6_address() {
+        let (sender, mut incoming) = tokio::sync::mpsc::channel(4);
+        let sockets = UdpSockets::new(Limits::default(), Arc::new(OpenGate), sender, Arc::default());
+        let local = sockets.open("[::1]:0".parse().unwrap(), BindMode::Assigned).unwrap();
+        sockets.sockets.load()[0].socket.get_ref().send_to(b"from the network", local).unwrap();
+        UdpSocket::bind("[::1]:0").unwrap().send_to(b"from a phone", local).unwrap();
+        assert!(
+            matches!(incoming.recv().await, Some(Incoming::Message { bytes, .. }) if bytes == "from a phone")
+        );
+
+        let path = Path { transport: Transport::Udp, local, remote: local, connection: 0 };
+        let bytes = Bytes::from("from the node");
+        sockets.send(&path, &bytes).unwrap();
+        assert_eq!(incoming.recv().await, Some(Incoming::Message { path, bytes }));
     }
 }
