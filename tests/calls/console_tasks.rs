@@ -41,6 +41,7 @@ specs! {
     carrier_bill: "carrier-bill" in start,
     carriers: "carriers" in start,
     cdr_feeds: "cdr-feeds" in start,
+    certificates: "certificates" in start,
     chat: "chat" in start,
     commerce: "commerce" in start,
     crm: "crm" in start,

@@ -17,6 +17,12 @@ const ofTenant =
   ({ tenant }) =>
     tenant ? tenantPath(tenant, ...parts) : "/cluster";
 
+/** The subject is a DNS name for a certificate by ACME, and otherwise starts with the name of a node. */
+const certificate: Target = ({ tenant, subject }) => {
+  if (tenant) return tenantPath(tenant, "certificates");
+  return /^[^ ]+\.[^ ]+$/.test(subject) ? "/certificates" : "/cluster";
+};
+
 /** The subject's page, below a list of its tenant or of the provider. */
 const subjectIn =
   (list: string): Target =>
@@ -56,7 +62,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   disk_low: ["Low disk space", cluster],
   audio_at_risk: ["Audio at risk", cluster],
   node_overloaded: ["Node overloaded", cluster],
-  certificate_expiring: ["Certificate expiring", cluster],
+  certificate_expiring: ["Certificate", certificate],
   clock_skew: ["Clock or cluster time wrong", cluster],
   data_damaged: ["Damaged data", cluster],
   books_differ: ["Ledger does not reconcile", cluster],

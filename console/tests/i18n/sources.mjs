@@ -9,7 +9,7 @@ export const SOURCES = fileURLToPath(new URL("../../src/", import.meta.url));
 /** The files that may hold literal English, by the start of their path: only operators and resellers see them. */
 export const STAFF_ONLY = `
   carriers/ commerce/ hep/ line-test/ migration/ object-stores/ push/ reference/ shares/
-  crm/connections/TemplateList
+  certificates/AllCertificates crm/connections/TemplateList
   customers/CustomerList customers/Invoices customers/brand/ customers/plans/ customers/wizard/
   customers/page/EntryDialog customers/page/RerateDialog customers/settings/OldSystem
   customers/settings/DeleteCustomer customers/standing/StandingCard customers/standing/dialogs
