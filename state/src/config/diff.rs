@@ -191,12 +191,16 @@ impl Planner<'_> {
     }
 
     fn prune_tenants(&mut self, kept: &BTreeSet<String>) {
+        // Counting the contents of all other tenants would dominate the plan of one.
+        if !self.prune {
+            return;
+        }
         let state = self.state;
         for ((id, name), tenant) in state.config.tenants.iter().filter(|((_, name), _)| !kept.contains(name))
         {
             let busy = state.calls.count_of(*id) > 0;
             self.remove((*id, name), &**tenant, busy, &self.contents(*id));
-            if self.prune && !tenant.is_ordered(state, *id) {
+            if !tenant.is_ordered(state, *id) {
                 state.own_trunks(name).for_each(|trunk| self.omit_removal_of(trunk));
             }
         }
@@ -220,7 +224,7 @@ impl Planner<'_> {
         for one in wanted {
             self.put(of, one, || format!("{path}.{}", one.key()))?;
         }
-        let (state, Some(id)) = (self.state, of.id) else { return Ok(()) };
+        let (state, Some(id)) = (self.state, of.id.filter(|_| self.prune)) else { return Ok(()) };
         for one in state.all_of::<T>(id).filter(|one| !kept.contains(one.key())) {
             let busy = T::HAS_CALLS && has_calls(state, id, one.key());
             let own = Reference { kind: T::KIND, key: one.key().to_owned() };
@@ -270,7 +274,7 @@ impl Planner<'_> {
         Ok(now)
     }
 
-    /// Plans to remove a resource that the file omits, if pruning is on and no customer ordered it.
+    /// Plans to remove a resource that the file omits, unless a customer has ordered it.
     fn remove<T: ResourceTable>(
         &mut self,
         (id, tenant): (TenantId, &str),
@@ -278,7 +282,7 @@ impl Planner<'_> {
         busy: bool,
         contents: &str,
     ) {
-        if !self.prune || one.is_ordered(self.state, id) {
+        if one.is_ordered(self.state, id) {
             return;
         }
         let name = display_name::<T>(tenant, one.key());
