@@ -273,12 +273,13 @@ impl Endpoint {
         let byes_ms =
             (!self.fenced_byes.is_empty() || !self.unsent_byes.is_empty()).then_some(now_ms + LEASE_POLL_MS);
         let forwarded_ms = self.forwarded_byes.iter().map(|passed| passed.retry_ms).min();
-        self.table.poll_timeout().into_iter().chain(byes_ms).chain(forwarded_ms).min()
+        [self.table.poll_timeout(), byes_ms, forwarded_ms, self.relay.poll_timeout()].into_iter().flatten().min()
     }
 
     pub fn handle_timeout(&mut self, ctx: &NodeContext<'_>) {
         self.follow_lease(ctx);
         self.retransmit_forwarded_byes(ctx);
+        self.connect_unanswered_emergency_calls(ctx.now.steady_ms);
         self.table.handle_timeout(ctx.now.steady_ms);
         self.drain_table(ctx);
         self.outputs.retain(|output| !unclaimed::is_orphaned_invite(ctx, output));

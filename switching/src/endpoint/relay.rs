@@ -24,15 +24,15 @@ use tandem_state::moves::{SipAddress, Ticket, read_source};
 use tandem_state::{Flow, State, TenantId, Transport};
 
 use self::rewrite::{Hop, SOURCE, VIA_PARAMETER, request_id};
-use super::{Endpoint, Output, Request};
+use super::{Endpoint, FlowPeer, Output, Request};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::failover::authority::owner_of;
 use crate::features::linked_calls::is_loopback_flow;
 use crate::metric::Count;
 use crate::requests::authentication::{Claim, has_wrong_credentials};
-use crate::requests::dials_emergency;
 use crate::requests::response::Answer;
+use crate::requests::{dials_emergency, is_emergency_invite};
 use crate::routing::{self, pbx, trunks};
 
 /// An address that has left a request unanswered for this long is tried last. The sender's second retransmission then
@@ -44,6 +44,17 @@ const AVOIDED_MS: u64 = 30_000;
 const ALIVE_MS: u64 = 5_000;
 /// The Call-IDs of one generation of [`Relay::invites`].
 const INVITES_MAX: usize = 4_096;
+/// With this many emergency calls in [`Relay::kept`], a further one on a connection is not put at risk.
+const KEPT_MAX: usize = 64;
+
+/// A forwarded emergency INVITE that its sender does not retransmit, because it came on a connection.
+#[derive(Debug)]
+struct KeptInvite {
+    flow: Flow,
+    message: Message,
+    /// Without a response by then, this cluster connects the call.
+    deadline_ms: u64,
+}
 
 /// One endpoint's forwarding state. Losing it breaks no dialog.
 #[derive(Debug, Default)]
@@ -55,6 +66,7 @@ pub(super) struct Relay {
     /// The departures of recent INVITEs, by a hash of the Call-ID, in two generations. A CANCEL or an ACK has no
     /// credentials, and may not show its tenant otherwise.
     invites: [BTreeMap<String, String>; 2],
+    kept: Vec<KeptInvite>,
 }
 
 /// The flow on which a request has entered the provider's network. It differs from `flow` if a former cluster of the
@@ -65,6 +77,11 @@ pub(crate) fn origin(view: &State, flow: &Flow, request: &Message) -> Flow {
         Some((transport, remote)) => Flow { transport, remote, ..flow.clone() },
         None => flow.clone(),
     }
+}
+
+/// Whether a former cluster says that it has forwarded the request. The signature is not verified.
+pub(crate) fn is_forwarded(view: &State, request: &Message) -> bool {
+    !view.moves.arrivals().is_empty() && request.header(SOURCE).is_some()
 }
 
 /// The address of the request's [`origin`].
@@ -104,7 +121,8 @@ fn tenant_of(view: &State, flow: &Flow, request: &Message) -> Option<TenantId> {
     let by_pbx = || Some(pbx::caller(view, flow, request).filter(|_| is_call)?.tenant);
     let by_claim = || {
         let claim = Claim::of(view, request).sent_over(view, flow);
-        claim.account().map(|(tenant, _)| tenant).filter(|tenant| *tenant != TenantId::PROVIDER)
+        let named = claim.account().map(|(tenant, _)| tenant).filter(|tenant| *tenant != TenantId::PROVIDER);
+        claim.moved_candidate(view).or(named)
     };
     // The tenant's old system calls an internal number.
     let by_owner = || {
@@ -116,6 +134,18 @@ fn tenant_of(view: &State, flow: &Flow, request: &Message) -> Option<TenantId> {
 }
 
 impl Relay {
+    /// When to call [`Endpoint::connect_unanswered_emergency_calls`].
+    pub(super) fn poll_timeout(&self) -> Option<u64> {
+        self.kept.iter().map(|kept| kept.deadline_ms).min()
+    }
+
+    /// Forgets the INVITE that a response or a CANCEL belongs to.
+    fn release_invite(&mut self, message: &Message) {
+        self.kept.retain(|kept| {
+            kept.message.call_id() != message.call_id() || kept.message.cseq().number != message.cseq().number
+        });
+    }
+
     fn is_silent(&self, address: SocketAddr, now_ms: u64) -> bool {
         let waited_ms = self.unanswered.get(&address).map(|since| now_ms.saturating_sub(*since));
         waited_ms.is_some_and(|waited_ms| (SILENT_MS..AVOIDED_MS).contains(&waited_ms))
@@ -161,7 +191,7 @@ impl Relay {
     }
 
     /// The new cluster has the current passwords and locations, but an emergency call must not be lost on its way
-    /// there. A sender on UDP retransmits it, and this cluster then connects it.
+    /// there. This cluster connects it when a sender on UDP retransmits it, or when a [`KeptInvite`] is due.
     fn takes_emergency_call(&self, ctx: &NodeContext<'_>, departure: &str, from: &Flow) -> bool {
         let now_ms = ctx.now.steady_ms;
         let addresses = ctx.view.moves.departures().get(departure).map(|one| one.to.sip.as_slice());
@@ -169,7 +199,7 @@ impl Relay {
         let is_alive = |to: SocketAddr| {
             !self.is_silent(to, now_ms) && self.answered.get(&to).is_some_and(|at| now_ms < at + ALIVE_MS)
         };
-        let may_try = !is_failing && !from.is_connection();
+        let may_try = !is_failing && (!from.is_connection() || self.kept.len() < KEPT_MAX);
         self.flow_to(ctx, departure, from).is_some_and(|to| may_try || is_alive(to.remote))
     }
 }
@@ -185,6 +215,7 @@ impl Endpoint {
                 return false;
             };
             self.relay.note_response(flow.remote, ctx.now.steady_ms);
+            self.relay.release_invite(message);
             self.emit(Output::Send { flow: back, bytes: rewrite::response(message) });
             return true;
         }
@@ -200,6 +231,9 @@ impl Endpoint {
         } else if self.send_on(ctx, flow, message, onward, routes.len()).is_none() {
             480
         } else {
+            if routes.is_empty() {
+                self.keep_emergency_invite(ctx, flow, message);
+            }
             return true;
         };
         let refusal = Answer::of(status).response(message, "forwarder", &self.product);
@@ -207,6 +241,28 @@ impl Endpoint {
             self.emit(Output::Send { flow: flow.clone(), bytes: refusal.bytes().clone() });
         }
         true
+    }
+
+    fn keep_emergency_invite(&mut self, ctx: &NodeContext<'_>, flow: &Flow, request: &Message) {
+        if *request.method() == Method::Cancel {
+            self.relay.release_invite(request);
+        } else if flow.is_connection()
+            && self.relay.kept.len() < KEPT_MAX
+            && is_emergency_invite(ctx, request, flow)
+            && !has_wrong_credentials(&Claim::of(ctx.view, request))
+        {
+            let deadline_ms = ctx.now.steady_ms.saturating_add(SILENT_MS);
+            self.relay.kept.push(KeptInvite { flow: flow.clone(), message: request.clone(), deadline_ms });
+        }
+    }
+
+    /// Handles the forwarded emergency calls here to which the new cluster has not responded in time.
+    pub(super) fn connect_unanswered_emergency_calls(&mut self, now_ms: u64) {
+        let due: Vec<KeptInvite> =
+            self.relay.kept.extract_if(.., |kept| kept.deadline_ms <= now_ms).collect();
+        for KeptInvite { flow, message, .. } in due {
+            self.table.receive(now_ms, FlowPeer(flow), message);
+        }
     }
 
     /// The departure to which a request without a ticket goes. Transactions and calls that have begun here stay.

@@ -94,7 +94,10 @@ pub fn authenticate(
     let Some(credentials) = &claim.credentials_for(&offer) else {
         // Only the credentials have named the login. Most phones answer a second challenge only if it is stale.
         let has_answered = |given: &Credentials<'_>| check(given.realm, given.nonce) != NonceState::Forged;
-        return challenged(claim.has_several_offers(state) && claim.credentials().is_some_and(has_answered));
+        // The tenant's former cluster may have sent the first challenge, with a nonce that is unknown here.
+        let is_forwarded = crate::endpoint::relay::is_forwarded(state, request);
+        let is_second = claim.credentials().is_some_and(|given| is_forwarded || has_answered(given));
+        return challenged(claim.has_several_offers(state) && is_second);
     };
     if !quirks::digest_uri_matches(credentials.uri, request.request_uri()) {
         return refused(400, "wrong_uri", None);

@@ -146,11 +146,47 @@ fn after_silence_a_retransmission_goes_to_another_node_and_an_emergency_call_con
     let (second, _) = old.pass(&phone(), &request("INVITE", "102", "acme.example", "")).unwrap();
     assert_ne!(first, second);
     assert_eq!(old.pass(&phone(), &emergency), None);
-    assert_eq!(
-        Old::new().pass(&fixture::flow(1), &emergency),
-        None,
-        "nothing is retransmitted on a connection"
+}
+
+#[test]
+fn an_emergency_call_on_a_connection_is_forwarded_and_connects_here_only_without_a_response() {
+    for is_answered in [true, false] {
+        let (mut old, emergency) = (Old::new(), request("INVITE", "999", "acme.example", ""));
+        let (new, invite) = old.pass(&fixture::flow(1), &emergency).unwrap();
+        assert_eq!(old.endpoint.poll_timeout(0), Some(SILENT_MS));
+        if is_answered {
+            old.pass(&new, &ResponseBuilder::to(&invite, 401, "t").build().unwrap()).unwrap();
+        }
+        old.endpoint.handle_timeout(&old.node.context(&old.state, SILENT_MS));
+        let mut outputs = std::iter::from_fn(|| old.endpoint.poll_output());
+        assert_eq!(outputs.any(|output| matches!(output, Output::New(_))), !is_answered);
+    }
+}
+
+#[test]
+fn a_login_that_no_tenant_of_a_shared_host_has_here_goes_to_the_new_cluster() {
+    let mut old = Old::new();
+    let acme = old.state.tenant(TenantId(1)).unwrap().clone();
+    let sharing = Tenant { shared_hosts: Some(vec!["shared.example".into()]), ..acme };
+    // A moved tenant refuses a change, so it gets the host as an active one.
+    let (key, moves) = ((TenantId(1), "acme".to_owned()), std::mem::take(&mut old.state.moves));
+    let changes = vec![ConfigChange::tenant(Tenant { moving: None, ..sharing.clone() })];
+    fixture::apply(&mut old.state, 1_000, Command::Configure { changes });
+    old.state.common.edit().0.tenants.insert(key, Arc::new(sharing));
+    old.state.moves = moves;
+    let from_newcomer = |more: &str| {
+        let known = request("INVITE", "999", "shared.example", more);
+        let text = String::from_utf8_lossy(known.bytes()).replace("101@", "newcomer@");
+        Message::parse(text.into()).unwrap()
+    };
+    let login = format!(
+        "Authorization: Digest username=\"newcomer\", realm=\"acme.example\", nonce=\"n\", \
+         uri=\"sip:999@shared.example\", response=\"{}\", qop=auth, nc=00000001, cnonce=\"c\"\r\n",
+        "0".repeat(32)
     );
+    let (to, _) = old.pass(&phone(), &from_newcomer(&login)).unwrap();
+    assert!(NEW.contains(&to.remote.to_string().as_str()));
+    assert_eq!(old.pass(&phone(), &from_newcomer("")), None, "the first challenge is this cluster's");
 }
 
 #[test]

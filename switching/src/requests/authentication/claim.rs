@@ -118,6 +118,31 @@ impl<'a> Claim<'a> {
         Some((tenant, number.or(self.name.as_deref())?))
     }
 
+    /// For credentials that no tenant of a shared host has here: a tenant that has moved to another cluster, and may
+    /// have added the login there. One that has the user name or the address of record comes first.
+    pub(crate) fn moved_candidate(&self, state: &State) -> Option<TenantId> {
+        let (scope, given) = self.scope.as_ref().zip(self.credentials.as_ref())?;
+        let Scope::Shared(host) = scope else { return None };
+        if self.secrets.is_some() {
+            return None;
+        }
+        let record = Uri::parse(address_of_record(self.request)).ok();
+        let addressed = record.and_then(|uri| user_of(state, scope, &uri));
+        let names = [Some(given.username), addressed.as_deref()].into_iter().flatten();
+        let holders = names.flat_map(|name| Account::named(state, scope, name, true)).map(|one| one.tenant);
+        let departed = state.moves.departures().keys();
+        let sharing = departed
+            .flat_map(|name| state.tenant_by_name(name).into_iter().chain(state.resold_by(name)))
+            .filter(|(_, config)| config.shared_hosts().contains(host))
+            .map(|(tenant, _)| tenant);
+        holders.chain(sharing).find(|tenant| state.has_moved(*tenant))
+    }
+
+    /// Whether the credentials, or else the address of record, name an extension that exists.
+    pub(crate) fn names_extension(&self) -> bool {
+        self.named.is_some_and(|named| named.extension.is_some())
+    }
+
     /// Whether a tenant that the request may belong to passes the test. At a shared host, only the credentials tell.
     pub(crate) fn any_tenant(&self, state: &State, test: impl Fn(TenantId) -> bool) -> bool {
         let is_sharing = || match (&self.scope, &self.credentials) {
