@@ -6,7 +6,7 @@ use tandem_sip::message::Message;
 use tandem_state::calls::Diversion;
 use tandem_state::{Cause, Party, State, TenantId};
 
-use super::authentication::User;
+use super::authentication::{Claim, User};
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::metric::Count;
@@ -17,13 +17,13 @@ use crate::routing::trunks::InboundCall;
 use crate::routing::{self, Route, pbx};
 
 /// Whether a trunk has brought the INVITE, and not a phone that shares a NAT with a tenant's own trunk. A phone that
-/// is not registered here yet must still make emergency calls.
+/// is not registered here gets a challenge if the trunk could not have brought its call.
 pub(super) fn is_from_trunk(ctx: &NodeContext<'_>, request: &Request, call: &InboundCall) -> bool {
     let Request { message, flow, .. } = request;
-    let is_from_phone = || {
-        pbx::registered_sender(ctx.view, flow, message).is_some()
-            || (call.call.is_none() && super::is_emergency_invite(ctx, message, flow))
-    };
+    let may_be_phone =
+        || Claim::of(ctx.view, message).names_extension() || super::is_emergency_invite(ctx, message, flow);
+    let is_from_phone =
+        || pbx::registered_sender(ctx.view, flow, message).is_some() || (call.call.is_none() && may_be_phone());
     !(ctx.view.is_own_trunk(&call.trunk_line.trunk) && is_from_phone())
 }
 

@@ -225,6 +225,8 @@ fn a_call_from_the_old_system_reaches_extensions_and_never_returns() {
     assert_eq!(phone, "401", "a phone behind the old system's NAT authenticates as itself");
     let unregistered = harness.arrives("203.0.113.3:40002", "102@acme.example", "999@acme.example");
     assert_eq!(unregistered, "401", "an emergency call needs no registration");
+    let outbound = harness.arrives("203.0.113.3:40002", "102@acme.example", "902079460999@acme.example");
+    assert_eq!(outbound, "401", "neither does any other call that the trunk cannot bring");
 }
 
 #[test]
