@@ -11,6 +11,9 @@ use tandem_state::{NewBinding, State, TenantId};
 
 /// How many of the tenants that have one extension number at a shared host a request is compared with.
 const HOLDERS_MAX: usize = 64;
+/// How many of those tenants, and how many extensions of each, are searched for a phone at a request's address.
+const SITE_TENANTS_MAX: usize = 8;
+const SITE_EXTENSIONS_MAX: usize = 64;
 
 /// The password with which a phone authenticates.
 #[derive(Debug, Clone, Copy)]
@@ -64,6 +67,27 @@ impl<'a> Account<'a> {
         };
         let listed = state.index().logins.holders(scope, text).take(HOLDERS_MAX);
         listed.filter_map(move |name| Account::of(state, name, prefers_own)).chain(unlisted)
+    }
+
+    /// If a user name stands for accounts of several tenants, the one whose tenant has another phone at this address.
+    pub(super) fn at_site(
+        state: &'a State,
+        scope: &Scope,
+        text: &str,
+        prefers_own: bool,
+        address: IpAddr,
+    ) -> Option<Account<'a>> {
+        let rivals: Vec<Account<'a>> =
+            Account::named(state, scope, text, prefers_own).take(SITE_TENANTS_MAX).collect();
+        if !matches!(scope, Scope::Shared(_)) || rivals.len() < 2 {
+            return None;
+        }
+        rivals.into_iter().find(|one| {
+            state.all_of::<Extension>(one.tenant).take(SITE_EXTENSIONS_MAX).any(|extension| {
+                let mut bindings = state.registrations.bindings_of(one.tenant, &extension.number);
+                bindings.any(|binding| binding.spec.flow.remote.ip() == address)
+            })
+        })
     }
 
     /// The account with the password that one of its registered phones has used.

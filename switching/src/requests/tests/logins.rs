@@ -165,6 +165,20 @@ fn a_registered_phone_gets_its_own_realm_at_once_and_calls_as_its_extension() {
 }
 
 #[test]
+fn another_tenants_login_does_not_give_a_phone_the_wrong_realm_at_a_known_site() {
+    let mut harness = migrated();
+    let changes = vec![
+        ConfigChange::put("acme", moved("105", "asterisk", &["104"])),
+        ConfigChange::put("globex", moved("104", "3CXPhoneSystem", &["eve"])),
+    ];
+    change(&mut harness, changes);
+    Phone("bob@198.51.100.7", "bob", "old").registers(&mut harness);
+    let (realms, bound) = Phone("104@198.51.100.7", "eve", "old").registers(&mut harness);
+    assert_eq!(realms, ["3CXPhoneSystem"]);
+    assert_eq!(bound, "2/104 eve");
+}
+
+#[test]
 fn a_login_subscribes_sends_messages_and_makes_an_emergency_call_without_a_quorum() {
     let (mut harness, ann) = (migrated(), Phone("ann@old.example", "ann", "old"));
     for event in ["message-summary", "presence"] {
