@@ -126,6 +126,11 @@ async fn an_archive_of_format_5_opens_and_its_tenants_travel_on_and_back_without
     assert_eq!(imported.body["stage"], "installed", "{}", imported.text);
     assert_eq!(history(&home).await, [3, 6, 1, 1, 1]);
     assert_eq!(home.get("/v1/tenants/acme/account").await.body["balance"], "47.15");
+    for (query, rows) in [("", 0), ("&direction=outbound", 0), ("&tenant=acme", 1)] {
+        let report = home.get(&format!("/v1/reports/traffic?by=tenant{query}")).await;
+        let found = report.body["items"].as_array().unwrap().len().min(1);
+        assert_eq!(found, rows, "another cluster has carried the calls: {}", report.text);
+    }
     assert!(home.get("/v1/tenants/acme/invoices/NW-00000001/pdf").await.text.contains("%PDF"));
     assert_eq!(home.get("/v1/trunks/acme-pbx").await.body["tenant"], "acme");
     assert_eq!(home.log_in("nora@northwind.example", "a-long-one-please").await.body["role"], "reseller");

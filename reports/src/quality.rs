@@ -145,7 +145,7 @@ impl QualityRollups {
         for dimension in [QualityDimension::Firmware, QualityDimension::Site, QualityDimension::Carrier] {
             for (group, totals) in dimension.shares(cdr) {
                 let group = encode(&group);
-                for scope in [TenantId::PROVIDER, cdr.tenant] {
+                for scope in crate::traffic::scopes(cdr) {
                     for grain in grains(scope) {
                         let period = period_key(dimension.tag(), *grain, scope, cdr.start.0 / grain * grain);
                         self.0.entry([&period[..], &group].concat()).or_default().add(&totals);

@@ -163,12 +163,18 @@ impl Dimension {
     }
 }
 
+/// The scopes whose reports have a CDR. An imported one counts for the provider in the cluster that has carried the
+/// call, so that the reports of all clusters add up.
+pub fn scopes(cdr: &Cdr) -> impl Iterator<Item = TenantId> + use<> {
+    (!cdr.is_imported()).then_some(TenantId::PROVIDER).into_iter().chain([cdr.tenant])
+}
+
 /// Adds a CDR to the rollup rows, by key.
 pub fn roll_up(cdr: &Cdr, rows: &mut BTreeMap<Vec<u8>, Totals>) {
     for dimension in DIMENSIONS {
         for (group, totals) in contributions(cdr, dimension) {
             let group = encode(&group);
-            for scope in [TenantId::PROVIDER, cdr.tenant] {
+            for scope in scopes(cdr) {
                 for grain in grains(scope, dimension) {
                     let period = period_key(dimension.tag(), *grain, scope, cdr.start.0 / grain * grain);
                     rows.entry([&period[..], &group].concat()).or_default().add(&totals);

@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use tandem_reports::traffic::scopes;
 use tandem_state::{Cdr, ClusterTime, TenantId};
 
 use super::index::{CdrRange, Index};
@@ -17,7 +18,7 @@ const RUN_PROBE: usize = 64;
 
 impl Archive {
     /// Visits the CDRs of a scope that started in a long period, in the order in which they are stored. The provider's
-    /// ID stands for all tenants. It takes eight bytes of memory for each CDR.
+    /// ID stands for all calls that this cluster has carried. It takes eight bytes of memory for each CDR.
     pub fn scan_cdrs(
         &self,
         scope: TenantId,
@@ -25,6 +26,7 @@ impl Archive {
         visit: &mut dyn FnMut(Cdr) -> Result<(), ArchiveError>,
     ) -> Result<(), ArchiveError> {
         let wanted = self.cdr_numbers(scope, period)?;
+        let mut visit = |cdr: Cdr| if scopes(&cdr).any(|one| one == scope) { visit(cdr) } else { Ok(()) };
         let mut rest = wanted.iter().copied().enumerate().peekable();
         while let Some(&(at, first)) = rest.peek() {
             let is_dense = wanted.get(at + RUN_PROBE / 4).is_some_and(|seq| seq - first <= RUN_PROBE as u64);
@@ -75,7 +77,10 @@ impl Archive {
         loop {
             let found = index.cdrs(&range, CHUNK)?;
             for (_, seq) in &found {
-                visit(&self.cdr(*seq)?);
+                let cdr = self.cdr(*seq)?;
+                if scopes(&cdr).any(|one| one == scope) {
+                    visit(&cdr);
+                }
             }
             if found.len() < CHUNK {
                 return Ok(());

@@ -112,13 +112,14 @@ impl BooksQuery {
 }
 
 impl Scope {
-    /// Whether the report has what `seller` has booked for a tenant.
+    /// Whether the report has what `seller` has booked for a tenant. One that has moved away must be asked for by name.
     pub(super) fn has(self, session: &Session, tenant: TenantId, seller: Option<TenantId>) -> bool {
         let is_shown = match own_books(session) {
             None => self.has_resold || seller == self.seller,
             own => seller == own && self.seller == own,
         };
-        is_shown && self.tenant.is_none_or(|only| only == tenant)
+        let is_here = || !session.view.billing.has_books_elsewhere(&session.view.common, tenant);
+        is_shown && self.tenant.map_or_else(is_here, |only| only == tenant)
     }
 
     /// The IDs in ascending order, also those of deleted tenants and former customers.
