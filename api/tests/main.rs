@@ -27,6 +27,7 @@ mod lists;
 mod logins;
 mod mailboxes;
 mod migration;
+mod moves;
 mod node;
 mod objects;
 mod password_links;

@@ -1,11 +1,16 @@
 //! Receives the events of payment gateways.
 
+use std::collections::BTreeSet;
+use std::time::Duration;
+
 use axum::body::Body;
 use axum::http::{HeaderMap, StatusCode};
 use tandem_billing::stripe::{self, SignatureError};
+use tandem_integrations::{Method, send};
 use tandem_state::commerce::{Action, GatewayReport, TenantAction};
 use tandem_state::config::PaymentGateway;
-use tandem_state::{Principal, Refusal, TenantId};
+use tandem_state::moves::MovePhase;
+use tandem_state::{Principal, Refusal, State, TenantId};
 
 use crate::api::Api;
 use crate::change::read_body;
@@ -15,6 +20,10 @@ use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 
 const EVENT_BYTES_MAX: usize = 512 * 1024;
+/// The header that counts the clusters which have passed an event on. Two clusters can each have the other's tenants.
+const HOPS: &str = "tandem-hops";
+const HOPS_MAX: u8 = 2;
+const PASS_ON_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(receive), Access::Public, BodyLimit::Text(EVENT_BYTES_MAX), ListKind::No);
@@ -23,7 +32,8 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Receive a payment gateway's event
 ///
 /// The gateway calls this route at any node, and authenticates by its signature instead of a token. Events may repeat
-/// and come in any order. An event that is not about a payment that Tandem started at this gateway is ignored.
+/// and come in any order. An event that is not about a payment that this cluster started at this gateway is passed on
+/// to the clusters to which tenants have moved, and is otherwise ignored.
 #[utoipa::path(post, path = "/v1/payment-gateways/{name}/webhook", tag = "money", security(()),
     params(("name" = String, Path, description = "The payment gateway's name.", example = "card"),
         ("Stripe-Signature" = String, Header, description = "The time and the signature of the body.",
@@ -50,8 +60,43 @@ pub(crate) async fn receive(
         serde_json::from_slice(&body).map_err(|_| Problem::bad_request("the event is not valid JSON"))?;
     if let Some((tenant, id, report)) = stripe::read_event(&view, &name, &event) {
         book(&api, tenant, id, report).await?;
+    } else {
+        pass_on(&api, &view, &name, &headers, &body).await?;
     }
     Ok(StatusCode::OK)
+}
+
+/// Sends the event, with the gateway's signature, to each cluster that has taken over a tenant. Fails if one of them
+/// cannot be reached, so that the gateway repeats the event. A cluster with another secret has its own endpoint.
+async fn pass_on(api: &Api, view: &State, name: &str, headers: &HeaderMap, body: &[u8]) -> Result<(), Problem> {
+    let header = |field: &str| headers.get(field).and_then(|value| value.to_str().ok()).unwrap_or_default();
+    let (signature, hops) = (header("stripe-signature"), header(HOPS).parse::<u8>().unwrap_or(0));
+    let clusters = if hops < HOPS_MAX { new_clusters(view) } else { BTreeSet::new() };
+    let mut is_complete = true;
+    'clusters: for urls in clusters {
+        for base in urls.split(',') {
+            let url = format!("{base}/v1/payment-gateways/{name}/webhook");
+            let Ok(request) = api.egress.request(TenantId::PROVIDER, Method::POST, &url) else { continue };
+            let request = request
+                .header("content-type", "application/json")
+                .header("stripe-signature", signature)
+                .header(HOPS, (hops + 1).to_string())
+                .body(body.to_vec());
+            let sent = send(request, PASS_ON_TIMEOUT, EVENT_BYTES_MAX).await;
+            if sent.is_ok_and(|response| matches!(response.status.as_u16(), 200..=299 | 400 | 404)) {
+                continue 'clusters;
+            }
+        }
+        is_complete = false;
+    }
+    if is_complete { Ok(()) } else { Err(Problem::unavailable("a cluster to which a tenant has moved does not respond")) }
+}
+
+/// The URLs of each cluster in which a tenant of this one is active, separated by commas.
+fn new_clusters(view: &State) -> BTreeSet<String> {
+    let all = view.moves.departures().values();
+    let moved = all.filter(|one| matches!(one.phase, MovePhase::Draining | MovePhase::Moved));
+    moved.map(|one| one.to.url.clone()).collect()
 }
 
 fn authenticate(gateway: &PaymentGateway, headers: &HeaderMap, body: &[u8]) -> Result<(), Problem> {
