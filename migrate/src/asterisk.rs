@@ -23,6 +23,7 @@ const MAIN_FILES: [&str; 5] =
     ["pjsip.conf", "sip.conf", "pjsip_wizard.conf", "voicemail.conf", "queues.conf"];
 
 pub(crate) fn read(tree: &Tree, report: &Report) -> Result<Reading> {
+    name_lone_file(tree)?;
     let unknown = || Error::of(MAIN_FILES.join(", ").as_str(), "none of these files is in the source");
     let folder = MAIN_FILES.iter().filter_map(|name| conf::folder_of(tree, name)).min_by_key(String::len);
     let folder = folder.ok_or_else(unknown)?;
@@ -55,6 +56,27 @@ pub(crate) fn read(tree: &Tree, report: &Report) -> Result<Reading> {
         pbx.music.extend(sounds.music(section.item, &section.name, mode, folder, report));
     }
     Ok(Reading { version: None, systems: vec![pbx] })
+}
+
+/// An upload has lost its name. If the source is one file, the `type` of its sections says which one it is.
+fn name_lone_file(tree: &Tree) -> Result<()> {
+    let paths = tree.paths();
+    let [path] = paths.as_slice() else { return Ok(()) };
+    if MAIN_FILES.iter().any(|name| conf::folder_of(tree, name).is_some()) || tree.is_too_large(path) {
+        return Ok(());
+    }
+    let bytes = tree.bytes(path)?;
+    let text = String::from_utf8_lossy(&bytes);
+    let name = text.lines().find_map(|line| {
+        let (key, value) = line.split(';').next()?.split_once('=')?;
+        match (key.trim(), value.trim_start_matches('>').trim()) {
+            ("type", "friend" | "peer") => Some("sip.conf"),
+            ("type", "endpoint") => Some("pjsip.conf"),
+            ("type", "wizard") => Some("pjsip_wizard.conf"),
+            _ => None,
+        }
+    });
+    name.map_or(Ok(()), |name| tree.store(name, &mut bytes.as_slice()))
 }
 
 fn route(item: Item, kind: &str, name: &str, numbers: Vec<String>, action: Action) -> Route {

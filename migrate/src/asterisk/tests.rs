@@ -143,3 +143,11 @@ fn templates_cannot_multiply_a_small_file_without_limit() {
     let error = error(System::Asterisk, &[("sip.conf", &format!("[0](!)\na=b\n{doubling}"))]);
     assert!(error.ends_with("inherits too many settings"), "{error}");
 }
+
+#[test]
+fn a_lone_file_without_its_name_is_recognised() {
+    let text = "[101]\ntype = friend ; a phone\nhost=dynamic\nsecret=plum-kettle-47\n";
+    let conversion = testing::convert(System::Asterisk, &[("upload", text)]);
+    assert_eq!(conversion.resource("extensions", "101")["number"], "101");
+    assert!(error(System::Asterisk, &[("upload", "[general]\n")]).contains("none of these files"));
+}
