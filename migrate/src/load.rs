@@ -237,6 +237,11 @@ impl Loader<'_, '_> {
                 if !merged.conflicts.is_empty() {
                     self.warn_of_conflict(job, &format!("{name} ({})", merged.conflicts.join(", ")));
                 }
+                if !merged.replaced_secrets.is_empty() {
+                    let (tenant, fields) = (&listed.name, merged.replaced_secrets.join(", "));
+                    let why = "has changed at the source, whose password or PIN replaces the one in Tandem";
+                    self.loaded.warnings.push(format!("{tenant}: {name} ({fields}) {why}"));
+                }
                 if merged.send.is_empty() {
                     continue;
                 } else if self.dry_run && self.created.is_none() {

@@ -1,7 +1,7 @@
 //! Decides which fields a repeated load changes: those that have changed at the source, and not in Tandem.
 //!
 //! The tenant's stored report has two short hashes for each loaded field: of the source's value, and of the value that
-//! the API showed after the load. The API hides secrets, so an edit of one goes unnoticed if the source changes it too.
+//! the API showed after the load. The API hides secrets, so the load names each one that it replaces.
 
 use std::collections::BTreeMap;
 
@@ -11,6 +11,7 @@ use crate::writer::hash;
 
 /// The hash of a value that is not set.
 const BLANK: &str = "-";
+const SECRET_FIELDS: [&str; 3] = ["password", "password_digest", "pin"];
 
 fn is_blank(value: &Value) -> bool {
     match value {
@@ -32,6 +33,16 @@ fn print(name: &str, value: Option<&Value>) -> String {
         .map_or(BLANK.to_owned(), |value| short(&hash(format!("{name}{value}"))))
 }
 
+/// The number of passwords and PINs in a field.
+fn secrets(field: &str, value: &Value) -> usize {
+    match value {
+        _ if SECRET_FIELDS.contains(&field) => usize::from(!is_blank(value)),
+        Value::Array(items) => items.iter().map(|item| secrets("", item)).sum(),
+        Value::Object(fields) => fields.iter().map(|(field, value)| secrets(field, value)).sum(),
+        _ => 0,
+    }
+}
+
 /// `SOURCE:TANDEM` by the name of a field, such as `extensions/101/name`, or of a file.
 #[derive(Default)]
 pub(super) struct Fingerprints(pub(super) BTreeMap<String, String>);
@@ -41,6 +52,8 @@ pub(super) struct Fingerprints(pub(super) BTreeMap<String, String>);
 pub(super) struct Merged {
     pub(super) send: Map<String, Value>,
     pub(super) conflicts: Vec<String>,
+    /// The sent fields that replace a secret which the API hides, so that an edit of it may be lost.
+    pub(super) replaced_secrets: Vec<String>,
 }
 
 impl Fingerprints {
@@ -83,6 +96,11 @@ impl Fingerprints {
             let loaded = loaded.to_owned();
             if known.is_empty() || (present.is_some() && here == loaded) {
                 merged.send.insert(field.clone(), value.cloned().unwrap_or_default());
+                let count = |value: Option<&Value>| value.map_or(0, |value| secrets(field, value));
+                let is_hidden = count(value) > count(present.and_then(|present| present.get(field)));
+                if is_hidden && present.is_some() && !known.is_empty() {
+                    merged.replaced_secrets.push(field.clone());
+                }
             } else {
                 merged.conflicts.push(field.clone());
             }
@@ -138,6 +156,19 @@ mod tests {
         }
         prints.confirm("extensions/101", merged.send.keys(), tandem.as_ref());
         merged.conflicts
+    }
+
+    #[test]
+    fn a_hidden_secret_that_a_later_load_replaces_is_named() {
+        let (mut prints, shown) = (Fingerprints::default(), json!({"number": "101"}));
+        let mut replaced = |digest: &str, present: Option<&Value>| {
+            let source = json!({"number": "101", "password_digest": {"md5": digest}});
+            let merged = prints.merge("extensions/101", source.as_object().unwrap(), present, &|_| false);
+            prints.confirm("extensions/101", merged.send.keys(), Some(&shown));
+            merged.replaced_secrets
+        };
+        assert!(replaced("a", None).is_empty() && replaced("a", Some(&shown)).is_empty());
+        assert_eq!(replaced("b", Some(&shown)), ["password_digest"]);
     }
 
     #[test]
