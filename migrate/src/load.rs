@@ -3,6 +3,7 @@
 //! A tenant is created first, then its prompts are uploaded, because call flows must name files that exist, and then
 //! the rest is applied. Each step can be repeated, so a second load continues an interrupted one.
 
+mod claims;
 mod files;
 mod merge;
 
@@ -211,6 +212,7 @@ impl Loader<'_, '_> {
             self.loaded.warnings.push(format!("{}: {why}; convert again with --audio", listed.name));
         }
         let mut changes = Changes::new();
+        let first_extension = fields.get("extensions").and_then(|all| all.get(0)?.get("number")).cloned();
         for (list, key_field) in LISTS.into_iter().chain([("", "name")]) {
             let sources = match fields.shift_remove(list) {
                 Some(Value::Array(all)) => all,
@@ -259,9 +261,17 @@ impl Loader<'_, '_> {
         }
         if self.dry_run {
             self.created = None;
-            return Ok(());
+            return self.check_claims(&claims::file(&listed.name, &changes, first_extension.as_ref()));
         }
         self.apply_changes(job, &changes)
+    }
+
+    /// Fails if the file collides with the cluster. Any other refusal may only follow from what the file leaves out.
+    fn check_claims(&mut self, file: &Value) -> Result<(), Fault> {
+        match self.send("POST", "/v1/config?dry_run=true", JSON, file.to_string().into()) {
+            Err(Fault::Refused(_, why)) if !why.contains("belongs to") && !why.contains("overlaps") => Ok(()),
+            other => other.map(drop),
+        }
     }
 
     fn apply_changes(&mut self, job: &mut Job<'_>, changes: &Changes) -> Result<(), Fault> {

@@ -12,7 +12,6 @@ use rustix::process::{Pid, setpriority_process};
 use serde_json::json;
 use tandem_api::{Exchange, ImportError, ImportOptions, ImportView, Importer};
 use tandem_migrate::folder::Manifest;
-use tandem_migrate::load::Loaded;
 
 use crate::commands::import::{load, random_text};
 
@@ -106,7 +105,7 @@ fn resident_kib(pid: u32) -> Option<u64> {
 
 fn finish(folder: &Path, dry_run: bool, exchange: &mut Exchange<'_>) -> anyhow::Result<ImportView> {
     let manifest = Manifest::read(folder)?;
-    let loaded = if dry_run { Loaded::default() } else { load(folder, &manifest, false, exchange)? };
+    let loaded = load(folder, &manifest, dry_run, exchange)?;
     let tenants = manifest.tenants.iter();
     let tenants: Vec<_> = tenants
         .map(|one| json!({"name": one.name, "domain": one.domain, "files": one.files.len()}))
