@@ -48,6 +48,16 @@ async fn the_status_warns_of_a_tenant_without_an_account_or_extensions() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn an_extension_that_came_without_a_login_is_a_missing_phone_only_once_it_has_a_password() {
+    let node = imported().await;
+    let locked = json!({"number": "102", "auth": "md5", "password_digest": {"sha256": "0".repeat(64)}});
+    for (extension, missing) in [(locked, 1), (json!({"number": "102", "password": "very-secret"}), 2)] {
+        node.apply(json!({"tenants": [{"name": "shop", "extensions": [extension]}]})).await;
+        assert_eq!(node.get(&format!("{SHOP}/migration")).await.body["missing"], missing);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn only_activation_and_rollback_change_whether_a_tenant_is_staged() {
     let node = imported().await;
     let view = node.get(&format!("{SHOP}/migration")).await.body;

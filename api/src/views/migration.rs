@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::commerce::NumberState;
-use tandem_state::config::{Extension, Number, NumberTarget, ReferenceReport};
+use tandem_state::config::{DigestRestriction, Extension, Number, NumberTarget, ReferenceReport};
 use tandem_state::emergency::setup;
 use tandem_state::{AuthFailure, State, TenantId};
 use utoipa::ToSchema;
@@ -132,6 +132,9 @@ fn phones(state: &State, tenant: TenantId) -> Vec<MigrationPhoneView> {
         // The number is a login too, unless the extension has only others.
         let has_own = extension.login(&extension.number).is_none()
             && (extension.logins().is_empty() || !extension.secret.is_none());
+        // An importer leaves an extension so if it is disabled or has no password, and no phone is expected.
+        let is_locked = extension.auth == Some(DigestRestriction::Md5) && extension.secret.md5.is_empty();
+        let has_own = has_own && (!is_locked || bound("").is_some());
         for (login, binding) in
             has_own.then(|| (extension.number.as_str(), bound(""))).into_iter().chain(logins)
         {
