@@ -42,7 +42,8 @@ async fn hand_over(node: &Node, url: &str) {
 /// Stripe's header, which has an HMAC (RFC 2104).
 fn signature(body: &Value) -> String {
     let time = jiff::Timestamp::now().as_second();
-    let key = |pad: u8| -> Vec<u8> { SECRET.bytes().chain([0; 64]).take(64).map(|byte| byte ^ pad).collect() };
+    let key =
+        |pad: u8| -> Vec<u8> { SECRET.bytes().chain([0; 64]).take(64).map(|byte| byte ^ pad).collect() };
     let inner = Sha256::new().chain_update(key(0x36)).chain_update(format!("{time}.{body}")).finalize();
     let outer = Sha256::new().chain_update(key(0x5c)).chain_update(inner).finalize();
     format!("t={time},v1={}", base16ct::lower::encode_string(&outer))

@@ -273,7 +273,10 @@ impl Endpoint {
         let byes_ms =
             (!self.fenced_byes.is_empty() || !self.unsent_byes.is_empty()).then_some(now_ms + LEASE_POLL_MS);
         let forwarded_ms = self.forwarded_byes.iter().map(|passed| passed.retry_ms).min();
-        [self.table.poll_timeout(), byes_ms, forwarded_ms, self.relay.poll_timeout()].into_iter().flatten().min()
+        [self.table.poll_timeout(), byes_ms, forwarded_ms, self.relay.poll_timeout()]
+            .into_iter()
+            .flatten()
+            .min()
     }
 
     pub fn handle_timeout(&mut self, ctx: &NodeContext<'_>) {

@@ -30,7 +30,8 @@ impl Writer<'_> {
                 extension.logins.iter().filter(|one| !one.password.is_empty() || !one.md5.is_empty());
             let (own, further): (Vec<&Login>, Vec<&Login>) = usable.partition(is_own);
             // `auth: md5` without an MD5 digest tells the list of missing phones that none can register.
-            let unknown = || json!({"sha256": Offline.digests(number, &self.pbx.domain, &self.options.seed).sha256});
+            let unknown =
+                || json!({"sha256": Offline.digests(number, &self.pbx.domain, &self.options.seed).sha256});
             let digest = own.first().map_or_else(unknown, |login| self.digest(login, true));
             if own.iter().any(|login| self.digest(login, true) != digest) {
                 self.note(*item, "Its user name has several passwords, and only the first is taken.");

@@ -22,8 +22,9 @@ pub(super) fn is_from_trunk(ctx: &NodeContext<'_>, request: &Request, call: &Inb
     let Request { message, flow, .. } = request;
     let may_be_phone =
         || Claim::of(ctx.view, message).names_extension() || super::is_emergency_invite(ctx, message, flow);
-    let is_from_phone =
-        || pbx::registered_sender(ctx.view, flow, message).is_some() || (call.call.is_none() && may_be_phone());
+    let is_from_phone = || {
+        pbx::registered_sender(ctx.view, flow, message).is_some() || (call.call.is_none() && may_be_phone())
+    };
     !(ctx.view.is_own_trunk(&call.trunk_line.trunk) && is_from_phone())
 }
 

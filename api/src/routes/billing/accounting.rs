@@ -187,7 +187,9 @@ pub(crate) async fn sales(
                 Some(known) => (known != TenantId::PROVIDER).then_some(known),
                 None => first_creditor(&session.view, sale.tenant).reseller,
             };
-            if booked_by != seller || session.view.billing.has_books_elsewhere(&session.view.common, sale.tenant) {
+            if booked_by != seller
+                || session.view.billing.has_books_elsewhere(&session.view.common, sale.tenant)
+            {
                 return;
             }
             let start = if step.hourly { local_hour(sale.at, &zone) } else { local_date(sale.at, &zone) };

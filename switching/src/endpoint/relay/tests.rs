@@ -167,12 +167,10 @@ fn an_emergency_call_on_a_connection_is_forwarded_and_connects_here_only_without
 fn a_login_that_no_tenant_of_a_shared_host_has_here_goes_to_the_new_cluster() {
     let mut old = Old::new();
     let acme = old.state.tenant(TenantId(1)).unwrap().clone();
-    let sharing = Tenant { shared_hosts: Some(vec!["shared.example".into()]), ..acme };
-    // A moved tenant refuses a change, so it gets the host as an active one.
-    let (key, moves) = ((TenantId(1), "acme".to_owned()), std::mem::take(&mut old.state.moves));
-    let changes = vec![ConfigChange::tenant(Tenant { moving: None, ..sharing.clone() })];
+    let sharing = Tenant { shared_hosts: Some(vec!["shared.example".into()]), moving: None, ..acme };
+    // A departure refuses the change.
+    let (changes, moves) = (vec![ConfigChange::tenant(sharing)], std::mem::take(&mut old.state.moves));
     fixture::apply(&mut old.state, 1_000, Command::Configure { changes });
-    old.state.common.edit().0.tenants.insert(key, Arc::new(sharing));
     old.state.moves = moves;
     let from_newcomer = |more: &str| {
         let known = request("INVITE", "999", "shared.example", more);

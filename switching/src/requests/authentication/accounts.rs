@@ -77,9 +77,12 @@ impl<'a> Account<'a> {
         prefers_own: bool,
         address: IpAddr,
     ) -> Option<Account<'a>> {
+        if !matches!(scope, Scope::Shared(_)) {
+            return None;
+        }
         let rivals: Vec<Account<'a>> =
             Account::named(state, scope, text, prefers_own).take(SITE_TENANTS_MAX).collect();
-        if !matches!(scope, Scope::Shared(_)) || rivals.len() < 2 {
+        if rivals.len() < 2 {
             return None;
         }
         rivals.into_iter().find(|one| {

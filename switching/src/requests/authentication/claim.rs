@@ -102,7 +102,8 @@ impl<'a> Claim<'a> {
         let registered = names.iter().flatten().find_map(|name| {
             Account::named(state, scope, name, true).find_map(|account| account.with_phone(state, is_phone))
         });
-        let neighbour = || Account::at_site(state, scope, self.name.as_deref()?, self.prefers_own, flow.remote.ip());
+        let neighbour =
+            || Account::at_site(state, scope, self.name.as_deref()?, self.prefers_own, flow.remote.ip());
         let found = registered.or_else(neighbour);
         self.named = found.or(self.named);
         self

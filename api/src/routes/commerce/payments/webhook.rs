@@ -68,7 +68,13 @@ pub(crate) async fn receive(
 
 /// Sends the event, with the gateway's signature, to each cluster that has taken over a tenant. Fails if one of them
 /// cannot be reached, so that the gateway repeats the event. A cluster with another secret has its own endpoint.
-async fn pass_on(api: &Api, view: &State, name: &str, headers: &HeaderMap, body: &[u8]) -> Result<(), Problem> {
+async fn pass_on(
+    api: &Api,
+    view: &State,
+    name: &str,
+    headers: &HeaderMap,
+    body: &[u8],
+) -> Result<(), Problem> {
     let header = |field: &str| headers.get(field).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let (signature, hops) = (header("stripe-signature"), header(HOPS).parse::<u8>().unwrap_or(0));
     let clusters = if hops < HOPS_MAX { new_clusters(view) } else { BTreeSet::new() };
@@ -89,7 +95,11 @@ async fn pass_on(api: &Api, view: &State, name: &str, headers: &HeaderMap, body:
         }
         is_complete = false;
     }
-    if is_complete { Ok(()) } else { Err(Problem::unavailable("a cluster to which a tenant has moved does not respond")) }
+    if is_complete {
+        Ok(())
+    } else {
+        Err(Problem::unavailable("a cluster to which a tenant has moved does not respond"))
+    }
 }
 
 /// The URLs of each cluster in which a tenant of this one is active, separated by commas.
