@@ -25,6 +25,9 @@ strip "$root/usr/bin/tandem-fax"
 put 644 ../systemd/tandem.service usr/lib/systemd/system/tandem.service
 sed -i 's,/usr/local/bin/,/usr/bin/,; /^# One node/d' "$root/usr/lib/systemd/system/tandem.service"
 put 644 ../systemd/service-address.conf usr/share/doc/tandem/examples/service-address.conf
+put 644 ../coturn/turnserver.conf usr/share/doc/tandem/examples/turnserver.conf
+put 755 ../cloud/aws usr/share/tandem/cloud/aws
+put 755 ../cloud/hetzner usr/share/tandem/cloud/hetzner
 put 644 tandem.sysusers usr/lib/sysusers.d/tandem.conf
 put 644 tandem.toml etc/tandem/tandem.toml
 put 644 first-tenant.yaml usr/share/tandem/first-tenant.yaml

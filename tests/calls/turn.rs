@@ -169,6 +169,23 @@ fn without_udp_a_call_outlasts_its_credentials_and_its_node() {
 }
 
 #[test]
+fn without_udp_a_call_outlasts_a_restart_of_the_turn_server() {
+    isolated(|| {
+        let demo = start_cluster(&[TLS_URL]);
+        let coturn = start_working_coturn(&demo);
+        block_udp(&demo);
+        let mut office = Office::open(&demo);
+        office.browser_calls();
+        office.both_hear("tls");
+        drop(coturn);
+        let _coturn = start_working_coturn(&demo);
+        office.browser.await_tone(0.0);
+        office.both_hear("tls");
+        office.hang_up(&demo);
+    });
+}
+
+#[test]
 fn with_udp_a_call_is_direct_and_does_not_wait_for_a_silent_turn_server() {
     isolated(|| {
         // Nothing answers at this address of the namespace's own network.

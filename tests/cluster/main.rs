@@ -5,6 +5,7 @@
 mod addresses;
 mod alerts;
 mod clock;
+mod cloud_scripts;
 mod doctor;
 mod force_quorum;
 mod install;
