@@ -189,7 +189,7 @@ impl RequestHandler {
             Err((to, cause)) => {
                 let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some();
                 let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
-                self.reject_invite(ctx, request, &user, (direction, to, String::new()), cause);
+                self.reject_invite(ctx, request, &user, (direction, to, None), cause);
             }
         }
     }
@@ -335,7 +335,7 @@ impl RequestHandler {
                 self.accept_call(ctx, user, route, request, trunk_line);
             }
             Err((to, cause)) => {
-                self.reject_invite(ctx, request, &user, (CallDirection::Inbound, to, did), cause)
+                self.reject_invite(ctx, request, &user, (CallDirection::Inbound, to, trunk_line), cause)
             }
         }
     }
@@ -442,17 +442,18 @@ impl RequestHandler {
         }
     }
 
-    /// Rejects the INVITE and has one CDR written with the cause. `dialled` is the DID of an inbound call.
+    /// Rejects the INVITE and has one CDR written with the cause. `trunk_line` is that of an inbound call.
     fn reject_invite(
         &mut self,
         ctx: &NodeContext<'_>,
         request: Request,
         user: &User,
-        (direction, to, dialled): (CallDirection, Party, String),
+        (direction, to, trunk_line): (CallDirection, Party, Option<Arc<TrunkLine>>),
         cause: Cause,
     ) {
-        let faults =
-            call::faults_of_refused_invite(&request.message, cause, direction == CallDirection::Inbound);
+        let is_inbound = direction == CallDirection::Inbound;
+        let dialled = if is_inbound { dialled_did(trunk_line.as_deref(), &request.message) } else { String::new() };
+        let faults = call::faults_of_refused_invite(&request.message, cause, is_inbound);
         let answer = refusal::response_for_direction(direction, cause);
 
         let retry = answer.retry_after_s.map(|seconds| seconds.to_string());
@@ -483,7 +484,7 @@ impl RequestHandler {
             answer: None,
             end: None,
             verification: None,
-            trunk: String::new(),
+            trunk: trunk_line.map(|line| line.trunk.clone()).unwrap_or_default(),
             dialled,
         };
         self.emit(Output::Refused(Box::new(refused)));
@@ -522,10 +523,7 @@ impl RequestHandler {
         let NewCall { id, user, route, request, trunk_line, originate } = self.apply_stir_policy(ctx, new)?;
         let interaction = originate.as_ref().and_then(|originate| originate.interaction);
         let [towards_caller, towards_targets @ ..] = media else {
-            let is_inbound = route.direction == CallDirection::Inbound;
-            let did =
-                if is_inbound { dialled_did(trunk_line.as_deref(), &request.message) } else { String::new() };
-            self.reject_invite(ctx, request, &user, (route.direction, route.to, did), Cause::Internal);
+            self.reject_invite(ctx, request, &user, (route.direction, route.to, trunk_line), Cause::Internal);
             return None;
         };
         let (mut targets, spare_ends) = SetupTarget::allocate(ctx, route.targets, towards_targets);

@@ -96,6 +96,10 @@ impl Harness {
 
     /// Handles an INVITE without credentials.
     fn arrives(&mut self, source: &str, from: &str, to: &str) -> String {
+        outcome(&self.outputs_of_invite(source, from, to))
+    }
+
+    fn outputs_of_invite(&mut self, source: &str, from: &str, to: &str) -> Vec<Output> {
         let text = format!(
             "INVITE sip:{to} SIP/2.0\r\nVia: SIP/2.0/UDP {source};branch=z9hG4bK{}\r\nFrom: <sip:{from}>;tag=a\r\n\
              To: <sip:{to}>\r\nCall-ID: c1\r\nContact: <sip:{source}>\r\nCSeq: 1 INVITE\r\nContent-Length: 0\r\n\r\n",
@@ -105,7 +109,7 @@ impl Harness {
         let flow = Flow { remote: source.parse().unwrap(), ..flow(0) };
         let request = Request { key: ServerKey::of(&message), message, flow };
         self.handler.receive(&self.node.context(&self.state, 2_000), request);
-        outcome(&std::iter::from_fn(|| self.handler.poll_output()).collect::<Vec<_>>())
+        std::iter::from_fn(|| self.handler.poll_output()).collect()
     }
 
     /// Registers one of acme's extensions from this address.
@@ -330,4 +334,14 @@ fn a_pbx_calls_from_any_port_of_its_networks_even_without_a_quorum() {
     assert_eq!(calls, ["102 > 201 own", "102 > 201 own", "401", "401"]);
     harness.node.has_quorum = false;
     assert_eq!(harness.arrives(sources[0], "1@pbx", "999@127.0.0.1"), "102 > 999 shared old own");
+}
+
+#[test]
+fn the_cdr_of_a_refused_inbound_call_names_its_trunk() {
+    let outputs = moving().outputs_of_invite(OLD, "103@h", "102@h");
+    let trunk = |output: &Output| match output {
+        Output::Refused(refused) => Some((refused.direction, refused.trunk.clone())),
+        _ => None,
+    };
+    assert_eq!(outputs.iter().find_map(trunk), Some((CallDirection::Inbound, "old".to_owned())));
 }
