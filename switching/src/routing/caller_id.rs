@@ -18,9 +18,9 @@
 
 use tandem_sip::message::Message;
 use tandem_sip::uri::{Uri, escape_user};
-use tandem_state::Party;
 use tandem_state::calls::Diversion;
-use tandem_state::config::{CallOptions, Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
+use tandem_state::config::{CallOptions, Crm, Dialect, ForwardedCallerId, FromUser, IdentityHeader, Trunk};
+use tandem_state::{Party, State, TenantId};
 
 use super::diversion;
 use super::numbering_plan::NumberingPlan;
@@ -118,6 +118,14 @@ pub(crate) fn outbound(host: &str, called: &str, trunk: &Trunk, caller: Caller<'
 /// The external caller of a forwarded call, if the trunk presents that caller.
 pub(super) fn forwarded_caller<'a>(trunk: &Trunk, caller: Caller<'a>) -> Option<&'a Party> {
     caller.original.filter(|first| trunk.shows == ForwardedCallerId::Caller && first.number.starts_with('+'))
+}
+
+/// A forwarded caller as others may see it. A name that may be from the tenant's phone book or CRM stays in the tenant.
+pub(super) fn without_tenants_name(view: &State, tenant: TenantId, caller: &Party) -> Party {
+    let is_looked_up = view.all_of::<Crm>(tenant).next().is_some()
+        || view.crms.contact_with_number(&view.common, tenant, &caller.number).is_some();
+    let name = if is_looked_up && caller.number.starts_with('+') { "" } else { caller.name.as_str() };
+    Party { number: caller.number.clone(), name: name.to_owned() }
 }
 
 pub(crate) fn anonymous() -> Identity {

@@ -345,3 +345,24 @@ fn the_cdr_of_a_refused_inbound_call_names_its_trunk() {
     };
     assert_eq!(outputs.iter().find_map(trunk), Some((CallDirection::Inbound, "old".to_owned())));
 }
+
+#[test]
+fn a_name_from_a_crm_reaches_no_carrier_and_no_other_tenant() {
+    let mut harness = moving();
+    harness.configure(vec![trunk("shared", SHARED, json!({"prefixes": ["+"], "shows": "caller"}))]);
+    let own = Party { number: "102".into(), name: "Ann".into() };
+    let first = Party { number: "+4930999".into(), name: "Dana, late payer".into() };
+    let names = |harness: &Harness| {
+        ["+441632960111", GLOBEX_DID].map(|to| {
+            let caller = Caller { own: Some(&own), original: Some(&first), ..Caller::default() };
+            let route = trunks::route_for_caller(&harness.node.context(&harness.state, 2_000), ACME, caller, to);
+            let presented = route.ok().unwrap().targets.remove(0).trunk_line.unwrap().caller_id.caller.clone();
+            assert!(presented.uri.starts_with("sip:+4930999@"), "{presented:?}");
+            presented.name
+        })
+    };
+    assert_eq!(names(&harness), ["Dana, late payer"; 2], "without a lookup, the name is the carrier's");
+    let crm = from_value::<tandem_state::config::Crm>(json!({"name": "sales", "template": "odoo"})).unwrap();
+    harness.configure(vec![ConfigChange::put("acme", crm)]);
+    assert_eq!(names(&harness), [""; 2]);
+}

@@ -10,7 +10,7 @@ use super::{
     as_presented, chosen_caller_id, in_sequence, outbound_caller_id, own_number, route_for_caller, targets,
 };
 use crate::context::NodeContext;
-use crate::routing::caller_id::Caller;
+use crate::routing::caller_id::{self, Caller};
 use crate::routing::fallback::{self, Fallback};
 use crate::routing::rating::{self, RatedCall};
 use crate::routing::{self, NoRoute, Route, Target, feature_codes, on_net};
@@ -67,7 +67,8 @@ pub(super) fn route_outbound(
     let is_private = caller.is_private || caller.options.is_withheld;
     // A chosen caller ID also replaces the number of a transferred caller.
     let original = caller.original.filter(|_| chosen.is_none());
-    let caller = Caller { own: own.as_ref(), original, is_private, ..caller };
+    let original = original.map(|first| caller_id::without_tenants_name(ctx.view, tenant, first));
+    let caller = Caller { own: own.as_ref(), original: original.as_ref(), is_private, ..caller };
     if ctx.view.commerce.standing(&ctx.view.common, tenant) != Standing::Active {
         return Err(NoRoute { to, cause: Cause::AccountSuspended });
     }
