@@ -1,12 +1,15 @@
 //! Connected-line identity (RFC 3325, RFC 5876): tells each of the tenant's phones who it is connected to, in
 //! `P-Asserted-Identity`. The header goes into the 200 or, after a transfer, pickup or forward, into an UPDATE. A phone
 //! that lists its methods without UPDATE gets a re-INVITE instead. Carriers and other tenants are told nothing.
+//!
+//! A caller's name that arrives late goes to a ringing phone in an UPDATE in its early dialog (RFC 3311 section 5.1).
 
+use tandem_sip::dialog::Dialog;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::{LegId, Party};
+use tandem_state::{CallDirection, LegId, Party};
 
 use super::messages::name_addr;
 use crate::call::attempts::Attempts;
@@ -14,7 +17,7 @@ use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
-use crate::call::{Call, Phase};
+use crate::call::{Call, Output, Phase};
 use crate::machine::Now;
 use crate::routing::caller_id::{self, Identity};
 
@@ -29,6 +32,8 @@ pub(in crate::call) struct ConnectedLine {
     allows_update: Option<bool>,
     /// The party that has answered behind a link, until the leg has won the call.
     answered_by: Option<Box<Party>>,
+    /// The provisional response of a ringing phone that allows UPDATE. Only an inbound call keeps it.
+    early: Option<Box<Message>>,
     /// The other party's name prefix and distinctive ring.
     pub(super) label: Option<Box<tandem_state::calls::CallLabel>>,
 }
@@ -48,6 +53,10 @@ impl ConnectedLine {
         if message.header(Header::Allow).is_some() {
             self.allows_update = Some(message.values(Header::Allow).any(|method| method == "UPDATE"));
         }
+    }
+
+    pub(in crate::call) fn end_early_dialog(&mut self) {
+        self.early = None;
     }
 
     /// Notes that a request has carried the identity.
@@ -114,6 +123,15 @@ impl Leg {
         self.trunk_line.is_none() && !self.is_teams() && (!self.is_link() || self.is_transfer_link())
     }
 
+    /// The UPDATE for a ringing phone whose identity is due.
+    fn early_update(&mut self, product: &str) -> Option<Message> {
+        let Stage::Inviting { invite, cancel: None, .. } = &self.stage else { return None };
+        let is_current = |response: &&Message| response.cseq().number == invite.cseq().number;
+        let response = self.connected.early.as_deref().filter(|_| self.connected.is_due).filter(is_current)?;
+        let early = Dialog::uac(invite, response).ok()?;
+        self.in_early_dialog(early, |leg| leg.request(&Method::Update, None, None, product))
+    }
+
     /// Whether a request on this leg would cross no pending INVITE transaction.
     pub(in crate::call) fn is_idle(&self) -> bool {
         let is_acknowledged = self.unacknowledged.is_none() && self.ack_due.is_none();
@@ -141,6 +159,41 @@ impl OfferAnswer {
 }
 
 impl Legs {
+    /// Gives the caller's new name to the phones that show the caller. One that has answered gets it like a new peer.
+    pub(in crate::call) fn show_callers_name(&mut self) {
+        let caller = self.caller.identity("");
+        let shows_caller =
+            |leg: &&mut Leg| leg.is_told_connected_line() && !leg.is_link() && leg.connected.shows(&caller);
+        for leg in self.callees.iter_mut().filter(shows_caller) {
+            if let Some(shown) = leg.connected.identity.as_mut().filter(|shown| shown.name != caller.name) {
+                shown.name.clone_from(&caller.name);
+                leg.connected.is_due = true;
+            }
+        }
+        self.send_early_updates();
+    }
+
+    /// Notes the early dialog of a ringing phone, and sends it a name that has arrived since its INVITE.
+    pub(in crate::call) fn note_early_dialog(&mut self, id: LegId, response: &Message) {
+        let is_usable = self.info.direction == CallDirection::Inbound
+            && response.status() > Some(100)
+            && response.to().tag().is_some()
+            && response.values(Header::Allow).any(|method| method == "UPDATE");
+        if let Some(leg) = self.leg_mut(id).filter(|leg| is_usable && leg.is_told_connected_line()) {
+            leg.connected.early = Some(Box::new(response.clone()));
+            self.send_early_updates();
+        }
+    }
+
+    fn send_early_updates(&mut self) {
+        let product = self.settings.product.clone();
+        let update = |leg: &mut Leg| {
+            Some(Output::Request { message: leg.early_update(&product)?, flow: leg.flow.clone() })
+        };
+        let updates: Vec<Output> = self.callees.iter_mut().filter_map(update).collect();
+        updates.into_iter().for_each(|update| self.emit(update));
+    }
+
     /// Assumes after a takeover that each phone shows its peer. The re-INVITEs repeat the identity anyway.
     pub(in crate::call) fn restore_connected_lines(&mut self, attempts: &Attempts) {
         for (id, identity) in self.connected_identities(attempts, false) {

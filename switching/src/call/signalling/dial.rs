@@ -325,6 +325,7 @@ impl Dialling {
         if !legs.accept_provisional(id, message) {
             return;
         }
+        legs.note_early_dialog(id, message);
         let Some(leg) = legs.callees.iter_mut().find(|leg| leg.id == id) else { return };
         let timeout_ms = if leg.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
         let Stage::Inviting { provisional, cancel, .. } = &mut leg.stage else { return };

@@ -323,6 +323,7 @@ impl Leg {
             self.dialog.remote = to.to_owned();
         }
         self.stage = Stage::Confirmed;
+        self.connected.end_early_dialog();
         self.connected.read_allow(message);
         self.read_user_agent(message);
     }

@@ -84,11 +84,20 @@ impl Leg {
             Some(_) | None => return None,
         }
         let acknowledges = format!("{number} {} INVITE", message.cseq().number);
+        self.in_early_dialog(early, |leg| leg.prack(&acknowledges, product))
+    }
+
+    /// Builds a request in an early dialog. All dialogs of a leg share its CSeq.
+    pub(super) fn in_early_dialog(
+        &mut self,
+        early: Dialog,
+        build: impl FnOnce(&mut Leg) -> Option<Message>,
+    ) -> Option<Message> {
         let own = Dialog::clone(&self.dialog);
         *self.dialog = Dialog { local_cseq: own.local_cseq, ..early };
-        let prack = self.prack(&acknowledges, product);
+        let request = build(self);
         *self.dialog = Dialog { local_cseq: self.dialog.local_cseq, ..own };
-        prack
+        request
     }
 }
 

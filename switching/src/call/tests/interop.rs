@@ -157,3 +157,21 @@ fn a_handover_of_a_party_that_has_only_g729_is_shown_as_failed_and_the_call_goes
     assert!(outputs.contains("Handover 1 to +447700900102 Failed(MediaNotAcceptable)"), "{outputs}");
     assert!(!outputs.contains("INVITE") && !outputs.contains("BYE"), "{outputs}");
 }
+
+#[test]
+fn a_name_that_arrives_late_reaches_a_phone_that_rings_or_talks() {
+    const ALLOW: &str = "Allow:INVITE,ACK,BYE,UPDATE";
+    let answer = format!("200 102a > 200 sdp {ALLOW}\n210 log answer ok\n220 101 > ACK");
+    let rings = format!("100 102a > 180 {ALLOW}");
+    for (before, after) in [(&*rings, "300 wait"), ("100 wait", &*rings), (&*answer, "300 wait"), ("100 102a > 180", &*answer)] {
+        let mut harness = Harness::new();
+        play(&mut harness, "0 start sdp whole\n5 log create ok");
+        harness.call.as_mut().unwrap().legs.info.direction = tandem_state::CallDirection::Inbound;
+        play(&mut harness, before);
+        harness.input(Input::CallerNamed("Dana Reyes".into()));
+        let sent: Vec<String> = after.lines().flat_map(|line| harness.line(line)).collect();
+        let count = |text: &str| sent.iter().filter(|line| line.contains(text)).count();
+        let parts = ["102a < UPDATE", "P-Asserted-Identity: \"Dana Reyes\" <sip:101@"];
+        assert_eq!(parts.map(count), [1, 1], "{before}: {sent:#?}");
+    }
+}
