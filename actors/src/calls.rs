@@ -11,6 +11,7 @@ pub(crate) mod scheduled;
 pub(crate) mod takeover;
 mod takeover_metrics;
 pub(crate) mod webhooks;
+mod quality;
 mod xr;
 
 use std::collections::BTreeSet;

@@ -316,6 +316,7 @@ impl Call {
             Input::Handshake { end, handshake } => self.legs.on_dtls_handshake(end, handshake),
             Input::PacketCount(packets) => self.on_agent_packets(now, packets),
             Input::MediaEvidence(evidence) => self.diagnosis.evidence = evidence,
+            Input::PartyMedia(parties) => self.diagnosis.parties = parties,
             Input::MediaStats(quality) => self.on_media_stats(now, quality),
             // Forwarded by a previous owner. Like any CANCEL, it has no effect on an answered call.
             Input::HangUp(Cause::Cancelled) => self.legs.on_cancel(),

@@ -4,11 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use tandem_callflow::{Event, WebhookRequest};
-use tandem_media::EndCounters;
 use tandem_media::plan::{EndId, MediaPlan};
-use tandem_media::quality::{self, Impairment};
 use tandem_state::config::StoredAudio;
-use tandem_state::{CallId, Cause, Command, NodeEpoch, NodeId, Quality, StreamQuality, TenantId};
+use tandem_state::{CallId, Cause, Command, NodeEpoch, NodeId, TenantId};
 use tandem_switching::call::{self, Effect, ResolveRequest};
 use tandem_switching::failover::takeover;
 use tandem_switching::features::linked_calls;
@@ -16,6 +14,7 @@ use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
 use crate::calls::hangup::hang_up_on_owner;
+use crate::calls::quality::{party_media, quality_stats};
 use crate::calls::{Calls, node_share, webhooks};
 use crate::media::plan_order::PlanOrder;
 use crate::media::{fax, open_end, prompts};
@@ -312,13 +311,18 @@ impl CallPorts {
     /// Waits briefly for the worker's final counters. Without them the CDR has no quality statistics.
     fn close_media(&self, slot: &Arc<Slot<Call>>) {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
-        let version = self.calls.node.cluster.view().apply_version;
+        let view = self.calls.node.cluster.view();
+        let version = view.apply_version;
+        let has_lost_party = view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
             if let Some(input) =
                 counters.as_ref().and_then(|counters| super::media_faults::evidence(counters, version))
             {
                 slot.answer(input);
+            }
+            if let Some(parties) = counters.as_ref().and_then(|counters| party_media(counters, has_lost_party)) {
+                slot.answer(call::Input::PartyMedia(parties));
             }
             let quality = counters.map(|counters| quality_stats(&counters)).unwrap_or_default();
             slot.answer(call::Input::MediaStats(quality));
@@ -383,31 +387,3 @@ const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
 const CREATION_WAIT: std::time::Duration = std::time::Duration::from_millis(500);
 /// The time that an ending call waits for its media statistics.
 const COUNTERS_WAIT: std::time::Duration = std::time::Duration::from_secs(1);
-
-/// The call quality for the CDR.
-fn quality_stats(counters: &SessionCounters) -> Quality {
-    let mut packets = counters.ends.iter().map(|end| end.received.packets);
-    let (caller_packets, callee_packets) = (packets.next().unwrap_or(0), packets.sum());
-    let Some(worst) = counters.quality(Impairment::G711) else { return Quality::default() };
-    Quality {
-        mos_x100: u16::try_from(worst.mos_x100).unwrap_or(u16::MAX),
-        loss_ppm: worst.loss_ppm,
-        jitter_us: worst.jitter_us,
-        longest_gap_ms: worst.longest_gap_ms,
-        caller_packets,
-        callee_packets,
-        media_bytes: counters.ends.iter().map(|end| end.received.octets + end.sent.octets).sum(),
-        from_caller: stream_quality(counters.ends.iter().take(1)),
-        from_callee: stream_quality(counters.ends.iter().skip(1)),
-        caller_xr: super::xr::last_report(counters.ends.iter().take(1)),
-        callee_xr: super::xr::last_report(counters.ends.iter().skip(1)),
-    }
-}
-
-/// The worst quality of the audio that arrived at these ends.
-fn stream_quality<'a>(ends: impl Iterator<Item = &'a EndCounters>) -> Option<StreamQuality> {
-    let each = ends.map(|end| quality::quality_at(end, Impairment::G711));
-    let worst = each.fold(None, quality::worse)?;
-    let mos_x100 = u16::try_from(worst.mos_x100).unwrap_or(u16::MAX);
-    Some(StreamQuality { mos_x100, loss_ppm: worst.loss_ppm, jitter_us: worst.jitter_us })
-}

@@ -12,6 +12,7 @@ use tandem_media::relay::{Evidence, Expected};
 use tandem_sip::message::Message;
 use tandem_sip::sdp::Media;
 use tandem_state::bounds::ATTEMPTS_MAX;
+use tandem_state::phones::PartyMedia;
 use tandem_state::{Attempt, Cause, FaultFinding, LegDirection, LegId, MediaFault, Transport};
 
 use super::attempts::Attempts;
@@ -24,6 +25,8 @@ use super::setup::VERSION_BLOCK;
 pub(super) struct Diagnosis {
     /// The evidence from the media session, once that is closed.
     pub(super) evidence: Vec<Evidence>,
+    /// The measurements of each party from that session, if the call has changed its parties.
+    pub(super) parties: Vec<PartyMedia>,
     /// The last rejected offer of each leg, with the leg's number.
     rejections: Vec<(LegId, String, MediaFault)>,
 }
@@ -47,7 +50,7 @@ impl Leg {
     }
 
     fn evidence_key(&self) -> u64 {
-        u64::try_from((self.id.0 ^ (self.id.0 >> 64)) & u128::from(u64::MAX)).unwrap_or(0)
+        PartyMedia::key(self.id)
     }
 
     fn is_taken_over(&self) -> bool {
@@ -100,30 +103,35 @@ impl Diagnosis {
                 self.negotiation_fault(legs, attempts, attempt).map(|fault| (attempt.number, vec![fault])),
             );
         }
-        let judged = self.judge_legs(legs, attempts);
-        // A phone does not count packets that it cannot decode.
-        let is_undecodable = |fault: &MediaFault| fault.finding == FaultFinding::WrongPayloadType;
-        let has_undecodable = judged.iter().any(|(_, fault)| is_undecodable(fault));
-        for (number, fault) in judged {
-            if !has_undecodable || fault.finding != FaultFinding::RtpNotReceived {
-                faults.entry(number).or_default().push(fault);
-            }
+        for (_, number, fault) in self.judge_legs(legs, attempts) {
+            faults.entry(number).or_default().push(fault);
         }
         faults
     }
 
-    /// The faults in the packets of all legs, each with its attempt number. A link leads to another call, whose CDR
-    /// names the faults of the party there.
-    fn judge_legs(&self, legs: &Legs, attempts: &Attempts) -> Vec<(u32, MediaFault)> {
+    /// The measurements of each party, and whether a CDR names a fault on its leg.
+    pub(super) fn party_media(&self, legs: &Legs, attempts: &Attempts) -> Vec<PartyMedia> {
+        let judged = if self.parties.is_empty() { Vec::new() } else { self.judge_legs(legs, attempts) };
+        let has_fault = |one: &PartyMedia| judged.iter().any(|(party, ..)| *party == one.party);
+        self.parties.iter().map(|one| PartyMedia { has_fault: has_fault(one), ..*one }).collect()
+    }
+
+    /// The faults in the packets of all legs, each with its party and attempt number. A link leads to another call,
+    /// whose CDR names the faults of the party there.
+    fn judge_legs(&self, legs: &Legs, attempts: &Attempts) -> Vec<(u64, u32, MediaFault)> {
         let has_timed_out = has_ended_with(&attempts.current, Cause::NoMedia);
-        let mut faults = Vec::new();
+        let mut faults: Vec<(u64, u32, MediaFault)> = Vec::new();
         for leg in std::iter::once(&legs.caller).chain(&legs.callees).filter(|leg| !leg.is_link()) {
             let evidence = self.evidence.iter().find(|one| one.party == leg.evidence_key());
             let Some((evidence, (number, is_callee))) = evidence.zip(attempts.cdr_of(legs, leg)) else {
                 continue;
             };
             let found = rtp::judge(evidence, &leg.circumstances(has_timed_out));
-            faults.extend(found.into_iter().map(|fault| (number, leg.locate(fault, is_callee))));
+            faults.extend(found.into_iter().map(|fault| (evidence.party, number, leg.locate(fault, is_callee))));
+        }
+        // A phone does not count packets that it cannot decode.
+        if faults.iter().any(|(.., fault)| fault.finding == FaultFinding::WrongPayloadType) {
+            faults.retain(|(.., fault)| fault.finding != FaultFinding::RtpNotReceived);
         }
         faults
     }

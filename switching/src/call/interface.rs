@@ -131,6 +131,8 @@ pub enum Input {
     MediaStats(Quality),
     /// The evidence of media faults at each end. It precedes [`Input::MediaStats`].
     MediaEvidence(Vec<tandem_media::relay::Evidence>),
+    /// The measurements of each party of a call that has changed its parties. They precede [`Input::MediaStats`].
+    PartyMedia(Vec<tandem_state::phones::PartyMedia>),
     /// The number of RTP packets that [`Effect::CountPackets`] requested.
     PacketCount(u64),
     /// An operator, a tenant administrator or the node ends the call.

@@ -172,7 +172,8 @@ impl CallRecord<'_> {
     pub(in crate::call) fn final_change(&self) -> CallChange {
         let (attempts, faults) =
             (self.attempts.all().cloned().collect(), self.diagnosis.media_faults(self.legs, self.attempts));
-        CallChange { attempts, faults, timeline: self.legs.timeline.for_change(), ..CallChange::default() }
+        let media = self.diagnosis.party_media(self.legs, self.attempts);
+        CallChange { attempts, faults, media, timeline: self.legs.timeline.for_change(), ..CallChange::default() }
     }
 
     fn replicated_phase(&self) -> CallPhase {

@@ -2,6 +2,7 @@
 
 use tandem_media::relay::Evidence;
 use tandem_state::FaultFinding::{self, *};
+use tandem_state::phones::PartyMedia;
 
 use super::harness::Harness;
 use crate::call::Input;
@@ -51,4 +52,20 @@ fn an_unusable_answer_and_an_offer_that_a_call_flow_cannot_decode_are_faults() {
     let other_codec = "0 start sdp carrier\n5 log create ok\n50 102a > 200 sdp=g729";
     assert_eq!(faults(other_codec, &[]), [(1, true, CodecsNotAnswered)]);
     assert_eq!(faults("0 start flow sdp=g729\n5 log create ok", &[]), [(1, false, CodecsUnsupported)]);
+}
+
+#[test]
+fn the_fault_of_a_transferor_counts_for_no_other_party() {
+    let mut harness = Harness::new();
+    let events = TRANSFER.lines().filter(|line| line.starts_with(|first: char| first.is_ascii_digit()));
+    for line in events.take_while(|line| !line.contains("media figures")) {
+        harness.line(line);
+    }
+    let parties =
+        ["101", "102a", "103a"].map(|name| PartyMedia::key(harness.phones[harness.phone_at(name)].leg));
+    let silent = Evidence { party: parties[1], expected_ms: 5_000, ..Evidence::default() };
+    harness.input(Input::MediaEvidence(vec![silent]));
+    harness.input(Input::PartyMedia(parties.map(|party| PartyMedia { party, ..PartyMedia::default() }).into()));
+    let media = harness.call.unwrap().record().final_change().media;
+    assert_eq!(media.iter().map(|one| one.has_fault).collect::<Vec<_>>(), [false, true, false]);
 }
