@@ -109,6 +109,15 @@ impl Leg {
         {
             answered.adopt_payload_types(offered);
         }
+        // The answer to `sendonly` cannot be `sendrecv` (RFC 3264 section 6.1), which is what Teams was offered.
+        let has = |sdp: &Sdp, direction| sdp.audio().is_some_and(|line| sdp.direction(line) == direction);
+        if offer.as_deref().is_some_and(|offer| has(offer, Direction::SendOnly))
+            && has(&far, Direction::SendRecv)
+            && let Some(at) = relay::main_line(&far)
+            && let Some(answered) = far.to_mut().media.get_mut(at)
+        {
+            answered.set_direction(Direction::RecvOnly);
+        }
         self.keep_dtmf_events(&mut far, offer.as_deref());
         Some(self.build_relayed_sdp(&far, offer.as_deref()))
     }
@@ -306,6 +315,10 @@ impl Leg {
                 line.keep_codecs(&rules.codecs);
             });
             self.add_security_attributes(line);
+            // Teams knows no `sendonly`. Its leg stays open during a hold, so that its user hears the music.
+            if self.is_teams() && line.own_direction() == Some(Direction::SendOnly) {
+                line.set_direction(Direction::SendRecv);
+            }
         }
         // The origin address identifies the session, so it stays when the call moves (RFC 8866 section 5.2).
         if let Some(address) = self.media.local.as_deref().and_then(origin_address) {

@@ -18,8 +18,9 @@ use crate::endpoint::Request;
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 
-/// The methods that Teams is offered. Without REFER, Teams transfers calls by itself.
-pub(crate) const ALLOW: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO";
+/// The methods that Teams is offered. Without REFER, Teams transfers calls by itself, provided that NOTIFY is
+/// listed.
+pub(crate) const ALLOW: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO, NOTIFY";
 
 /// The trunk settings that a leg to or from Teams needs.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -221,6 +221,9 @@ impl Call {
             Method::Info => self.relay_info(now, id, key, message),
             Method::Refer => self.on_refer(now, id, key, &message),
             Method::Options => self.legs.respond_without_body(id, key, &message, 200, None),
+            Method::Notify if self.legs.find_leg(id).is_some_and(crate::call::Leg::is_teams) => {
+                self.legs.respond_without_body(id, key, &message, 200, None)
+            }
             Method::Other(_) => self.legs.respond_without_body(id, key, &message, 501, None),
             _ => self.legs.respond_without_body(id, key, &message, 405, None),
         }

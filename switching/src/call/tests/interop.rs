@@ -175,3 +175,32 @@ fn a_name_that_arrives_late_reaches_a_phone_that_rings_or_talks() {
         assert_eq!(parts.map(count), [1, 1], "{before}: {sent:#?}");
     }
 }
+
+/// An answered call whose callee is in Teams.
+fn call_to_teams() -> Harness {
+    let mut harness = Harness::new();
+    play(&mut harness, &answered("sendrecv", "sendrecv"));
+    let trunk = tandem_state::config::Trunk { teams: Some(Box::default()), ..Default::default() };
+    harness.call.as_mut().unwrap().legs.callees[0].teams = crate::routing::teams::TeamsLine::of(&trunk);
+    harness
+}
+
+#[test]
+fn a_teams_user_on_hold_gets_music_and_no_sendonly() {
+    let mut harness = call_to_teams();
+    let offer = play(&mut harness, "1000 101 > INVITE sdp=sendonly");
+    assert!(offer.contains("102a < INVITE") && offer.contains("a=sendrecv"), "{offer}");
+    let held = play(&mut harness, "1010 102a > 200 sdp");
+    assert!(held.contains("plays hold-music") && held.contains("note Held"), "{held}");
+    let answer = play(&mut harness, "1020 log exchange ok");
+    assert!(answer.contains("a=recvonly"), "{answer}");
+    let resumed = play(&mut harness, "1030 101 > ACK\n2000 101 > INVITE sdp\n2010 102a > 200 sdp");
+    assert!(resumed.contains("note Resumed") && !resumed.contains("hold-music"), "{resumed}");
+}
+
+#[test]
+fn only_teams_may_send_notify_in_a_call() {
+    let mut harness = call_to_teams();
+    assert!(play(&mut harness, "1000 102a > NOTIFY").contains("102a < SIP/2.0 200"));
+    assert!(play(&mut harness, "1010 101 > NOTIFY").contains("101 < SIP/2.0 405"));
+}
