@@ -1,5 +1,7 @@
 //! Microsoft Teams Direct Routing, against a scripted fake.
 
+use std::net::IpAddr;
+
 use serde_json::json;
 
 use crate::support::carrier::{add_carrier, answer_next_call, deck};
@@ -31,7 +33,7 @@ fn add_teams_user(teams: &Teams, demo: &Demo) -> Account {
 fn assert_is_for_teams(message: &Message) {
     let contact = message.get("Contact").unwrap_or_default();
     assert!(contact.contains(&format!("{FQDN}:5061;transport=tls")), "{message:?}");
-    assert!(!message.get("Allow").unwrap_or_default().contains("REFER"), "{message:?}");
+    assert!(message.get("Allow").is_none_or(|all| all.contains("NOTIFY") && !all.contains("REFER")), "{message:?}");
 }
 
 /// Teams' SDP answer to an offer.
@@ -121,6 +123,11 @@ fn a_trunk_whose_name_teams_refuses_shows_the_error() {
     eventually(SOON * 3, "the trunk shows the error", || {
         demo.items(2, "/v1/trunks").pop()?["last_error"].as_str()?.contains("OPTIONS with 403").then_some(())
     });
+    let mut pinging = std::iter::repeat_with(|| teams.request("OPTIONS").node);
+    let first = IpAddr::from(*demo.sip(1).ip());
+    assert_eq!([pinging.next(), pinging.next()], [Some(first); 2], "one node pings for all");
+    demo.kill(1);
+    teams.next("a ping from the next node", |one| one.node == IpAddr::from(*demo.sip(2).ip()));
 }
 
 #[test]

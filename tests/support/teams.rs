@@ -1,7 +1,7 @@
 //! A scripted fake of Microsoft Teams Direct Routing: three hosts that require mutual TLS, and a client for its calls.
 
 use std::io::{ErrorKind, Read, Write};
-use std::net::{SocketAddrV4, TcpListener, TcpStream};
+use std::net::{IpAddr, SocketAddrV4, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -36,6 +36,8 @@ pub fn certificate(dir: &Path, names: &str) {
 pub struct Received {
     /// The fake's host, from 0 to 2. `None` on a connection that the fake opened.
     pub host: Option<usize>,
+    /// The address of the connection's other end.
+    pub node: IpAddr,
     pub message: Message,
     pub connection: Sender<Message>,
 }
@@ -78,7 +80,8 @@ impl Teams {
         std::thread::spawn(move || {
             for socket in listener.incoming().flatten() {
                 let tls = ServerConnection::new(Arc::clone(&config)).expect("a TLS server");
-                serve(StreamOwned::new(tls, with_timeout(socket)), Some(host), &inbox);
+                let Ok(node) = socket.peer_addr() else { continue };
+                serve(StreamOwned::new(tls, with_timeout(socket)), (Some(host), node.ip()), &inbox);
             }
         });
     }
@@ -94,7 +97,7 @@ impl Teams {
             StreamOwned::new(tls, TcpStream::connect((*demo.sip(node).ip(), 5061)).expect("the node"));
         stream.conn.complete_io(&mut stream.sock).expect("a handshake");
         stream.sock = with_timeout(stream.sock);
-        serve(stream, None, &self.inbox)
+        serve(stream, (None, (*demo.sip(node).ip()).into()), &self.inbox)
     }
 
     /// Waits for the first matching message. Others stay in the inbox.
@@ -167,12 +170,12 @@ fn with_timeout(socket: TcpStream) -> TcpStream {
 }
 
 /// Serves a connection in a thread. Returns the channel for its outgoing messages.
-fn serve(stream: impl Read + Write + Send + 'static, host: Option<usize>, inbox: &Inbox) -> Sender<Message> {
+fn serve(stream: impl Read + Write + Send + 'static, (host, node): (Option<usize>, IpAddr), inbox: &Inbox) -> Sender<Message> {
     let ((connection, outgoing), inbox) = (channel(), Arc::clone(inbox));
     let own = connection.clone();
     std::thread::spawn(move || {
         exchange(stream, &outgoing, |message| {
-            let received = Received { host, message, connection: own.clone() };
+            let received = Received { host, node, message, connection: own.clone() };
             if received.message.method() == Some("OPTIONS") {
                 let is_known = received.message.get("Contact").is_some_and(|contact| contact.contains(FQDN));
                 received.respond(if is_known { 200 } else { 403 }, "ping", None);

@@ -14,6 +14,7 @@ use tandem_state::TenantId;
 use tandem_state::config::Trunk;
 use tandem_switching::endpoint::Input;
 use tandem_switching::endpoint::dialog::DialogId;
+use tandem_switching::presence::blf::first_live_node;
 use tandem_switching::routing::trunks;
 
 use crate::sip::client::Client;
@@ -82,7 +83,9 @@ pub(crate) async fn serve(pings: Arc<TrunkPings>) {
         for trunk in trunks {
             let Some(Span(every_ms)) = trunk.options_ping else { continue };
             let is_due = |at: &Instant| at.elapsed() >= Duration::from_millis(every_ms);
-            if pings.client.node.lease.holds() && last_ping.get(&trunk.name).is_none_or(is_due) {
+            // Microsoft allows one ping a minute for each SBC name, which all nodes share.
+            let is_own = trunk.teams.is_none() || first_live_node(&view) == Some(pings.client.node.id);
+            if is_own && pings.client.node.lease.holds() && last_ping.get(&trunk.name).is_none_or(is_due) {
                 last_ping.insert(trunk.name.clone(), Instant::now());
                 ping(&pings, trunk);
             }
@@ -107,7 +110,7 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
             }
         });
     }
-    if pings.client.node.cluster.is_leader() {
+    if trunk.teams.is_some() || pings.client.node.cluster.is_leader() {
         tokio::spawn(report(pings.egress.clone(), trunk.name.clone(), trunk.teams.is_some(), best_status));
     }
 }

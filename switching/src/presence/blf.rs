@@ -427,7 +427,7 @@ fn flow_from(ctx: &NodeContext<'_>, binding: &Binding) -> Option<Flow> {
 }
 
 /// The live full node with the lowest ID.
-fn first_live_node(state: &State) -> Option<NodeId> {
+pub fn first_live_node(state: &State) -> Option<NodeId> {
     let full = state
         .nodes
         .records()
