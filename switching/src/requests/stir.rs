@@ -40,7 +40,6 @@ impl RequestHandler {
     fn reject_unverified(&mut self, ctx: &NodeContext<'_>, new: NewCall, verification: Verification) {
         let cause = Cause::Forbidden;
         let usual = refusal::response_for(cause);
-        self.count(Count::of("tandem_calls_total").by("result", usual.metric));
         let answer = Answer::of(verification.rejection().unwrap_or(usual.status));
         self.answer(new.request, answer.with_optional(Header::Reason, stir_reason(verification.result)));
         self.emit(Output::Refused(Box::new(RefusedCall {
