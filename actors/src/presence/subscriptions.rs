@@ -70,7 +70,8 @@ pub(crate) fn on_subscribed(
     tokio::spawn(async move {
         tokio::time::sleep(FIRST_NOTIFY_DELAY).await;
         let view = subscriptions.client.node.cluster.view();
-        subscriptions.with(|state| state.busy.follow(&view));
+        // This view may be newer than the follower's, whose next one would then not show its changes.
+        on_state_changed(&subscriptions, &view);
         notify(&subscriptions, &view, tenant, &subscription, Some(&flow), trigger);
     });
 }
