@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use jiff::civil::{DateTime, Time};
+use jiff::tz::TimeZone;
 use reqwest::{Method, Url};
 use serde_json::Value;
 use tandem_state::Counterpart;
@@ -22,6 +24,8 @@ const DESCRIPTION_CHARS_MAX: usize = 160;
 /// The pause after a 429 without `Retry-After`, and the longest pause.
 const PAUSE: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(3_600);
+/// The largest UTC offset. Graph may select all-day events by their dates in another zone than the tenant's.
+const OFFSET_MAX_MS: u64 = 14 * 3_600_000;
 const THROTTLED: &str = "Microsoft Graph limits the requests; Tandem tries again later";
 
 /// The start and the end of a period.
@@ -32,6 +36,8 @@ pub struct Mailbox<'a> {
     pub tenant: TenantId,
     pub app: &'a MicrosoftApp,
     pub address: &'a str,
+    /// The time zone of all-day events.
+    pub zone: &'a str,
 }
 
 impl Mailbox<'_> {
@@ -44,16 +50,18 @@ impl Mailbox<'_> {
         [&app.login_url, &app.graph_url, &app.directory_id, &app.client_id, &app.client_secret.0]
     }
 
-    /// The first page of the events in a window. Graph expands series itself. Subjects and attendees are not requested.
+    /// The first page of the events around a window. Graph expands series itself. Subjects and attendees are not
+    /// requested.
     fn calendar_view(&self, (from, until): Period) -> Result<Url, String> {
         let invalid = || "the app's `graph_url` is invalid".to_owned();
         let mut url = Url::parse(self.graph_url()).map_err(|_| invalid())?;
         let path = ["v1.0", "users", self.address, "calendarView"];
         url.path_segments_mut().map_err(|()| invalid())?.pop_if_empty().extend(path);
-        let (from, until) = (from.rfc3339(), until.rfc3339());
+        let from = ClusterTime(from.0.saturating_sub(OFFSET_MAX_MS)).rfc3339();
+        let until = until.plus_ms(OFFSET_MAX_MS).rfc3339();
         url.query_pairs_mut()
             .extend_pairs([("startDateTime", from.as_str()), ("endDateTime", until.as_str())])
-            .extend_pairs([("$select", "start,end,showAs,isCancelled"), ("$top", "100")]);
+            .extend_pairs([("$select", "start,end,isAllDay,showAs,isCancelled"), ("$top", "100")]);
         Ok(url)
     }
 }
@@ -78,16 +86,17 @@ impl Graph {
         window: Period,
     ) -> Result<Vec<Period>, RemoteError> {
         let mut url = mailbox.calendar_view(window)?;
-        let mut periods = Vec::new();
+        let (mut periods, zone) = (Vec::new(), TimeZone::get(mailbox.zone).unwrap_or(TimeZone::UTC));
+        let is_in_window = |(start, end): &Period| *start < window.1 && *end > window.0;
         for _ in 0..PAGES_MAX {
             let page = self.page(mailbox, &url).await?;
-            periods.extend(busy_periods_of(&page)?);
+            periods.extend(busy_periods_of(&page, &zone)?.into_iter().filter(is_in_window));
             let Some(next) = page.get("@odata.nextLink").and_then(Value::as_str) else { return Ok(periods) };
             // The access token must not go to another server.
             let next = Url::parse(next).ok().filter(|next| next.origin() == url.origin());
             url = next.ok_or("Microsoft Graph names a next page at another server")?;
         }
-        Err(format!("the calendar has more than {PAGES_MAX} pages of events in one day").into())
+        Err(format!("the calendar has more than {PAGES_MAX} pages of events around today").into())
     }
 
     async fn page(&self, mailbox: &Mailbox<'_>, url: &Url) -> Result<Value, RemoteError> {
@@ -191,21 +200,23 @@ fn failure(response: &Response, advice: &str) -> RemoteError {
     response.error(format!("Microsoft Graph responded with {}{code}; {advice}", response.status))
 }
 
-fn busy_periods_of(page: &Value) -> Result<Vec<Period>, RemoteError> {
+fn busy_periods_of(page: &Value, zone: &TimeZone) -> Result<Vec<Period>, RemoteError> {
     let malformed = || RemoteError::from("Microsoft Graph sent a malformed list of events");
     let is_busy = |event: &&Value| {
         let shown = event.get("showAs").and_then(Value::as_str);
         matches!(shown, Some("busy" | "oof")) && event.get("isCancelled") != Some(&Value::Bool(true))
     };
     let events = page.get("value").and_then(Value::as_array).ok_or_else(malformed)?;
-    let period = |event: &Value| time(event, "/start/dateTime").zip(time(event, "/end/dateTime"));
+    let period = |event: &Value| time(event, "/start/dateTime", zone).zip(time(event, "/end/dateTime", zone));
     events.iter().filter(is_busy).map(|event| period(event).ok_or_else(malformed)).collect()
 }
 
-/// Graph writes UTC without an offset.
-fn time(event: &Value, field: &str) -> Option<ClusterTime> {
-    let instant: jiff::Timestamp =
-        format!("{}Z", event.pointer(field)?.as_str()?.trim_end_matches('Z')).parse().ok()?;
+/// Graph writes UTC without an offset. An all-day event has midnight whichever zone was asked for.
+fn time(event: &Value, field: &str, zone: &TimeZone) -> Option<ClusterTime> {
+    let written: DateTime = event.pointer(field)?.as_str()?.trim_end_matches('Z').parse().ok()?;
+    let is_date = event.get("isAllDay") == Some(&Value::Bool(true)) && written.time() == Time::midnight();
+    let zone = if is_date { zone.clone() } else { TimeZone::UTC };
+    let instant = zone.to_timestamp(written).ok()?;
     Some(ClusterTime(u64::try_from(instant.as_millisecond()).unwrap_or_default()))
 }
 
@@ -224,14 +235,14 @@ mod tests {
     fn only_busy_and_out_of_office_events_that_take_place_count() {
         let shown = ["busy", "oof", "free", "tentative", "workingElsewhere"].map(|shown| event(shown, false));
         let page = json!({"value": shown.into_iter().chain([event("busy", true)]).collect::<Vec<_>>()});
-        assert_eq!(busy_periods_of(&page), Ok(vec![(ClusterTime(1_000), ClusterTime(60_000)); 2]));
+        assert_eq!(busy_periods_of(&page, &TimeZone::UTC), Ok(vec![(ClusterTime(1_000), ClusterTime(60_000)); 2]));
     }
 
     #[test]
     fn garbage_is_an_error_and_not_a_free_day() {
         for page in [json!([]), json!({"value": 7}), json!({"value": [{"showAs": "busy", "start": "soon"}]})]
         {
-            assert!(busy_periods_of(&page).is_err(), "{page}");
+            assert!(busy_periods_of(&page, &TimeZone::UTC).is_err(), "{page}");
         }
     }
 
@@ -251,8 +262,21 @@ mod tests {
     #[test]
     fn a_mailbox_cannot_leave_its_path() {
         let mailbox =
-            Mailbox { tenant: TenantId(1), app: &MicrosoftApp::default(), address: "../a?b#@example.com" };
+            Mailbox { tenant: TenantId(1), app: &MicrosoftApp::default(), address: "../a?b#@example.com", zone: "UTC" };
         let url = mailbox.calendar_view((ClusterTime(0), ClusterTime(1))).unwrap();
         assert_eq!(url.path(), "/v1.0/users/..%2Fa%3Fb%23@example.com/calendarView");
+    }
+
+    #[test]
+    fn an_all_day_event_lasts_from_midnight_to_midnight_in_the_tenants_zone() {
+        let start_and_hours = |zone: &str, is_all_day: bool| {
+            let at = |day: u8| json!({"dateTime": format!("2027-01-{day}T00:00:00.0000000"), "timeZone": "UTC"});
+            let page = json!({"value": [{"showAs": "oof", "isAllDay": is_all_day, "start": at(11), "end": at(12)}]});
+            let (start, end) = busy_periods_of(&page, &TimeZone::get(zone).unwrap()).unwrap()[0];
+            format!("{} for {} h", start.rfc3339().split(':').next().unwrap(), end.since_ms(start) / 3_600_000)
+        };
+        assert_eq!(start_and_hours("America/Los_Angeles", true), "2027-01-11T08 for 24 h");
+        assert_eq!(start_and_hours("Australia/Sydney", true), "2027-01-10T13 for 24 h");
+        assert_eq!(start_and_hours("Australia/Sydney", false), "2027-01-11T00 for 24 h");
     }
 }

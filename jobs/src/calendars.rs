@@ -127,7 +127,7 @@ impl Calendars {
         let now = self.cluster.now();
         let window = (now, now.plus_ms(LOOKAHEAD_MS));
         if !source.mailbox.is_empty() {
-            return self.read_mailbox(source, window).await;
+            return self.read_mailbox(source, &owner.zone, window).await;
         }
         let http = self.egress.http_of(source.tenant);
         let text = fetch(&http, source, now).await.map_err(explain)?;
@@ -139,12 +139,13 @@ impl Calendars {
     async fn read_mailbox(
         &self,
         source: &Source,
+        zone: &str,
         window: BusyInterval,
     ) -> Result<Vec<BusyInterval>, RemoteError> {
         let app = self.cluster.view().all_of::<MicrosoftApp>(source.tenant).next().cloned();
         let app =
             app.ok_or("the tenant has no Microsoft app; an administrator must connect Microsoft 365 first")?;
-        let mailbox = Mailbox { tenant: source.tenant, app: &app, address: &source.mailbox };
+        let mailbox = Mailbox { tenant: source.tenant, app: &app, address: &source.mailbox, zone };
         let mut busy = self.graph.busy_periods(&mailbox, window).await?;
         busy.sort_unstable();
         Ok(busy)
