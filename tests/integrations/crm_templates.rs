@@ -48,10 +48,10 @@ fn hubspot() -> Case {
         crm: json!({"template": "hubspot", "parameters": {"portal": "7"}, "secrets": {"token": "pat"}}),
         authorization: "authorization: Bearer pat",
         routes: vec![
-            ("POST /crm/v3/objects/contacts/search", json!({"results": [dana]})),
-            ("POST /crm/v3/objects/calls/search", json!({"results": []})),
-            ("GET /crm/v3/owners", json!({"results": []})),
-            ("POST /crm/v3/objects/calls", json!({"id": "9"})),
+            ("POST /crm/objects/2026-03/contacts/search", json!({"results": [dana]})),
+            ("POST /crm/objects/2026-03/calls/search", json!({"results": []})),
+            ("GET /crm/owners/2026-03", json!({"results": []})),
+            ("POST /crm/objects/2026-03/calls", json!({"id": "9"})),
         ],
         link: "app.hubspot.com/contacts/7/record/0-1/51",
         logged: vec![
