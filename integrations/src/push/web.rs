@@ -2,6 +2,8 @@
 
 use reqwest::{Method, Url};
 use serde_json::json;
+use tandem_state::TenantId;
+use tandem_state::config::MailRelay;
 
 use super::encryption::Receiver;
 use super::{Delivery, Push, RESPONSE_BYTES_MAX, TIMEOUT, keys};
@@ -32,6 +34,8 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await?;
     match response.status.as_u16() {
         404 | 410 => Ok(Delivery::DeadToken),
+        403 if push.service.email.is_empty() => Err(response
+            .error(format!("the server responded with {}; give the push service an `email`", response.status))),
         _ => response.success().map(|_| Delivery::Accepted),
     }
 }
@@ -43,11 +47,29 @@ fn authorization(push: &Push<'_>) -> Result<String, String> {
     Ok(format!("vapid t={token}, k={}", push.service.public_key))
 }
 
-/// Apple and Mozilla require a contact. Without the provider's address, the tenant's domain names the sender.
+/// Apple and Mozilla require a contact, and Apple refuses a private name such as a `.local` domain. So the tenant's
+/// domain is the last choice, after the service's address and the sender of the provider's e-mail.
 fn contact(push: &Push<'_>) -> String {
-    if !push.service.email.is_empty() {
-        return format!("mailto:{}", push.service.email);
-    }
     let view = push.egress.cluster().view();
-    format!("https://{}", view.tenant(push.tenant).map(|tenant| tenant.domain.as_str()).unwrap_or_default())
+    let senders = view.all_of::<MailRelay>(TenantId::PROVIDER).map(|relay| relay.from.as_str());
+    let domain = view.tenant(push.tenant).map(|tenant| tenant.domain.as_str()).unwrap_or_default();
+    first_contact(std::iter::once(push.service.email.as_str()).chain(senders), domain)
+}
+
+fn first_contact<'a>(mut addresses: impl Iterator<Item = &'a str>, domain: &str) -> String {
+    let address = addresses.find(|address| !address.is_empty());
+    address.map_or_else(|| format!("https://{domain}"), |address| format!("mailto:{address}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_tenants_domain_is_the_contact_only_if_the_provider_has_no_address() {
+        let contact = |addresses: [&str; 2]| first_contact(addresses.into_iter(), "acme.local");
+        assert_eq!(contact(["push@p.example", "mail@p.example"]), "mailto:push@p.example");
+        assert_eq!(contact(["", "mail@p.example"]), "mailto:mail@p.example");
+        assert_eq!(contact(["", ""]), "https://acme.local");
+    }
 }
