@@ -173,7 +173,7 @@ fn the_bot_ends_calls(demo: &Demo, bot: &Bot) {
     let (mut caller, session) = (FlowCall::begin(demo, "700"), bot.next_session());
     let id = session.first("start")["callSid"].as_str().expect("an ID").to_owned();
     assert_eq!(hang_up_as_twilio_bot(demo, &id, "another-secret-entirely"), 401);
-    assert_eq!(hang_up_as_twilio_bot(demo, &id, SECRET), 200);
+    assert_eq!(hang_up_as_account(demo, "ACacme", &id, SECRET), 200, "as Twilio's libraries require");
     caller.await_bye();
 }
 
@@ -192,9 +192,13 @@ fn fork_from_a_flow(demo: &Demo, bot: &Bot, desk: &mut Phone) {
 
 /// Sends Twilio's request for hanging up to node 2, and returns the status.
 pub(crate) fn hang_up_as_twilio_bot(demo: &Demo, id: &str, secret: &str) -> u16 {
-    let login = STANDARD.encode(format!("acme:{secret}"));
+    hang_up_as_account(demo, "acme", id, secret)
+}
+
+fn hang_up_as_account(demo: &Demo, account: &str, id: &str, secret: &str) -> u16 {
+    let login = STANDARD.encode(format!("{account}:{secret}"));
     let request = format!(
-        "POST /2010-04-01/Accounts/acme/Calls/{id}.json HTTP/1.1\r\nHost: tandem\r\nAuthorization: Basic {login}\r\n\
+        "POST /2010-04-01/Accounts/{account}/Calls/{id}.json HTTP/1.1\r\nHost: tandem\r\nAuthorization: Basic {login}\r\n\
          Content-Type: application/x-www-form-urlencoded\r\nContent-Length: 16\r\nConnection: close\r\n\r\n\
          Status=completed"
     );

@@ -58,7 +58,8 @@ pub(super) struct TwilioCallView {
 ///
 /// Takes the form `Status=completed`, with HTTP Basic authentication whose password is the secret of a stream token.
 /// The call must be at a `stream` step that names this token, which then ends with `hangup`. So a bot cannot end a call
-/// that it has transferred. Fails with 409 in the first 10 seconds after the stream moved to another node.
+/// that it has transferred. Fails with 409 in the first 10 seconds after the stream moved to another node. The tenant's
+/// name may have `AC` before it, as Twilio's client libraries require.
 #[utoipa::path(post, path = "/2010-04-01/Accounts/{tenant}/Calls/{file}", tag = "calls", security(()),
     params(("tenant" = String, Path),
         ("file" = String, Path, description = "The call's ID, followed by `.json`.",
@@ -97,7 +98,9 @@ pub(super) async fn update_call(
 fn authenticate(view: &State, tenant: &str, headers: &HeaderMap) -> Option<(TenantId, Vec<String>)> {
     let encoded = headers.get(header::AUTHORIZATION)?.to_str().ok()?.strip_prefix("Basic ")?;
     let login = String::from_utf8(STANDARD.decode(encoded).ok()?).ok()?;
-    let ((_, password), (tenant, _)) = login.split_once(':').zip(view.tenant_by_name(tenant))?;
+    // Twilio's client libraries refuse an account that does not start with `AC`.
+    let tenant = view.tenant_by_name(tenant).or_else(|| view.tenant_by_name(tenant.strip_prefix("AC")?));
+    let ((_, password), (tenant, _)) = login.split_once(':').zip(tenant)?;
     let matches = |token: &&StreamToken| bool::from(token.secret.0.as_bytes().ct_eq(password.as_bytes()));
     let names: Vec<String> =
         view.all_of::<StreamToken>(tenant).filter(matches).map(|one| one.name.clone()).collect();
