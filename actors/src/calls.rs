@@ -7,11 +7,11 @@ pub(crate) mod media_events;
 pub(crate) mod media_faults;
 pub(crate) mod node_share;
 pub(crate) mod ports;
+mod quality;
 pub(crate) mod scheduled;
 pub(crate) mod takeover;
 mod takeover_metrics;
 pub(crate) mod webhooks;
-mod quality;
 mod xr;
 
 use std::collections::BTreeSet;

@@ -235,7 +235,10 @@ mod tests {
     fn only_busy_and_out_of_office_events_that_take_place_count() {
         let shown = ["busy", "oof", "free", "tentative", "workingElsewhere"].map(|shown| event(shown, false));
         let page = json!({"value": shown.into_iter().chain([event("busy", true)]).collect::<Vec<_>>()});
-        assert_eq!(busy_periods_of(&page, &TimeZone::UTC), Ok(vec![(ClusterTime(1_000), ClusterTime(60_000)); 2]));
+        assert_eq!(
+            busy_periods_of(&page, &TimeZone::UTC),
+            Ok(vec![(ClusterTime(1_000), ClusterTime(60_000)); 2])
+        );
     }
 
     #[test]
@@ -261,8 +264,12 @@ mod tests {
 
     #[test]
     fn a_mailbox_cannot_leave_its_path() {
-        let mailbox =
-            Mailbox { tenant: TenantId(1), app: &MicrosoftApp::default(), address: "../a?b#@example.com", zone: "UTC" };
+        let mailbox = Mailbox {
+            tenant: TenantId(1),
+            app: &MicrosoftApp::default(),
+            address: "../a?b#@example.com",
+            zone: "UTC",
+        };
         let url = mailbox.calendar_view((ClusterTime(0), ClusterTime(1))).unwrap();
         assert_eq!(url.path(), "/v1.0/users/..%2Fa%3Fb%23@example.com/calendarView");
     }
@@ -270,10 +277,16 @@ mod tests {
     #[test]
     fn an_all_day_event_lasts_from_midnight_to_midnight_in_the_tenants_zone() {
         let start_and_hours = |zone: &str, is_all_day: bool| {
-            let at = |day: u8| json!({"dateTime": format!("2027-01-{day}T00:00:00.0000000"), "timeZone": "UTC"});
-            let page = json!({"value": [{"showAs": "oof", "isAllDay": is_all_day, "start": at(11), "end": at(12)}]});
+            let at =
+                |day: u8| json!({"dateTime": format!("2027-01-{day}T00:00:00.0000000"), "timeZone": "UTC"});
+            let page =
+                json!({"value": [{"showAs": "oof", "isAllDay": is_all_day, "start": at(11), "end": at(12)}]});
             let (start, end) = busy_periods_of(&page, &TimeZone::get(zone).unwrap()).unwrap()[0];
-            format!("{} for {} h", start.rfc3339().split(':').next().unwrap(), end.since_ms(start) / 3_600_000)
+            format!(
+                "{} for {} h",
+                start.rfc3339().split(':').next().unwrap(),
+                end.since_ms(start) / 3_600_000
+            )
         };
         assert_eq!(start_and_hours("America/Los_Angeles", true), "2027-01-11T08 for 24 h");
         assert_eq!(start_and_hours("Australia/Sydney", true), "2027-01-10T13 for 24 h");

@@ -33,7 +33,10 @@ fn add_teams_user(teams: &Teams, demo: &Demo) -> Account {
 fn assert_is_for_teams(message: &Message) {
     let contact = message.get("Contact").unwrap_or_default();
     assert!(contact.contains(&format!("{FQDN}:5061;transport=tls")), "{message:?}");
-    assert!(message.get("Allow").is_none_or(|all| all.contains("NOTIFY") && !all.contains("REFER")), "{message:?}");
+    assert!(
+        message.get("Allow").is_none_or(|all| all.contains("NOTIFY") && !all.contains("REFER")),
+        "{message:?}"
+    );
 }
 
 /// Teams' SDP answer to an offer.

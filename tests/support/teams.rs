@@ -8,6 +8,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use rustls::crypto::{CryptoProvider, ring};
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::WebPkiClientVerifier;
@@ -21,9 +22,9 @@ pub const FQDN: &str = "acme.sbc.example";
 /// Teams gives each key a lifetime and an MKI.
 const KEY: &str = "inline:MTIzNDU2Nzg5MDEyMzQ1Njc4OTAxMjM0NTY3ODkw|2^31|1:1";
 
-/// Writes `cert.pem` and `key.pem`: a self-signed certificate with these alternative names.
+/// Writes `cert.pem` and `key.pem`: a self-signed RSA certificate with these alternative names.
 pub fn certificate(dir: &Path, names: &str) {
-    let options = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -subj /CN=test \
+    let options = "req -x509 -newkey rsa:2048 -nodes -days 2 -subj /CN=test \
         -keyout key.pem -out cert.pem -addext basicConstraints=critical,CA:FALSE -addext";
     let mut openssl = Command::new("openssl");
     let made =
@@ -88,8 +89,8 @@ impl Teams {
 
     /// Connects to a node, whose certificate must cover [`FQDN`].
     pub fn connect(&self, demo: &Demo, node: u8) -> Sender<Message> {
-        let builder = ClientConfig::builder_with_provider(rustls::crypto::ring::default_provider().into());
-        let builder = builder.with_safe_default_protocol_versions().expect("TLS versions");
+        let builder = ClientConfig::builder_with_provider(provider());
+        let builder = builder.with_protocol_versions(&[&rustls::version::TLS12]).expect("TLS versions");
         let config = builder.with_root_certificates(roots(&self.sbc)).with_no_client_auth();
         let tls =
             ClientConnection::new(config.into(), FQDN.try_into().expect("a name")).expect("a TLS client");
@@ -144,6 +145,15 @@ fn cluster(net: u8, teams: &Path, sbc: &Path) -> Demo {
     Demo::start_with_env(net, unconfigured.dir.clone(), &trusted)
 }
 
+/// Of the four suites that Teams has, all for TLS 1.2 and RSA, rustls knows these.
+fn provider() -> Arc<CryptoProvider> {
+    let cipher_suites = vec![
+        ring::cipher_suite::TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384,
+        ring::cipher_suite::TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,
+    ];
+    Arc::new(CryptoProvider { cipher_suites, ..ring::default_provider() })
+}
+
 fn read_certificate(dir: &Path) -> CertificateDer<'static> {
     CertificateDer::from_pem_file(dir.join("cert.pem")).expect("a certificate")
 }
@@ -155,10 +165,11 @@ fn roots(dir: &Path) -> RootCertStore {
 }
 
 fn server_config(own: &Path, client: &Path) -> Arc<ServerConfig> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = provider();
     let verifier =
         WebPkiClientVerifier::builder_with_provider(roots(client).into(), Arc::clone(&provider)).build();
-    let builder = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
+    let builder =
+        ServerConfig::builder_with_provider(provider).with_protocol_versions(&[&rustls::version::TLS12]);
     let builder = builder.expect("TLS versions").with_client_cert_verifier(verifier.expect("a verifier"));
     let key = PrivateKeyDer::from_pem_file(own.join("key.pem")).expect("a key");
     Arc::new(builder.with_single_cert(vec![read_certificate(own)], key).expect("a matching key"))
@@ -170,7 +181,11 @@ fn with_timeout(socket: TcpStream) -> TcpStream {
 }
 
 /// Serves a connection in a thread. Returns the channel for its outgoing messages.
-fn serve(stream: impl Read + Write + Send + 'static, (host, node): (Option<usize>, IpAddr), inbox: &Inbox) -> Sender<Message> {
+fn serve(
+    stream: impl Read + Write + Send + 'static,
+    (host, node): (Option<usize>, IpAddr),
+    inbox: &Inbox,
+) -> Sender<Message> {
     let ((connection, outgoing), inbox) = (channel(), Arc::clone(inbox));
     let own = connection.clone();
     std::thread::spawn(move || {

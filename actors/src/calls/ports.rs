@@ -313,7 +313,8 @@ impl CallPorts {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
         let view = self.calls.node.cluster.view();
         let version = view.apply_version;
-        let has_lost_party = view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
+        let has_lost_party =
+            view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
             if let Some(input) =
@@ -321,7 +322,9 @@ impl CallPorts {
             {
                 slot.answer(input);
             }
-            if let Some(parties) = counters.as_ref().and_then(|counters| party_media(counters, has_lost_party)) {
+            if let Some(parties) =
+                counters.as_ref().and_then(|counters| party_media(counters, has_lost_party))
+            {
                 slot.answer(call::Input::PartyMedia(parties));
             }
             let quality = counters.map(|counters| quality_stats(&counters)).unwrap_or_default();

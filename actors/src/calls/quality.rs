@@ -64,8 +64,12 @@ mod tests {
         let plain = SessionCounters { ends: vec![caller, transferor, end(0, 0, 0)], former: Vec::new() };
         assert_eq!(party_media(&plain, false), None);
         let target = EndCounters { before_party: (80, 20), ..end(3, 480, 20) };
-        let parties = party_media(&SessionCounters { ends: vec![caller, target], former: vec![transferor] }, false);
+        let parties =
+            party_media(&SessionCounters { ends: vec![caller, target], former: vec![transferor] }, false);
         let loss = |one: PartyMedia| (one.party, one.audio.unwrap().loss_ppm);
-        assert_eq!(parties.unwrap().into_iter().map(loss).collect::<Vec<_>>(), [(2, 200_000), (1, 0), (3, 0)]);
+        assert_eq!(
+            parties.unwrap().into_iter().map(loss).collect::<Vec<_>>(),
+            [(2, 200_000), (1, 0), (3, 0)]
+        );
     }
 }

@@ -34,8 +34,10 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     let response = crate::send(request, TIMEOUT, RESPONSE_BYTES_MAX).await?;
     match response.status.as_u16() {
         404 | 410 => Ok(Delivery::DeadToken),
-        403 if push.service.email.is_empty() => Err(response
-            .error(format!("the server responded with {}; give the push service an `email`", response.status))),
+        403 if push.service.email.is_empty() => Err(response.error(format!(
+            "the server responded with {}; give the push service an `email`",
+            response.status
+        ))),
         _ => response.success().map(|_| Delivery::Accepted),
     }
 }

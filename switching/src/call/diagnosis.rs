@@ -127,7 +127,9 @@ impl Diagnosis {
                 continue;
             };
             let found = rtp::judge(evidence, &leg.circumstances(has_timed_out));
-            faults.extend(found.into_iter().map(|fault| (evidence.party, number, leg.locate(fault, is_callee))));
+            faults.extend(
+                found.into_iter().map(|fault| (evidence.party, number, leg.locate(fault, is_callee))),
+            );
         }
         // A phone does not count packets that it cannot decode.
         if faults.iter().any(|(.., fault)| fault.finding == FaultFinding::WrongPayloadType) {

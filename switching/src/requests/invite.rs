@@ -452,7 +452,8 @@ impl RequestHandler {
         cause: Cause,
     ) {
         let is_inbound = direction == CallDirection::Inbound;
-        let dialled = if is_inbound { dialled_did(trunk_line.as_deref(), &request.message) } else { String::new() };
+        let dialled =
+            if is_inbound { dialled_did(trunk_line.as_deref(), &request.message) } else { String::new() };
         let faults = call::faults_of_refused_invite(&request.message, cause, is_inbound);
         let answer = refusal::response_for_direction(direction, cause);
 

@@ -173,7 +173,13 @@ impl CallRecord<'_> {
         let (attempts, faults) =
             (self.attempts.all().cloned().collect(), self.diagnosis.media_faults(self.legs, self.attempts));
         let media = self.diagnosis.party_media(self.legs, self.attempts);
-        CallChange { attempts, faults, media, timeline: self.legs.timeline.for_change(), ..CallChange::default() }
+        CallChange {
+            attempts,
+            faults,
+            media,
+            timeline: self.legs.timeline.for_change(),
+            ..CallChange::default()
+        }
     }
 
     fn replicated_phase(&self) -> CallPhase {

@@ -127,7 +127,8 @@ impl Leg {
     fn early_update(&mut self, product: &str) -> Option<Message> {
         let Stage::Inviting { invite, cancel: None, .. } = &self.stage else { return None };
         let is_current = |response: &&Message| response.cseq().number == invite.cseq().number;
-        let response = self.connected.early.as_deref().filter(|_| self.connected.is_due).filter(is_current)?;
+        let response =
+            self.connected.early.as_deref().filter(|_| self.connected.is_due).filter(is_current)?;
         let early = Dialog::uac(invite, response).ok()?;
         self.in_early_dialog(early, |leg| leg.request(&Method::Update, None, None, product))
     }

@@ -163,7 +163,9 @@ fn a_name_that_arrives_late_reaches_a_phone_that_rings_or_talks() {
     const ALLOW: &str = "Allow:INVITE,ACK,BYE,UPDATE";
     let answer = format!("200 102a > 200 sdp {ALLOW}\n210 log answer ok\n220 101 > ACK");
     let rings = format!("100 102a > 180 {ALLOW}");
-    for (before, after) in [(&*rings, "300 wait"), ("100 wait", &*rings), (&*answer, "300 wait"), ("100 102a > 180", &*answer)] {
+    for (before, after) in
+        [(&*rings, "300 wait"), ("100 wait", &*rings), (&*answer, "300 wait"), ("100 102a > 180", &*answer)]
+    {
         let mut harness = Harness::new();
         play(&mut harness, "0 start sdp whole\n5 log create ok");
         harness.call.as_mut().unwrap().legs.info.direction = tandem_state::CallDirection::Inbound;

@@ -65,7 +65,8 @@ fn the_fault_of_a_transferor_counts_for_no_other_party() {
         ["101", "102a", "103a"].map(|name| PartyMedia::key(harness.phones[harness.phone_at(name)].leg));
     let silent = Evidence { party: parties[1], expected_ms: 5_000, ..Evidence::default() };
     harness.input(Input::MediaEvidence(vec![silent]));
-    harness.input(Input::PartyMedia(parties.map(|party| PartyMedia { party, ..PartyMedia::default() }).into()));
+    harness
+        .input(Input::PartyMedia(parties.map(|party| PartyMedia { party, ..PartyMedia::default() }).into()));
     let media = harness.call.unwrap().record().final_change().media;
     assert_eq!(media.iter().map(|one| one.has_fault).collect::<Vec<_>>(), [false, true, false]);
 }

@@ -355,8 +355,10 @@ fn a_name_from_a_crm_reaches_no_carrier_and_no_other_tenant() {
     let names = |harness: &Harness| {
         ["+441632960111", GLOBEX_DID].map(|to| {
             let caller = Caller { own: Some(&own), original: Some(&first), ..Caller::default() };
-            let route = trunks::route_for_caller(&harness.node.context(&harness.state, 2_000), ACME, caller, to);
-            let presented = route.ok().unwrap().targets.remove(0).trunk_line.unwrap().caller_id.caller.clone();
+            let route =
+                trunks::route_for_caller(&harness.node.context(&harness.state, 2_000), ACME, caller, to);
+            let presented =
+                route.ok().unwrap().targets.remove(0).trunk_line.unwrap().caller_id.caller.clone();
             assert!(presented.uri.starts_with("sip:+4930999@"), "{presented:?}");
             presented.name
         })
