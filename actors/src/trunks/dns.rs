@@ -1,7 +1,7 @@
 //! The DNS cache for trunks' proxies. Names are resolved in advance and refreshed periodically, so no call waits for
 //! DNS.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
@@ -109,7 +109,7 @@ pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
     loop {
         let view = node.cluster.view();
         let proxies = view.all_of::<Trunk>(TenantId::PROVIDER).flat_map(Trunk::proxies);
-        let names: Vec<SipHostQuery> =
+        let names: BTreeSet<SipHostQuery> =
             proxies.filter(|proxy| proxy.address().is_none()).map(|proxy| query(&proxy)).collect();
         let unresolved = view.all_of::<Trunk>(TenantId::PROVIDER).filter_map(|trunk| hops.unresolved(trunk));
         node.cluster.alert_board().set("trunk DNS", unresolved);

@@ -64,7 +64,9 @@ pub(crate) async fn serve(pings: Arc<TrunkPings>) {
         let view = pings.client.node.cluster.view();
         let all = view.all_of::<Trunk>(TenantId::PROVIDER);
         let trunks: Vec<&Trunk> = all.filter(|trunk| trunk.is_in_service(&view)).collect();
-        last_ping.retain(|name, _| trunks.iter().any(|trunk| trunk.name == *name));
+        last_ping.retain(|name, _| {
+            view.find::<Trunk>(TenantId::PROVIDER, name).is_some_and(|trunk| trunk.is_in_service(&view))
+        });
         let describe_fault = |trunk: &&Trunk| {
             Some(format!(
                 "{} {}",
