@@ -8,7 +8,8 @@ use std::time::Duration;
 use serde_json::json;
 
 use crate::support::demo::{Account, ChildGuard, Demo};
-use crate::support::phone::Phone;
+use crate::support::phone::{Call, Phone};
+use crate::support::rtp::RtpEndpoint;
 use crate::support::softphone::{Make, Softphone};
 use crate::support::wan_link::{WanLink, python};
 use crate::support::{SOON, eventually, namespace, scratch, tone};
@@ -148,6 +149,7 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     ben.answer(&mut incoming, 200, "OK");
     ann.expect(&mut outgoing, 200);
     ben.await_ack(&incoming);
+    RtpEndpoint::new(ben.rtp_address(), Call::rtp_address_of(&incoming.invite)).send_for(Duration::from_millis(400));
     ben.refer(&mut incoming, &format!("<sip:{}@{}>", carla.account.number, carla.account.domain));
     let mut transferred = carla.incoming();
     carla.answer(&mut transferred, 200, "OK");
@@ -159,6 +161,10 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
         phones.map(|phone| format!("{} {}", phone["party"], phone["model"])).collect();
     phones.sort();
     assert_eq!(phones, [r#""callee" "Fanvil X3S""#, r#""caller" "Snom D785""#, r#""former" "Yealink T46S""#]);
+    assert!(cdr["quality"]["from_callee"].is_null(), "only the transferor has sent audio: {cdr}");
+    let rows = demo.items(1, "/v1/reports/quality?by=model");
+    let measured: Vec<_> = rows.iter().filter(|row| !row["mos"].is_null()).map(|row| row["key"].as_str()).collect();
+    assert_eq!((rows.len(), measured), (3, vec![Some("Yealink T46S")]), "{rows:?}");
 
     let affected = demo.items(1, "/v1/registered-phones?model=T46S&firmware_max=66.85");
     assert_eq!((affected.len(), &affected[0]["extension"]), (1, &ben.account.number.clone().into()));
