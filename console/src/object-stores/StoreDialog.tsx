@@ -23,6 +23,11 @@ const POLICIES = [
   { value: "keep", label: "Leave where they are" },
   { value: "return", label: "Bring back to the nodes" },
 ];
+const CHECKSUMS = [
+  { value: "none", label: "None" },
+  { value: "crc64nvme", label: "CRC-64/NVME" },
+  { value: "sha256", label: "SHA-256" },
+];
 const EFFECTS = {
   move: "The bucket then has the only copy. Backups do not contain moved files.",
   keep: "No further file moves. Files in the bucket stay available.",
@@ -94,6 +99,13 @@ export function StoreDialog({ saved, isFirst, onClose }: Props) {
           required={!keepsKey}
         />
       </FieldRow>
+      <SelectField
+        name="checksum"
+        label="Checksum of uploads"
+        options={CHECKSUMS}
+        placeholder="None"
+        description="A bucket with Object Lock needs one."
+      />
       <Divider />
       <SelectField
         name="files"

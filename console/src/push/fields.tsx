@@ -94,7 +94,7 @@ export function ServiceFields({ kind, isNew }: { kind: Kind; isNew: boolean }) {
           name="email"
           type="email"
           label="Contact address"
-          description="Where the browsers' vendors can reach you."
+          description="Where the browsers' vendors can reach you. Without it, they get your mail relay's sender."
         />
       )}
       <DurationField

@@ -40,8 +40,6 @@ interface Props<Row, Values> {
   absence: ReactNode;
   /** Shown above the list. */
   children?: ReactNode;
-  /** For a resource that consists of its key. */
-  isImmutable?: boolean;
   /** Makes the list a page of its own, and not a section. */
   isPage?: boolean;
 }
@@ -98,7 +96,7 @@ export function ResourceTable<Row extends Values, Values extends object = Row>(p
         label={label}
         columns={[...columns, { header: "", cell: remove }]}
         rowKey={keyOf}
-        onRowClick={props.isImmutable ? undefined : (row) => setEditing({ row })}
+        onRowClick={(row) => setEditing({ row })}
         empty={{
           icon,
           title: texts.empty,
