@@ -149,7 +149,8 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     ben.answer(&mut incoming, 200, "OK");
     ann.expect(&mut outgoing, 200);
     ben.await_ack(&incoming);
-    RtpEndpoint::new(ben.rtp_address(), Call::rtp_address_of(&incoming.invite)).send_for(Duration::from_millis(400));
+    RtpEndpoint::new(ben.rtp_address(), Call::rtp_address_of(&incoming.invite))
+        .send_for(Duration::from_millis(400));
     ben.refer(&mut incoming, &format!("<sip:{}@{}>", carla.account.number, carla.account.domain));
     let mut transferred = carla.incoming();
     carla.answer(&mut transferred, 200, "OK");
@@ -163,7 +164,8 @@ fn a_transferor_stays_in_the_cdr_and_a_rule_refuses_its_phone() {
     assert_eq!(phones, [r#""callee" "Fanvil X3S""#, r#""caller" "Snom D785""#, r#""former" "Yealink T46S""#]);
     assert!(cdr["quality"]["from_callee"].is_null(), "only the transferor has sent audio: {cdr}");
     let rows = demo.items(1, "/v1/reports/quality?by=model");
-    let measured: Vec<_> = rows.iter().filter(|row| !row["mos"].is_null()).map(|row| row["key"].as_str()).collect();
+    let measured: Vec<_> =
+        rows.iter().filter(|row| !row["mos"].is_null()).map(|row| row["key"].as_str()).collect();
     assert_eq!((rows.len(), measured), (3, vec![Some("Yealink T46S")]), "{rows:?}");
 
     let affected = demo.items(1, "/v1/registered-phones?model=T46S&firmware_max=66.85");
