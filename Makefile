@@ -7,11 +7,12 @@ CARGO ?= cargo
 PREFIX ?= /usr/local
 RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
+WITH_MANUAL = MANUAL='$(CARGO_TARGET_DIR)/docs'
 FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 # For `tandem --version`. A source archive has no .git, and carries its commit in src/version.rs.
 TANDEM_COMMIT ?= $(if $(wildcard .git),$(shell git describe --always --dirty --exclude='*'))
 
-.PHONY: help demo demo-kill demo-build build install deb test test-fast sim chaos fuzz bench docs screenshots fmt lint
+.PHONY: help demo demo-kill demo-build build install deb image release test test-fast sim chaos fuzz bench docs screenshots fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
@@ -44,9 +45,24 @@ install: $(if $(SUDO_USER),,build) ## tandem and tandem-fax into PREFIX/bin (PRE
 	@[ -x '$(RELEASE)/tandem' ] && [ -x '$(RELEASE)/tandem-fax' ] || { echo 'run `make build` first' >&2; exit 1; }
 	install -D -m 755 -t '$(DESTDIR)$(PREFIX)/bin' '$(RELEASE)/tandem' '$(RELEASE)/tandem-fax'
 
-deb: build ## the Debian package, into target/debian
+deb: docs build ## the Debian package, into target/debian
 	@deploy/install/deb.sh
-	@deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian
+	@$(WITH_MANUAL) deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian
+
+image: docs build ## the package and its OCI image, into target/debian
+	@deploy/install/release.sh
+	@package=$$($(WITH_MANUAL) deploy/debian/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/debian) && \
+		deploy/container/build.sh "$$package" $(CARGO_TARGET_DIR)/debian
+
+# What can fail quickly comes before the long build.
+release: ## package, apt repository, OCI image, SBOM and checksums, into target/dist (TANDEM_SIGNING_KEY=fingerprint)
+	@deploy/install/repository.sh
+	@deploy/release/key.sh >/dev/null
+	@deploy/install/release.sh
+	@console/build.sh
+	@[ -e console/dist/app.js.br ] || { echo 'release: the console needs Node.js 20 or later' >&2; exit 1; }
+	@$(MAKE) --no-print-directory docs build
+	@$(WITH_MANUAL) deploy/release/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/dist
 
 test: ## format, lints, unit, simulation, the core end-to-end tests with SIPp and baresip; the seconds of each
 	@deploy/install/build.sh
@@ -84,6 +100,8 @@ chaos: ## every test, all of chaos/scripts into chaos-report/index.html (SEED=n)
 	@deploy/install/openapi.sh
 	@deploy/install/docs.sh
 	@deploy/install/deb.sh
+	@deploy/install/release.sh
+	@deploy/install/podman.sh
 	@deploy/install/machine.sh
 	@console/build.sh
 	@tests/run chaos
