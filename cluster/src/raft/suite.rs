@@ -46,7 +46,10 @@ impl StoreBuilder<Types, Log, Machine, TempDir> for Builder {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn openrafts_own_suite_passes() {
-    Suite::test_all(Builder).await.unwrap();
+#[test]
+fn openrafts_own_suite_passes() {
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+    let run = move || runtime.block_on(Suite::test_all(Builder)).unwrap();
+    // The suite is one future, which needs more stack than a test's thread has.
+    std::thread::Builder::new().stack_size(16 << 20).spawn(run).unwrap().join().unwrap();
 }
