@@ -1,7 +1,9 @@
 //! `tandem-phones calls`: pairs of registered phones call each other, with or without RTP. The load is a stream of
 //! short calls or a plateau of concurrent calls.
 
+pub(crate) mod parties;
 mod phone;
+pub(crate) mod steady;
 
 use crate::endpoint::Endpoint;
 use crate::histogram::Histogram;
@@ -10,10 +12,10 @@ use crate::measure::{self, Usage};
 use crate::media::{Media, Report};
 use crate::monitor::Monitor;
 use crate::register::{self, Phones};
+use parties::{FixedPairs, Parties};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
 use std::io;
-use std::net::SocketAddrV4;
 use std::time::{Duration, Instant};
 
 /// The side that sends BYE.
@@ -87,6 +89,7 @@ struct Pair {
 
 struct Run<'a> {
     options: &'a Options,
+    parties: Box<dyn Parties + 'a>,
     endpoint: Endpoint<CallTimer>,
     media: Option<Media>,
     legs: Vec<Leg>,
@@ -110,7 +113,7 @@ struct Run<'a> {
 pub fn run(options: &Options) -> io::Result<Value> {
     let first = measure::usage(&options.pids);
     let registered = if options.register { Some(register_phones(options)?) } else { None };
-    let mut run = Run::new(options)?;
+    let mut run = Run::new(options, Box::new(FixedPairs(options)))?;
     let start = measure::usage(&options.pids);
     let own = measure::usage(&[std::process::id()]);
     let began = Instant::now();
@@ -185,8 +188,8 @@ struct Window {
     report: Option<Report>,
 }
 
-impl Run<'_> {
-    fn new(options: &Options) -> io::Result<Run<'_>> {
+impl<'a> Run<'a> {
+    fn new(options: &'a Options, parties: Box<dyn Parties + 'a>) -> io::Result<Self> {
         let pairs = options.callees.count.min(options.callers.count);
         let ip = *options.callees.local.ip();
         let open = || Media::open(ip, options.rtp_port, pairs * 2, options.monitor.clone());
@@ -196,6 +199,7 @@ impl Run<'_> {
         endpoint.monitor.clone_from(&options.monitor);
         Ok(Run {
             options,
+            parties,
             endpoint,
             media,
             legs: Vec::new(),
@@ -328,9 +332,5 @@ impl Run<'_> {
             let cause = format!("unfinished: caller {:?}, callee {:?}", phase(Some(caller)), phase(callee));
             self.finish(pair, Some(&cause));
         }
-    }
-
-    fn target(&self, pair: usize) -> SocketAddrV4 {
-        self.options.callers.target(pair)
     }
 }

@@ -14,6 +14,7 @@ pub mod measure;
 pub mod media;
 pub mod message;
 pub mod monitor;
+pub mod provider;
 pub mod register;
 pub mod signal;
 pub mod voice_phone;

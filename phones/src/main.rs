@@ -1,12 +1,13 @@
-//! `tandem-phones`: the command line of the load generator. Each command prints one line of JSON.
+//! `tandem-phones`: the command line of the load generator. Each command prints its result as one line of JSON.
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use std::io::Write as _;
 use std::net::SocketAddrV4;
+use std::num::{NonZeroU32, NonZeroUsize};
 use std::time::{Duration, Instant};
 use tandem_phones::digest::Algorithm;
 use tandem_phones::register::Phones;
-use tandem_phones::{calls, measure, register};
+use tandem_phones::{calls, measure, provider, register};
 
 #[derive(Parser)]
 #[command(version, about = "SIP load generator: registers, places calls, and measures the server's load")]
@@ -30,6 +31,11 @@ enum Command {
                             --first 1000 --count 100 --calls 100 --plateau --rtp --hold 30"
     )]
     Calls(CallArgs),
+    /// Run the phones of many tenants: registrations, BLF subscriptions and calls with RTP
+    ///
+    /// Prints one line of JSON per second. A line on standard input holds the active calls and resets the audio
+    /// statistics. The end of the input ends the calls, and prints the totals. bench/provider.py creates the tenants.
+    Provider(ProviderArgs),
     /// Measure the CPU time and memory of process trees over an interval
     #[command(after_help = "Example: tandem-phones measure --pid 4711 --seconds 10")]
     Measure(MeasureArgs),
@@ -154,6 +160,34 @@ enum HangupSideArg {
 }
 
 #[derive(Args)]
+struct ProviderArgs {
+    /// Local address of the phones
+    #[arg(long)]
+    local: SocketAddrV4,
+    /// SIP server; repeat the flag to spread the tenants over several. The first gets all calls
+    #[arg(long, required = true)]
+    target: Vec<SocketAddrV4>,
+    /// Number of tenants, with the domains t0.example and up
+    #[arg(long, default_value = "1000")]
+    tenants: NonZeroUsize,
+    /// Phones of each tenant, with the numbers 1000 and up
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u16).range(3..))]
+    phones: u16,
+    /// Concurrent calls; a tenant has at most one
+    #[arg(long, default_value = "100")]
+    calls: NonZeroUsize,
+    /// Duration of each call, in seconds
+    #[arg(long, default_value_t = 60)]
+    hold: u64,
+    /// First REGISTERs and SUBSCRIBEs per second
+    #[arg(long, default_value = "1000")]
+    rate: NonZeroU32,
+    /// Environment variable that holds the password of all phones
+    #[arg(long, default_value = "PHONES_PASSWORD")]
+    password_env: String,
+}
+
+#[derive(Args)]
 struct MeasureArgs {
     /// Root of a process tree to measure; may be repeated
     #[arg(long = "pid", required = true)]
@@ -195,6 +229,7 @@ fn main() -> std::io::Result<()> {
             pids: args.phones.pids,
         })?,
         Command::Calls(args) => calls::run(&call_options(&args))?,
+        Command::Provider(args) => provider::run(&provider_options(args))?,
         Command::Measure(args) => run_measure(&args),
     };
     writeln!(std::io::stdout(), "{result}")
@@ -231,6 +266,19 @@ fn call_options(args: &CallArgs) -> calls::Options {
         pids: args.phones.pids.clone(),
         timeout: Duration::from_secs_f64(args.patience),
         monitor: None,
+    }
+}
+
+fn provider_options(args: ProviderArgs) -> provider::Options {
+    provider::Options {
+        local: args.local,
+        targets: args.target,
+        tenants: args.tenants.get(),
+        phones: usize::from(args.phones),
+        calls: args.calls.min(args.tenants).get(),
+        hold: Duration::from_secs(args.hold),
+        rate: args.rate.get(),
+        password: std::env::var(&args.password_env).unwrap_or_default(),
     }
 }
 

@@ -24,11 +24,9 @@ impl Run<'_> {
 
     /// Places the call of a pair.
     pub(super) fn call(&mut self, pair: usize) {
-        let from = format!("sip:{}@{}", self.options.callers.number(pair), self.options.callers.domain);
-        let (callees, prefix) = (&self.options.callees, &self.options.prefix);
-        let uri = format!("sip:{prefix}{}@{}", callees.number(pair), callees.domain);
+        let (from, uri) = self.parties.next_call(pair);
         let tag = self.endpoint.unique_id();
-        let leg = Leg::calling(pair, &from, &tag, &uri, self.target(pair));
+        let leg = Leg::calling(pair, &from, &tag, &uri, self.options.callers.target(pair));
         let index = self.add_leg(leg);
         if let Some(state) = self.pairs.get_mut(pair) {
             state.caller = Some(index);
@@ -78,8 +76,8 @@ impl Run<'_> {
         let Some(leg) = self.legs.get_mut(index) else { return };
         let mut request = complete(leg.request(method));
         if let Some(challenge) = &mut leg.challenge {
-            let phones = if leg.caller { &self.options.callers } else { &self.options.callees };
-            let (name, value) = challenge.answer(&phones.credentials(leg.pair), method, &leg.target);
+            let credentials = self.parties.credentials(leg.pair, leg.caller);
+            let (name, value) = challenge.answer(&credentials, method, &leg.target);
             request.headers.insert(1, (name.into(), value));
         }
         let to = leg.next_hop();
@@ -238,8 +236,7 @@ impl Run<'_> {
 
     fn on_invite(&mut self, invite: &Message, from: SocketAddrV4) {
         let user = invite.uri().map(user_of).unwrap_or_default();
-        let number = user.split('-').next().and_then(|number| number.parse::<u64>().ok());
-        let pair = number.and_then(|n| usize::try_from(n.checked_sub(self.options.callees.first)?).ok());
+        let pair = self.parties.pair_of_callee(user);
         let tag = self.endpoint.unique_id();
         let leg = pair
             .filter(|pair| *pair < self.pairs.len())

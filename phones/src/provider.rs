@@ -1,0 +1,216 @@
+//! `tandem-phones provider`: the phones of many tenants on one socket. They register, then subscribe, and then keep a
+//! constant number of calls with RTP going, while they refresh and answer pings.
+//!
+//! The program that starts the run ends it. A line on standard input holds the active calls, so that it can inject a
+//! fault; the end of the input ends the calls. The totals then have the audio gaps since the hold.
+
+mod refresher;
+mod tenants;
+
+use crate::calls::steady::SteadyCalls;
+use crate::calls::{self, CallTimer, HangupSide};
+use crate::digest::Algorithm;
+use crate::endpoint::Event;
+use crate::message::Message;
+use crate::register::Phones;
+use refresher::{Kind, Refresher};
+use serde_json::{Value, json};
+use std::io::{self, Write as _};
+use std::net::SocketAddrV4;
+use std::sync::mpsc::{self, Receiver, TryRecvError};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use tenants::Rotation;
+
+/// The longest wait for a datagram, and so the resolution of the schedules.
+const TICK: Duration = Duration::from_millis(5);
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+/// The time for the calls that are being set up or ended when the hold begins.
+const SETTLING: Duration = Duration::from_secs(2);
+const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(32);
+
+/// The settings of a run.
+#[derive(Debug, Clone)]
+pub struct Options {
+    /// The phones' local address.
+    pub local: SocketAddrV4,
+    /// The SIP servers. Tenant `n` registers and subscribes at `targets[n % len]`. The first gets all calls.
+    pub targets: Vec<SocketAddrV4>,
+    /// The number of tenants. Tenant `n` has the domain `t<n>.example`.
+    pub tenants: usize,
+    /// The phones of each tenant, at least three. Their numbers start at 1000.
+    pub phones: usize,
+    /// Concurrent calls, at most one for each tenant.
+    pub calls: usize,
+    /// The duration of a call.
+    pub hold: Duration,
+    /// First REGISTERs and SUBSCRIBEs per second; not zero.
+    pub rate: u32,
+    /// The password of all phones.
+    pub password: String,
+}
+
+struct Run<'a> {
+    calls: SteadyCalls<'a>,
+    registrations: Refresher<'a>,
+    subscriptions: Refresher<'a>,
+    pings: u64,
+    notifies: u64,
+    report_at: Instant,
+}
+
+/// Runs until standard input ends, prints a line of JSON each second, and returns the totals.
+///
+/// # Errors
+/// Fails if an address cannot be bound or standard output is closed.
+pub fn run(options: &Options) -> io::Result<Value> {
+    let call_options = call_options(options);
+    let mut run = Run {
+        calls: SteadyCalls::new(&call_options, Box::new(Rotation::new(options)))?,
+        registrations: Refresher::new(options, Kind::Registration),
+        subscriptions: Refresher::new(options, Kind::Subscription),
+        pings: 0,
+        notifies: 0,
+        report_at: Instant::now(),
+    };
+    let lines = input_lines();
+    loop {
+        match lines.try_recv() {
+            Ok(()) => run.hold()?,
+            Err(TryRecvError::Empty) => run.step()?,
+            Err(TryRecvError::Disconnected) => return run.end(options.calls),
+        }
+    }
+}
+
+fn input_lines() -> Receiver<()> {
+    let (sender, lines) = mpsc::channel();
+    std::thread::spawn(move || io::stdin().lines().map_while(Result::ok).try_for_each(|_| sender.send(())));
+    lines
+}
+
+fn call_options(options: &Options) -> calls::Options {
+    let pairs = Phones {
+        local: options.local,
+        targets: options.targets.iter().copied().take(1).collect(),
+        domain: String::new(),
+        first: 0,
+        count: options.calls,
+        password: String::new(),
+        algorithm: Algorithm::First,
+    };
+    calls::Options {
+        callers: pairs.clone(),
+        callees: pairs,
+        prefix: String::new(),
+        calls: options.calls,
+        rate: options.calls as f64 / options.hold.as_secs_f64().max(1.0),
+        hold: options.hold,
+        plateau: false,
+        rtp: true,
+        browsers: false,
+        rtp_port: 30_000,
+        ring: Duration::ZERO,
+        hangup_side: HangupSide::Both,
+        register: false,
+        pids: Vec::new(),
+        timeout: TRANSACTION_TIMEOUT,
+        monitor: None,
+    }
+}
+
+fn print(line: &Value) -> io::Result<()> {
+    writeln!(io::stdout(), "{line}")
+}
+
+impl Run<'_> {
+    fn step(&mut self) -> io::Result<()> {
+        let now = Instant::now();
+        self.registrations.send_due(self.calls.endpoint(), now);
+        if self.registrations.is_complete() {
+            self.subscriptions.send_due(self.calls.endpoint(), now);
+        }
+        if self.subscriptions.is_complete() {
+            self.calls.place(now);
+        }
+        for event in self.calls.endpoint().poll(now + TICK) {
+            self.handle(event);
+        }
+        if now < self.report_at {
+            return Ok(());
+        }
+        self.report_at = now + REPORT_INTERVAL;
+        print(&self.report())
+    }
+
+    fn handle(&mut self, event: Event<CallTimer>) {
+        let method = match &event {
+            Event::Response { message, .. } | Event::Request { message, .. } => {
+                message.cseq().map_or("", |(_, method)| method)
+            }
+            Event::Timeout { method, .. } => method,
+            Event::Due(_) => "",
+        };
+        let (refresher, requests) = match method {
+            "REGISTER" => (Some(&mut self.registrations), None),
+            "SUBSCRIBE" => (Some(&mut self.subscriptions), None),
+            "OPTIONS" => (None, Some(&mut self.pings)),
+            "NOTIFY" => (None, Some(&mut self.notifies)),
+            _ => (None, None),
+        };
+        match (event, refresher, requests) {
+            (Event::Response { owner, message, .. }, Some(refresher), _) => {
+                refresher.on_response(self.calls.endpoint(), owner, &message);
+            }
+            (Event::Timeout { owner, .. }, Some(refresher), _) => refresher.on_timeout(owner),
+            (Event::Request { message, from }, _, Some(count)) => {
+                *count += 1;
+                // A retransmission gets the same response, so none is cached.
+                let ok = Message::response(&message, 200, "OK", "phones");
+                self.calls.endpoint().send_raw(&ok.to_bytes(), from);
+            }
+            (event, ..) => self.calls.handle(event),
+        }
+    }
+
+    /// The totals so far, and each call since the last report as its start in Unix seconds and its set-up time in ms.
+    fn report(&mut self) -> Value {
+        let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs_f64();
+        let setup = |(sent, wait): (Instant, Duration)| {
+            [unix - sent.elapsed().as_secs_f64(), wait.as_secs_f64() * 1000.0]
+        };
+        let setups: Vec<[f64; 2]> = self.calls.take_setups().into_iter().map(setup).collect();
+        json!({
+            "registrations": self.registrations.totals(), "subscriptions": self.subscriptions.totals(),
+            "calls": self.calls.totals(), "pings": self.pings, "notifies": self.notifies, "setups": setups,
+        })
+    }
+
+    fn run_for(&mut self, time: Duration) -> io::Result<()> {
+        let until = Instant::now() + time;
+        while Instant::now() < until {
+            self.step()?;
+        }
+        Ok(())
+    }
+
+    fn hold(&mut self) -> io::Result<()> {
+        self.calls.hold();
+        self.run_for(SETTLING)?;
+        print(&json!({"held": self.calls.up(), "audio": self.calls.take_audio()}))
+    }
+
+    fn end(&mut self, pairs: usize) -> io::Result<Value> {
+        let (up, audio) = (self.calls.up(), self.calls.take_audio());
+        self.calls.hold();
+        for pair in 0..pairs {
+            self.calls.hang_up(pair);
+            self.run_for(TICK)?;
+        }
+        let limit = Instant::now() + TRANSACTION_TIMEOUT + SETTLING;
+        while !self.calls.is_idle() && Instant::now() < limit {
+            self.step()?;
+        }
+        self.calls.abandon();
+        Ok(json!({"tool": "provider", "up_at_end": up, "audio": audio, "totals": self.report()}))
+    }
+}

@@ -1,0 +1,102 @@
+//! The phones of the tenants. In each tenant, 1000 calls the number 500, which must lead to 1001, and 1002 has a BLF
+//! key for each of the two.
+
+use super::Options;
+use crate::calls::parties::Parties;
+use crate::digest::Credentials;
+use std::net::SocketAddrV4;
+
+pub(super) const CALLER: usize = 1000;
+pub(super) const CALLEE: usize = 1001;
+pub(super) const WATCHER: usize = 1002;
+const DIALLED: usize = 500;
+
+/// One extension of one tenant.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Phone {
+    pub(super) tenant: usize,
+    pub(super) number: usize,
+}
+
+impl Phone {
+    pub(super) fn domain(self) -> String {
+        format!("t{}.example", self.tenant)
+    }
+
+    pub(super) fn uri(self) -> String {
+        format!("sip:{}@{}", self.number, self.domain())
+    }
+
+    /// All phones share one address, so the user part of the contact names the tenant too.
+    pub(super) fn contact(self, local: SocketAddrV4) -> String {
+        format!("<sip:{}-{}@{local}>", self.number, self.tenant)
+    }
+
+    pub(super) fn credentials(self, options: &Options) -> Credentials {
+        Credentials { user: self.number.to_string(), password: options.password.clone() }
+    }
+
+    pub(super) fn server(self, options: &Options) -> SocketAddrV4 {
+        options.targets.get(self.tenant % options.targets.len().max(1)).copied().unwrap_or(options.local)
+    }
+}
+
+/// Gives every tenant calls in turn. Pair `n` serves the tenants whose index is `n` modulo the number of pairs.
+pub(super) struct Rotation<'a> {
+    options: &'a Options,
+    /// The tenant of each pair's latest call.
+    tenants: Vec<Option<usize>>,
+}
+
+impl<'a> Rotation<'a> {
+    pub(super) fn new(options: &'a Options) -> Self {
+        Rotation { options, tenants: vec![None; options.calls] }
+    }
+}
+
+impl Parties for Rotation<'_> {
+    fn next_call(&mut self, pair: usize) -> (String, String) {
+        let Options { calls, tenants, .. } = *self.options;
+        let tenant = self.tenants.get_mut(pair).map_or(pair, |latest| {
+            let next = latest.map(|tenant| tenant + calls).filter(|next| *next < tenants);
+            *latest.insert(next.unwrap_or(pair))
+        });
+        (Phone { tenant, number: CALLER }.uri(), Phone { tenant, number: DIALLED }.uri())
+    }
+
+    fn credentials(&self, pair: usize, is_caller: bool) -> Credentials {
+        let tenant = self.tenants.get(pair).copied().flatten().unwrap_or(pair);
+        Phone { tenant, number: if is_caller { CALLER } else { CALLEE } }.credentials(self.options)
+    }
+
+    fn pair_of_callee(&self, user: &str) -> Option<usize> {
+        let tenant: usize = user.split_once('-')?.1.parse().ok()?;
+        let pair = tenant.checked_rem(self.options.calls)?;
+        (self.tenants.get(pair) == Some(&Some(tenant))).then_some(pair)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::time::Duration;
+
+    #[test]
+    fn a_pair_calls_in_each_of_its_tenants_in_turn() {
+        let options = Options {
+            local: "127.0.0.1:5099".parse().unwrap(),
+            targets: Vec::new(),
+            tenants: 5,
+            phones: 3,
+            calls: 2,
+            hold: Duration::ZERO,
+            rate: 1,
+            password: String::new(),
+        };
+        let mut rotation = Rotation::new(&options);
+        let dialled: Vec<String> = (0..3).map(|_| rotation.next_call(1).1).collect();
+        assert_eq!(dialled, ["sip:500@t1.example", "sip:500@t3.example", "sip:500@t1.example"]);
+        assert_eq!(rotation.pair_of_callee("1001-1"), Some(1));
+        assert_eq!(rotation.pair_of_callee("1001-3"), None);
+    }
+}
