@@ -4,6 +4,7 @@ pub(crate) mod bans;
 pub(crate) mod bind;
 mod binding;
 mod failure;
+mod orphans;
 mod phones;
 pub(crate) mod revocation;
 pub(crate) mod subscription;
@@ -92,6 +93,12 @@ impl Registrations {
             .map(|(_, binding)| binding)
     }
 
+    /// The rows of the bindings whose flow matches. Scans the whole table.
+    pub(crate) fn rows_where(&self, matches: impl Fn(&Flow) -> bool) -> Vec<BindingRow> {
+        let found = self.bindings.iter().filter(|(_, binding)| matches(&binding.spec.flow));
+        found.map(|(row, _)| row.clone()).collect()
+    }
+
     pub(crate) fn put_binding(&mut self, nodes: &Nodes, row: BindingRow, binding: Binding) {
         let expires = binding.spec.expires;
         self.per_node.increment(nodes.holder_of(&binding.spec.flow));
@@ -103,20 +110,6 @@ impl Registrations {
             None => self.per_tenant.increment(row.0),
         }
         self.expiries.insert(expiry(&row, expires), ());
-    }
-
-    /// The exact expiries of a node's bindings are lost with it. None is later than one granted period from now.
-    pub(crate) fn shorten_bindings_at(&mut self, nodes: &Nodes, node: NodeId, now: ClusterTime) {
-        let held = self.bindings.iter().filter(|(_, one)| nodes.holder_of(&one.spec.flow) == node);
-        let shortened: Vec<(BindingRow, Binding)> = held
-            .filter(|(_, one)| !one.spec.flow.is_connection())
-            .filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires)
-            .map(|(row, one)| (row.clone(), one.clone()))
-            .collect();
-        for (row, mut binding) in shortened {
-            binding.spec.expires = binding.spec.expiry_without_refresh(now);
-            self.put_binding(nodes, row, binding);
-        }
     }
 
     pub(crate) fn take_binding(&mut self, nodes: &Nodes, row: &BindingRow) -> Option<Binding> {

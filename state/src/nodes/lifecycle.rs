@@ -11,9 +11,9 @@ use crate::bounds::{HOST_MAX, NAME_MAX, NODES_MAX, check_non_blank_len, invalid}
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::nodes::lease::commands::on_node_restarted;
-use crate::nodes::{NodeRecord, Nodes};
+use crate::nodes::NodeRecord;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{Binding, Flow, Registrations, UnbindReason};
+use crate::registrations::{Flow, UnbindReason};
 use crate::tables::State;
 
 impl State {
@@ -66,23 +66,6 @@ impl State {
     }
 }
 
-impl Nodes {
-    /// Removes all bindings that match `is_lost`. Scans the whole table.
-    fn remove_bindings(
-        &self,
-        registrations: &mut Registrations,
-        step: &mut ApplyStep<'_>,
-        reason: UnbindReason,
-        is_lost: impl Fn(&Binding) -> bool,
-    ) {
-        let lost = registrations.bindings().iter().filter(|(_, binding)| is_lost(binding));
-        let keys: Vec<_> = lost.map(|(key, _)| key.clone()).collect();
-        for key in keys {
-            registrations.drop_binding(self, step, &key, reason);
-        }
-    }
-}
-
 /// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes its
 /// bindings whose flow `is_lost`. `exit_confirmed` means that its process is known to have exited.
 pub(crate) fn on_node_lost(
@@ -95,10 +78,12 @@ pub(crate) fn on_node_lost(
 ) {
     state.registrations.shorten_bindings_at(&state.nodes, node, step.now);
     state.nodes.fail_over_addresses(&mut state.registrations, step, node);
-    let lost = |binding: &Binding| binding.spec.flow.node == node && is_lost(&binding.spec.flow);
+    let lost = state.registrations.rows_where(|flow| flow.node == node && is_lost(flow));
     state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, &lost);
     state.fail_over_calls(step, node, at, exit_confirmed);
-    state.nodes.remove_bindings(&mut state.registrations, step, UnbindReason::ConnectionLost, lost);
+    for row in &lost {
+        state.registrations.drop_binding(&state.nodes, step, row, UnbindReason::ConnectionLost);
+    }
 }
 
 fn check_node(node: &NodeRecord) -> Result<(), Refusal> {

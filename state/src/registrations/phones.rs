@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use super::{Binding, BindingKey, Flow};
+use super::{Binding, BindingKey, BindingRow, Flow};
 use crate::calls::Calls;
 use crate::config::Common;
 use crate::ids::{LegId, NodeId, TenantId};
@@ -47,12 +47,12 @@ impl Registrations {
         calls: &mut Calls,
         nodes: &Nodes,
         node: NodeId,
-        is_lost: &dyn Fn(&Binding) -> bool,
+        lost: &[BindingRow],
     ) {
         if common.apply_version < OTHER_FLOW_SINCE || calls.legs().is_empty() {
             return;
         }
-        let lost = self.bindings.values().filter(|binding| is_lost(binding));
+        let lost = lost.iter().filter_map(|row| self.bindings.get(row));
         let others: BTreeMap<&Flow, &Flow> = lost
             .filter_map(|binding| Some((&binding.spec.flow, self.other_flow(nodes, binding, node)?)))
             .collect();
