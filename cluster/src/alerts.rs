@@ -2,6 +2,7 @@
 //! the nodes. `tandem_state::alerts` declares the kinds. Every node can list them, also without a quorum.
 
 mod board;
+mod from_state;
 mod members;
 pub(crate) mod own;
 mod sent;
@@ -12,16 +13,18 @@ use tandem_state::{State, TenantId};
 
 pub use self::board::AlertBoard;
 pub(crate) use self::board::PeerAlert;
+pub(crate) use self::from_state::StateAlerts;
 pub(crate) use self::own::check_own;
 pub use self::sent::SentAlerts;
 use crate::node::Node;
 use crate::reports::status::Status;
 
 /// All alerts. `reported` are those that the nodes have raised themselves.
-pub(crate) fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> Vec<Alert> {
+pub(crate) async fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> Vec<Alert> {
+    let of_state = node.shared.state_alerts.of(node.shared.view.load_full()).await;
     let view = node.shared.view.load();
     let mut all = members::of_members(&view, status, &node.record.name);
-    all.extend(alerts::of_state(&view, |_| true));
+    all.extend(of_state);
     all.extend(node.shared.alerts.list(node.shared.now()));
     all.extend(reported);
     let all = alerts::sorted(all);
@@ -30,7 +33,7 @@ pub(crate) fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> Vec<Ale
     all
 }
 
-/// The alerts of some tenants. This needs no other node.
+/// The alerts of some tenants. This needs no other node, but visits every tenant.
 pub(crate) fn of_tenants(node: &Node, is_wanted: impl Fn(TenantId) -> bool) -> Vec<Alert> {
     let is_wanted = |tenant: Option<TenantId>| tenant.is_some_and(&is_wanted);
     let mut all = alerts::of_state(&node.shared.view.load(), is_wanted);

@@ -29,6 +29,7 @@ pub(crate) struct Shared {
     pub(crate) call_metrics: tandem_reports::call_metrics::CallMetrics,
     pub(crate) leases: Arc<Leases>,
     pub(crate) alerts: crate::AlertBoard,
+    pub(crate) state_alerts: crate::alerts::StateAlerts,
     pub(crate) emergency_outbox: crate::EmergencyOutbox,
     /// The progress of a snapshot or archive transfer.
     pub(crate) joining: Mutex<Option<Joining>>,
@@ -60,6 +61,7 @@ impl Shared {
             pending: Pending::new(node, incarnation),
             call_metrics: Default::default(),
             alerts: Default::default(),
+            state_alerts: Default::default(),
             emergency_outbox: Default::default(),
             leases: Arc::new(Leases::new(node, incarnation, terms)),
             joining: Mutex::default(),

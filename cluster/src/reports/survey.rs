@@ -90,7 +90,8 @@ impl Node {
             nodes,
             alerts: Vec::new(),
         };
-        Status { alerts: crate::alerts::all(self, &status, reported), ..status }
+        let alerts = crate::alerts::all(self, &status, reported).await;
+        Status { alerts, ..status }
     }
 
     fn node_status(

@@ -19,13 +19,15 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[utoipa::path(get, path = "/v1/alerts", tag = "health", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<AlertView>)))]
 pub(crate) async fn list(api: Shared, session: Session, list: Listing) -> Listed {
-    let alerts = match session.is_operator() {
-        true => api.cluster.status().await.alerts,
-        false => api.cluster.alerts_of_tenants(|tenant| session.can_see_tenant(tenant)),
-    };
+    let cluster = api.cluster.clone();
+    let of_cluster = if session.is_operator() { cluster.status().await.alerts } else { Vec::new() };
     list.read(move |session, page| {
+        // The search for a tenant's alerts visits every tenant, so it belongs on the thread that reads the page.
+        let of_tenants = (!session.is_operator())
+            .then(|| cluster.alerts_of_tenants(|tenant| session.can_see_tenant(tenant)));
+        let alerts = of_tenants.as_ref().unwrap_or(&of_cluster);
         let after: u64 = page.after()?.unwrap_or_default();
-        let following = (1_u64..).zip(&alerts).filter(|(rank, _)| *rank > after);
+        let following = (1_u64..).zip(alerts).filter(|(rank, _)| *rank > after);
         let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
         let items = found.iter().map(|(_, alert)| AlertView::of(&session.view, alert)).collect();
         Ok(List { items, next_cursor })
