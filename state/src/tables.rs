@@ -4,6 +4,7 @@
 mod declaration;
 mod derived;
 mod shared_rows;
+pub(crate) mod slices;
 mod subject;
 #[cfg(test)]
 mod tests;

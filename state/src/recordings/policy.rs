@@ -21,6 +21,7 @@ use crate::outcome::{Outcome, Reply};
 use crate::recordings::{RecordingStatus, Recordings};
 use crate::shares::{Share, TenantShares};
 use crate::tables::State;
+use crate::tables::slices::slice_of;
 
 /// Recorded minutes are counted per day, over a window of [`DAYS`] days.
 const DAY_MS: u64 = 24 * 3_600_000;
@@ -29,6 +30,8 @@ const DAYS: u64 = 30;
 const MINUTES_QUOTA: &str = "recorded minutes";
 /// Maximum expired recordings that one tick removes for a tenant.
 const REMOVED_MAX: usize = 100;
+/// The state machine version from which a tick looks for expired recordings in only a slice of the tenants.
+const SLICES_SINCE: u16 = 5;
 
 impl State {
     /// Starts or pauses a recording on demand. `on: None` toggles it.
@@ -232,11 +235,12 @@ impl Recordings {
         for day in days {
             self.daily_ms.remove(&day);
         }
-        let retentions = common
-            .config()
-            .tenants
-            .iter()
-            .filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
+        let tenants = &common.config().tenants;
+        let visited: Vec<_> = match common.apply_version >= SLICES_SINCE {
+            true => slice_of(tenants.iter(), tenants.len(), step.now).collect(),
+            false => tenants.iter().collect(),
+        };
+        let retentions = visited.into_iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
         let addons = common
             .config()
             .addons

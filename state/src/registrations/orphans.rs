@@ -7,9 +7,7 @@
 use super::{Binding, BindingRow, Registrations};
 use crate::ids::{ClusterTime, NodeId};
 use crate::nodes::Nodes;
-
-/// The rows that one entry visits.
-const SLICE: usize = 2_000;
+use crate::tables::slices::slice_of;
 
 impl Registrations {
     /// Shortens the bindings of a node that is being lost, in one slice.
@@ -24,12 +22,9 @@ impl Registrations {
         }
     }
 
-    /// Each second has the next slice, in a cycle, so no cursor is stored. A second visit changes nothing.
+    /// A second visit of a binding changes nothing.
     fn shorten_slice(&mut self, nodes: &Nodes, now: ClusterTime, is_lost: impl Fn(NodeId) -> bool) {
-        let slices = u64::try_from(self.bindings.len().div_ceil(SLICE)).unwrap_or(1).max(1);
-        let first = usize::try_from(now.0 / 1_000 % slices).unwrap_or(0) * SLICE;
-        let slice = self.bindings.iter().skip(first).take(SLICE);
-        let shortened: Vec<(BindingRow, Binding)> = slice
+        let shortened: Vec<(BindingRow, Binding)> = slice_of(self.bindings.iter(), self.bindings.len(), now)
             .filter(|(_, one)| !one.spec.flow.is_connection() && is_lost(nodes.holder_of(&one.spec.flow)))
             .filter(|(_, one)| one.spec.expiry_without_refresh(now) < one.spec.expires)
             .map(|(row, one)| (row.clone(), one.clone()))
@@ -43,10 +38,11 @@ impl Registrations {
 
 #[cfg(test)]
 mod tests {
-    use super::{Registrations, SLICE};
+    use super::Registrations;
     use crate::command::Command;
     use crate::fixture::{bind, end_lease, propose, run_at, started};
     use crate::ids::{ClusterTime, NodeId};
+    use crate::tables::slices::SLICE;
 
     #[test]
     fn a_loss_shortens_one_slice_and_the_following_seconds_shorten_the_others() {
