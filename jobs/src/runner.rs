@@ -3,6 +3,8 @@
 //! Each task has a key and runs independently, so a slow destination delays no other. A key never runs twice
 //! concurrently. Tenants take turns in a job's pool, and its last quarter is kept for those without a running task.
 
+mod scan;
+
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::marker::PhantomData;
 use std::sync::Arc;
@@ -13,6 +15,8 @@ use tandem_integrations::RemoteError;
 use tandem_state::TenantId;
 use tokio::task::{Id, JoinError, JoinSet};
 use tokio::time::Instant;
+
+use self::scan::Scan;
 
 /// Recurring work. Its progress is in the replicated state or on disk, so that the next leader continues it.
 ///
@@ -100,6 +104,7 @@ const FAILING_MAX: Duration = Duration::from_secs(10);
 
 struct Runner<J: Job<E>, E> {
     job: Arc<J>,
+    scan: Scan,
     tasks: JoinSet<Result<(), RemoteError>>,
     running: HashMap<Id, J::Key>,
     /// The keys of `running` that are retries.
@@ -122,6 +127,7 @@ pub async fn run<J: Job<E>, E: Into<RemoteError> + 'static>(
     let mut wakeups = job.wakeups().fuse();
     let mut runner = Runner::<J, E> {
         job,
+        scan: Scan::default(),
         tasks: JoinSet::new(),
         running: HashMap::new(),
         retrying: BTreeSet::new(),
@@ -152,7 +158,7 @@ impl<J: Job<E>, E: Into<RemoteError> + 'static> Runner<J, E> {
         if !is_active {
             self.job.stand_by();
         }
-        let keys = if is_active { self.job.keys() } else { Vec::new() };
+        let keys = if is_active { self.scan.run(|| self.job.keys()) } else { Vec::new() };
         let mut present: BTreeSet<&J::Key> = keys.iter().collect();
         self.finished.retain(|key, _| present.contains(key));
         let failures = self.finished.iter().filter_map(|(key, last)| Some((key, last.failure.as_ref()?)));

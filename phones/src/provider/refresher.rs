@@ -138,7 +138,9 @@ impl<'a> Refresher<'a> {
         let (uri, to) = match (self.kind, entry.dialog.as_deref()) {
             (Kind::Registration, _) => (format!("sip:{}", to.domain()), format!("<{}>", to.uri())),
             (Kind::Subscription, None) => (to.uri(), format!("<{}>", to.uri())),
-            (Kind::Subscription, Some((tag, target))) => (target.clone(), format!("<{}>;tag={tag}", to.uri())),
+            (Kind::Subscription, Some((tag, target))) => {
+                (target.clone(), format!("<{}>;tag={tag}", to.uri()))
+            }
         };
         let id = format!("{method}-{index}-{}-{}", entry.generation, std::process::id());
         let mut request = Message::request(method, &uri)
@@ -159,7 +161,12 @@ impl<'a> Refresher<'a> {
         endpoint.send(request, from.server(self.options), index);
     }
 
-    pub(super) fn on_response<Due>(&mut self, endpoint: &mut Endpoint<Due>, index: usize, response: &Message) {
+    pub(super) fn on_response<Due>(
+        &mut self,
+        endpoint: &mut Endpoint<Due>,
+        index: usize,
+        response: &Message,
+    ) {
         let Some(entry) = self.entries.get_mut(index) else { return };
         match response.status().unwrap_or(0) {
             0..200 => {}

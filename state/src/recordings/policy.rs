@@ -240,7 +240,8 @@ impl Recordings {
             true => slice_of(tenants.iter(), tenants.len(), step.now).collect(),
             false => tenants.iter().collect(),
         };
-        let retentions = visited.into_iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
+        let retentions =
+            visited.into_iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
         let addons = common
             .config()
             .addons
