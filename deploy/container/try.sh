@@ -14,7 +14,15 @@ cd "$work"
 nodes=(tandem-n1 tandem-n2 tandem-n3)
 
 export CONTAINERS_CONF=$work/containers.conf CONTAINERS_STORAGE_CONF=$work/storage.conf
-printf '[storage]\ndriver = "overlay"\ngraphroot = "%s/storage"\nrunroot = "%s/run"\n' "$work" "$work" >storage.conf
+cat >storage.conf <<END
+[storage]
+driver = "overlay"
+graphroot = "$work/storage"
+runroot = "$work/run"
+[storage.options.overlay]
+# podman would leave its storage mounted, and the folder could not be deleted.
+skip_mount_home = "true"
+END
 # A test machine can lack systemd and cgroup v2, and can forbid higher limits than the test has itself.
 TANDEM_LIMIT_NOFILE=$(ulimit -Hn) TANDEM_LIMIT_NICE=$(ulimit -He)
 export TANDEM_LIMIT_NOFILE TANDEM_LIMIT_NICE
@@ -40,7 +48,6 @@ clean_up() {
     podman rm --all --force --time 0 >/dev/null || true
     kill "$service" || true
     wait "$service" || true
-    umount "$work/storage/overlay" 2>/dev/null || true
     rm -rf --one-file-system "$work"
 }
 trap clean_up EXIT
@@ -80,6 +87,19 @@ holds() { tee /dev/stderr | jq --exit-status --null-input "input | $1"; }
 loads() {
     TANDEM_IMAGE=$(podman load --quiet --input "$archive" | sed -n 's/^Loaded image.*: //p') &&
         podman run --rm --network none "$TANDEM_IMAGE" --version | grep -F "tandem ${TANDEM_IMAGE##*:}"
+}
+
+has_quorum() { api /v1/cluster | holds .quorum; }
+runs_a_node() {
+    local shared=(--network host --volume "$work/single:/data")
+    mkdir single && sed s/@N@/1/g node.toml >single/tandem.toml && chown -R 10001:10001 single &&
+        TANDEM_TOKEN=$(podman run --rm "${shared[@]}" "$TANDEM_IMAGE" cluster init --config /data/tandem.toml) &&
+        podman run --detach --name tandem-n1 "${shared[@]}" \
+            --read-only --tmpfs /tmp --cap-drop all --security-opt no-new-privileges \
+            --ulimit "nofile=$TANDEM_LIMIT_NOFILE" --ulimit nproc=16384 --ulimit "nice=$TANDEM_LIMIT_NICE" \
+            --stop-timeout 20 --restart on-failure "$TANDEM_IMAGE" &&
+        within 60 has_quorum && podman exec tandem-n1 test -s /etc/ssl/certs/ca-certificates.crt &&
+        podman rm --force tandem-n1
 }
 
 all_are_up() { api /v1/cluster | holds '[.nodes[].state] == ["up", "up", "up"] and .quorum'; }
@@ -142,6 +162,7 @@ serves_the_manual() { api /manual/ | cmp - <(podman exec tandem-n1 cat /usr/shar
 
 export TANDEM_IMAGE='' TANDEM_TOKEN='' PHONES_PASSWORD=a-password-for-the-test
 step "podman loads the image, and its tag is the program's version" loads
+step "podman runs a single node" runs_a_node
 step "prepare.sh and compose.yaml start three nodes" starts
 step "the CLI in a container applies a configuration" configures
 [ -z "${MANUAL:-}" ] || step "a node serves the manual" serves_the_manual

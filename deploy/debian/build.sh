@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Makes the Debian package of a program that is built already, and prints where it is: build.sh PROGRAM FOLDER
-# MANUAL names the output of `make docs`, which the package then includes. Tests save time with DPKG_DEB_COMPRESSOR_TYPE=none.
+# MANUAL names the output of `make docs`, which the package then includes.
+# Tests save time with DPKG_DEB_COMPRESSOR_TYPE=none.
 set -eu -o pipefail
 umask 022
 program=$(realpath "$1")
