@@ -84,7 +84,7 @@ pub struct Timing {
     pub tick_idle: Duration,
     /// The limit on a node's pending proposals. Further ones fail as overloaded.
     pub proposals_max: usize,
-    /// A snapshot is built after this many log entries.
+    /// A snapshot is built after this many log entries, or up to a quarter more, depending on the node's ID.
     pub snapshot_after: u64,
     /// Log entries kept before a snapshot, for followers that lag slightly.
     pub log_keep: u64,

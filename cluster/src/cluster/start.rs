@@ -317,14 +317,16 @@ async fn start_raft(node: &Arc<Node>, stores: Stores) -> Result<Raft, StartError
     let machine = Machine::open(stores.archive, stores.snapshots, shared, fetch, health).map_err(|e| {
         e.downcast::<SegmentError>().map_or_else(|e| StartError::Damaged(e.to_string()), Into::into)
     })?;
-    let config = raft_config(node.identity.cluster.to_string(), node.timing);
+    let config = raft_config(node.identity.cluster.to_string(), node.id().0, node.timing);
     let config = Arc::new(config.validate().map_err(|e| raft_error(&e))?);
     let part_bytes = node.timing.snapshot_part_bytes;
     let network = Network { peers: Arc::clone(&node.peers), part_bytes, disk_wait: node.timing.disk_wait() };
     Raft::new(node.id().0, config, network, stores.log, machine).await.map_err(|e| raft_error(&e))
 }
 
-fn raft_config(cluster_name: String, timing: Timing) -> Config {
+fn raft_config(cluster_name: String, node: u64, timing: Timing) -> Config {
+    // Each node adds up to a quarter, so that the disks of a quorum rarely write snapshots at the same time.
+    let snapshot_after = timing.snapshot_after + timing.snapshot_after / 4_000 * (node % 1_000);
     let ms = |span: Duration| u64::try_from(span.as_millis()).unwrap_or(u64::MAX);
     Config {
         cluster_name,
@@ -334,7 +336,7 @@ fn raft_config(cluster_name: String, timing: Timing) -> Config {
         // Installing a snapshot may have to fetch archive records first.
         install_snapshot_timeout: 600_000,
         max_payload_entries: 64,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(timing.snapshot_after),
+        snapshot_policy: SnapshotPolicy::LogsSinceLast(snapshot_after),
         max_in_snapshot_log_to_keep: timing.log_keep,
         replication_lag_threshold: timing.snapshot_after * 2,
         purge_batch_size: 16,

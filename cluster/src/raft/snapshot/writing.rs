@@ -7,19 +7,28 @@ use sha2::{Digest, Sha256};
 use super::MAGIC;
 use super::blocks::BlockWriter;
 
+/// The Raft log's syncs queue behind those of a snapshot, so each of these must be short.
+const UNSYNCED_MAX: usize = 2 * 1024 * 1024;
+
 /// A buffered writer that hashes the body.
 pub(crate) struct SnapshotWriter {
     blocks: BlockWriter,
     hash: Sha256,
+    unsynced: usize,
 }
 
 impl SnapshotWriter {
     pub(super) fn new(blocks: BlockWriter) -> SnapshotWriter {
-        SnapshotWriter { blocks, hash: Sha256::new() }
+        SnapshotWriter { blocks, hash: Sha256::new(), unsynced: 0 }
     }
 
     /// Appends bytes to the body.
     pub(crate) fn append(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if self.unsynced >= UNSYNCED_MAX {
+            self.blocks.sync()?;
+            self.unsynced = 0;
+        }
+        self.unsynced += bytes.len();
         self.hash.update(bytes);
         self.blocks.append(bytes)
     }
@@ -40,5 +49,21 @@ impl Write for SnapshotWriter {
     /// Only [`SnapshotWriter::finish`] may write a partial block.
     fn flush(&mut self) -> io::Result<()> {
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::storage::disk::faults::Faults;
+
+    #[test]
+    fn a_large_snapshot_is_synced_in_parts() {
+        let (dir, faults) = (tempfile::tempdir().unwrap(), Faults::default());
+        let file = faults.disk().create(&dir.path().join("file")).unwrap();
+        let mut writer = SnapshotWriter::new(BlockWriter::new(file, None));
+        faults.fail_syncs(1);
+        writer.append(&vec![0; UNSYNCED_MAX]).unwrap();
+        assert!(writer.append(&[0]).is_err(), "the sync comes before the end of the file");
     }
 }
