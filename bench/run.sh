@@ -6,6 +6,8 @@
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
+#   BENCH_ONLY=provider  runs only when named. BENCH_TENANTS (10000), BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
+#
 # Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
 # Only processes started here are ended.
 set -u -o pipefail
@@ -619,6 +621,8 @@ bench_import() {
     done
 }
 
+. bench/provider/part.sh
+
 began=$(date +%s)
 for part in $only; do "bench_$part"; done
 
@@ -751,6 +755,7 @@ table() { # table PART
             row '... pages that those clients got meanwhile' "lists/$size/pages" - ''
         done
         ;;
+    provider) provider_table ;;
     import)
         for size in 100 1000; do
             row "Converting a FusionPBX of $size domains with $((size * 20)) extensions, s" "import/$size/time" - ''
@@ -800,7 +805,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import; do section $part; done >"$work/section"
+for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import provider; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }

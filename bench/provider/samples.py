@@ -1,0 +1,56 @@
+"""Samples each node's memory, descriptors and CPU time, and notes when it wrote a snapshot."""
+
+import json
+import os
+import time
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from demo import NODES, Cluster
+
+
+@dataclass(frozen=True)
+class Sample:
+    """One process at one time. The memory is its anonymous RSS, which leaves out the pages of the program file."""
+
+    at: float
+    memory_mb: float
+    descriptors: int
+    cpu_s: float
+
+
+def sample(pid: int) -> Sample:
+    proc = Path(f"/proc/{pid}")
+    status = dict(line.split(":", 1) for line in (proc / "status").read_text().splitlines())
+    user, system = (proc / "stat").read_text().rpartition(")")[2].split()[11:13]
+    cpu_s = (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+    memory_mb = int(status["RssAnon"].split()[0]) * 1024 / 1e6
+    return Sample(time.time(), memory_mb, len(list((proc / "fd").iterdir())), cpu_s)
+
+
+class Sampler:
+    """Keeps the samples, and appends them to a file of JSON lines."""
+
+    def __init__(self, cluster: Cluster, file: Path) -> None:
+        self.cluster = cluster
+        self.file = file
+        self.samples: dict[int, list[Sample]] = {node: [] for node in NODES}
+        self.snapshot_seconds = dict.fromkeys(NODES, 0.0)
+        # From when to when any node wrote a snapshot, in Unix seconds.
+        self.snapshots: list[tuple[float, float]] = []
+
+    def take(self, load: object) -> None:
+        for node in NODES:
+            self.samples[node].append(sample(self.cluster.pid(node)))
+            self.note_snapshot(node)
+        with self.file.open("a") as file:
+            print(json.dumps({"nodes": [asdict(self.samples[node][-1]) for node in NODES], "load": load}), file=file)
+
+    def note_snapshot(self, node: int) -> None:
+        total = self.cluster.metrics(node).get("tandem_raft_snapshot_seconds_sum", 0.0)
+        took, self.snapshot_seconds[node] = total - self.snapshot_seconds[node], total
+        if took > 0:
+            with os.scandir(self.cluster.folder / f"n{node}" / "data" / "snapshots") as files:
+                written = max(file.stat().st_mtime for file in files)
+            # The node deletes the Raft log that the snapshot covers right afterwards.
+            self.snapshots.append((written - took, written + 1))
