@@ -4,6 +4,7 @@
 //! switch, API. Shutdown is the reverse: refuse new work, hand over or end calls, close files.
 
 mod certificate;
+mod descriptor_table;
 mod family_check;
 #[cfg(feature = "faults")]
 mod faults;
@@ -56,6 +57,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     let config = Config::load(config)?;
     logs::start(log_json);
     let files = limits::raise_open_files();
+    descriptor_table::grow(files);
     tracing::info!(
         node = config.name,
         site = config.site,
