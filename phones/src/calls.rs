@@ -111,13 +111,21 @@ struct Run<'a> {
 /// # Errors
 /// Fails if an address cannot be bound or the phones cannot register.
 pub fn run(options: &Options) -> io::Result<Value> {
+    run_until_stopped(options, &|| false)
+}
+
+/// Like [`run`], but a plateau ends early once `is_stopped` returns true.
+///
+/// # Errors
+/// Fails if an address cannot be bound or the phones cannot register.
+pub fn run_until_stopped(options: &Options, is_stopped: &dyn Fn() -> bool) -> io::Result<Value> {
     let first = measure::usage(&options.pids);
     let registered = if options.register { Some(register_phones(options)?) } else { None };
     let mut run = Run::new(options, Box::new(FixedPairs(options)))?;
     let start = measure::usage(&options.pids);
     let own = measure::usage(&[std::process::id()]);
     let began = Instant::now();
-    let window = if options.plateau { run.plateau(began) } else { run.stream(began, start) };
+    let window = if options.plateau { run.plateau(began, is_stopped) } else { run.stream(began, start) };
     let seconds = began.elapsed().as_secs_f64();
     let own = measure::usage(&[std::process::id()]).cpu_s - own.cpu_s;
     let after = measure::usage(&options.pids);
@@ -238,7 +246,7 @@ impl<'a> Run<'a> {
     }
 
     /// Sets up all calls, waits one second, measures for the hold time, and ends all calls.
-    fn plateau(&mut self, began: Instant) -> Window {
+    fn plateau(&mut self, began: Instant, is_stopped: &dyn Fn() -> bool) -> Window {
         self.place_calls(began);
         let limit = Instant::now() + self.options.timeout;
         while self.answered + self.finished < self.started && Instant::now() < limit {
@@ -248,7 +256,10 @@ impl<'a> Run<'a> {
         let calls = self.calls_up();
         self.media_reset();
         let (start, from) = (measure::usage(&self.options.pids), Instant::now());
-        self.run_until(from + self.options.hold);
+        let until = from + self.options.hold;
+        while Instant::now() < until && !is_stopped() {
+            self.step(until.min(Instant::now() + Duration::from_millis(200)));
+        }
         let (end, seconds) = (measure::usage(&self.options.pids), from.elapsed().as_secs_f64());
         let report = self.media.as_ref().map(Media::report);
         if self.calls_up() != calls {

@@ -129,6 +129,9 @@ struct CallArgs {
     /// Set up all calls, hold them while measuring, then end them all
     #[arg(long)]
     plateau: bool,
+    /// End the plateau early, when standard input ends
+    #[arg(long, requires = "plateau")]
+    until_eof: bool,
     /// Send and receive RTP
     #[arg(long)]
     rtp: bool,
@@ -228,6 +231,10 @@ fn main() -> std::io::Result<()> {
             expires: args.expires,
             pids: args.phones.pids,
         })?,
+        Command::Calls(args) if args.until_eof => {
+            let reader = std::thread::spawn(|| std::io::copy(&mut std::io::stdin(), &mut std::io::sink()));
+            calls::run_until_stopped(&call_options(&args), &|| reader.is_finished())?
+        }
         Command::Calls(args) => calls::run(&call_options(&args))?,
         Command::Provider(args) => provider::run(&provider_options(args))?,
         Command::Measure(args) => run_measure(&args),
