@@ -15,14 +15,8 @@ step() {
         echo "FAILED  $name"
         cat /tmp/said
         journalctl --no-pager -n 60 -u tandem
-        switch_off
+        exit 1
     fi
-}
-
-switch_off() {
-    sync
-    systemctl poweroff --force --force
-    exit
 }
 
 # Tries a command once a second until it succeeds.
@@ -46,11 +40,11 @@ installs() {
 
 # The commands that the package prints, so that they are known to work.
 hint() { sed -n "s/^  \(.*$1[^(]*\).*/\1/p" /tmp/hints; }
-two_commands() {
-    TANDEM_TOKEN=$(eval "$(hint 'cluster init')") && eval "$(hint 'systemctl enable')" && within 60 has_quorum
+sets_up() {
+    eval "$(hint 'tandem setup') --new --yes --address 127.0.0.1" && systemctl is-enabled tandem && has_quorum
 }
 first_tenant() {
-    eval "$(hint 'tandem apply' | sed 's/^TANDEM_TOKEN=[^ ]* //')" && has_phones
+    eval "$(hint 'tandem apply')" && has_phones
 }
 
 comes_back() {
@@ -90,10 +84,9 @@ purges() {
     dpkg -P tandem && [ ! -e $data ] && [ ! -e /etc/tandem ] && [ ! -L /etc/systemd/system/multi-user.target.wants/tandem.service ]
 }
 
-export TANDEM_TOKEN=
 step "dpkg -i installs it, and starts nothing" installs
-step "the two commands that it prints lead to a node with a quorum" two_commands
-step "the command after them makes a first tenant" first_tenant
+step "the command that it prints leads to a node with a quorum" sets_up
+step "the command after it makes a first tenant" first_tenant
 step "killed by SIGKILL, the node comes back" comes_back
 step "an upgrade restarts the node, which keeps its state" upgrades
 step "the node and systemd have nothing to complain of" is_quiet
@@ -102,4 +95,3 @@ step "it stops in order, and the address is gone" stops
 step "a removal stops it and keeps its data" removes
 step "a purge leaves nothing" purges
 echo "all steps are done"
-switch_off

@@ -1,4 +1,8 @@
 #!/bin/sh
-# What the Debian package is tried with: a Debian made by debootstrap, started by qemu.
-"$(dirname "$0")/apt.sh" debootstrap=debootstrap debian-archive-keyring=- e2fsprogs=mke2fs qemu-system-x86=qemu-system-x86_64 ||
+# What the Debian package is tried with: machines made by debootstrap and started by systemd-nspawn, Ansible over SSH,
+# a name server, and pebble as their CA.
+here=$(dirname "$0")
+"$here/repository.sh" && "$here/apt.sh" debootstrap=debootstrap debian-archive-keyring=- systemd-container=systemd-nspawn \
+    iproute2=ip procps=pgrep ansible-core=ansible-playbook ansible-lint=ansible-lint openssh-client=ssh \
+    dnsmasq-base=dnsmasq pebble=pebble openssl=openssl curl=curl ||
     echo "install: going on without"
