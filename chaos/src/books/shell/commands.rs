@@ -56,7 +56,7 @@ commands! {
     }
     IntegrationAction {
         generated: ;
-        others: Sms Stream NoteError Webhook Identity Speech Crm Chat Push QualityReport LineTest ObjectStore Task
+        others: Certificate Sms Stream NoteError Webhook Identity Speech Crm Chat Push QualityReport LineTest ObjectStore Task
             Skipped NoteRecovery NoteFullMailbox TryMailboxPin;
     }
     SmsAction {
