@@ -53,6 +53,7 @@ struct Run<'a> {
     calls: SteadyCalls<'a>,
     registrations: Refresher<'a>,
     subscriptions: Refresher<'a>,
+    places_calls: bool,
     pings: u64,
     notifies: u64,
     report_at: Instant,
@@ -68,6 +69,7 @@ pub fn run(options: &Options) -> io::Result<Value> {
         calls: SteadyCalls::new(&call_options, Box::new(Rotation::new(options)))?,
         registrations: Refresher::new(options, Kind::Registration),
         subscriptions: Refresher::new(options, Kind::Subscription),
+        places_calls: true,
         pings: 0,
         notifies: 0,
         report_at: Instant::now(),
@@ -75,7 +77,7 @@ pub fn run(options: &Options) -> io::Result<Value> {
     let lines = input_lines();
     loop {
         match lines.try_recv() {
-            Ok(()) => run.hold()?,
+            Ok(()) => run.hold(options.calls)?,
             Err(TryRecvError::Empty) => run.step()?,
             Err(TryRecvError::Disconnected) => return run.end(options.calls),
         }
@@ -129,7 +131,7 @@ impl Run<'_> {
         if self.registrations.is_complete() {
             self.subscriptions.send_due(self.calls.endpoint(), now);
         }
-        if self.subscriptions.is_complete() {
+        if self.places_calls && self.subscriptions.is_complete() {
             self.calls.place(now);
         }
         for event in self.calls.endpoint().poll(now + TICK) {
@@ -193,14 +195,21 @@ impl Run<'_> {
         Ok(())
     }
 
-    fn hold(&mut self) -> io::Result<()> {
+    /// Ends no more calls, and places those that are missing.
+    fn hold(&mut self, pairs: usize) -> io::Result<()> {
         self.calls.hold();
+        let limit = Instant::now() + TRANSACTION_TIMEOUT;
+        while self.calls.up() < pairs && Instant::now() < limit {
+            self.run_for(TICK)?;
+        }
+        self.places_calls = false;
         self.run_for(SETTLING)?;
         print(&json!({"held": self.calls.up(), "audio": self.calls.take_audio()}))
     }
 
     fn end(&mut self, pairs: usize) -> io::Result<Value> {
         let (up, audio) = (self.calls.up(), self.calls.take_audio());
+        self.places_calls = false;
         self.calls.hold();
         for pair in 0..pairs {
             self.calls.hang_up(pair);

@@ -29,7 +29,7 @@ impl<'a> SteadyCalls<'a> {
 
     /// Places a call if one is due and a pair is free. A delay does not cause a burst.
     pub(crate) fn place(&mut self, now: Instant) {
-        if self.is_holding || now < self.next_at {
+        if now < self.next_at {
             return;
         }
         let Some(pair) = self.run.free.pop() else { return };
@@ -50,7 +50,7 @@ impl<'a> SteadyCalls<'a> {
         self.setups.extend(sent.filter(|_| self.run.answered > answered));
     }
 
-    /// From here on, no call starts, and only `hang_up` ends one.
+    /// From here on, only `hang_up` ends a call.
     pub(crate) fn hold(&mut self) {
         self.is_holding = true;
     }
