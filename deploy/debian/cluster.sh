@@ -193,7 +193,8 @@ play() {
 installs_with_ansible() {
     write_inventory
     play "$version" --verbose
-    fails grep -E 'tandem-join-|tandem_[0-9a-f]{64}"' "$work/played"
+    fails grep -F -e tandem-join- -f "$work/n1/root/.config/tandem/token" "$work/played"
+    grep -F 'https://n1.example.net:8080/#reset=' "$work/played"
     on 1 tandem cluster status | grep -E '^n3 +north +witness +up'
 }
 
@@ -237,8 +238,8 @@ upgrades_during_calls() {
     before=$(invocations)
     add_phones | on 1 tandem apply -f -
     mkfifo "$work/hang-up"
-    "$phones" calls --local 198.51.100.254:0 --target 198.51.100.1:5060 --target 198.51.100.2:5060 --domain town.example \
-        --first 1000 --count $calls --calls $calls --plateau --rtp --hold 1500 --until-eof \
+    "$phones" calls --local 198.51.100.254:0 --target 198.51.100.1:5060 --target 198.51.100.2:5060 \
+        --domain town.example --first 1000 --count $calls --calls $calls --plateau --rtp --hold 1500 --until-eof \
         <"$work/hang-up" >"$work/calls" &
     talking=$!
     exec 4>"$work/hang-up"
@@ -254,7 +255,7 @@ upgrades_during_calls() {
     wait $talking
     cat "$work/calls"
     [ "$(json 'it["ok"], it["failed"], it["rtp"]["silent"]' <"$work/calls")" = "$calls 0 0" ]
-    echo "        the longest gap in a call's audio was $(json 'it["rtp"]["longest_gap_ms"]["max"]' <"$work/calls") ms" >&3
+    echo "        the longest audio gap was $(json 'it["rtp"]["longest_gap_ms"]["max"]' <"$work/calls") ms" >&3
     [ "$(json 'it["rtp"]["longest_gap_ms"]["max"] < 2000' <"$work/calls")" = True ]
 }
 
