@@ -142,7 +142,7 @@ has_private_files() {
         fails grep -E 'tandem-join-|tandem_[0-9a-f]{64}' "$work/journal"
     done
     [ "$(on 1 stat -c '%U %a' /root/.config/tandem/token)" = "root 600" ]
-    [ "$(on 1 tandem token list | grep -c '^setup-')" = 0 ]
+    [ "$(on 1 tandem token list -o json | json '*(one["id"] for one in it["items"] if "until" not in one)')" = admin ]
 }
 
 invocations() {

@@ -65,12 +65,11 @@ is_quiet() {
 }
 
 holds_an_address() {
-    ip link add phones0 type dummy && ip address add 192.0.2.1/24 dev phones0 && ip link set phones0 up &&
-        cp /usr/share/doc/tandem/examples/service-address.conf /etc/systemd/system/tandem.service.d/ &&
-        printf '[service]\naddresses = ["192.0.2.11"]\ninterface = "phones0"\n' >>/etc/tandem/tandem.toml &&
+    cp /usr/share/doc/tandem/examples/service-address.conf /etc/systemd/system/tandem.service.d/ &&
+        printf '[service]\naddresses = ["198.51.100.11"]\ninterface = "eth0"\n' >>/etc/tandem/tandem.toml &&
         systemctl daemon-reload && systemctl restart tandem && within 60 has_address
 }
-has_address() { ip address show dev phones0 | grep -F 192.0.2.11; }
+has_address() { ip address show dev eth0 | grep -F 198.51.100.11; }
 
 stops() {
     systemctl stop tandem && [ "$(systemctl show -P Result tandem)" = success ] && ! has_address

@@ -287,7 +287,8 @@ fn join_cluster(config: &Config, join_token: &str, starts: bool) -> anyhow::Resu
             return Ok(Access::Missing);
         }
         let (token, hash) = first_token::generate()?;
-        Ok(Access::Temporary { id: first_token::store_temporary(config, hash)?, token })
+        first_token::store_temporary(config, hash)?;
+        Ok(Access::Temporary(token))
     })
 }
 

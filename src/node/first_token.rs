@@ -20,8 +20,8 @@ use crate::failure::refused;
 
 /// The token's public ID.
 const ID: &str = "admin";
-/// How long a temporary token works, if nothing revokes it.
-const TEMPORARY_MS: u64 = 3_600_000;
+/// How long a temporary token works. That covers all waits of `tandem setup`.
+const TEMPORARY_MS: u64 = 600_000;
 /// The retry delay while there is no quorum.
 const RETRY_DELAY: Duration = Duration::from_millis(200);
 
@@ -45,12 +45,11 @@ pub(crate) fn store(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
     write(config, &StoredToken { id: ID.to_owned(), sha256: hash, is_temporary: false })
 }
 
-/// Stores the hash of a token that expires an hour after the node's start. Returns the token's ID.
-pub(crate) fn store_temporary(config: &Config, hash: [u8; 32]) -> std::io::Result<String> {
+/// Stores the hash of a token that expires ten minutes after the node's start.
+pub(crate) fn store_temporary(config: &Config, hash: [u8; 32]) -> std::io::Result<()> {
     let [a, b, c, d, ..] = hash;
     let id = format!("setup-{:08x}", u32::from_be_bytes([a, b, c, d]));
-    write(config, &StoredToken { id: id.clone(), sha256: hash, is_temporary: true })?;
-    Ok(id)
+    write(config, &StoredToken { id, sha256: hash, is_temporary: true })
 }
 
 /// Whether the node has yet to commit a stored token.

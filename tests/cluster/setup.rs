@@ -97,11 +97,9 @@ fn three_machines_become_a_cluster_by_answers_and_by_flags() {
     assert!(said.contains("The cluster has 3 nodes") && !said.contains("tandem-join-"), "{said}");
 
     assert_eq!(n1.json("cluster status")["survives"]["any_one_node"], true);
-    eventually(SOON, "only the first token remains", || {
-        (n1.json("token list")["items"].as_array()?.iter())
-            .all(|token| token["id"].as_str().is_some_and(|id| !id.starts_with("setup-")))
-            .then_some(())
-    });
+    let tokens = n1.json("token list");
+    let lasting = tokens["items"].as_array().expect("a list").iter().filter(|token| token["until"].is_null());
+    assert_eq!(lasting.map(|token| &token["id"]).collect::<Vec<_>>(), ["admin"], "{tokens}");
 
     // Further runs change nothing.
     let state = || [&n1, &n3].map(|one| (one.pid(), fs::read_to_string(one.config()).expect("a file")));

@@ -56,7 +56,7 @@ fn sip_and_rtp(plan: &Plan) -> Vec<String> {
     lines
 }
 
-/// The keys of `[api]`, and `[acme]`. The CA and browsers come from outside, in either family.
+/// The keys of `[api]`, and `[acme]`. The CA and browsers connect to the public addresses, of either family.
 fn https(plan: &Plan, name: &str, email: Option<&str>) -> Vec<String> {
     let has_ipv6 = plan.cluster_address.is_ipv6() || plan.addresses.iter().any(IpAddr::is_ipv6);
     let all = if has_ipv6 { IpAddr::V6(Ipv6Addr::UNSPECIFIED) } else { IpAddr::V4(Ipv4Addr::UNSPECIFIED) };

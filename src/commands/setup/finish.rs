@@ -13,7 +13,7 @@ use crate::cli::Format;
 use crate::client::{self, Client, segment};
 use crate::commands::doctor;
 use crate::config::Config;
-use crate::failure::{describe, refused};
+use crate::failure::refused;
 use crate::node::first_token;
 use crate::output::{print, progress};
 
@@ -27,11 +27,8 @@ const NODES_ADVISED: usize = 3;
 pub(super) enum Access {
     /// The token of the cluster's creation, or the user's own.
     Operator(String),
-    /// A joining node's token, which exists only in this process and is revoked at the end.
-    Temporary {
-        id: String,
-        token: String,
-    },
+    /// A joining node's token, which exists only in this process and expires soon.
+    Temporary(String),
     Missing,
 }
 
@@ -42,7 +39,7 @@ impl Access {
 
     fn token(&self) -> Option<&str> {
         match self {
-            Access::Operator(token) | Access::Temporary { token, .. } => Some(token.as_str()),
+            Access::Operator(token) | Access::Temporary(token) => Some(token.as_str()),
             Access::Missing => None,
         }
     }
@@ -75,11 +72,6 @@ pub(super) async fn run(
     let login = login(&client, config, email).await;
     let checked = doctor::run(client.clone(), Format::Table).await;
     let next = next_machine(&client, is_interactive).await;
-    if let Access::Temporary { id, .. } = &access
-        && let Err(error) = client.delete(&format!("/v1/tokens/{id}")).await
-    {
-        progress(&format!("the token {id} expires in an hour; it was not revoked: {}", describe(&error)));
-    }
     print(&format!("\n{} is up.\n\n{}\n{}", config.name, login?, command_line(&access, &api)))?;
     print(&format!("\n{}", next?))?;
     checked
@@ -131,7 +123,7 @@ async fn serves(client: &Client, name: &str) -> anyhow::Result<bool> {
 /// Waits until the API presents a certificate that this machine trusts. `doctor` gives the cause if none arrives.
 async fn await_certificate(config: &Config) {
     let url = config.api_url();
-    if config.tls.is_some() || !url.starts_with("https://") {
+    if config.tls.is_some() || config.acme.is_none() {
         return;
     }
     progress(&format!("waiting for the certificate of {url}"));
@@ -181,7 +173,7 @@ async fn login(client: &Client, config: &Config, email: Option<&str>) -> anyhow:
 
 fn command_line(access: &Access, api: &str) -> String {
     let mut text = "Command line: `tandem cluster status`\n".to_owned();
-    if matches!(access, Access::Temporary { .. }) {
+    if matches!(access, Access::Temporary(_)) {
         text += "  It needs ~/.config/tandem/token, which you can copy from the first machine.\n";
     }
     if api != "http://127.0.0.1:8080" {

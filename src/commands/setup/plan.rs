@@ -1,8 +1,9 @@
-//! What goes into a new configuration file: the flags, and the answers for what they leave open.
+//! Collects the values of a new configuration file from flags and answers.
 
 use std::io::BufRead;
 use std::net::{IpAddr, Ipv4Addr};
 
+use tandem_state::config::check_email;
 use tandem_transport::http::is_public;
 
 use super::machine::Machine;
@@ -170,14 +171,9 @@ fn host_name(text: &str) -> Result<String, String> {
 }
 
 fn email(text: &str) -> Result<String, String> {
-    let is_plain = |byte: u8| byte.is_ascii_graphic() && !b"\"\\<>,;".contains(&byte);
-    match text.split_once('@') {
-        Some((user, domain))
-            if !user.is_empty() && user.bytes().all(is_plain) && host_name(domain).is_ok() =>
-        {
-            Ok(text.to_lowercase())
-        }
-        _ => Err(format!("give an address such as ops@example.net, or `{NONE}`")),
+    match check_email("email", text) {
+        Ok(()) => Ok(text.to_lowercase()),
+        Err(_) => Err(format!("give an address such as ops@example.net, or `{NONE}`")),
     }
 }
 

@@ -119,7 +119,8 @@ mod tests {
 
     #[test]
     fn the_unit_is_used_only_for_its_own_configuration_file() {
-        let unit = "{ path=/usr/bin/tandem ; argv[]=/usr/bin/tandem node run --config /etc/tandem/tandem.toml ; pid=0 }";
+        let unit =
+            "{ path=/usr/bin/tandem ; argv[]=/usr/bin/tandem node run --config /etc/tandem/tandem.toml ; }";
         assert!(runs_config(unit, Path::new("/etc/tandem/tandem.toml")));
         assert!(!runs_config(unit, Path::new("/tandem/tandem.toml")));
         assert!(!runs_config("", Path::new("/etc/tandem/tandem.toml")));
