@@ -248,14 +248,14 @@ groups:
         for: 15s
         labels: {severity: ticket, kind: certificate_expiring}
         annotations:
-          summary: "A node's TLS or cluster certificate expires soon"
+          summary: "A TLS or cluster certificate expires soon, or cannot be ordered"
           runbook: deploy/runbooks/certificate-expiring.md
       - alert: TandemCertificateExpiring
         expr: max(tandem_alerts_critical{job="tandem", kind="certificate_expiring"}) > 0
         for: 15s
         labels: {severity: page, kind: certificate_expiring}
         annotations:
-          summary: "A node's TLS or cluster certificate expires soon"
+          summary: "A TLS or cluster certificate expires soon, or cannot be ordered"
           runbook: deploy/runbooks/certificate-expiring.md
       - alert: TandemDiskLow
         expr: max(tandem_alerts{job="tandem", kind="disk_low"}) > 0 unless max(tandem_alerts_critical{job="tandem", kind="disk_low"}) > 0
