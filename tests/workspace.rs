@@ -21,7 +21,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The workspace crates that each crate may depend on.
-const EDGES: [(&str, &[&str]); 23] = [
+const EDGES: [(&str, &[&str]); 22] = [
     ("tandem-sandbox", &[]),
     ("tandem-fair-slots", &[]),
     ("tandem-callflow", &["tandem-encoding"]),
