@@ -111,7 +111,7 @@ run_nspawn() {
     done
     # The unit lets the process of a fax use Landlock, which nspawn would filter.
     exec systemd-nspawn --quiet --boot --directory="$work/n$1" --keep-unit --register=no --console=passive \
-        --network-namespace-path="/run/netns/n$1" --resolv-conf=off --link-journal=no \
+        --network-namespace-path="/run/netns/n$1" --resolv-conf=off --link-journal=no --capability=CAP_NET_ADMIN \
         --system-call-filter='landlock_create_ruleset landlock_add_rule landlock_restrict_self'
 }
 
