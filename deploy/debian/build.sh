@@ -8,7 +8,7 @@ program=$(realpath "$1")
 mkdir -p "$2"
 folder=$(realpath "$2")
 manual=${MANUAL:+$(realpath "$MANUAL")}
-[ -z "$manual" ] || [ -f "$manual/index.html" ] || { echo "package: $manual has no index.html; run make docs" >&2; exit 1; }
+[ -z "$manual" ] || [ -f "$manual/searchindex.js" ] || { echo "package: $manual is not the site; run make docs" >&2; exit 1; }
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
