@@ -174,16 +174,16 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
         let (node, config) = (cluster.clone(), config.clone());
         services.spawn("nat-check", move || nat_check::serve(node.clone(), config.clone()));
     }
-    let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_advertise);
+    let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_addresses());
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::commit(config.clone(), node.clone()));
     if cluster.role() == Role::Full {
         let node = cluster.clone();
         services.spawn("fax-check", move || fax_check::serve(node.clone()));
     }
-    if cluster.role() == Role::Full && !rtp.is_loopback() {
+    if cluster.role() == Role::Full && !rtp.iter().all(std::net::IpAddr::is_loopback) {
         let node = cluster.clone();
-        services.spawn("rtp-check", move || rtp_check::serve(node.clone(), sip_host.clone(), rtp));
+        services.spawn("rtp-check", move || rtp_check::serve(node.clone(), sip_host.clone(), rtp.clone()));
     }
     services.spawn("metrics", move || upkeep(prometheus.clone()));
 }
