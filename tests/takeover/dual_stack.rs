@@ -173,8 +173,11 @@ fn a_node_without_ipv6_media_is_reported_and_gets_no_ipv6_call() {
 fn a_browser_that_signals_over_ipv4_finds_the_ipv6_candidate() {
     isolated(|| {
         let demo = cluster(|_| String::new());
-        // The link to this phone is the only interface from which the browser gathers candidates.
         let (desk, _) = phone(&demo, Family::Ipv6, 1, TONES[0]);
+        let no_ipv4_media = "table ip media { chain in { type filter hook input priority 0; \
+                             udp dport 20000-29999 drop; }; }";
+        assert!(std::process::Command::new("nft").arg(no_ipv4_media).status().expect("nft").success());
+        // Chromium gathers ICE candidates on the interface of the default route.
         ip(&format!("route add default via 2001:db8:6::{}", demo.net));
         let (mut browser, account) = (Browser::start(&demo.net.to_string(), TONES[1]), demo.account());
         browser.log_in(&demo, 3, &account);
