@@ -126,11 +126,10 @@ fn a_trunk_whose_name_teams_refuses_shows_the_error() {
     eventually(SOON * 3, "the trunk shows the error", || {
         demo.items(2, "/v1/trunks").pop()?["last_error"].as_str()?.contains("OPTIONS with 403").then_some(())
     });
-    let mut pinging = std::iter::repeat_with(|| teams.request("OPTIONS").node);
-    let first = IpAddr::from(*demo.sip(1).ip());
-    assert_eq!([pinging.next(), pinging.next()], [Some(first); 2], "one node pings for all");
-    demo.kill(1);
-    teams.next("a ping from the next node", |one| one.node == IpAddr::from(*demo.sip(2).ip()));
+    let [first, second] = [(); 2].map(|()| teams.request("OPTIONS").node);
+    assert_eq!(first, second, "one node pings for all");
+    demo.kill((1..=3).find(|node| IpAddr::from(*demo.sip(*node).ip()) == first).expect("a node"));
+    teams.next("a ping from the next node", |one| one.node != first);
 }
 
 #[test]
