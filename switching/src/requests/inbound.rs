@@ -4,6 +4,7 @@ use std::net::IpAddr;
 
 use tandem_sip::message::Message;
 use tandem_state::calls::Diversion;
+use tandem_state::numbers::dial_plan::is_short;
 use tandem_state::{Cause, Party, State, TenantId};
 
 use super::authentication::{Claim, User};
@@ -21,11 +22,21 @@ use crate::routing::{self, Route, pbx};
 pub(super) fn is_from_trunk(ctx: &NodeContext<'_>, request: &Request, call: &InboundCall) -> bool {
     let Request { message, flow, .. } = request;
     let may_be_phone =
-        || Claim::of(ctx.view, message).names_extension() || super::is_emergency_invite(ctx, message, flow);
+        || is_extension_dialling_out(ctx.view, message) || super::is_emergency_invite(ctx, message, flow);
     let is_from_phone = || {
         pbx::registered_sender(ctx.view, flow, message).is_some() || (call.call.is_none() && may_be_phone())
     };
     !(ctx.view.is_own_trunk(&call.trunk_line.trunk) && is_from_phone())
+}
+
+/// Whether the INVITE claims to be an extension's, and dials more than an unknown internal number. The old system sends
+/// such a number back under its caller's extension, and needs the 404.
+fn is_extension_dialling_out(view: &State, invite: &Message) -> bool {
+    let claim = Claim::of(view, invite);
+    let tenant = claim.account().filter(|_| claim.names_extension()).map(|(tenant, _)| tenant);
+    tenant.zip(super::dialled::dialled(invite)).is_some_and(|(tenant, dialled)| {
+        !is_short(&dialled.number) || routing::external_number(view, tenant, &dialled.number).is_some()
+    })
 }
 
 /// The count of an inbound call that comes from the tenant's old system, or belongs there.

@@ -231,6 +231,9 @@ fn a_call_from_the_old_system_reaches_extensions_and_never_returns() {
     assert_eq!(unregistered, "401", "an emergency call needs no registration");
     let outbound = harness.arrives("203.0.113.3:40002", "102@acme.example", "902079460999@acme.example");
     assert_eq!(outbound, "401", "neither does any other call that the trunk cannot bring");
+    let short =
+        ["8201@acme.example", "555@acme.example"].map(|to| harness.arrives(OLD, "102@acme.example", to));
+    assert_eq!(short, ["401", "404"], "the old system returns an unknown number under its caller's");
 }
 
 #[test]
