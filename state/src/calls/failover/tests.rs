@@ -356,6 +356,8 @@ fn conference_participants_fail_over_to_the_same_node() {
 #[test]
 fn a_call_leaves_its_site_for_a_node_that_has_its_address_family() {
     let mut state = three_nodes();
+    let apply_version = crate::tables::NEWEST_APPLY_VERSION;
+    state.apply_version = apply_version;
     for (id, addresses) in [(NodeId(2), "192.0.2.2"), (NodeId(3), "192.0.2.3 2001:db8::3")] {
         let access = PhoneAccess {
             transport: Transport::Udp,
@@ -365,7 +367,8 @@ fn a_call_leaves_its_site_for_a_node_that_has_its_address_family() {
             rtp_addresses: addresses.split(' ').map(|address| address.parse().unwrap()).collect(),
             nat: None,
         };
-        let node = NodeRecord { phone_access: Some(access), ..state.nodes.records()[&id].clone() };
+        let node =
+            NodeRecord { phone_access: Some(access), apply_version, ..state.nodes.records()[&id].clone() };
         let applied = run(&mut state, propose(id.0, 95, Command::NodeStarted { node }));
         assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
     }
