@@ -88,3 +88,12 @@ test("the phone registers although its nonce turns stale twice", async ({ office
   await new Softphone(page).shows("Ready");
   expect(staleAnswers).toBe(2);
 });
+
+test("the phone connects although each node takes three seconds to accept it", async ({ office, logIn, page }) => {
+  await page.routeWebSocket(/\/sip$/, async (socket) => {
+    await new Promise((resolve) => setTimeout(resolve, 3_000));
+    socket.connectToServer();
+  });
+  await logIn("user", { tenant: office.tenant, extension: "101", page });
+  await expect(page.getByRole("button", { name: "Phone: Ready" })).toBeVisible({ timeout: 40_000 });
+});

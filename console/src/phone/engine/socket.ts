@@ -4,6 +4,11 @@ import type { Socket } from "jssip";
 
 /** How long a node may take to accept the connection. */
 const CONNECT_TIMEOUT_MS = 2_000;
+/**
+ * That time doubles up to this whenever it was too short for all nodes. The link or the machine may be slow, and after
+ * failed attempts a browser delays the next by up to five seconds.
+ */
+const CONNECT_TIMEOUT_MAX_MS = 12_000;
 /** The pause after every node has failed. */
 const RETRY_MS = 500;
 /** The keep-alive deadline is counted in ticks, so that a stalled page does not blame the node. */
@@ -50,6 +55,7 @@ export class FailoverSocket implements Socket {
   private candidate?: WebSocket;
   private next = 0;
   private failures = 0;
+  private timeouts = 0;
   private wasConnected = false;
   private isNodeUnready = false;
   private ticksWithoutPong = 0;
@@ -118,7 +124,12 @@ export class FailoverSocket implements Socket {
     if (this.nodes[this.next % this.nodes.length] === this.active?.node) this.next += 1;
     const node = this.nodes[this.next++ % this.nodes.length] ?? location.origin;
     const socket = new WebSocket(sipUrl(node), "sip");
-    const timeout = setTimeout(() => socket.close(), CONNECT_TIMEOUT_MS);
+    const rounds = Math.floor(this.timeouts / Math.max(this.nodes.length, 1));
+    const giveUp = (): void => {
+      this.timeouts += 1;
+      socket.close();
+    };
+    const timeout = setTimeout(giveUp, Math.min(CONNECT_TIMEOUT_MS * 2 ** rounds, CONNECT_TIMEOUT_MAX_MS));
     this.candidate = socket;
     socket.onclose = () => {
       clearTimeout(timeout);
@@ -126,6 +137,7 @@ export class FailoverSocket implements Socket {
     };
     socket.onopen = () => {
       clearTimeout(timeout);
+      this.timeouts = 0;
       this.candidate = undefined;
       if (this.isHealthy) discard(socket);
       else this.adopt(socket, node);
