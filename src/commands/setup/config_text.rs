@@ -58,8 +58,8 @@ fn sip_and_rtp(plan: &Plan) -> Vec<String> {
 
 /// The keys of `[api]`, and `[acme]`. The CA and browsers connect to the public addresses, of either family.
 fn https(plan: &Plan, name: &str, email: Option<&str>) -> Vec<String> {
-    let has_ipv6 = plan.cluster_address.is_ipv6() || plan.addresses.iter().any(IpAddr::is_ipv6);
-    let all = if has_ipv6 { IpAddr::V6(Ipv6Addr::UNSPECIFIED) } else { IpAddr::V4(Ipv4Addr::UNSPECIFIED) };
+    let all =
+        if plan.has_ipv6 { IpAddr::V6(Ipv6Addr::UNSPECIFIED) } else { IpAddr::V4(Ipv4Addr::UNSPECIFIED) };
     let mut lines = vec![
         key("listen", SocketAddr::new(all, API_PORT)),
         key("advertise", name),
@@ -103,6 +103,7 @@ mod tests {
             addresses: vec!["10.0.0.1".parse().unwrap(), "2001:db8::1".parse().unwrap()],
             public_address: Some(Ipv4Addr::new(203, 0, 113, 1)),
             cluster_address: "10.0.0.1".parse().unwrap(),
+            has_ipv6: true,
             dns_name: Some("n1.example.net".to_owned()),
             acme: true,
             acme_directory: None,

@@ -68,13 +68,13 @@ pub(super) async fn run(
         ));
     }
     wait_until(&mut child, &hint, async || serves(&client, &config.name).await).await?;
-    await_certificate(config).await;
+    let certified = await_certificate(config).await;
     let login = login(&client, config, email).await;
     let checked = doctor::run(client.clone(), Format::Table).await;
     let next = next_machine(&client, is_interactive).await;
     print(&format!("\n{} is up.\n\n{}\n{}", config.name, login?, command_line(&access, &api)))?;
     print(&format!("\n{}", next?))?;
-    checked
+    certified.and(checked)
 }
 
 /// Where this machine reaches the API. From here it takes plain HTTP, even if it has a certificate.
@@ -121,22 +121,23 @@ async fn serves(client: &Client, name: &str) -> anyhow::Result<bool> {
 }
 
 /// Waits until the API presents a certificate that this machine trusts. `doctor` gives the cause if none arrives.
-async fn await_certificate(config: &Config) {
-    let url = config.api_url();
+async fn await_certificate(config: &Config) -> anyhow::Result<()> {
     if config.tls.is_some() || config.acme.is_none() {
-        return;
+        return Ok(());
     }
+    let url = config.api_url();
     progress(&format!("waiting for the certificate of {url}"));
     let deadline = Instant::now() + CERTIFICATE_TIMEOUT;
     while is_trusted(&url, local_api(config)).await.is_none() {
         if Instant::now() > deadline {
-            return progress(
-                "warning: no trusted certificate yet. The node keeps trying: see `tandem certificates`",
-            );
+            let hint =
+                "see `tandem certificates`; the cluster keeps trying. For a private CA, set SSL_CERT_FILE";
+            return Err(refused(format!("{url} has no trusted certificate yet"), hint));
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
     progress("the certificate is trusted");
+    Ok(())
 }
 
 /// Connects to `local`, because a machine behind NAT may not reach its own public address.

@@ -53,7 +53,7 @@ impl Machine {
         Machine { host_name: name.unwrap_or(self.host_name), ..self }
     }
 
-    fn ips(&self) -> impl Iterator<Item = IpAddr> {
+    pub(super) fn ips(&self) -> impl Iterator<Item = IpAddr> {
         self.addresses.iter().map(|(_, address)| *address)
     }
 

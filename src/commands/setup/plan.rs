@@ -20,6 +20,8 @@ pub(super) struct Plan {
     pub(super) addresses: Vec<IpAddr>,
     pub(super) public_address: Option<Ipv4Addr>,
     pub(super) cluster_address: IpAddr,
+    /// The machine has an IPv6 address, which the DNS name may lead to even if SIP does not use it.
+    pub(super) has_ipv6: bool,
     pub(super) dns_name: Option<String>,
     pub(super) acme: bool,
     pub(super) acme_directory: Option<String>,
@@ -59,7 +61,19 @@ impl Plan {
         )?;
         let acme = ask_acme(flags, dns_name.as_deref(), questions)?;
         let acme_directory = flags.acme_directory.clone();
-        Ok(Plan { name, site, addresses, public_address, cluster_address, dns_name, acme, acme_directory })
+        let has_ipv6 =
+            machine.ips().chain(addresses.iter().copied()).chain([cluster_address]).any(|one| one.is_ipv6());
+        Ok(Plan {
+            name,
+            site,
+            addresses,
+            public_address,
+            cluster_address,
+            has_ipv6,
+            dns_name,
+            acme,
+            acme_directory,
+        })
     }
 }
 
@@ -207,11 +221,19 @@ mod tests {
             addresses: vec!["10.0.0.1".parse().unwrap(), "2a01::1".parse().unwrap()],
             public_address: Some(Ipv4Addr::new(192, 0, 1, 9)),
             cluster_address: "10.0.0.1".parse().unwrap(),
+            has_ipv6: true,
             dns_name: Some("n1.example.net".to_owned()),
             acme: true,
             acme_directory: None,
         };
         assert_eq!(plan(&NodeFlags::default(), Some("\n\nN1.example.net.\n\n\n\n\n")), Ok(expected));
+    }
+
+    #[test]
+    fn the_ca_can_use_ipv6_even_if_sip_does_not() {
+        let witness = NodeFlags { witness: true, ..NodeFlags::default() };
+        let ipv4 = NodeFlags { address: vec!["10.0.0.1".parse().unwrap()], ..NodeFlags::default() };
+        assert_eq!([witness, ipv4].map(|flags| plan(&flags, None).unwrap().has_ipv6), [true, true]);
     }
 
     #[test]
