@@ -1,6 +1,6 @@
 //! The reference of the HTTP API's types, with a page for each subject.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use serde_json::Value;
@@ -67,7 +67,10 @@ static PAGE_OF: LazyLock<BTreeMap<&str, &str>> = LazyLock::new(|| {
     }
     let mut pages: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for (subject, names) in used {
-        for name in names {
+        // A page of a list has its item's schema inline.
+        for name in
+            names.into_iter().map(|name| name.strip_prefix("List_").unwrap_or(name)).collect::<BTreeSet<_>>()
+        {
             pages.entry(name).or_default().extend(SUBJECTS.get(subject).map(|(page, ..)| *page));
         }
     }
