@@ -138,6 +138,11 @@ impl IssuedCertificate {
 }
 
 impl ManagedCertificate {
+    /// Whether the certificate has reached the time of its renewal.
+    fn is_aged(&self, now: ClusterTime) -> bool {
+        self.issued.as_ref().is_some_and(|issued| issued.renews_at() <= now)
+    }
+
     /// The certificate, unless it has expired.
     pub fn valid(&self, now: ClusterTime) -> Option<&Arc<IssuedCertificate>> {
         self.issued.as_ref().filter(|issued| now < issued.not_after)
@@ -150,14 +155,24 @@ pub fn is_certificate_name(name: &str) -> bool {
     crate::tenants::tenant::is_host(name) && name.rsplit_once('.').is_some_and(has_top_level)
 }
 
+/// The host of a URL, without its port.
+fn host_of(url: &str) -> &str {
+    url.split('/').nth(2).and_then(|authority| authority.split(':').next()).unwrap_or_default()
+}
+
 /// The names for which a tenant can request a certificate: its domain, its aliases, and the hosts of its sign-up pages.
+/// Only an operator sets a page's host, but a reseller chooses its customers' domains, so the page keeps its host.
 pub fn eligible_names(common: &Common, tenant: TenantId) -> Vec<String> {
     let Some(config) = common.tenant(tenant) else { return Vec::new() };
-    let pages = common.all_of::<SignupPage>(TenantId::PROVIDER).filter(|page| page.reseller == config.name);
-    let hosts = pages.filter_map(|page| page.host().split(':').next()).map(str::to_ascii_lowercase);
-    let hosts = hosts.filter(|host| common.tenant_by_domain(host).is_none());
-    let own = std::iter::once(&config.domain).chain(config.aliases()).cloned();
-    let mut names: Vec<String> = own.chain(hosts).filter(|name| is_certificate_name(name)).collect();
+    let hosts = |is_own: bool| -> Vec<String> {
+        let pages = common.all_of::<SignupPage>(TenantId::PROVIDER);
+        let pages = pages.filter(|page| (page.reseller == config.name) == is_own);
+        pages.map(|page| host_of(&page.url).to_ascii_lowercase()).collect()
+    };
+    let foreign = hosts(false);
+    let own = std::iter::once(&config.domain).chain(config.aliases()).filter(|name| !foreign.contains(*name));
+    let mut names: Vec<String> =
+        own.cloned().chain(hosts(true)).filter(|name| is_certificate_name(name)).collect();
     names.sort();
     names.dedup();
     names

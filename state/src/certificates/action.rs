@@ -7,13 +7,13 @@ use tandem_encoding::Record;
 
 use super::{
     AcmeAccount, AcmeSettings, CertificateKey, Certificates, IssuedCertificate, ManagedCertificate,
-    NODE_NAMES_MAX, eligible_names, is_certificate_name,
+    NODE_NAMES_MAX, eligible_names, host_of, is_certificate_name,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, URL_MAX, check_len, excerpt, invalid, truncate};
 use crate::command::{Command, IntegrationAction};
 use crate::ids::{ClusterTime, NodeId, TenantId};
-use crate::nodes::Nodes;
+use crate::nodes::{NodeRecord, Nodes};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::shares::{Share, TenantShares};
 use crate::tables::State;
@@ -84,6 +84,10 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: &Certif
             let row = row(state, *owner, name)?;
             row.back_off(now);
             row.is_ordering = true;
+            // The request has been counted. Further attempts are due without it.
+            if row.is_aged(now) {
+                row.is_renewal_requested = false;
+            }
         }
         CertificateAction::Fail(owner, name, error, wait_s) => {
             let is_due = state.certificates.is_due(&state.common, &state.nodes, &(*owner, name.clone()));
@@ -157,6 +161,9 @@ fn check_tenants_name(state: &State, (owner, name): &CertificateKey) -> Result<(
             reason!(NotAllowed, "is not the tenant's domain, an alias, or the host of its sign-up page");
         return Err(invalid("name", why));
     }
+    if is_providers_host(state, name) {
+        return Err(Refusal::Conflict(reason!(InUse, "{name} is a name of the provider")));
+    }
     let mut others =
         state.certificates.by_name.keys().filter(|(other, taken)| taken == name && other != owner);
     if others.any(|key| state.certificates.is_wanted(&state.nodes, key)) {
@@ -166,6 +173,19 @@ fn check_tenants_name(state: &State, (owner, name): &CertificateKey) -> Result<(
         )));
     }
     Ok(())
+}
+
+/// Whether phones, browsers or Teams reach the nodes by this name. A tenant's certificate for it would precede the files
+/// of `[tls]`.
+fn is_providers_host(state: &State, name: &str) -> bool {
+    let is_of_node = |node: &NodeRecord| {
+        let provisioning = node.phone_access.as_ref().and_then(|access| access.provisioning_url.as_deref());
+        [node.sip_advertise.as_str(), host_of(&node.api_url), host_of(provisioning.unwrap_or_default())]
+            .iter()
+            .any(|host| host.eq_ignore_ascii_case(name))
+    };
+    let mut teams = state.index().trunks.shared().filter_map(|trunk| trunk.teams.as_deref());
+    state.nodes.records().values().any(is_of_node) || teams.any(|teams| teams.fqdn == name)
 }
 
 fn remove(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &str) -> Result<(), Refusal> {
@@ -181,6 +201,7 @@ fn remove(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &s
 fn renew(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &str) -> Result<(), Refusal> {
     row(state, owner, name)?;
     check_enabled(state)?;
+    state.certificates.check_own_orders(state.time, owner)?;
     state.certificates.check_budget(&state.common, &(owner, name.to_owned()))?;
     let row = row(state, owner, name)?;
     (row.is_renewal_requested, row.retry_at) = (true, step.now);

@@ -23,7 +23,8 @@ const IN_OWN_DOMAIN_MAX: usize = 40;
 pub struct PlacedOrder {
     #[n(1)]
     pub at: ClusterTime,
-    /// The tenant whose own limit it counts towards. `None` for a renewal that was due, and once the tenant is deleted.
+    /// The tenant whose own limit it counts towards. `None` for a due renewal that nobody has asked for, and once the
+    /// tenant is deleted.
     #[n(2)]
     pub by: Option<TenantId>,
     /// Whether it is for the first certificate of a name in a domain of the provider.
@@ -47,22 +48,29 @@ impl Certificates {
         if *owner == TenantId::PROVIDER {
             return Ok(None);
         }
-        let (now, issued) = (common.time, self.by_name.get(key).and_then(|row| row.issued.as_ref()));
-        let is_routine = issued.is_some_and(|issued| issued.renews_at() <= now);
-        let is_new_in_own_domain = issued.is_none()
+        let (now, row) = (common.time, self.by_name.get(key));
+        let is_routine = row.is_some_and(|row| row.is_aged(now));
+        let is_new_in_own_domain = row.is_none_or(|row| row.issued.is_none())
             && self.of_owner(TenantId::PROVIDER).any(|((_, own), _)| domain_of(own).eq(domain_of(name)));
         let within = |ms: u64| self.orders.values().rev().take_while(move |one| now.since_ms(one.at) < ms);
         let burst_max = if is_routine { BURST_MAX } else { BURST_MAX / 2 };
         check(within(BURST_MS).count(), burst_max, "orders of all tenants in three hours")?;
         if !is_routine {
-            let own = within(WEEK_MS).filter(|one| one.by == Some(*owner));
-            check(own.count(), PER_TENANT_MAX, "orders of one tenant in a week")?;
+            self.check_own_orders(now, *owner)?;
         }
         if is_new_in_own_domain {
             let new = within(WEEK_MS).filter(|one| one.is_new_in_own_domain);
             check(new.count(), IN_OWN_DOMAIN_MAX, "new names in the provider's domain in a week")?;
         }
-        Ok(Some(PlacedOrder { at: now, by: (!is_routine).then_some(*owner), is_new_in_own_domain }))
+        // A request ends the back-off, which is all that limits the attempts at a renewal that fails.
+        let is_own = !is_routine || row.is_some_and(|row| row.is_renewal_requested);
+        Ok(Some(PlacedOrder { at: now, by: is_own.then_some(*owner), is_new_in_own_domain }))
+    }
+
+    /// Refuses a tenant that has placed its orders for the week.
+    pub(super) fn check_own_orders(&self, now: ClusterTime, owner: TenantId) -> Result<(), Refusal> {
+        let own = self.orders.values().filter(|one| one.by == Some(owner) && now.since_ms(one.at) < WEEK_MS);
+        check(own.count(), PER_TENANT_MAX, "orders of one tenant in a week")
     }
 
     pub(super) fn count_order(&mut self, order: PlacedOrder) {

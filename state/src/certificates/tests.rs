@@ -5,8 +5,9 @@ use crate::billing::money::Money;
 use crate::bounds::DAY_MS;
 use crate::command::Command;
 use crate::commerce::Probation;
-use crate::config::{ConfigChange, Tenant};
-use crate::fixture::{configure, propose, run, started, tenant};
+use crate::config::{ConfigChange, DirectRouting, Tenant, Trunk};
+use crate::fixture::{configure, node, propose, run, started, tenant};
+use crate::nodes::NodeRecord;
 use crate::outcome::{Outcome, Refusal};
 
 const PROVIDER: TenantId = TenantId::PROVIDER;
@@ -157,6 +158,65 @@ fn a_tenant_gets_only_its_own_names_and_loses_one_that_it_gives_up() {
     commit(&mut state, configure(vec![ConfigChange::tenant(renamed)])).unwrap();
     assert_eq!(state.certificates.of_owner(ACME).count(), 0);
     assert!(matches!(commit(&mut state, Request(ACME, N1.into())), Err(Refusal::Conflict(_))));
+}
+
+#[test]
+fn a_domain_does_not_take_the_host_of_a_sign_up_page() {
+    for reseller in ["", "acme"] {
+        let mut state = announced();
+        let url = "https://join.example:8443".to_owned();
+        let page = SignupPage { name: "a".into(), url, reseller: reseller.into(), ..SignupPage::default() };
+        state.put_resource(PROVIDER, page);
+        let rival = Tenant { domain: "join.example".into(), ..tenant("globex") };
+        commit(&mut state, configure(vec![ConfigChange::tenant(rival)])).unwrap();
+        let rival = state.tenant_by_name("globex").unwrap().0;
+        assert!(commit(&mut state, Request(rival, "join.example".into())).is_err());
+        assert_eq!(commit(&mut state, Request(ACME, "join.example".into())).is_ok(), reseller == "acme");
+    }
+}
+
+#[test]
+fn a_tenant_gets_no_certificate_for_a_name_that_the_provider_serves_from_files() {
+    let fills: [fn(&mut State); 3] = [
+        |state| {
+            let record = NodeRecord { sip_advertise: "Acme.example".into(), ..node(2) };
+            state.nodes.edit().records.insert(NodeId(2), record);
+        },
+        |state| {
+            let record = NodeRecord { api_url: "https://acme.example:8080".into(), ..node(2) };
+            state.nodes.edit().records.insert(NodeId(2), record);
+        },
+        |state| {
+            let teams = Some(Box::new(DirectRouting { fqdn: "acme.example".into(), tenant: "acme".into() }));
+            state.put_resource(PROVIDER, Trunk { name: "teams".into(), teams, ..Trunk::default() });
+        },
+    ];
+    for fill in fills {
+        let mut state = announced();
+        fill(&mut state);
+        assert!(matches!(
+            commit(&mut state, Request(ACME, "acme.example".into())),
+            Err(Refusal::Conflict(_))
+        ));
+        commit(&mut state, Request(PROVIDER, "acme.example".into())).unwrap();
+    }
+}
+
+#[test]
+fn requests_to_repeat_a_failing_renewal_count_for_the_tenant() {
+    let (mut state, name) = (announced(), "acme.example");
+    commit(&mut state, Request(ACME, name.into())).unwrap();
+    issue(&mut state, ACME, name, 90);
+    wait(&mut state, 61 * DAY_MS);
+    for _ in 0..10 {
+        commit(&mut state, Renew(ACME, name.into())).unwrap();
+        commit(&mut state, Begin(ACME, name.into())).unwrap();
+        commit(&mut state, Fail(ACME, name.into(), "refused".into(), 0)).unwrap();
+    }
+    assert_eq!(limit_of(commit(&mut state, Renew(ACME, name.into()))), 10);
+    wait(&mut state, DAY_MS);
+    issue(&mut state, ACME, name, 90);
+    assert_eq!(state.certificates.orders().values().filter(|one| one.by == Some(ACME)).count(), 10);
 }
 
 #[test]
