@@ -75,12 +75,14 @@ fn await_finding(demo: &Demo, level: &str, text: &str) {
     });
 }
 
-/// Leaves UDP only to the nodes, the desk phone and coturn's relays, which share a subnet.
+/// Leaves UDP only to the nodes, the desk phone and coturn's relays, which share a subnet. baresip sends its RTP from
+/// 127.0.0.1 as a browser would, so its ports tell the two apart.
 fn block_udp(demo: &Demo) {
     let subnet = format!("127.0.{}.0/24", demo.net);
     let rules = format!(
         "table inet office {{ chain input {{ type filter hook input priority 0; \
-         ip saddr {subnet} ip daddr {subnet} accept; meta l4proto udp drop; }}; }}"
+         ip saddr {subnet} ip daddr {subnet} accept; udp sport 10000-10999 accept; udp dport 10000-10999 accept; \
+         meta l4proto udp drop; }}; }}"
     );
     assert!(Command::new("nft").arg(rules).status().expect("nft (Debian's nftables)").success());
 }
@@ -102,9 +104,10 @@ impl Office {
     fn open(demo: &Demo) -> Office {
         let (ann, ben) = (demo.account(), demo.account());
         let desk = Baresip::start(&ben, demo.host(), demo.sip(3), DESK_TONE);
+        desk.lengthen_tone(DESK_TONE, 300);
         let mut browser = start_browser(demo);
         browser.log_in(demo, 1, &ann);
-        browser.await_text("Ready");
+        browser.command(&json!({"do": "sees later", "text": "Ready"}));
         demo.await_registrations(3, &ann, 1);
         demo.await_registrations(1, &ben, 1);
         Office { browser, desk, ann, ben }

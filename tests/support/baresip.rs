@@ -204,6 +204,11 @@ impl Baresip {
         std::fs::write(self.dir.join("tone.wav"), wav).expect("baresip's audio");
     }
 
+    /// Replaces the tone of the next G.711 calls. baresip hangs up at the end of its tone, which lasts a minute.
+    pub fn lengthen_tone(&self, hertz: f64, seconds: usize) {
+        tone::write(&self.dir.join("tone.wav"), hertz, seconds);
+    }
+
     /// The audio received so far.
     pub fn received_audio(&self) -> Option<tone::Recording> {
         let files = std::fs::read_dir(&self.dir).ok()?.flatten().map(|entry| entry.path());
