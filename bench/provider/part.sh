@@ -36,7 +36,7 @@ provider_table() {
     provider_row 'Set-up p99, ms' setup_ms/all/p99
     for during in snapshot backup month; do
         provider_row "... p99 during the ${during/month/invoice run}, ms" "setup_ms/$during/p99"
-        provider_row '... calls in that time' "setup_ms/$during/count"
+        provider_row "... calls during the ${during/month/invoice run}" "setup_ms/$during/count"
     done
     provider_row "A console's request, p99, ms" console_ms/p99
     provider_row 'Calls on the killed node' kill/calls
