@@ -13,5 +13,5 @@ workload:
 steps:
   - {at_s: 4, fault: kill-worker, node: n1, for_s: 8}
 invariants: [all]
-# The re-INVITE's third retransmission, 3.5 s after the first attempt, is the first that follows the move.
-bounds: {audio_gap_ms: 5000}
+# Of a re-INVITE or a BYE that is sent as the move begins, the retransmission after 3.5 s is the first that arrives.
+bounds: {audio_gap_ms: 5000, billed_off_s: 4}

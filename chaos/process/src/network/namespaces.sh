@@ -72,6 +72,9 @@ insert rule ip home through ip saddr 192.168.78.0/24 oifname "eth0" drop
 EOF
     {
         echo 'table ip cloud { chain one_to_one { type filter hook prerouting priority raw; }; }'
+        # A cloud drops packets from an address that it has not yet moved to their sender.
+        echo 'add set ip cloud moving { type ipv4_addr; flags timeout; }'
+        echo 'add rule ip cloud one_to_one ip saddr @moving drop'
         for n in 1 2 3 61 62 63; do
             echo "add rule ip cloud one_to_one ip daddr 10.88.0.$n ip daddr set 10.77.0.$n"
             echo "add rule ip cloud one_to_one ip saddr 10.77.0.$n ip saddr set 10.88.0.$n"

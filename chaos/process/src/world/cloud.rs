@@ -44,6 +44,7 @@ impl World {
         let script = format!(
             "#!/bin/sh -e\n\
              [ \"$1\" = take ] || exec ip address flush dev eth0 to \"$2/32\"\n\
+             ip netns exec {prefix}-5 nft add element ip cloud moving \"{{ $2 timeout {move_ms}ms }}\"\n\
              ip address replace \"$2/32\" dev eth0\n\
              sleep {move_ms}e-3\n\
              for router in 0 5; do ip -n {prefix}-$router route replace \"$2/32\" via {host}; done\n"
