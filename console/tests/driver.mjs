@@ -27,6 +27,9 @@ function analyseReceivedAudio() {
     constructor(...options) {
       super(...options);
       window.connection = this;
+      this.addEventListener("signalingstatechange", () => {
+        if (this.signalingState === "stable") this.gatheringAtAnswer ??= this.iceGatheringState;
+      });
       this.addEventListener("track", ({ track }) => {
         const context = new AudioContext();
         window.analyser = new AnalyserNode(context, { fftSize: 8192, smoothingTimeConstant: 0 });
@@ -113,7 +116,7 @@ const commands = {
   paint: async () => page.evaluate(() => performance.getEntriesByName("first-contentful-paint")[0]?.startTime),
   tone: async () => page.evaluate(loudestTone),
   "media path": async () => page.evaluate(mediaPath),
-  gathering: async () => page.evaluate(() => window.connection.iceGatheringState),
+  "gathering at answer": async () => page.evaluate(() => window.connection.gatheringAtAnswer),
   /** Waits for a text that takes long to appear. */
   "sees later": async ({ text }) => visibleText(text).waitFor({ timeout: 6 * TIMEOUT_MS }),
 };

@@ -197,7 +197,7 @@ fn with_udp_a_call_is_direct_and_does_not_wait_for_a_silent_turn_server() {
         office.browser_calls();
         office.both_hear("direct");
         // A browser gives up on a server that is silent over UDP only after about 40 s.
-        assert_eq!(office.browser.command(&json!({"do": "gathering"})), "gathering");
+        assert_eq!(office.browser.command(&json!({"do": "gathering at answer"})), "gathering");
         office.hang_up(&demo);
     });
 }
