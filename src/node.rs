@@ -148,6 +148,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
     let _ = serving.await;
     // Release the service addresses, so that they are free for the next holder.
     service.wanted.send_replace(Vec::new());
+    logs::note_raft_stops();
     cluster.shutdown().await;
     drop(pid_file);
     tracing::info!("stopped");

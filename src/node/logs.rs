@@ -6,12 +6,13 @@ pub(super) mod incidents;
 
 use std::fmt;
 use std::io::IsTerminal;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{PoisonError, RwLock};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
 use tracing::{Event, Subscriber};
-use tracing_subscriber::filter::Targets;
+use tracing_subscriber::filter::{FilterExt as _, Targets, dynamic_filter_fn};
 use tracing_subscriber::fmt::format::{DefaultFields, Format, Json, Writer};
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields, MakeWriter};
 use tracing_subscriber::layer::{Layer as _, SubscriberExt as _};
@@ -28,12 +29,22 @@ pub(super) fn start(json: bool) {
     log(json, filter, std::io::stderr().is_terminal(), std::io::stderr).init();
 }
 
+static IS_RAFT_STOPPING: AtomicBool = AtomicBool::new(false);
+
+/// Ends openraft's logging. It reports each request and entry that its own orderly stop interrupts as an error.
+pub(super) fn note_raft_stops() {
+    IS_RAFT_STOPPING.store(true, Ordering::Relaxed);
+}
+
 fn log(
     json: bool,
     filter: EnvFilter,
     colours: bool,
     to: impl for<'a> MakeWriter<'a> + Send + Sync + 'static,
 ) -> Box<dyn Subscriber + Send + Sync> {
+    let filter = filter.and(dynamic_filter_fn(|line, _| {
+        !(IS_RAFT_STOPPING.load(Ordering::Relaxed) && line.target().starts_with("openraft"))
+    }));
     // RUST_LOG does not filter the lines that raise alerts.
     let incidents =
         incidents::Incidents.with_filter(Targets::new().with_target("tandem", tracing::Level::WARN));
@@ -160,6 +171,18 @@ mod tests {
         });
         assert_eq!(text.matches("0\\r\\n2026-01-01").count(), 3, "{text}");
         assert_eq!(text.chars().filter(|c| c.is_control()).collect::<String>(), "\n", "{text:?}");
+    }
+
+    #[test]
+    fn an_orderly_stop_logs_no_errors_of_raft() {
+        let text = logged(false, || {
+            for _ in 0..2 {
+                tracing::error!(target: "openraft::core", "worker failed");
+                tracing::error!("disk failed");
+                note_raft_stops();
+            }
+        });
+        assert_eq!((text.matches("worker failed").count(), text.matches("disk failed").count()), (1, 2));
     }
 
     #[test]
