@@ -4,6 +4,7 @@ The pages are written to be read in the repository. This script copies them, and
 folder for Sphinx. It takes the navigation from docs/README.md.
 """
 
+import hashlib
 import os
 import re
 import shutil
@@ -120,6 +121,17 @@ class Sources:
         return link["start"] + os.path.relpath(site_path(target), site_path(page).parent)
 
 
+def extract_scripts(site: Path, page: Path) -> None:
+    """Moves a page's inline scripts into files. A node serves the site under the console's policy, which forbids them."""
+
+    def extract(script: re.Match[str]) -> str:
+        file = site / "_static" / f"inline-{hashlib.sha256(script[1].encode()).hexdigest()[:8]}.js"
+        file.write_text(script[1])
+        return f'<script src="{os.path.relpath(file, page.parent)}"></script>'
+
+    page.write_text(re.sub(r"<script>(.*?)</script>", extract, page.read_text(), flags=re.DOTALL))
+
+
 def build(output: Path, work: Path) -> None:
     sources = Sources(work / "pages")
     sources.copy_all()
@@ -129,6 +141,8 @@ def build(output: Path, work: Path) -> None:
     options = ["--quiet", "--fail-on-warning", "--conf-dir", str(HERE), "--doctree-dir", str(work / "doctrees")]
     if subprocess.call([sys.executable, "-m", "sphinx", *options, work / "pages", work / "site"]) != 0:
         sys.exit("the site was not built")
+    for page in (work / "site").rglob("*.html"):
+        extract_scripts(work / "site", page)
     if (output / "searchindex.js").exists():
         shutil.rmtree(output)
     shutil.copytree(work / "site", output, dirs_exist_ok=True)
