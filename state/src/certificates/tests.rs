@@ -164,14 +164,14 @@ fn a_tenant_gets_only_its_own_names_and_loses_one_that_it_gives_up() {
 fn a_domain_does_not_take_the_host_of_a_sign_up_page() {
     for reseller in ["", "acme"] {
         let mut state = announced();
+        let rival = requester(&mut state, "globex", "join.example");
+        // The page is incomplete, so no command may follow it.
         let url = "https://join.example:8443".to_owned();
         let page = SignupPage { name: "a".into(), url, reseller: reseller.into(), ..SignupPage::default() };
         state.put_resource(PROVIDER, page);
-        let rival = Tenant { domain: "join.example".into(), ..tenant("globex") };
-        commit(&mut state, configure(vec![ConfigChange::tenant(rival)])).unwrap();
-        let rival = state.tenant_by_name("globex").unwrap().0;
-        assert!(commit(&mut state, Request(rival, "join.example".into())).is_err());
-        assert_eq!(commit(&mut state, Request(ACME, "join.example".into())).is_ok(), reseller == "acme");
+        let is_eligible =
+            |owner: TenantId| eligible_names(&state.common, owner).contains(&"join.example".to_owned());
+        assert_eq!((is_eligible(rival), is_eligible(ACME)), (false, reseller == "acme"));
     }
 }
 
