@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use tokio::process::Command;
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout};
 
@@ -59,6 +60,8 @@ struct Commands {
     last: Option<JoinHandle<()>>,
     /// When the last `take` of an address failed. A cloud's API fails at times, and nobody else would move the address.
     failed: Arc<Mutex<BTreeMap<IpAddr, Instant>>>,
+    /// Dropping an entry ends that address's `take`. A late one would take the address from its next holder.
+    takes: BTreeMap<IpAddr, oneshot::Sender<()>>,
 }
 
 struct AddressTimes {
@@ -88,6 +91,7 @@ impl Addresses {
                 path: path.clone(),
                 last: None,
                 failed: Arc::default(),
+                takes: BTreeMap::new(),
             })),
             Mover::Interface(name) => match Interface::open(name) {
                 Ok(interface) => Some(AddressBackend::Interface(interface)),
@@ -223,12 +227,21 @@ fn log_failure(what: &str, address: IpAddr, done: io::Result<()>) {
 impl Commands {
     fn begin(&mut self, verb: &'static str, address: IpAddr) {
         self.failed.lock().unwrap_or_else(PoisonError::into_inner).remove(&address);
+        let (wanted, superseded) = oneshot::channel::<()>();
+        match verb {
+            "take" => self.takes.insert(address, wanted),
+            _ => self.takes.remove(&address),
+        };
         let (path, before, failed) = (self.path.clone(), self.last.take(), Arc::clone(&self.failed));
         self.last = Some(tokio::spawn(async move {
             if let Some(before) = before {
                 let _ = before.await;
             }
-            let done = run(&path, verb, address).await;
+            let done = tokio::select! {
+                biased;
+                _ = superseded, if verb == "take" => return,
+                done = run(&path, verb, address) => done,
+            };
             if verb == "take" && done.is_err() {
                 failed.lock().unwrap_or_else(PoisonError::into_inner).insert(address, Instant::now());
             }
@@ -257,10 +270,21 @@ mod tests {
 
     /// Runs `PROGRAM take ADDRESS` to its end.
     async fn after_take(program: &str, address: IpAddr) -> Commands {
-        let mut commands = Commands { path: program.into(), last: None, failed: Arc::default() };
+        let mut commands =
+            Commands { path: program.into(), last: None, failed: Arc::default(), takes: BTreeMap::new() };
         commands.begin("take", address);
         commands.last.take().unwrap().await.unwrap();
         commands
+    }
+
+    #[tokio::test]
+    async fn a_take_that_is_still_queued_at_the_leave_never_runs() {
+        let address = IpAddr::from([192, 0, 2, 11]);
+        let mut commands = after_take("false", address).await;
+        commands.begin("take", address);
+        commands.begin("leave", address);
+        commands.last.take().unwrap().await.unwrap();
+        assert!(commands.failed.lock().unwrap().is_empty(), "`false take` has run");
     }
 
     #[tokio::test]
