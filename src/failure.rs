@@ -9,7 +9,7 @@ const REFUSED: u8 = 1;
 /// The exit code for an invalid command line.
 const USAGE: u8 = 2;
 /// The exit code of a node that can never run again (`EX_CONFIG`). The systemd unit does not restart it.
-const FOR_GOOD: u8 = 78;
+pub(crate) const FOR_GOOD: u8 = 78;
 
 /// An error message with a hint for the user.
 #[derive(Debug)]

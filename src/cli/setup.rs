@@ -24,6 +24,9 @@ pub(crate) struct SetupArgs {
     /// Your e-mail address. It becomes an operator's login to the console, and the CA's contact
     #[arg(long)]
     pub(crate) email: Option<String>,
+    /// Print a new link at which to choose the password of --email, even if that login exists
+    #[arg(long, requires = "email")]
+    pub(crate) new_link: bool,
     /// The node's configuration file. With another path, the data directory is `data` beside the file
     #[arg(long, value_name = "FILE", default_value = SYSTEM_CONFIG)]
     pub(crate) config: PathBuf,
@@ -60,7 +63,7 @@ pub(crate) struct NodeFlags {
     #[arg(long)]
     pub(crate) acme: bool,
     /// The ACME directory of a CA other than Let's Encrypt
-    #[arg(long, value_name = "URL", requires = "acme")]
+    #[arg(long, value_name = "URL")]
     pub(crate) acme_directory: Option<String>,
     /// The node is a witness, without SIP and RTP. Its token must come from `cluster invite --role witness`
     #[arg(long, conflicts_with_all = ["new", "address", "public_address"])]

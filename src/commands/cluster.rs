@@ -93,6 +93,9 @@ pub(super) async fn join(token: &str, config: &Path, format: Format) -> anyhow::
     super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;
     let joined = prepare_joined(&config, token).await?;
+    if let Some(warning) = config.role_warning(joined.role) {
+        progress(warning);
+    }
     let joined = Joined { cluster_id: joined.cluster_id.to_string(), node_id: joined.node_id.to_string() };
     show(format, &joined, |joined| {
         let next = format!("next: tandem node run --config {}", config.path.display());
@@ -108,12 +111,17 @@ pub(super) async fn prepare_joined(config: &Config, token: &str) -> anyhow::Resu
         return Err(refused(what, "correct node.name, or create another token"));
     }
     let joined = tandem_cluster::join(&config.data, token, &config.name).await;
-    let hint = "a join token works once and expires; create another with `tandem cluster invite`";
-    let joined = joined.map_err(|error| refused(error.to_string(), hint))?;
+    let joined = joined.map_err(|error| {
+        // The inviting node's refusal arrives as text.
+        let hint = match error.to_string().contains("is already a member") {
+            true => {
+                "or choose another name, with `tandem setup --name` or node.name; the token is still valid"
+            }
+            false => "a join token works once and expires; create another with `tandem cluster invite`",
+        };
+        refused(error.to_string(), hint)
+    })?;
     warn_if_copies_undetectable(config, joined.detects_copies);
-    if let Some(warning) = config.role_warning(joined.role) {
-        progress(warning);
-    }
     Ok(joined)
 }
 

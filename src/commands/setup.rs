@@ -4,10 +4,12 @@
 
 mod config_text;
 mod finish;
+mod joining;
 mod machine;
 mod plan;
 mod questions;
 mod supervisor;
+mod warnings;
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, BufRead, ErrorKind, Write};
@@ -16,6 +18,7 @@ use std::os::unix::fs::{OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::Context;
+use tandem_state::Role;
 
 use self::finish::Access;
 use self::machine::Machine;
@@ -48,7 +51,7 @@ pub(super) fn run(args: &SetupArgs) -> anyhow::Result<()> {
     if args.no_start {
         return print(&format!("{} is prepared; next: {}\n", config.name, supervisor.start_command(&config)));
     }
-    wait(finish::run(&config, &supervisor, access, email.as_deref(), !args.yes))
+    wait(finish::run(&config, &supervisor, access, email.as_deref(), args))
 }
 
 /// The configuration of the node that this machine holds already, if it does.
@@ -108,32 +111,72 @@ fn new_node(
     questions: &mut Questions<impl BufRead>,
 ) -> anyhow::Result<(Config, Access, Option<String>)> {
     let token = if joins(args, questions)? { Some(join_token(questions)?) } else { None };
+    let machine = Machine::detect().named(token.as_deref().and_then(tandem_cluster::invited_node));
     let plan = match keeps_file(args, questions)? {
         true => None,
-        false => {
-            let invited = token.as_deref().and_then(tandem_cluster::invited_node);
-            Some(Plan::ask(&args.node, &Machine::detect().named(invited), questions)?)
-        }
+        false => Some(Plan::ask(&args.node, &machine, questions)?),
     };
     let email = match token {
         Some(_) => plan::given_email(args)?,
         None => plan::ask_email(args, questions)?,
     };
-    match plan {
-        Some(plan) => {
-            write_config(&args.config, &config_text::render(&plan, &args.config, email.as_deref()))?
+    let Some(plan) = plan else {
+        progress(&format!("keeping {}", args.config.display()));
+        let (config, access, role) = prepare(args, supervisor, token.as_deref())?;
+        if let Some(warning) = config.role_warning(role) {
+            progress(warning);
         }
-        None => progress(&format!("keeping {}", args.config.display())),
+        return Ok((config, access, email));
+    };
+    for warning in warnings::of(&plan, &machine) {
+        progress(&warning);
     }
+    let previous = fs::read(&args.config).ok();
+    write_config(&args.config, &config_text::render(&plan, &args.config, email.as_deref()))?;
+    let prepared = prepare(args, supervisor, token.as_deref());
+    let (config, access, role) = prepared.inspect_err(|_| take_back_config(&args.config, previous))?;
+    if role == Role::Full || plan.addresses.is_empty() {
+        return Ok((config, access, email));
+    }
+    progress("the join token is for a witness, so this node gets no SIP and RTP");
+    let witness = Plan { addresses: Vec::new(), public_address: None, ..plan };
+    let text = config_text::render(&witness, &args.config, email.as_deref());
+    fs::write(&args.config, text).map_err(|error| file_error(&args.config, &error))?;
+    Ok((Config::load(&args.config)?, access, email))
+}
+
+/// Prepares the data directory of the configuration file: for a new cluster, or for that of the join token.
+fn prepare(
+    args: &SetupArgs,
+    supervisor: &Supervisor,
+    token: Option<&str>,
+) -> anyhow::Result<(Config, Access, Role)> {
     let config = Config::load(&args.config)?;
     supervisor.check_owner(&config)?;
+    if let Some(token) = token {
+        joining::check_address(config.cluster.ip(), token)?;
+    }
     check_ports(&config, args.node.witness)?;
     storage_key::create_and_announce(&config)?;
-    let access = match token {
-        Some(token) => join_cluster(&config, &token, !args.no_start)?,
-        None => create_cluster(&config)?,
+    let (access, role) = match token {
+        Some(token) => as_owner(&config, || joining::join(&config, token, args))?,
+        None => (create_cluster(&config)?, Role::Full),
     };
-    Ok((config, access, email))
+    Ok((config, access, role))
+}
+
+/// Undoes `write_config` unless a node has come of it, so that the file does not block a corrected command.
+fn take_back_config(path: &Path, previous: Option<Vec<u8>>) {
+    if !matches!(existing_node(path), Ok(None)) {
+        return;
+    }
+    let undone = match previous {
+        Some(bytes) => fs::write(path, bytes).map(|()| "restored the previous"),
+        None => fs::remove_file(path).map(|()| "removed"),
+    };
+    if let Ok(action) = undone {
+        progress(&format!("{action} {}", path.display()));
+    }
 }
 
 fn joins(args: &SetupArgs, questions: &mut Questions<impl BufRead>) -> anyhow::Result<bool> {
@@ -154,6 +197,9 @@ fn joins(args: &SetupArgs, questions: &mut Questions<impl BufRead>) -> anyhow::R
 fn join_token(questions: &mut Questions<impl BufRead>) -> anyhow::Result<String> {
     let parse = |text: &str| match tandem_cluster::inviting_cluster(text) {
         Some(_) => Ok(text.trim().to_owned()),
+        None if text.contains("tandem-join-") => {
+            Err("this join token is incomplete or mistyped; copy all of it, and nothing else".to_owned())
+        }
         None => Err("this is not a join token; `tandem cluster invite` prints one".to_owned()),
     };
     match std::env::var(JOIN_TOKEN_VARIABLE) {
@@ -236,7 +282,7 @@ fn check_ports(config: &Config, is_witness: bool) -> anyhow::Result<()> {
         Some((address, error)) => Err(refused(
             format!("the node cannot listen on {address}: {error}"),
             format!(
-                "stop the other program or correct {}, and run this command again",
+                "stop the other program, or choose another address for {}, and run this command again",
                 config.path.display()
             ),
         )),
@@ -276,22 +322,6 @@ fn save_token(file: &Path, token: &str) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn join_cluster(config: &Config, join_token: &str, starts: bool) -> anyhow::Result<Access> {
-    as_owner(config, || {
-        wait(async {
-            let joined = cluster::prepare_joined(config, join_token).await?;
-            progress(&format!("joined the cluster {}", joined.cluster_id));
-            Ok(())
-        })?;
-        if !starts {
-            return Ok(Access::Missing);
-        }
-        let (token, hash) = first_token::generate()?;
-        first_token::store_temporary(config, hash)?;
-        Ok(Access::Temporary(token))
-    })
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -326,6 +356,21 @@ mod tests {
         fs::write(&path, EDITED).unwrap();
         assert!(write_config(&path, "[node]\nname = \"No\"\n").is_err());
         assert_eq!((read(&path).as_str(), fs::read_dir(scratch.path()).unwrap().count()), (EDITED, 1));
+    }
+
+    #[test]
+    fn a_file_is_taken_back_unless_it_has_a_node() {
+        let scratch = Scratch::new();
+        let path = scratch.path().join("tandem.toml");
+        let text = format!("{WRITTEN}data = \"data\"\n");
+        let after = |previous: Option<&str>| {
+            fs::write(&path, &text).unwrap();
+            take_back_config(&path, previous.map(|old| old.as_bytes().to_vec()));
+            fs::read_to_string(&path).ok()
+        };
+        assert_eq!([after(None), after(Some(EDITED))], [None, Some(EDITED.to_owned())]);
+        tandem_cluster::init(&scratch.path().join("data")).unwrap();
+        assert_eq!(after(None), Some(text.clone()));
     }
 
     #[test]

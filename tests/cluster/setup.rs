@@ -106,6 +106,8 @@ fn three_machines_become_a_cluster_by_answers_and_by_flags() {
     let before = state();
     let said = n1.setup("--email ops@example.net", "", 0);
     assert!(said.contains("keeping") && !said.contains("#reset="), "{said}");
+    assert!(said.contains("--email ops@example.net --new-link"), "{said}");
+    assert!(n1.setup("--email ops@example.net --new-link", "", 0).contains("#reset="));
     assert!(n3.setup(&flags, join_token, 0).contains("n3 runs"));
     for flags in ["--name other", "--overwrite"] {
         assert!(n1.setup(flags, "", 1).contains("is not replaced"));
@@ -131,6 +133,28 @@ fn a_witness_joins_and_a_node_of_another_cluster_is_left_alone() {
 }
 
 #[test]
+fn a_failed_join_leaves_nothing_and_the_token_sets_the_role() {
+    let net = subnet();
+    let [n1, n2] = [1, 2].map(|host| Machine::new(net, host));
+    n1.setup(&format!("--new --yes --name n1 --address {}", n1.address), "", 0);
+    let [full, witness] = ["full", "witness"].map(|role| {
+        n1.json(&format!("cluster invite --role {role}"))["token"].as_str().expect("a token").to_owned()
+    });
+    let join = |name: &str| format!("--join --yes --name {name} --address {}", n2.address);
+
+    assert!(n2.setup(&join("n2"), &full[..40], 2).contains("incomplete"));
+    assert!(n2.setup(&join("n1"), &full, 1).contains("choose another name"));
+    let said = n2.setup(&format!("--witness --yes --name w --cluster-address {}", n2.address), &full, 1);
+    assert!(said.contains("was for a full node") && !n2.config().exists(), "{said}");
+
+    assert!(n2.setup(&join("n2"), &witness, 0).contains("is for a witness"));
+    assert!(!fs::read_to_string(n2.config()).expect("a file").contains("[sip]"));
+    let status = n1.json("cluster status");
+    assert_eq!(status["nodes"].as_array().expect("a list").len(), 2, "{status}");
+    assert_eq!(status["nodes"][1]["role"], "witness");
+}
+
+#[test]
 fn a_refusal_leaves_an_edited_file_and_creates_no_node() {
     let machine = Machine::new(subnet(), 1);
     let flags = format!("--name n1 --address {}", machine.address);
@@ -148,5 +172,6 @@ fn a_refusal_leaves_an_edited_file_and_creates_no_node() {
     let said = machine.setup(&format!("--new --yes --overwrite {flags}"), "", 1);
     assert!(said.contains(&format!("cannot listen on {}:5060", machine.address)), "{said}");
     assert_eq!(fs::read_to_string(machine.home.join("tandem.toml.old-1")).expect("a copy"), edited);
+    assert_eq!(fs::read_to_string(machine.config()).expect("a file"), edited);
     assert!(!machine.home.join("data").exists());
 }

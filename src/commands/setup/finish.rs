@@ -8,8 +8,9 @@ use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_api::views::{JoinTokenView, StatusView};
 
-use super::supervisor::Supervisor;
+use super::supervisor::{self, Supervisor};
 use crate::cli::Format;
+use crate::cli::setup::SetupArgs;
 use crate::client::{self, Client, segment};
 use crate::commands::doctor;
 use crate::config::Config;
@@ -45,33 +46,39 @@ impl Access {
     }
 }
 
-/// A join token is printed only if `is_interactive`, so that it does not end in a script's log.
+/// A join token is printed only without `--yes`, so that it does not end in a script's log.
 pub(super) async fn run(
     config: &Config,
     supervisor: &Supervisor,
     access: Access,
     email: Option<&str>,
-    is_interactive: bool,
+    args: &SetupArgs,
 ) -> anyhow::Result<()> {
     let api = format!("http://{}", local_api(config));
     let client = Client::new(&api, access.token().unwrap_or_default().to_owned())?;
     let mut child = if client.is_ok("/healthz").await { None } else { supervisor.start(config)? };
     let hint = supervisor.log_hint(config);
-    wait_until(&mut child, &hint, async || {
+    wait_until(&mut child, config, &hint, async || {
         Ok(!first_token::is_pending(config) && client.is_ok("/healthz").await)
     })
     .await?;
     if access.token().is_none() {
+        await_certificate(config).await?;
         return print(&format!(
             "{} runs. To check it, run `tandem doctor` where you have a token.\n",
             config.name
         ));
     }
-    wait_until(&mut child, &hint, async || serves(&client, &config.name).await).await?;
+    wait_until(&mut child, config, &hint, async || match serves(&client, &config.name).await {
+        // A joining node cannot verify its token until the leader has reached it.
+        Err(_) if matches!(access, Access::Temporary(_)) => Ok(false),
+        served => served,
+    })
+    .await?;
     let certified = await_certificate(config).await;
-    let login = login(&client, config, email).await;
+    let login = login(&client, config, email, args.new_link).await;
     let checked = doctor::run(client.clone(), Format::Table).await;
-    let next = next_machine(&client, is_interactive).await;
+    let next = next_machine(&client, !args.yes).await;
     print(&format!("\n{} is up.\n\n{}\n{}", config.name, login?, command_line(&access, &api)))?;
     print(&format!("\n{}", next?))?;
     certified.and(checked)
@@ -87,19 +94,23 @@ fn local_api(config: &Config) -> SocketAddr {
 
 async fn wait_until(
     child: &mut Option<Child>,
+    config: &Config,
     log_hint: &str,
     is_done: impl AsyncFn() -> anyhow::Result<bool>,
 ) -> anyhow::Result<()> {
     let deadline = Instant::now() + START_TIMEOUT;
     while !is_done().await? {
         if let Some(status) = child.as_mut().map(Child::try_wait).transpose()?.flatten() {
-            return Err(refused(format!("the node has stopped ({status})"), log_hint));
+            let stopped = || refused(format!("the node has stopped ({status})"), log_hint);
+            return Err(supervisor::removal(config, status.code()).unwrap_or_else(stopped));
         }
         if Instant::now() > deadline {
             return Err(refused(
                 format!("the node is not up after {} s", START_TIMEOUT.as_secs()),
                 format!(
-                    "the nodes must reach each other's cluster.listen; {log_hint}, then run `tandem setup`"
+                    "the other nodes may not reach this one at {}: check that address, and open its TCP port \
+                     between all nodes; {log_hint}, then run `tandem setup`",
+                    config.cluster
                 ),
             ));
         }
@@ -149,20 +160,30 @@ async fn is_trusted(url: &str, local: SocketAddr) -> Option<()> {
 }
 
 /// Creates the operator's login, unless it exists. Returns how to log in.
-async fn login(client: &Client, config: &Config, email: Option<&str>) -> anyhow::Result<String> {
+async fn login(
+    client: &Client,
+    config: &Config,
+    email: Option<&str>,
+    new_link: bool,
+) -> anyhow::Result<String> {
     let users: List<Value> = client.list("/v1/users", &[], usize::MAX).await?;
     let has = |key: &str, value: &str| {
         users.items.iter().any(|user| user.get(key).and_then(Value::as_str) == Some(value))
     };
     let console = config.api_url();
     let mut text = match email {
-        Some(email) if !has("email", email) => {
+        Some(email) if new_link || !has("email", email) => {
             let path = format!("/v1/users/{}", segment(email));
-            let _: Value = client.put(&path, &json!({ "name": email, "role": "operator" })).await?;
+            if !has("email", email) {
+                let _: Value = client.put(&path, &json!({ "name": email, "role": "operator" })).await?;
+            }
             let invitation: Value = client.post_empty(&format!("{path}/invitation")).await?;
             let link = invitation.get("link").and_then(Value::as_str).unwrap_or_default();
             format!("Console: choose the password of {email} at this link, which works once:\n  {link}\n")
         }
+        Some(email) => format!(
+            "Console: log in at {console}\n  Without a password, run `tandem setup --email {email} --new-link`.\n"
+        ),
         _ if has("role", "operator") => format!("Console: log in at {console}\n"),
         _ => format!("Console: {console}\n  `tandem setup --email ADDRESS` creates your login.\n"),
     };

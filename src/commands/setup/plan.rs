@@ -138,11 +138,15 @@ fn ask_acme(
     match dns_name {
         None if flags.acme => Err(usage("--acme needs --dns-name", "a certificate is for a name")),
         Some(name) if !flags.acme && questions.is_interactive() => {
-            progress(&format!("Let's Encrypt can certify {name} if it reaches TCP port 80 there."));
-            questions.confirm(
-                "Get a certificate, and accept the terms at https://letsencrypt.org/repository/?",
-                true,
-            )
+            let (ca, terms) = match flags.acme_directory.as_deref() {
+                Some(url) => (url, "of that CA"),
+                None => ("Let's Encrypt", "at https://letsencrypt.org/repository/"),
+            };
+            progress(&format!("{ca} can certify {name} if it reaches TCP port 80 there."));
+            questions.confirm(&format!("Get a certificate, and accept the terms {terms}?"), true)
+        }
+        Some(_) | None if !flags.acme && flags.acme_directory.is_some() => {
+            Err(usage("--acme-directory needs --acme and --dns-name", "--acme accepts the CA's terms"))
         }
         Some(_) | None => Ok(flags.acme),
     }
@@ -196,8 +200,13 @@ fn own_address(text: &str, machine: &Machine) -> Result<IpAddr, String> {
         Ok(address) if !address.is_unspecified() && !address.is_multicast() && (machine.has)(address) => {
             Ok(address)
         }
-        Ok(address) => {
+        Ok(address) if address.is_ipv4() && is_public(address) => {
             Err(format!("{address} is not on this machine; behind 1:1 NAT, give the private address"))
+        }
+        Ok(address) if machine.addresses.is_empty() => Err(format!("{address} is not on this machine")),
+        Ok(address) => {
+            let own: Vec<IpAddr> = machine.ips().collect();
+            Err(format!("{address} is not on this machine, which has {}", list(&own)))
         }
         Err(_) => Err("give an IP address of this machine, without a port".to_owned()),
     }
@@ -243,6 +252,25 @@ mod tests {
         assert_eq!([false, true].map(|acme| plan(&flags(acme), None).unwrap().acme), [false, true]);
         let nameless = NodeFlags { acme: true, ..NodeFlags::default() };
         assert_eq!(plan(&nameless, None).unwrap_err(), "--acme needs --dns-name");
+    }
+
+    #[test]
+    fn another_ca_needs_the_flag_or_an_answer() {
+        let flags = NodeFlags {
+            dns_name: Some("n1.example.net".to_owned()),
+            acme_directory: Some("https://ca.example.net/dir".to_owned()),
+            ..NodeFlags::default()
+        };
+        assert!(plan(&flags, Some("\n\n\n\n\nyes\n")).unwrap().acme);
+        assert!(plan(&flags, None).unwrap_err().starts_with("--acme-directory needs --acme"));
+    }
+
+    #[test]
+    fn only_a_public_address_of_another_machine_suggests_nat() {
+        let machine = Machine { has: |_| false, ..Machine::with(&[("eth0", "10.0.0.1")]) };
+        let refusal = |text: &str| own_address(text, &machine).unwrap_err();
+        assert_eq!(refusal("10.0.0.99"), "10.0.0.99 is not on this machine, which has 10.0.0.1");
+        assert!(refusal("192.0.1.9").contains("behind 1:1 NAT"));
     }
 
     #[test]

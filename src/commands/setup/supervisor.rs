@@ -9,7 +9,7 @@ use std::process::{Child, Command, Stdio};
 use anyhow::Context;
 
 use crate::config::Config;
-use crate::failure::refused;
+use crate::failure::{FOR_GOOD, refused};
 use crate::output::progress;
 
 const UNIT: &str = "tandem.service";
@@ -67,11 +67,25 @@ impl Supervisor {
         let _ = Command::new("systemctl").args(["reset-failed", UNIT]).output();
         let status = Command::new("systemctl").args(["enable", "--quiet", "--now", UNIT]).status();
         if !status.context("systemctl")?.success() {
-            return Err(refused(format!("{UNIT} did not start"), self.log_hint(config)));
+            let failed = || refused(format!("{UNIT} did not start"), self.log_hint(config));
+            return Err(removal(config, property("ExecMainStatus").parse().ok()).unwrap_or_else(failed));
         }
         progress(&format!("started {UNIT}, which also starts with the machine"));
         Ok(None)
     }
+}
+
+/// The error for a node whose exit code says that the cluster has removed it.
+pub(super) fn removal(config: &Config, exit_code: Option<i32>) -> Option<anyhow::Error> {
+    (exit_code == Some(i32::from(FOR_GOOD))).then(|| {
+        refused(
+            format!("the node {} was removed from the cluster", config.name),
+            format!(
+                "to join as a new node, move {} away, and run `tandem setup --join`",
+                config.data.display()
+            ),
+        )
+    })
 }
 
 fn property(name: &str) -> String {
@@ -116,6 +130,16 @@ fn start_in_background(config: &Config) -> anyhow::Result<Child> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_the_exit_code_of_a_removed_node_is_explained() {
+        let config = Config::parse("[node]\nname = \"n1\"\n", "/t.toml".into()).unwrap();
+        assert_eq!(
+            removal(&config, Some(78)).unwrap().to_string(),
+            "the node n1 was removed from the cluster"
+        );
+        assert!(removal(&config, Some(1)).is_none() && removal(&config, None).is_none());
+    }
 
     #[test]
     fn the_unit_is_used_only_for_its_own_configuration_file() {
