@@ -101,7 +101,8 @@ async fn wait_until(
     let deadline = Instant::now() + START_TIMEOUT;
     while !is_done().await? {
         if let Some(status) = child.as_mut().map(Child::try_wait).transpose()?.flatten() {
-            let stopped = || refused(format!("the node has stopped ({status})"), log_hint);
+            let cause = supervisor::last_error(config).map(|error| format!(": {error}")).unwrap_or_default();
+            let stopped = || refused(format!("the node has stopped ({status}){cause}"), log_hint);
             return Err(supervisor::removal(config, status.code()).unwrap_or_else(stopped));
         }
         if Instant::now() > deadline {

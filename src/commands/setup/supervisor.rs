@@ -1,6 +1,7 @@
 //! Starts the node: through systemd if its unit runs this configuration file, and otherwise in the background.
 
-use std::fs::{Metadata, OpenOptions};
+use std::fs::{File, Metadata, OpenOptions};
+use std::io::{Read, Seek, SeekFrom};
 use std::os::unix::fs::MetadataExt;
 use std::os::unix::process::CommandExt;
 use std::path::{Path, PathBuf};
@@ -88,6 +89,18 @@ pub(super) fn removal(config: &Config, exit_code: Option<i32>) -> Option<anyhow:
     })
 }
 
+/// The error with which a node in the background has ended its log. A hint may follow it.
+pub(super) fn last_error(config: &Config) -> Option<String> {
+    const TAIL_BYTES: u64 = 4096;
+    let mut file = File::open(log(config)).ok()?;
+    let start = file.metadata().ok()?.len().saturating_sub(TAIL_BYTES);
+    file.seek(SeekFrom::Start(start)).ok()?;
+    let mut tail = Vec::new();
+    file.read_to_end(&mut tail).ok()?;
+    let tail = String::from_utf8_lossy(&tail);
+    tail.lines().rev().take(2).find_map(|line| line.strip_prefix("tandem: ")).map(str::to_owned)
+}
+
 fn property(name: &str) -> String {
     let output = Command::new("systemctl").args(["show", "--value", "--property", name, UNIT]).output();
     output.map(|output| String::from_utf8_lossy(&output.stdout).trim().to_owned()).unwrap_or_default()
@@ -130,6 +143,19 @@ fn start_in_background(config: &Config) -> anyhow::Result<Child> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::testing::Scratch;
+
+    #[test]
+    fn only_an_error_at_the_end_of_the_log_is_the_last_one() {
+        let scratch = Scratch::new();
+        let config = Config::parse("[node]\nname = \"n1\"\n", scratch.path().join("t.toml")).unwrap();
+        let after = |text: &str| {
+            std::fs::write(log(&config), text).unwrap();
+            last_error(&config)
+        };
+        assert_eq!(after("stopped\ntandem: disk full\n  free some space\n").as_deref(), Some("disk full"));
+        assert_eq!(after("tandem: disk full\nstarting\nrunning\n"), None);
+    }
 
     #[test]
     fn only_the_exit_code_of_a_removed_node_is_explained() {
