@@ -1,4 +1,4 @@
-//! What is probably wrong with a plan. Nothing is refused, because DNS records and networks can change later.
+//! Warnings about a plan. They refuse nothing, because DNS records and networks can change later.
 
 use std::net::IpAddr;
 
