@@ -206,6 +206,7 @@ mod tests {
             (BOTH, "listen = ['192.0.2.1', '192.0.2.2']", "rtp.listen: give one address, or a list"),
             (BOTH, "listen = 4", "rtp.listen: give one address, or a list"),
             (BOTH, "advertise = '[2001:db8::1]'", "rtp.advertise: `[2001:db8::1]` is not an IP address"),
+            (BOTH, "advertise = 'n4.example.net'", "is not an IP address, and this key takes no host name"),
             ("advertise = ['sip.example', '::1']", "", "sip.advertise: a host name serves both"),
             ("advertise = ['192.0.2.1', '::']", "", "sip.advertise: phones can't reach"),
             ("advertise = ['192.0.2.1', '::1']", "", "sip.advertise: has ::1, but sip.udp"),

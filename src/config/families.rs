@@ -34,7 +34,10 @@ impl TryFrom<toml::Value> for IpAddresses {
     fn try_from(value: toml::Value) -> Result<IpAddresses, String> {
         let parse = |text: &str| match text.parse::<IpAddr>() {
             Ok(address) => Ok(address.to_canonical()),
-            Err(_) => Err(format!("`{text}` is not an IP address: give it without brackets or a port")),
+            Err(_) if text.contains(['[', ':']) => {
+                Err(format!("`{text}` is not an IP address: give it without brackets or a port"))
+            }
+            Err(_) => Err(format!("`{text}` is not an IP address, and this key takes no host name")),
         };
         let addresses = texts(&value)?.into_iter().map(parse).collect::<Result<Vec<IpAddr>, String>>()?;
         match addresses.as_slice() {

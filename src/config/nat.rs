@@ -42,6 +42,12 @@ pub(super) fn of(
     let is_mapped = |pair: &AddressPair| pair.local != pair.public;
     let own = AddressPair { local: rtp.listen, public: rtp.advertise };
     let mut pairs: Vec<AddressPair> = service.iter().copied().filter(is_mapped).collect();
+    let is_repeated = |pair: &AddressPair| {
+        service.iter().filter(|other| other.local == pair.local || other.public == pair.public).count() > 1
+    };
+    if pairs.iter().any(is_repeated) {
+        return Err(("service.addresses", "each pair needs a `local` and a `public` address of its own"));
+    }
     if !is_mapped(&own) && pairs.iter().any(|pair| pair.local.is_ipv4() == own.local.is_ipv4()) {
         return Err((
             "rtp.advertise",
@@ -100,10 +106,20 @@ mod tests {
             ("listen = '0.0.0.0'\nadvertise = '192.0.2.1'", PAIR, "sip.local_networks: needs"),
             (OWN, "{ local = '10.0.0.11' }", "give an IP address, or two"),
             (OWN, "{ local = '10.0.0.11', public = '2001:db8::1' }", "give an IP address, or two"),
-            (OWN, "{ local = '10.0.0.11', public = '0.0.0.0' }", "service.addresses: must differ"),
+            (OWN, "{ local = '10.0.0.11', public = '0.0.0.0' }", "service.addresses: phones can't reach"),
+            (OWN, "{ local = '10.0.0.1', public = '192.0.2.11' }", "service.addresses: must differ"),
         ] {
             let error = parse(rtp, addresses).unwrap_err();
             assert!(error.contains(expected), "{error}");
         }
+    }
+
+    #[test]
+    fn two_pairs_cannot_share_an_address() {
+        for other in ["local = '10.0.0.12', public = '192.0.2.11'", "local = '10.0.0.11', public = '192.0.2.12'"] {
+            let error = parse(OWN, &format!("{PAIR}, {{ {other} }}")).unwrap_err();
+            assert!(error.contains("service.addresses: each pair needs"), "{error}");
+        }
+        assert!(parse(OWN, "'10.0.0.11', '10.0.0.11'").is_ok(), "released versions accept it");
     }
 }
