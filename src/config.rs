@@ -21,7 +21,7 @@ use tandem_state::bounds::ADDRESSES_MAX;
 use tandem_state::nodes::nat::{AddressPair, Nat};
 use tandem_state::{PhoneAccess, Transport};
 
-pub(crate) use self::acme::Acme;
+pub(crate) use self::acme::{Acme, certificate_name};
 use self::addresses::{Addresses, RtpAddress};
 use self::file::{File, Ports, ServiceTable, SipTable};
 use crate::failure::refused;

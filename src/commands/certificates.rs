@@ -7,7 +7,9 @@ use super::{scoped, with_client};
 use crate::cli::Format;
 use crate::cli::certificates::{CertificateName, CertificatesArgs, CertificatesCommand};
 use crate::client::{Client, segment};
-use crate::output::{escape_controls, print, show, table};
+use crate::config::certificate_name;
+use crate::failure::refused;
+use crate::output::{print, show, table};
 
 pub(super) fn run(CertificatesArgs { action, tenant, remote }: CertificatesArgs) -> anyhow::Result<()> {
     match action {
@@ -40,26 +42,30 @@ async fn list(client: Client, tenant: Option<String>, format: Format) -> anyhow:
 }
 
 async fn add(client: Client, of: &CertificateName) -> anyhow::Result<()> {
-    let view: CertificateView = client.put(&path(of), &serde_json::json!({})).await?;
-    ordered(of, &view)
+    let view: CertificateView = client.put(&path(of)?, &serde_json::json!({})).await?;
+    ordered(of, &view, "a certificate")
 }
 
 async fn renew(client: Client, of: &CertificateName) -> anyhow::Result<()> {
-    let view: CertificateView = client.post_empty(&format!("{}/renew", path(of))).await?;
-    ordered(of, &view)
+    let view: CertificateView = client.post_empty(&format!("{}/renew", path(of)?)).await?;
+    ordered(of, &view, "the renewal of the certificate")
 }
 
 async fn remove(client: Client, of: &CertificateName) -> anyhow::Result<()> {
-    client.delete(&path(of)).await?;
-    print(&format!("removed the certificate for {}\n", escape_controls(&of.name)))
+    client.delete(&path(of)?).await?;
+    print(&format!("removed the certificate for {}\n", name(of)?))
 }
 
-fn path(of: &CertificateName) -> String {
-    scoped(of.tenant.as_deref(), &format!("certificates/{}", segment(&of.name)))
+fn name(of: &CertificateName) -> anyhow::Result<String> {
+    certificate_name(&of.name).map_err(|why| refused(why, ""))
 }
 
-fn ordered(of: &CertificateName, view: &CertificateView) -> anyhow::Result<()> {
+fn path(of: &CertificateName) -> anyhow::Result<String> {
+    Ok(scoped(of.tenant.as_deref(), &format!("certificates/{}", segment(&name(of)?))))
+}
+
+fn ordered(of: &CertificateName, view: &CertificateView, what: &str) -> anyhow::Result<()> {
     show(of.remote.format(), view, |view| {
-        format!("requested a certificate for {}; `tandem certificates` shows the result\n", view.name)
+        format!("requested {what} for {}; `tandem certificates` shows the result\n", view.name)
     })
 }

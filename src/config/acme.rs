@@ -1,6 +1,6 @@
 //! The section `[acme]`.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
 use tandem_state::certificates::{NODE_NAMES_MAX, is_certificate_name};
@@ -24,6 +24,26 @@ pub(crate) struct Acme {
     pub(crate) rsa_key: Option<PathBuf>,
 }
 
+/// A DNS name as certificates have it: in lower case, without a final dot. The error says why no CA issues one for it.
+pub(crate) fn certificate_name(text: &str) -> Result<String, String> {
+    let name = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
+    if is_certificate_name(&name) {
+        return Ok(name);
+    }
+    let why = if name.parse::<IpAddr>().is_ok() {
+        "is an IP address; give a DNS name that points to it"
+    } else if name.contains('*') {
+        "is a wildcard, which an HTTP-01 challenge cannot validate; give each name"
+    } else if !name.is_ascii() {
+        "is an international name; give its ASCII form (Punycode, with xn--)"
+    } else if !name.contains('.') {
+        "has no domain; give a full DNS name, such as n1.example.net"
+    } else {
+        "is not a DNS name, such as n1.example.net"
+    };
+    Err(format!("{text:?} {why}"))
+}
+
 impl AcmeTable {
     /// The error is the offending key and the reason.
     pub(super) fn complete(
@@ -32,14 +52,10 @@ impl AcmeTable {
         api: SocketAddr,
         sip_host: &str,
     ) -> Result<Acme, (&'static str, String)> {
-        let mut names: Vec<String> = self.names.iter().map(|name| name.to_ascii_lowercase()).collect();
+        let names: Result<Vec<String>, String> = self.names.iter().map(|name| certificate_name(name)).collect();
+        let mut names = names.map_err(|why| ("acme.names", why))?;
         if !(1..=NODE_NAMES_MAX).contains(&names.len()) {
             return Err(("acme.names", format!("must have 1 to {NODE_NAMES_MAX} names")));
-        }
-        if let Some(name) = names.iter().find(|name| !is_certificate_name(name)) {
-            let why =
-                format!("{name:?} is not a full DNS name; IP addresses and wildcards are not supported");
-            return Err(("acme.names", why));
         }
         // It is mostly desk phones that send no name.
         names.sort_by_key(|name| !name.eq_ignore_ascii_case(sip_host));
@@ -92,6 +108,21 @@ mod tests {
         ] {
             let error = parse(acme).unwrap_err();
             assert!(error.contains(key), "{acme}: {error}");
+        }
+    }
+
+    #[test]
+    fn a_name_is_normalised_or_refused_with_its_own_reason() {
+        assert_eq!(super::certificate_name("ACME.example.com.").unwrap(), "acme.example.com");
+        for (name, reason) in [
+            ("bücher.example.net", "Punycode"),
+            ("localhost", "has no domain"),
+            ("198.51.100.1", "is an IP address"),
+            ("*.example.net", "is a wildcard"),
+            ("https://example.net", "is not a DNS name"),
+        ] {
+            let error = super::certificate_name(name).unwrap_err();
+            assert!(error.contains(reason), "{error}");
         }
     }
 }

@@ -163,7 +163,7 @@ fn each_listener_chooses_by_name_and_a_tenant_gets_only_its_own_names() {
     let put = |path: &str| demo.request(1, "PUT", path, "").expect("the node answers").0;
     assert_eq!(put("/v1/tenants/acme/certificates/globex.example"), 422);
     assert_eq!(put("/v1/tenants/acme/certificates/n1.tandem.example"), 422);
-    run(&demo, 1, &["certificates", "add", "acme.example", "--tenant", "acme"]);
+    run(&demo, 1, &["certificates", "add", "ACME.example.", "--tenant", "acme"]);
     assert_eq!(put("/v1/tenants/globex/certificates/globex.example"), 200);
     let tenants = ca.await_certificate(1, "acme.example", "");
     assert_eq!(ca.await_certificate(3, "acme.example", ""), tenants);
