@@ -1,5 +1,7 @@
 //! `tandem doctor`: collects the results of each node's checks of itself and its peers.
 
+use std::net::Ipv6Addr;
+
 use tandem_api::views::{AlertKind, DoctorView, FindingView, PeerView};
 use tokio::task::JoinSet;
 
@@ -19,6 +21,7 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
     let mut reports = requests.join_all().await;
     reports.insert(0, first);
     reports.sort_by(|a, b| a.node.cmp(&b.node));
+    reports.iter_mut().for_each(clarify);
     show(format, &reports, |reports| format_reports(reports))?;
     let failures = distinct(&reports).iter().filter(|(_, one)| one.level == FAILURE).count();
     match failures {
@@ -30,6 +33,8 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
 
 const PATH: &str = "/v1/cluster/checkup";
 const FAILURE: &str = "failure";
+/// The smallest cluster that survives the loss of a node.
+const NODES_ADVISED: usize = 3;
 
 async fn query_node(client: &Client, other: &PeerView) -> DoctorView {
     let result = match client.at(&other.api) {
@@ -38,23 +43,76 @@ async fn query_node(client: &Client, other: &PeerView) -> DoctorView {
     };
     result.unwrap_or_else(|error| DoctorView {
         node: other.name.clone(),
-        findings: vec![FindingView {
-            check: "API".into(),
-            level: FAILURE.into(),
-            what: format!("{error:#}"),
-            todo: "is the node running? `tandem cluster status` shows how its peers see it".into(),
-        }],
+        findings: vec![unanswered(format!("{error:#}"))],
         others: Vec::new(),
     })
 }
 
-/// The findings with their nodes. Every node reports all alerts, so those are listed once, at the end.
-fn distinct(reports: &[DoctorView]) -> Vec<(&str, &FindingView)> {
-    let all = reports.iter().flat_map(|report| report.findings.iter().map(|one| (report.node.as_str(), one)));
-    let (alerts, own): (Vec<_>, Vec<_>) = all.partition(|(_, one)| AlertKind::named(&one.check).is_some());
-    let mut seen = std::collections::BTreeSet::new();
-    let alerts = alerts.into_iter().filter(|(_, one)| seen.insert((&one.check, &one.what)));
-    own.into_iter().chain(alerts.map(|(_, one)| ("cluster", one))).collect()
+/// The finding for a node whose report could not be fetched.
+fn unanswered(what: String) -> FindingView {
+    let todo = match what.contains(" is not trusted: ") {
+        true => {
+            "the node runs, but this machine does not trust its certificate: with [acme], see whether \
+             `tandem certificates` shows it as valid; for a private CA, set SSL_CERT_FILE"
+        }
+        false => "is the node running? `tandem cluster status` shows how its peers see it",
+    };
+    FindingView { check: "API".into(), level: FAILURE.into(), what, todo: todo.into() }
+}
+
+/// Completes the texts that would mislead as a node reports them.
+fn clarify(report: &mut DoctorView) {
+    let nodes = report.others.len() + 1;
+    for one in &mut report.findings {
+        match one.check.as_str() {
+            "certificate" if one.what.starts_with("valid") => {
+                one.what = format!("the cluster certificate, for traffic between nodes, is {}", one.what);
+            }
+            "quorum" if one.level == "warning" && nodes < NODES_ADVISED => {
+                one.todo = format!(
+                    "the cluster has {nodes} of the {NODES_ADVISED} nodes that it needs to survive a failure: \
+                     to add one, see docs/guide/install.md"
+                );
+            }
+            "name of phones" => {
+                if let Some((host, port)) = one.what.rsplit_once(':')
+                    && host.parse::<Ipv6Addr>().is_ok()
+                {
+                    one.what = format!("[{host}]:{port}");
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Lists the findings that are the same by `is_same` once, with the nodes that report them: first those of one node,
+/// then those of several, then the alerts.
+fn merged(reports: &[DoctorView], is_same: fn(&FindingView, &FindingView) -> bool) -> Vec<(String, &FindingView)> {
+    let mut groups: Vec<(Vec<&str>, &FindingView)> = Vec::new();
+    for report in reports {
+        let node = report.node.as_str();
+        for one in &report.findings {
+            match groups.iter_mut().find(|(_, known)| known.check == one.check && is_same(known, one)) {
+                Some((nodes, _)) => nodes.push(node),
+                None => groups.push((vec![node], one)),
+            }
+        }
+    }
+    let is_alert = |one: &FindingView| AlertKind::named(&one.check).is_some();
+    groups.iter_mut().for_each(|(nodes, _)| nodes.dedup());
+    groups.sort_by_key(|(nodes, one)| (is_alert(one), nodes.len() > 1));
+    let named = groups.into_iter().map(|(nodes, one)| match nodes.len() {
+        _ if is_alert(one) => ("cluster".to_owned(), one),
+        count if count > 1 && count == reports.len() => ("all nodes".to_owned(), one),
+        _ => (nodes.join(","), one),
+    });
+    named.collect()
+}
+
+/// The rows of the table.
+fn distinct(reports: &[DoctorView]) -> Vec<(String, &FindingView)> {
+    merged(reports, |one, other| one.level == other.level && one.what == other.what)
 }
 
 fn format_reports(reports: &[DoctorView]) -> String {
@@ -67,10 +125,11 @@ fn format_reports(reports: &[DoctorView]) -> String {
     };
     let found = distinct(reports);
     let listed = table(["NODE", "LEVEL", "CHECK", "FOUND"], found.iter().map(|(node, one)| row(node, one)));
-    let todo = |(node, one): (&str, &FindingView)| {
+    let todo = |(node, one): (String, &FindingView)| {
         format!("{node}, {}: {}\n", one.check, escape_controls(&one.todo))
     };
-    let todos: String = found.into_iter().filter(|(_, one)| !one.todo.is_empty()).map(todo).collect();
+    let fixes = merged(reports, |one, other| one.todo == other.todo);
+    let todos: String = fixes.into_iter().filter(|(_, one)| !one.todo.is_empty()).map(todo).collect();
     if todos.is_empty() { listed + "\nno action is needed\n" } else { listed + "\n" + &todos }
 }
 
@@ -102,5 +161,56 @@ n2, clock: run chrony
             ]),
             golden
         );
+    }
+
+    fn warning(check: &str, what: &str) -> FindingView {
+        FindingView { check: check.into(), level: "warning".into(), what: what.into(), todo: "fix it".into() }
+    }
+
+    #[test]
+    fn what_several_nodes_report_is_printed_once() {
+        let report = |node: &str, own: FindingView| DoctorView {
+            node: node.into(),
+            findings: vec![warning("versions", "old"), own],
+            others: vec![],
+        };
+        let reports = [
+            report("n1", warning("clock", "600 ms")),
+            report("n2", warning("clock", "700 ms")),
+            report("n3", warning("lease", "none")),
+        ];
+        let golden = "\
+NODE       LEVEL    CHECK     FOUND
+n1         WARNING  clock     600 ms
+n2         WARNING  clock     700 ms
+n3         WARNING  lease     none
+all nodes  WARNING  versions  old
+
+n3, lease: fix it
+all nodes, versions: fix it
+n1,n2, clock: fix it
+";
+        assert_eq!(format_reports(&reports), golden);
+    }
+
+    #[test]
+    fn misleading_texts_are_completed() {
+        let clarified = |check: &str, what: &str, others: usize| {
+            let others = vec![PeerView { name: "n2".into(), api: String::new() }; others];
+            let mut report = DoctorView { node: "n1".into(), findings: vec![warning(check, what)], others };
+            clarify(&mut report);
+            report.findings.remove(0)
+        };
+        assert!(clarified("certificate", "valid for 9 more days", 0).what.starts_with("the cluster certificate"));
+        assert!(clarified("quorum", "", 0).todo.starts_with("the cluster has 1 of the 3 nodes"));
+        assert_eq!(clarified("quorum", "", 2).todo, "fix it");
+        assert_eq!(clarified("name of phones", "2001:db8::11:5060", 0).what, "[2001:db8::11]:5060");
+        assert_eq!(clarified("name of phones", "192.0.2.1:5060", 0).what, "192.0.2.1:5060");
+    }
+
+    #[test]
+    fn a_node_with_an_untrusted_certificate_is_not_taken_for_down() {
+        assert!(unanswered("https://n2 is not trusted: UnknownIssuer".into()).todo.contains("tandem certificates"));
+        assert!(unanswered("no node answers at https://n2".into()).todo.starts_with("is the node running?"));
     }
 }
