@@ -112,7 +112,10 @@ impl ServiceTable {
         }
         let mut all = self.addresses.iter().flat_map(|entry| [entry.0.local, entry.0.public]);
         if all.clone().any(|address| address.is_unspecified()) {
-            return Err(("service.addresses", "phones can't reach 0.0.0.0 or ::; give the floating IP address"));
+            return Err((
+                "service.addresses",
+                "phones can't reach 0.0.0.0 or ::; give the floating IP address",
+            ));
         }
         if all.any(|address| own().any(|own| own == address)) {
             return Err(("service.addresses", "must differ from the addresses of the SIP listeners"));

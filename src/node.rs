@@ -4,6 +4,7 @@
 //! switch, API. Shutdown is the reverse: refuse new work, hand over or end calls, close files.
 
 mod certificate;
+mod config_check;
 mod descriptor_table;
 mod family_check;
 #[cfg(feature = "faults")]
@@ -170,6 +171,10 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     if cluster.role() == Role::Full {
         let (node, config) = (cluster.clone(), config.clone());
         services.spawn("family-check", move || family_check::serve(node.clone(), config.clone()));
+    }
+    if cluster.role() == Role::Full {
+        let (node, config) = (cluster.clone(), config.clone());
+        services.spawn("config-check", move || config_check::serve(node.clone(), config.clone()));
     }
     if cluster.role() == Role::Full && !config.rtp_listen.is_loopback() {
         let (node, config) = (cluster.clone(), config.clone());

@@ -88,7 +88,10 @@ fn clarify(report: &mut DoctorView) {
 
 /// Lists the findings that are the same by `is_same` once, with the nodes that report them: first those of one node,
 /// then those of several, then the alerts.
-fn merged(reports: &[DoctorView], is_same: fn(&FindingView, &FindingView) -> bool) -> Vec<(String, &FindingView)> {
+fn merged(
+    reports: &[DoctorView],
+    is_same: fn(&FindingView, &FindingView) -> bool,
+) -> Vec<(String, &FindingView)> {
     let mut groups: Vec<(Vec<&str>, &FindingView)> = Vec::new();
     for report in reports {
         let node = report.node.as_str();
@@ -201,7 +204,9 @@ n1,n2, clock: fix it
             clarify(&mut report);
             report.findings.remove(0)
         };
-        assert!(clarified("certificate", "valid for 9 more days", 0).what.starts_with("the cluster certificate"));
+        assert!(
+            clarified("certificate", "valid for 9 more days", 0).what.starts_with("the cluster certificate")
+        );
         assert!(clarified("quorum", "", 0).todo.starts_with("the cluster has 1 of the 3 nodes"));
         assert_eq!(clarified("quorum", "", 2).todo, "fix it");
         assert_eq!(clarified("name of phones", "2001:db8::11:5060", 0).what, "[2001:db8::11]:5060");
@@ -210,7 +215,11 @@ n1,n2, clock: fix it
 
     #[test]
     fn a_node_with_an_untrusted_certificate_is_not_taken_for_down() {
-        assert!(unanswered("https://n2 is not trusted: UnknownIssuer".into()).todo.contains("tandem certificates"));
+        assert!(
+            unanswered("https://n2 is not trusted: UnknownIssuer".into())
+                .todo
+                .contains("tandem certificates")
+        );
         assert!(unanswered("no node answers at https://n2".into()).todo.starts_with("is the node running?"));
     }
 }

@@ -52,7 +52,8 @@ impl AcmeTable {
         api: SocketAddr,
         sip_host: &str,
     ) -> Result<Acme, (&'static str, String)> {
-        let names: Result<Vec<String>, String> = self.names.iter().map(|name| certificate_name(name)).collect();
+        let names: Result<Vec<String>, String> =
+            self.names.iter().map(|name| certificate_name(name)).collect();
         let mut names = names.map_err(|why| ("acme.names", why))?;
         if !(1..=NODE_NAMES_MAX).contains(&names.len()) {
             return Err(("acme.names", format!("must have 1 to {NODE_NAMES_MAX} names")));

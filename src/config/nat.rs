@@ -116,7 +116,9 @@ mod tests {
 
     #[test]
     fn two_pairs_cannot_share_an_address() {
-        for other in ["local = '10.0.0.12', public = '192.0.2.11'", "local = '10.0.0.11', public = '192.0.2.12'"] {
+        for other in
+            ["local = '10.0.0.12', public = '192.0.2.11'", "local = '10.0.0.11', public = '192.0.2.12'"]
+        {
             let error = parse(OWN, &format!("{PAIR}, {{ {other} }}")).unwrap_err();
             assert!(error.contains("service.addresses: each pair needs"), "{error}");
         }

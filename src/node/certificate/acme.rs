@@ -78,16 +78,20 @@ fn read_pem(
     check: fn(&str) -> Result<(), &'static str>,
 ) -> anyhow::Result<String> {
     let text = String::from_utf8_lossy(&read_file(setting, path)?.bytes).into_owned();
-    check(&text).map_err(|why| refused(format!("{setting}: {} {why}", path.display()), hint(setting, path, &text)))?;
+    check(&text)
+        .map_err(|why| refused(format!("{setting}: {} {why}", path.display()), hint(setting, path, &text)))?;
     Ok(text)
 }
 
 /// What to do about a PEM file that was refused.
 fn hint(setting: &str, path: &Path, pem: &str) -> String {
-    let is_convertible = ["BEGIN RSA PRIVATE KEY", "BEGIN ENCRYPTED PRIVATE KEY"].iter().any(|label| pem.contains(*label));
+    let is_convertible =
+        ["BEGIN RSA PRIVATE KEY", "BEGIN ENCRYPTED PRIVATE KEY"].iter().any(|label| pem.contains(*label));
     if setting == "acme.rsa_key" && is_convertible {
         let file = path.display();
-        return format!("convert it, and set the new file: openssl pkcs8 -topk8 -nocrypt -in {file} -out {file}.pk8");
+        return format!(
+            "convert it, and set the new file: openssl pkcs8 -topk8 -nocrypt -in {file} -out {file}.pk8"
+        );
     }
     "see docs/operations/certificates.md".to_owned()
 }
@@ -196,7 +200,10 @@ mod tests {
     #[test]
     fn a_key_in_pkcs_1_gets_the_command_that_converts_it() {
         let of = |pem: &str| hint("acme.rsa_key", Path::new("rsa.pem"), pem);
-        assert!(of("BEGIN RSA PRIVATE KEY").ends_with("openssl pkcs8 -topk8 -nocrypt -in rsa.pem -out rsa.pem.pk8"));
+        assert!(
+            of("BEGIN RSA PRIVATE KEY")
+                .ends_with("openssl pkcs8 -topk8 -nocrypt -in rsa.pem -out rsa.pem.pk8")
+        );
         assert!(of("BEGIN CERTIFICATE").starts_with("see docs/"));
     }
 }
