@@ -2,6 +2,7 @@
 #![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
+use crate::support::{SOON, eventually};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -50,4 +51,17 @@ fn doctor_checks_every_node_and_gives_advice() {
     demo.signal(2, "-CONT");
     assert!(code == 1 && error.contains("did not answer in time"), "{error}");
     assert!(started.elapsed() < Duration::from_secs(12), "{:?}", started.elapsed());
+}
+
+#[test]
+fn a_missing_service_interface_is_named_and_raises_an_alert() {
+    let demo = Demo::start().reconfigured(|node, config| match node {
+        1 => format!("{config}[service]\naddresses = ['127.0.0.99']\ninterface = 'absent9'\n"),
+        _ => config,
+    });
+    for check in ["service interface", "internal_error"] {
+        eventually(SOON, check, || {
+            demo.doctor_finding(1, 1, check).filter(|(_, what)| what.contains("service.interface is absent9"))
+        });
+    }
 }
