@@ -61,16 +61,14 @@ def backup(cluster: Cluster) -> list[Window]:
 
 
 def months_run(cluster: Cluster, tenants: int, month_end: float) -> list[Window]:
-    """From the first to the last invoice, if the run is complete. Tenants are invoiced in the order of creation."""
-    invoices = [cluster.api(2, f"/v1/tenants/t{nth}/invoices")["items"] for nth in (0, tenants - 1)]
-    if not all(invoices):
+    """From the month's end to the last invoice, or until now. Tenants are invoiced in the order of their creation."""
+    first, last = (cluster.api(2, f"/v1/tenants/t{nth}/invoices")["items"] for nth in (0, tenants - 1))
+    if not first:
         return []
-    first, last = (
-        month_end
-        + (datetime.fromisoformat(items[0]["made"]) - datetime.fromisoformat(items[0]["until"])).total_seconds()
-        for items in invoices
-    )
-    return [(first - 1, last + 1)]
+    if not last:
+        return [(month_end, time.time())]
+    took = datetime.fromisoformat(last[0]["made"]) - datetime.fromisoformat(last[0]["until"])
+    return [(month_end, month_end + took.total_seconds() + 1)]
 
 
 def setup_times(setups: Sequence[tuple[float, float]], windows: dict[str, list[Window]]) -> dict[str, Any]:
