@@ -122,7 +122,7 @@ class Sources:
 
 
 def extract_scripts(site: Path, page: Path) -> None:
-    """Moves a page's inline scripts into files. A node serves the site under the console's policy, which forbids them."""
+    """Moves a page's inline scripts into files, because a node's Content Security Policy forbids them."""
 
     def extract(script: re.Match[str]) -> str:
         file = site / "_static" / f"inline-{hashlib.sha256(script[1].encode()).hexdigest()[:8]}.js"
