@@ -1,7 +1,5 @@
 //! `tandem doctor`: collects the results of each node's checks of itself and its peers.
 
-use std::net::Ipv6Addr;
-
 use tandem_api::views::{AlertKind, DoctorView, FindingView, PeerView};
 use tokio::task::JoinSet;
 
@@ -21,7 +19,6 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
     let mut reports = requests.join_all().await;
     reports.insert(0, first);
     reports.sort_by(|a, b| a.node.cmp(&b.node));
-    reports.iter_mut().for_each(clarify);
     show(format, &reports, |reports| format_reports(reports))?;
     let failures = distinct(&reports).iter().filter(|(_, one)| one.level == FAILURE).count();
     match failures {
@@ -33,8 +30,6 @@ pub(super) async fn run(client: Client, format: Format) -> anyhow::Result<()> {
 
 const PATH: &str = "/v1/cluster/checkup";
 const FAILURE: &str = "failure";
-/// The smallest cluster that survives the loss of a node.
-const NODES_ADVISED: usize = 3;
 
 async fn query_node(client: &Client, other: &PeerView) -> DoctorView {
     let result = match client.at(&other.api) {
@@ -58,32 +53,6 @@ fn unanswered(what: String) -> FindingView {
         false => "is the node running? `tandem cluster status` shows how its peers see it",
     };
     FindingView { check: "API".into(), level: FAILURE.into(), what, todo: todo.into() }
-}
-
-/// Completes the texts that would mislead as a node reports them.
-fn clarify(report: &mut DoctorView) {
-    let nodes = report.others.len() + 1;
-    for one in &mut report.findings {
-        match one.check.as_str() {
-            "certificate" if one.what.starts_with("valid") => {
-                one.what = format!("the cluster certificate, for traffic between nodes, is {}", one.what);
-            }
-            "quorum" if one.level == "warning" && nodes < NODES_ADVISED => {
-                one.todo = format!(
-                    "the cluster has {nodes} of the {NODES_ADVISED} nodes that it needs to survive a failure: \
-                     to add one, see docs/guide/install.md"
-                );
-            }
-            "name of phones" => {
-                if let Some((host, port)) = one.what.rsplit_once(':')
-                    && host.parse::<Ipv6Addr>().is_ok()
-                {
-                    one.what = format!("[{host}]:{port}");
-                }
-            }
-            _ => {}
-        }
-    }
 }
 
 /// Lists the findings that are the same by `is_same` once, with the nodes that report them: first those of one node,
@@ -194,23 +163,6 @@ all nodes, versions: fix it
 n1,n2, clock: fix it
 ";
         assert_eq!(format_reports(&reports), golden);
-    }
-
-    #[test]
-    fn misleading_texts_are_completed() {
-        let clarified = |check: &str, what: &str, others: usize| {
-            let others = vec![PeerView { name: "n2".into(), api: String::new() }; others];
-            let mut report = DoctorView { node: "n1".into(), findings: vec![warning(check, what)], others };
-            clarify(&mut report);
-            report.findings.remove(0)
-        };
-        assert!(
-            clarified("certificate", "valid for 9 more days", 0).what.starts_with("the cluster certificate")
-        );
-        assert!(clarified("quorum", "", 0).todo.starts_with("the cluster has 1 of the 3 nodes"));
-        assert_eq!(clarified("quorum", "", 2).todo, "fix it");
-        assert_eq!(clarified("name of phones", "2001:db8::11:5060", 0).what, "[2001:db8::11]:5060");
-        assert_eq!(clarified("name of phones", "192.0.2.1:5060", 0).what, "192.0.2.1:5060");
     }
 
     #[test]

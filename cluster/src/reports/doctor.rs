@@ -114,7 +114,8 @@ impl Node {
         let probes = peers.iter().map(|peer| async move { (peer, self.probe(peer.id).await) });
         let answers = futures_util::future::join_all(probes).await;
         let status = self.status().await;
-        let mut found = vec![quorum(status.quorum, status.leader.as_deref(), status.survives.any_one_node)];
+        let (leader, nodes) = (status.leader.as_deref(), peers.len() + 1);
+        let mut found = vec![quorum(status.quorum, leader, status.survives.any_one_node, nodes)];
         found.extend(sites::findings(&status));
         found.extend(answers.iter().map(|(peer, answer)| reachability(peer, answer.as_ref())));
         let is_in_step = self.shared.now().0.abs_diff(wall_ms()) <= CLOCK_BAD_MS;
@@ -144,7 +145,7 @@ impl Node {
             found.push(resolves(&record.name, &record.cluster_address).await);
         }
         if !self.is_witness() {
-            found.push(resolves("phones", &format!("{}:5060", self.record.sip_advertise)).await);
+            found.push(resolves("phones", &with_sip_port(&self.record.sip_advertise)).await);
             found.push(advertised(&self.record, &peers));
         }
         let data = self.data.clone();
@@ -186,7 +187,7 @@ fn of_alerts(alerts: &[Alert]) -> impl Iterator<Item = Finding> {
     })
 }
 
-fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Finding {
+fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool, nodes: usize) -> Finding {
     match (has_quorum, leader) {
         (true, Some(leader)) if survives_any_one => {
             Finding::ok("quorum", format!("{leader} is leader; any one node may fail"))
@@ -195,7 +196,11 @@ fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool) -> Fin
             "quorum",
             Level::Warning,
             format!("{leader} is leader, but the next loss may stop the cluster"),
-            "bring the missing voters back, or add one: `tandem cluster status`, deploy/runbooks/node-lost.md",
+            if nodes < 3 {
+                "a cluster needs three nodes to survive a failure: to add one, see docs/guide/install.md"
+            } else {
+                "bring the missing voters back, or add one: `tandem cluster status`, deploy/runbooks/node-lost.md"
+            },
         ),
         _ => Finding::bad(
             "quorum",
@@ -370,13 +375,17 @@ fn emergency_calls(view: &State) -> Finding {
 /// The certificate is renewed automatically when a third of its lifetime, 30 days, is left.
 pub(crate) fn certificate(until_s: u64, now_s: u64) -> Finding {
     let days = until_s.saturating_sub(now_s) / 86_400;
-    let what = format!("valid for {days} more days");
+    let what = format!("the cluster certificate, for traffic between nodes, is valid for {days} more days");
     let todo = "automatic renewal failed: see the node's log; a witness needs a reachable full node";
     match days {
         0..3 => Finding::bad("certificate", Level::Failure, what, todo),
         3..25 => Finding::bad("certificate", Level::Warning, what, todo),
         _ => Finding::ok("certificate", what),
     }
+}
+
+fn with_sip_port(host: &str) -> String {
+    if host.parse::<std::net::Ipv6Addr>().is_ok() { format!("[{host}]:5060") } else { format!("{host}:5060") }
 }
 
 async fn resolves(owner: &str, address: &str) -> Finding {
@@ -507,6 +516,16 @@ fn evaluate_files(limits: &str) -> Finding {
 mod tests {
     use super::*;
 
+    #[test]
+    fn a_small_cluster_is_told_to_grow_and_an_ipv6_address_has_brackets() {
+        assert!(quorum(true, Some("n1"), false, 1).todo.starts_with("a cluster needs three nodes"));
+        assert!(quorum(true, Some("n1"), false, 3).todo.starts_with("bring the missing voters back"));
+        assert_eq!(
+            ["2001:db8::11", "192.0.2.1"].map(with_sip_port),
+            ["[2001:db8::11]:5060", "192.0.2.1:5060"]
+        );
+    }
+
     fn levels(findings: impl IntoIterator<Item = Finding>) -> Vec<Level> {
         findings.into_iter().map(|finding| finding.level).collect()
     }
@@ -573,9 +592,9 @@ mod tests {
     fn a_quorum_that_cannot_lose_a_node_is_a_warning() {
         assert_eq!(
             levels([
-                quorum(true, Some("n1"), true),
-                quorum(true, Some("n1"), false),
-                quorum(false, None, false)
+                quorum(true, Some("n1"), true, 3),
+                quorum(true, Some("n1"), false, 3),
+                quorum(false, None, false, 3)
             ]),
             [Level::Ok, Level::Warning, Level::Failure]
         );
