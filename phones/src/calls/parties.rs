@@ -1,4 +1,4 @@
-//! Which phones the pairs of a call run stand for.
+//! The phones of each pair in a call run.
 
 use super::Options;
 use crate::digest::Credentials;

@@ -14,7 +14,7 @@ const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The first pass pauses at this many open transactions, so that a slow server does not get an avalanche.
 const FIRST_PASS_WINDOW: usize = 200;
 
-/// What is refreshed.
+/// The kind of request that is refreshed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Kind {
     Registration,

@@ -83,7 +83,7 @@ fn read_pem(
     Ok(text)
 }
 
-/// What to do about a PEM file that was refused.
+/// The advice for a PEM file that was refused.
 fn hint(setting: &str, path: &Path, pem: &str) -> String {
     let is_convertible =
         ["BEGIN RSA PRIVATE KEY", "BEGIN ENCRYPTED PRIVATE KEY"].iter().any(|label| pem.contains(*label));

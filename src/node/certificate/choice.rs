@@ -16,7 +16,7 @@ use tandem_state::certificates::IssuedCertificate;
 /// The certificates by ACME, by their names.
 pub(super) type Issued = HashMap<String, Arc<IssuedCertificate>>;
 
-/// What the listeners present. Clones share it.
+/// The listeners' certificates. Clones share them.
 #[derive(Clone)]
 pub(super) struct Presented {
     slot: Certificate,
