@@ -8,9 +8,10 @@ def link(api: Api) -> None:
     created = api.call("post_line_tests", body=api.example("LineTestBody"))
     secret, prospect = created["url"].rsplit("/", 1)[1], api.client_with()
     assert api.call("get_line_test_links_secret", secret, client=prospect)["name"] == created["name"]
-    session = api.call(
-        "post_line_test_links_secret_sessions", secret, body=api.example("LineSessionBody", "run"), client=prospect
-    )
+    # The demo has no TURN server.
+    relayed, direct = (api.example("LineSessionBody", "run", relayed=value) for value in (True, False))
+    api.call("post_line_test_links_secret_sessions", secret, body=relayed, client=prospect, refused=422)
+    session = api.call("post_line_test_links_secret_sessions", secret, body=direct, client=prospect)
     sample = api.example("LineSampleBody", "last", session=session["id"])
     api.call("post_line_test_links_secret_samples", secret, body=sample, client=prospect, refused=409)
     assert api.call("get_line_tests_id", created["id"])["runs"][0]["id"] == session["run"]
