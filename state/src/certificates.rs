@@ -37,7 +37,7 @@ subject_tables! {
     pub struct Certificates {
         stored {
             90 by_name: OrdMap<CertificateKey, ManagedCertificate> => Owner::Key(|tenant| (tenant, String::new())),
-            /// What each node has announced, with the log position of the announcement.
+            /// Each node's settings, with the log position at which it announced them.
             92 announced: OrdMap<NodeId, (u64, Arc<AcmeSettings>)> => Owner::Provider,
             /// The tenants' orders of the last week, by a rising number.
             93 orders: OrdMap<u64, PlacedOrder> => Owner::Provider,
@@ -89,7 +89,7 @@ pub struct ManagedCertificate {
     pub is_requested: bool,
     #[n(2)]
     pub issued: Option<Arc<IssuedCertificate>>,
-    /// Somebody has asked for a renewal ahead of its time.
+    /// A user has requested an early renewal.
     #[n(3)]
     pub is_renewal_requested: bool,
     /// An order has begun, and has reported no result.
@@ -281,7 +281,7 @@ impl Certificates {
     }
 }
 
-/// What is wrong with a name's certificate, and whether that is critical.
+/// The fault of a name's certificate, and whether it is critical.
 fn trouble(row: &ManagedCertificate, now: ClusterTime) -> Option<(String, bool)> {
     let Some(issued) = &row.issued else {
         return (!row.error.is_empty()).then(|| ("has not been issued".to_owned(), false));

@@ -1,4 +1,4 @@
-//! Which of a node's addresses a peer sees, and in which address families the node relays media.
+//! The address of a node that a peer sees, and the address families in which the node relays media.
 
 use std::net::IpAddr;
 

@@ -19,7 +19,7 @@ use crate::endpoint::nat::address_of;
 use crate::endpoint::relay::host_behind;
 use crate::routing::ThisNode;
 
-/// What a leg needs to choose between the node's RTP addresses.
+/// The facts by which a leg chooses between the node's RTP addresses.
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct Families {
     /// The node's RTP address beside the IPv4 one. `None` on a node with one family.
