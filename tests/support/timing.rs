@@ -1,13 +1,20 @@
-//! Time limits. `make test` runs many clusters on shared cores, where a process can stall for a second, so it adds
-//! slack and catches only gross violations. `make chaos` runs the same tests one at a time, with the exact limits.
+//! Time limits. Where many clusters share the cores, a process can stall for a second, so a limit gets slack and catches
+//! only gross violations. `make chaos` then runs each test that got slack once more, alone and with the exact limits.
 
+use std::sync::Once;
 use std::time::Duration;
 
 const SLACK: Duration = Duration::from_secs(3);
 
 /// Whether exact limits apply: `TANDEM_EXACT_TIMING=1`.
 pub fn is_exact() -> bool {
-    std::env::var_os("TANDEM_EXACT_TIMING").is_some_and(|value| value == "1")
+    static SAID: Once = Once::new();
+    let is_exact = std::env::var_os("TANDEM_EXACT_TIMING").is_some_and(|value| value == "1");
+    if !is_exact {
+        // `tests/end-to-end` looks for this line.
+        SAID.call_once(|| eprintln!("the time limits have slack"));
+    }
+    is_exact
 }
 
 /// The limit that applies in this run.

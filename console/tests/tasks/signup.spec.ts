@@ -106,5 +106,7 @@ test("a company goes from /signup to a ringing phone", async ({ page, mails, cal
   const seconds = (performance.now() - started) / 1000;
   process.stdout.write(`From /signup to a ringing phone: ${seconds.toFixed(1)} s\n`);
   if (process.env.TANDEM_EXACT_TIMING === "1") expect(seconds).toBeLessThan(LIMIT_S);
+  // `tests/end-to-end` looks for this line.
+  else process.stdout.write("the time limits have slack\n");
   await expect.poll(mails).toContain("Subject: Payment of GBP 37.50 received");
 });
