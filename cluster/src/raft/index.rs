@@ -42,6 +42,8 @@ pub(crate) enum EntrySource {
 /// The cache size for entries that are already on disk, for replication and apply. A reader that lags further reads the
 /// disk.
 const CACHE_BYTES: u64 = 8 * 1024 * 1024;
+/// The most entries in that cache. Lease renewals are so small that it would otherwise grow for a long time.
+const CACHE_ENTRIES: u64 = 4_096;
 
 impl Slot {
     /// The approximate memory that evicting the entry would free; 0 until it is on disk. Each proposal takes the size
@@ -89,13 +91,17 @@ impl LogIndex {
         if let Some(slot) = self.slot_mut(index).filter(|slot| slot.ticket == ticket) {
             slot.location = Some(location);
             self.cached_bytes += slot.cached_bytes();
-            self.evict();
+            self.evict(index);
         }
     }
 
-    fn evict(&mut self) {
-        while self.cached_bytes > CACHE_BYTES {
+    /// Drops the oldest entries from memory until the cache, which ends at `newest`, is within its limits.
+    fn evict(&mut self, newest: u64) {
+        loop {
             let index = self.cached_from.max(self.first_index().unwrap_or(0));
+            if self.cached_bytes <= CACHE_BYTES && newest.saturating_sub(index) < CACHE_ENTRIES {
+                return;
+            }
             self.cached_from = index + 1;
             let Some(slot) = self.slot_mut(index) else {
                 self.cached_bytes = 0;
@@ -182,12 +188,12 @@ mod tests {
         Entry { log_id: log_id(index), payload: EntryPayload::Normal(batch.into()) }
     }
 
-    /// A log of `count` renewals, all on disk.
-    fn renewed(count: u64) -> LogIndex {
+    /// A log of `count` renewals, all on disk with `size` bytes each.
+    fn renewed(count: u64, size: u64) -> LogIndex {
         let mut index = LogIndex::default();
         for at in 1..=count {
             assert!(index.push(log_id(at), at, None, Some(renewal(at))));
-            index.set_location(at, at, Location { segment: 1, offset: 100 * at, size: 100 });
+            index.set_location(at, at, Location { segment: 1, offset: size * at, size });
         }
         index
     }
@@ -199,16 +205,24 @@ mod tests {
 
     #[test]
     fn the_cache_is_bounded_by_memory_size_not_disk_size() {
-        let index = renewed(25_000);
-        let each = 100 + size_of::<Proposal>() as u64;
+        let index = renewed(25_000, 2_000);
+        let each = 2_000 + size_of::<Proposal>() as u64;
         assert_eq!(in_memory(&index), CACHE_BYTES / each);
         assert_eq!(index.cached_bytes, CACHE_BYTES / each * each);
         assert_eq!(index.find(1..25_001).len(), 25_000, "the others are on disk");
     }
 
     #[test]
+    fn small_entries_fill_the_cache_by_their_number() {
+        let index = renewed(25_000, 100);
+        assert_eq!(in_memory(&index), CACHE_ENTRIES);
+        assert_eq!(index.cached_bytes, CACHE_ENTRIES * (100 + size_of::<Proposal>() as u64));
+        assert!(matches!(index.find(25_000..25_001)[..], [(_, EntrySource::Memory(_))]));
+    }
+
+    #[test]
     fn truncated_and_purged_entries_leave_the_cache_size() {
-        let mut index = renewed(25_000);
+        let mut index = renewed(25_000, 100);
         index.truncate_after(Some(log_id(24_000)));
         index.purge(log_id(23_000));
         let each = 100 + size_of::<Proposal>() as u64;
