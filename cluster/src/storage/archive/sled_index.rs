@@ -39,7 +39,9 @@ type Row = (sled::IVec, sled::IVec);
 /// A CDR's start time and sequence number, and its tenant if the row names it.
 type CdrRow = (Position, Option<TenantId>);
 
-const CACHE_BYTES: u64 = 32 * 1024 * 1024;
+/// sled counts a page by its size on disk, which is less than its size in memory. It also caches every page that it
+/// writes, so a node's memory grows with each CDR until the cache is full. The kernel caches the file as well.
+const CACHE_BYTES: u64 = 8 * 1024 * 1024;
 /// An index below this size never counts as bloated.
 const BLOATED_BYTES: u64 = 256 * 1024 * 1024;
 /// Precedes the number in an `N` row. A release that cannot read runs takes it for the number, finds the index ahead of
