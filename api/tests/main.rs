@@ -6,6 +6,7 @@
 mod accounting;
 mod adding_people;
 mod backups;
+mod certificates;
 mod chat;
 mod commerce;
 mod conditional;

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 
-use tandem_state::certificates::{NODE_NAMES_MAX, is_certificate_name};
+use tandem_state::certificates::{NODE_NAMES_MAX, is_certificate_name, normalize_name};
 use tandem_state::config::check_email;
 
 use super::file::AcmeTable;
@@ -26,7 +26,7 @@ pub(crate) struct Acme {
 
 /// A DNS name as certificates have it: in lower case, without a final dot. The error says why no CA issues one for it.
 pub(crate) fn certificate_name(text: &str) -> Result<String, String> {
-    let name = text.strip_suffix('.').unwrap_or(text).to_ascii_lowercase();
+    let name = normalize_name(text);
     if is_certificate_name(&name) {
         return Ok(name);
     }

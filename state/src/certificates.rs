@@ -5,6 +5,7 @@
 
 mod action;
 mod budget;
+mod takeover;
 #[cfg(test)]
 mod tests;
 
@@ -25,6 +26,8 @@ use crate::tables::{Effect, Owner, ResourceChange, State, Subject, subject_table
 pub use action::CertificateAction;
 pub(crate) use action::apply;
 pub use budget::PlacedOrder;
+pub use takeover::requestable_names;
+pub(crate) use takeover::{follow_change, remove_taken_names};
 
 /// The most names of one node.
 pub const NODE_NAMES_MAX: usize = 16;
@@ -155,14 +158,19 @@ pub fn is_certificate_name(name: &str) -> bool {
     crate::tenants::tenant::is_host(name) && name.rsplit_once('.').is_some_and(has_top_level)
 }
 
+/// A DNS name as certificates have it: in lower case, without a final dot.
+pub fn normalize_name(written: &str) -> String {
+    written.strip_suffix('.').unwrap_or(written).to_ascii_lowercase()
+}
+
 /// The host of a URL, without its port.
 fn host_of(url: &str) -> &str {
     url.split('/').nth(2).and_then(|authority| authority.split(':').next()).unwrap_or_default()
 }
 
-/// The names for which a tenant can request a certificate: its domain, its aliases, and the hosts of its sign-up pages.
+/// The names that a tenant's configuration gives it: its domain, its aliases, and the hosts of its sign-up pages.
 /// Only an operator sets a page's host, but a reseller chooses its customers' domains, so the page keeps its host.
-pub fn eligible_names(common: &Common, tenant: TenantId) -> Vec<String> {
+fn eligible_names(common: &Common, tenant: TenantId) -> Vec<String> {
     let Some(config) = common.tenant(tenant) else { return Vec::new() };
     let hosts = |is_own: bool| -> Vec<String> {
         let pages = common.all_of::<SignupPage>(TenantId::PROVIDER);

@@ -5,15 +5,16 @@ use std::sync::Arc;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
+use super::takeover::{providers_names, remove_taken_names};
 use super::{
     AcmeAccount, AcmeSettings, CertificateKey, Certificates, IssuedCertificate, ManagedCertificate,
-    NODE_NAMES_MAX, eligible_names, host_of, is_certificate_name,
+    NODE_NAMES_MAX, eligible_names, is_certificate_name,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{DAY_MS, URL_MAX, check_len, excerpt, invalid, truncate};
 use crate::command::{Command, IntegrationAction};
 use crate::ids::{ClusterTime, NodeId, TenantId};
-use crate::nodes::{NodeRecord, Nodes};
+use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::shares::{Share, TenantShares};
 use crate::tables::State;
@@ -64,6 +65,7 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: &Certif
     match action {
         CertificateAction::Announce(node, settings) => {
             state.certificates.announce(&state.nodes, step, *node, settings.as_ref())?;
+            remove_taken_names(state);
         }
         CertificateAction::Request(owner, name) => request(state, step, *owner, name)?,
         CertificateAction::Remove(owner, name) => remove(state, step, *owner, name)?,
@@ -152,6 +154,9 @@ fn request(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &
     if !std::mem::replace(&mut row.is_requested, true) {
         step.effects.push(Publication::Audit(format!("request certificate {name}")));
     }
+    if owner == TenantId::PROVIDER {
+        remove_taken_names(state);
+    }
     Ok(())
 }
 
@@ -161,7 +166,7 @@ fn check_tenants_name(state: &State, (owner, name): &CertificateKey) -> Result<(
             reason!(NotAllowed, "is not the tenant's domain, an alias, or the host of its sign-up page");
         return Err(invalid("name", why));
     }
-    if is_providers_host(state, name) {
+    if providers_names(state).contains(name) {
         return Err(Refusal::Conflict(reason!(InUse, "{name} is a name of the provider")));
     }
     let mut others =
@@ -173,19 +178,6 @@ fn check_tenants_name(state: &State, (owner, name): &CertificateKey) -> Result<(
         )));
     }
     Ok(())
-}
-
-/// Whether phones, browsers or Teams reach the nodes by this name. A tenant's certificate for it would precede the files
-/// of `[tls]`.
-fn is_providers_host(state: &State, name: &str) -> bool {
-    let is_of_node = |node: &NodeRecord| {
-        let provisioning = node.phone_access.as_ref().and_then(|access| access.provisioning_url.as_deref());
-        [node.sip_advertise.as_str(), host_of(&node.api_url), host_of(provisioning.unwrap_or_default())]
-            .iter()
-            .any(|host| host.eq_ignore_ascii_case(name))
-    };
-    let mut teams = state.index().trunks.shared().filter_map(|trunk| trunk.teams.as_deref());
-    state.nodes.records().values().any(is_of_node) || teams.any(|teams| teams.fqdn == name)
 }
 
 fn remove(state: &mut State, step: &mut ApplyStep<'_>, owner: TenantId, name: &str) -> Result<(), Refusal> {

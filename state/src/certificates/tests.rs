@@ -202,6 +202,63 @@ fn a_tenant_gets_no_certificate_for_a_name_that_the_provider_serves_from_files()
     }
 }
 
+fn follow_creation(state: &mut State, owner: TenantId, kind: Kind, key: &str) {
+    follow_change(state, ResourceChange { owner, kind, key, effect: Effect::Created });
+}
+
+fn add_page(state: &mut State, reseller: &str) {
+    let url = "https://acme.example:8443".to_owned();
+    let page = SignupPage { name: "a".into(), url, reseller: reseller.into(), ..SignupPage::default() };
+    state.put_resource(PROVIDER, page);
+    follow_creation(state, PROVIDER, Kind::SignupPage, "a");
+}
+
+#[test]
+fn a_tenant_loses_a_name_that_the_provider_takes_over() {
+    let takeovers: [fn(&mut State); 6] = [
+        |state| {
+            let node = NodeRecord { sip_advertise: "Acme.example".into(), apply_version: 5, ..node(1) };
+            commit(state, Command::NodeStarted { node }).unwrap();
+        },
+        |state| {
+            commit(state, Announce(NodeId(2), Some(settings(&["acme.example"])))).unwrap();
+        },
+        |state| {
+            commit(state, Request(PROVIDER, "acme.example".into())).unwrap();
+        },
+        |state| add_page(state, ""),
+        |state| {
+            let teams = Some(Box::new(DirectRouting { fqdn: "acme.example".into(), tenant: "acme".into() }));
+            state.put_resource(PROVIDER, Trunk { name: "teams".into(), teams, ..Trunk::default() });
+            follow_creation(state, PROVIDER, Kind::Trunk, "teams");
+        },
+        // The tenant returns from the trash after the takeover.
+        |state| {
+            let record = NodeRecord { api_url: "https://acme.example:8080".into(), ..node(2) };
+            state.nodes.edit().records.insert(NodeId(2), record);
+            follow_creation(state, ACME, Kind::Tenant, "acme");
+        },
+    ];
+    for (nth, take_over) in takeovers.into_iter().enumerate() {
+        let mut state = announced();
+        let other = requester(&mut state, "globex", "globex.example");
+        commit(&mut state, Request(ACME, "acme.example".into())).unwrap();
+        issue(&mut state, ACME, "acme.example", 90);
+        take_over(&mut state);
+        let names =
+            |of: TenantId| (state.certificates.of_owner(of).count(), requestable_names(&state, of).len());
+        assert_eq!([names(ACME), names(other)], [(0, 0), (1, 1)], "takeover {nth}");
+    }
+}
+
+#[test]
+fn a_reseller_keeps_its_certificate_for_the_host_of_its_own_page() {
+    let mut state = announced();
+    commit(&mut state, Request(ACME, "acme.example".into())).unwrap();
+    add_page(&mut state, "acme");
+    assert_eq!(state.certificates.of_owner(ACME).count(), 1);
+}
+
 #[test]
 fn requests_to_repeat_a_failing_renewal_count_for_the_tenant() {
     let (mut state, name) = (announced(), "acme.example");

@@ -46,6 +46,7 @@ impl State {
         let kept = known.filter(|_| !is_new_incarnation).map(|known| (known.draining, known.drain_reason));
         let (draining, drain_reason) = kept.unwrap_or_default();
         self.nodes.records.insert(node.id, NodeRecord { epoch, draining, drain_reason, ..node.clone() });
+        crate::certificates::remove_taken_names(self);
         Ok(Reply::Done)
     }
 

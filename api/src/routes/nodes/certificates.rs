@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use tandem_state::TenantId;
-use tandem_state::certificates::{CertificateAction, CertificateKey, eligible_names};
+use tandem_state::certificates::{CertificateAction, CertificateKey, normalize_name, requestable_names};
 
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
@@ -49,13 +49,14 @@ async fn list(list: Listing) -> Listed {
 /// List a tenant's certificates
 ///
 /// Returns the tenant's domain, its aliases and the hosts of its sign-up pages, each with the state of its certificate.
+/// Names that the provider uses are left out.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/certificates", tag = "certificates",
     params(("tenant" = String, Path), ReadConsistency), responses((status = 200, body = List<CertificateView>)))]
 async fn list_of_tenant(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, _| {
         let (view, (tenant, _)) = (&session.view, session.tenant(&tenant)?);
         let requested = view.certificates.of_owner(tenant).map(|((_, name), _)| name.clone());
-        let names: BTreeSet<String> = requested.chain(eligible_names(&view.common, tenant)).collect();
+        let names: BTreeSet<String> = requested.chain(requestable_names(view, tenant)).collect();
         let items = names.into_iter().map(|name| CertificateView::of(view, &(tenant, name))).collect();
         Ok(List { items, next_cursor: None })
     })
@@ -70,7 +71,7 @@ async fn list_of_tenant(list: Listing, Path(tenant): Path<String>) -> Listed {
     params(("name" = String, Path, description = "The DNS name.", example = "sip.example.net")),
     responses((status = 200, body = CertificateView)))]
 async fn request(api: Shared, Path(name): Path<String>, write: WriteRequest) -> Changed {
-    change(&api, write, (TenantId::PROVIDER, name.to_ascii_lowercase()), CertificateAction::Request).await
+    change(&api, write, (TenantId::PROVIDER, normalize_name(&name)), CertificateAction::Request).await
 }
 
 /// Renew a certificate
@@ -80,7 +81,7 @@ async fn request(api: Shared, Path(name): Path<String>, write: WriteRequest) -> 
     params(("name" = String, Path, description = "The DNS name.", example = "sip.example.net")),
     responses((status = 200, body = CertificateView)))]
 async fn renew(api: Shared, Path(name): Path<String>, write: WriteRequest) -> Changed {
-    change(&api, write, (TenantId::PROVIDER, name.to_ascii_lowercase()), CertificateAction::Renew).await
+    change(&api, write, (TenantId::PROVIDER, normalize_name(&name)), CertificateAction::Renew).await
 }
 
 /// Remove a certificate
@@ -107,7 +108,7 @@ async fn request_for_tenant(
     write: WriteRequest,
 ) -> Changed {
     let (owner, _) = write.session.tenant(&tenant)?;
-    change(&api, write, (owner, name.to_ascii_lowercase()), CertificateAction::Request).await
+    change(&api, write, (owner, normalize_name(&name)), CertificateAction::Request).await
 }
 
 /// Renew a tenant's certificate
@@ -123,7 +124,7 @@ async fn renew_for_tenant(
     write: WriteRequest,
 ) -> Changed {
     let (owner, _) = write.session.tenant(&tenant)?;
-    change(&api, write, (owner, name.to_ascii_lowercase()), CertificateAction::Renew).await
+    change(&api, write, (owner, normalize_name(&name)), CertificateAction::Renew).await
 }
 
 /// Remove a tenant's certificate
@@ -158,6 +159,6 @@ async fn delete(
     owner: TenantId,
     name: &str,
 ) -> Result<NoContent, Problem> {
-    let action = CertificateAction::Remove(owner, name.to_ascii_lowercase());
+    let action = CertificateAction::Remove(owner, normalize_name(name));
     Ok(NoContent { position: execute(api, &session, key, action.into()).await?.position })
 }
