@@ -3,6 +3,7 @@
 use tandem_callflow::{Reason, reason};
 
 use super::Trunk;
+use crate::bounds::TRUNKS_MAX;
 use crate::config::{Common, Tenant, ValidationError};
 use crate::ids::TenantId;
 
@@ -51,6 +52,9 @@ impl Trunk {
                 InUse,
                 "does not let tenant {user} use the trunk, which its `{field}` names"
             ));
+        }
+        if common.is_own_trunk(&self.name) && !common.index().trunks.has_room_for(self) {
+            return refuse(reason!(TooMany, "cannot be removed: the provider has {TRUNKS_MAX} trunks"));
         }
         let Some(owner) = &self.tenant else { return Ok(()) };
         if common.tenant_by_name(owner).is_none() {

@@ -158,11 +158,17 @@ fn a_tenant_and_its_trunk_are_pruned_together() {
 #[test]
 fn tenants_trunks_do_not_count_against_the_providers_limit() {
     let mut state = state();
-    for nth in 2..crate::bounds::TRUNKS_MAX {
+    for nth in 2..TRUNKS_MAX {
         let shared = Trunk { name: format!("t{nth}"), proxy: "192.0.2.1".into(), ..Trunk::default() };
         state.put_resource(TenantId::PROVIDER, shared);
     }
     act(&mut state, configure(vec![trunk("last", json!({})), trunk("new", json!({"tenant": "globex"}))]))
         .unwrap();
     assert!(act(&mut state, configure(vec![trunk("excess", json!({}))])).is_err());
+
+    assert_refused(&state, trunk("new", json!({})), "cannot be removed: the provider has 1000 trunks");
+    let edits = vec![trunk("last", json!({"weight": 2})), trunk("new", json!({"tenant": "acme"}))];
+    act(&mut state, configure(edits)).unwrap();
+    let swap = vec![trunk("last", json!({"tenant": "globex"})), trunk("new", json!({}))];
+    act(&mut state, configure(swap)).unwrap();
 }
