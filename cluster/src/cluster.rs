@@ -456,7 +456,8 @@ impl Cluster {
         let addresses = vec![self.node().record.cluster_address.clone()];
         let until_s = wall_s().saturating_add(ttl.as_secs());
         let cluster = self.cluster_id();
-        let token = JoinToken { cluster, addresses, pin, invitation, secret, until_s, node };
+        let token =
+            JoinToken { cluster, addresses, pin, invitation, secret, until_s, node, role: Some(role) };
         Ok(token.to_text())
     }
 

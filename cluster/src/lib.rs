@@ -41,7 +41,7 @@ pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
 pub use leadership::time_steps::TimeReport;
-pub use membership::invitation::{invited_node, inviting_cluster};
+pub use membership::invitation::{invited_node, invited_role, inviting_addresses, inviting_cluster};
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
 pub use recovery::backup::tenant::{
     ArchiveTotals, Copied, TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part,

@@ -111,6 +111,7 @@ fn new_node(
     questions: &mut Questions<impl BufRead>,
 ) -> anyhow::Result<(Config, Access, Option<String>)> {
     let token = if joins(args, questions)? { Some(join_token(questions)?) } else { None };
+    joining::check_role(args.node.witness, token.as_deref().and_then(tandem_cluster::invited_role))?;
     let machine = Machine::detect().named(token.as_deref().and_then(tandem_cluster::invited_node));
     let plan = match keeps_file(args, questions)? {
         true => None,
@@ -154,7 +155,7 @@ fn prepare(
     let config = Config::load(&args.config)?;
     supervisor.check_owner(&config)?;
     if let Some(token) = token {
-        joining::check_address(config.cluster.ip(), token)?;
+        joining::check_address(config.cluster.ip(), &tandem_cluster::inviting_addresses(token))?;
     }
     check_ports(&config, args.node.witness)?;
     storage_key::create_and_announce(&config)?;

@@ -145,7 +145,9 @@ fn a_failed_join_leaves_nothing_and_the_token_sets_the_role() {
     assert!(n2.setup(&join("n2"), &full[..40], 2).contains("incomplete"));
     assert!(n2.setup(&join("n1"), &full, 1).contains("choose another name"));
     let said = n2.setup(&format!("--witness --yes --name w --cluster-address {}", n2.address), &full, 1);
-    assert!(said.contains("was for a full node") && !n2.config().exists(), "{said}");
+    assert!(said.contains("is for a full node") && !n2.config().exists(), "{said}");
+    let n3 = Machine::new(net, 3);
+    n3.setup(&format!("--join --yes --no-start --name n3 --address {}", n3.address), &full, 0);
 
     assert!(n2.setup(&join("n2"), &witness, 0).contains("is for a witness"));
     assert!(!fs::read_to_string(n2.config()).expect("a file").contains("[sip]"));

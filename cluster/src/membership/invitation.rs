@@ -3,6 +3,7 @@
 //! The inviting node keeps invitations only in memory, so a restart invalidates them.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -38,11 +39,25 @@ pub(crate) struct JoinToken {
     /// The name that the joining node must have. `None` allows any.
     #[n(7)]
     pub(crate) node: Option<String>,
+    /// For checks before the token is spent: the inviting node decides the role. `None` from an earlier release.
+    #[n(8)]
+    pub(crate) role: Option<Role>,
 }
 
 /// The node name that a join token is restricted to, if any.
 pub fn invited_node(token: &str) -> Option<String> {
     JoinToken::parse(token)?.node
+}
+
+/// The role that a join token gives, if it names one.
+pub fn invited_role(token: &str) -> Option<Role> {
+    JoinToken::parse(token)?.role
+}
+
+/// The addresses of the node that issued a join token.
+pub fn inviting_addresses(token: &str) -> Vec<SocketAddr> {
+    let addresses = JoinToken::parse(token).map(|token| token.addresses).unwrap_or_default();
+    addresses.iter().filter_map(|address| address.parse().ok()).collect()
 }
 
 /// The cluster that issued a join token. `None` if the text is not a join token.
@@ -158,11 +173,16 @@ mod tests {
             secret: [3; 32],
             until_s: 5,
             node: Some("n4".into()),
+            role: Some(Role::Full),
         };
         let text = token.to_text();
         assert_eq!(JoinToken::parse(&text), Some(token.clone()));
         assert_eq!((invited_node(&text), invited_node("hello")), (Some("n4".into()), None));
         assert_eq!((inviting_cluster(&text), inviting_cluster("hello")), (Some(ClusterId(1)), None));
+        assert_eq!(inviting_addresses(&text), [SocketAddr::from(([127, 0, 0, 1], 7400))]);
+        let earlier = JoinToken { role: None, ..token.clone() }.to_text();
+        assert_eq!((invited_role(&text), invited_role(&earlier)), (Some(Role::Full), None));
+        assert_eq!(inviting_cluster(&earlier), Some(ClusterId(1)));
         assert_eq!(JoinToken::parse(&text[..text.len() - 2]), None);
         assert_eq!(JoinToken::parse(&format!("{text}00")), None);
         assert_eq!(JoinToken::parse(&JoinToken { addresses: Vec::new(), ..token }.to_text()), None);

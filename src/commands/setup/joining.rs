@@ -15,9 +15,11 @@ use crate::failure::refused;
 use crate::node::first_token;
 use crate::output::progress;
 
+const WITNESS_HINT: &str = "for a witness, use a token from `tandem cluster invite --role witness`";
+
 /// Refuses a loopback address, unless the inviting node has one too.
-pub(super) fn check_address(address: IpAddr, token: &str) -> anyhow::Result<()> {
-    if !address.is_loopback() || names_loopback(token) {
+pub(super) fn check_address(address: IpAddr, inviting: &[SocketAddr]) -> anyhow::Result<()> {
+    if !address.is_loopback() || inviting.iter().any(|one| one.ip().is_loopback()) {
         return Ok(());
     }
     Err(refused(
@@ -26,18 +28,15 @@ pub(super) fn check_address(address: IpAddr, token: &str) -> anyhow::Result<()> 
     ))
 }
 
-/// A join token ends with a record in hexadecimal, which holds the inviting node's `IP:PORT` as text.
-fn names_loopback(token: &str) -> bool {
-    let hex = token.rsplit('-').next().unwrap_or_default();
-    let byte = |at: usize| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok();
-    let bytes: Vec<u8> = (0..hex.len()).step_by(2).filter_map(byte).collect();
-    let is_loopback = |text: &[u8]| {
-        String::from_utf8_lossy(text).parse::<SocketAddr>().is_ok_and(|address| address.ip().is_loopback())
-    };
-    (1..="127.255.255.255:65535".len()).any(|length| bytes.windows(length).any(is_loopback))
+/// Refuses `--witness` with the token of a full node.
+pub(super) fn check_role(is_witness: bool, invited: Option<Role>) -> anyhow::Result<()> {
+    if is_witness && invited == Some(Role::Full) {
+        return Err(refused("the join token is for a full node, and is still valid", WITNESS_HINT));
+    }
+    Ok(())
 }
 
-/// Only the inviting node knows the token's role. The cluster gets its new member when the node first starts.
+/// The token of an earlier release names no role. The cluster gets its new member when the node first starts.
 pub(super) fn join(config: &Config, token: &str, args: &SetupArgs) -> anyhow::Result<(Access, Role)> {
     let mut role = Role::Full;
     wait(async {
@@ -46,7 +45,7 @@ pub(super) fn join(config: &Config, token: &str, args: &SetupArgs) -> anyhow::Re
             remove_files(&config.data).with_context(|| format!("cannot empty {}", config.data.display()))?;
             return Err(refused(
                 "the join token was for a full node; it is spent, but the cluster has no new member",
-                "for a witness, use a token from `tandem cluster invite --role witness`",
+                WITNESS_HINT,
             ));
         }
         progress(&format!("joined the cluster {}", joined.cluster_id));
@@ -77,10 +76,16 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_witness_refuses_only_the_token_of_a_full_node() {
+        let roles = [Some(Role::Full), Some(Role::Witness), None];
+        assert_eq!(roles.map(|role| check_role(true, role).is_ok()), [false, true, true]);
+        assert_eq!(roles.map(|role| check_role(false, role).is_ok()), [true; 3]);
+    }
+
+    #[test]
     fn a_loopback_address_joins_only_a_cluster_on_loopback() {
         let joins = |own: &str, inviting: &str| {
-            let hex: Vec<String> = inviting.bytes().map(|byte| format!("{byte:02x}")).collect();
-            check_address(own.parse().unwrap(), &format!("tandem-join-2-ff0e{}0d20", hex.concat())).is_ok()
+            check_address(own.parse().unwrap(), &[inviting.parse().unwrap()]).is_ok()
         };
         assert!(joins("127.0.0.2", "127.0.0.1:7400") && joins("::1", "[::1]:7400"));
         assert!(joins("10.0.0.2", "10.0.0.1:7400"));
