@@ -42,6 +42,8 @@ subject_tables! {
             expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
             /// The number of bindings whose flow goes through each node.
             per_node: OrdMap<NodeId, u32>,
+            /// The bindings whose flow is a connection, by its node. The end of a lease removes them.
+            connected: OrdMap<(NodeId, BindingRow), ()>,
             /// The number of bindings of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
         }
@@ -69,6 +71,11 @@ pub type BindingRow = (TenantId, String, BindingKey);
 
 pub(crate) fn expiry(row: &BindingRow, expires: ClusterTime) -> (ClusterTime, TenantId, String, BindingKey) {
     (expires, row.0, row.1.clone(), row.2.clone())
+}
+
+/// The key of a binding in `connected`, if its flow is a connection.
+fn connection(row: &BindingRow, flow: &Flow) -> Option<(NodeId, BindingRow)> {
+    flow.is_connection().then(|| (flow.node, row.clone()))
 }
 
 impl Registrations {
@@ -99,22 +106,38 @@ impl Registrations {
         found.map(|(row, _)| row.clone()).collect()
     }
 
+    /// The rows of the bindings whose flow is a connection to this node, in key order.
+    pub(crate) fn rows_connected_to(&self, node: NodeId) -> Vec<BindingRow> {
+        let from = (node, (TenantId(0), String::new(), BindingKey::FIRST));
+        let found = self.connected.range(from..).take_while(|((at, _), ())| *at == node);
+        found.map(|((_, row), ())| row.clone()).collect()
+    }
+
     pub(crate) fn put_binding(&mut self, nodes: &Nodes, row: BindingRow, binding: Binding) {
-        let expires = binding.spec.expires;
+        let (expires, connected) = (binding.spec.expires, connection(&row, &binding.spec.flow));
         self.per_node.increment(nodes.holder_of(&binding.spec.flow));
         match self.bindings.insert(row.clone(), binding) {
             Some(former) => {
                 self.per_node.decrement(nodes.holder_of(&former.spec.flow));
                 self.expiries.remove(&expiry(&row, former.spec.expires));
+                if let Some(key) = connection(&row, &former.spec.flow) {
+                    self.connected.remove(&key);
+                }
             }
             None => self.per_tenant.increment(row.0),
         }
         self.expiries.insert(expiry(&row, expires), ());
+        if let Some(key) = connected {
+            self.connected.insert(key, ());
+        }
     }
 
     pub(crate) fn take_binding(&mut self, nodes: &Nodes, row: &BindingRow) -> Option<Binding> {
         let binding = self.bindings.remove(row)?;
         self.expiries.remove(&expiry(row, binding.spec.expires));
+        if let Some(key) = connection(row, &binding.spec.flow) {
+            self.connected.remove(&key);
+        }
         self.per_tenant.decrement(row.0);
         self.per_node.decrement(nodes.holder_of(&binding.spec.flow));
         Some(Arc::unwrap_or_clone(binding))
@@ -138,6 +161,11 @@ impl Registrations {
     /// Rebuilds the indexes, other than the count for each node.
     pub(crate) fn reindex(&mut self) {
         self.expiries = self.bindings.iter().map(|(row, one)| (expiry(row, one.spec.expires), ())).collect();
+        self.connected = self
+            .bindings
+            .iter()
+            .filter_map(|(row, one)| Some((connection(row, &one.spec.flow)?, ())))
+            .collect();
         self.per_tenant = OrdMap::new();
         self.bindings.keys().for_each(|(tenant, ..)| self.per_tenant.increment(*tenant));
     }

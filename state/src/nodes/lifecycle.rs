@@ -13,7 +13,7 @@ use crate::ids::*;
 use crate::nodes::NodeRecord;
 use crate::nodes::lease::commands::on_node_restarted;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{Flow, UnbindReason};
+use crate::registrations::{BindingRow, UnbindReason};
 use crate::tables::State;
 
 impl State {
@@ -55,7 +55,8 @@ impl State {
             return Err(invalid("node", reason!(UnknownReference, "no such node")));
         }
         let at = self.nodes.lost_at(step, node);
-        on_node_lost(self, step, node, at, false, |_| true);
+        let lost = self.registrations.rows_where(|flow| flow.node == node);
+        on_node_lost(self, step, node, at, false, &lost);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
         self.nodes.remove_addresses(&mut self.registrations, node);
@@ -67,22 +68,21 @@ impl State {
     }
 }
 
-/// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes its
-/// bindings whose flow `is_lost`. `exit_confirmed` means that its process is known to have exited.
+/// Handles the loss of a node at time `at`: moves its service addresses, moves or ends its calls, and removes the
+/// `lost` bindings. `exit_confirmed` means that its process is known to have exited.
 pub(crate) fn on_node_lost(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     node: NodeId,
     at: ClusterTime,
     exit_confirmed: bool,
-    is_lost: impl Fn(&Flow) -> bool,
+    lost: &[BindingRow],
 ) {
     state.registrations.shorten_bindings_at(&state.nodes, node, step.now);
     state.nodes.fail_over_addresses(&mut state.registrations, step, node);
-    let lost = state.registrations.rows_where(|flow| flow.node == node && is_lost(flow));
-    state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, &lost);
+    state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, lost);
     state.fail_over_calls(step, node, at, exit_confirmed);
-    for row in &lost {
+    for row in lost {
         state.registrations.drop_binding(&state.nodes, step, row, UnbindReason::ConnectionLost);
     }
 }

@@ -231,6 +231,22 @@ mod tests {
     }
 
     #[test]
+    fn a_binding_is_listed_under_a_node_only_while_it_has_a_connection_to_it() {
+        let mut state = started();
+        let mut replaced = None;
+        for (cseq, node, transport, counts) in
+            [(1, 1, Transport::Tcp, [1, 0]), (2, 2, Transport::Tcp, [0, 1]), (3, 2, Transport::Udp, [0, 0])]
+        {
+            let command = edited(bind("101", cseq), |binding, replaces| {
+                (binding.flow, *replaces) = (flow(node, transport), replaced);
+            });
+            assert!(run(&mut state, propose(node, 90 + u64::from(cseq), command)).outcomes[0].is_ok());
+            replaced = Some(Revision(state.position));
+            assert_eq!([1, 2].map(|id| state.registrations.rows_connected_to(NodeId(id)).len()), counts);
+        }
+    }
+
+    #[test]
     fn a_bind_that_knows_an_older_revision_is_refused_with_the_current_one() {
         let mut state = started();
         state.apply(50, &batch(2000, vec![propose(1, 90, bind("101", 1))]));

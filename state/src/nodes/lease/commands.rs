@@ -13,7 +13,6 @@ use crate::ids::*;
 use crate::nodes::lifecycle::on_node_lost;
 use crate::nodes::{DiskProgress, LeaseEnd, LeaseRecord, NodeRecord, Nodes};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::Flow;
 use crate::tables::State;
 
 impl State {
@@ -133,7 +132,8 @@ fn lease_ended(state: &mut State, step: &mut ApplyStep<'_>, node: NodeId, why: L
     if let Some(lease) = state.nodes.leases.get_mut(&node) {
         lease.is_active = false;
     }
-    on_node_lost(state, step, node, at, why != LeaseEnd::Expired, Flow::is_connection);
+    let lost = state.registrations.rows_connected_to(node);
+    on_node_lost(state, step, node, at, why != LeaseEnd::Expired, &lost);
 }
 
 /// Merges a reported disk mark into the stored one. Term and position never decrease.
