@@ -51,6 +51,8 @@ impl ExitNotice {
 /// The retry interval and the timeout for proposing `EndLease`.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(3);
+/// The retry interval during an election, for which the dead node's calls are already waiting.
+const LEADERLESS_INTERVAL: Duration = Duration::from_millis(2);
 
 /// Notifies the members that the process has died, using the secrets in its data directory. Gives up after `wait`.
 /// Returns how many members acknowledged.
@@ -141,6 +143,10 @@ impl Node {
                 let record =
                     view.nodes.records().get(&node).filter(|record| record.incarnation == incarnation);
                 let Some(record) = record.filter(|_| !view.nodes.is_down(node)) else { return };
+                if self.leader_hint().is_none_or(|leader| leader == node) {
+                    tokio::time::sleep(LEADERLESS_INTERVAL).await;
+                    continue;
+                }
                 if next_lease_to_end(&view, &self.shared.deaths()) == Some(node) {
                     let _ =
                         self.send_lease(Command::EndLease { node, epoch: record.epoch, incarnation }).await;
