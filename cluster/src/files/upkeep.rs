@@ -19,6 +19,8 @@ const SCAN_INTERVAL: Duration = Duration::from_secs(1);
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long an unreferenced file is kept. A file can arrive before the entry that references it.
 const UNREFERENCED_TTL: Duration = Duration::from_secs(3_600);
+/// Up to this many files, a scan is too short to delay calls.
+const FEW_FILES: usize = 500;
 
 /// The tables that reference files, as of the last scan.
 struct ScannedTables {
@@ -72,49 +74,62 @@ pub(crate) async fn run(node: Arc<Node>) {
             continue;
         }
         seen = Some((ScannedTables::of(&view), Instant::now()));
-        let (needed, moved) = sort_files(&node, view).await;
-        node.fetch_all(&needed).await;
-        for hash in &moved {
+        // The runtime is shutting down, or the scan has panicked. Nothing is deleted until the next one.
+        let Some(sorted) = sort_files(&node, view).await else { continue };
+        node.fetch_all(&sorted.missing).await;
+        for hash in &sorted.moved {
             node.remove_moved_file(*hash).await;
         }
-        let here =
-            node.files.all().into_iter().filter(|hash| !needed.contains(hash) && !moved.contains(hash));
-        unreferenced =
-            here.map(|hash| (hash, unreferenced.get(&hash).copied().unwrap_or_else(Instant::now))).collect();
+        let since = |hash: &FileHash| unreferenced.get(hash).copied().unwrap_or_else(Instant::now);
+        unreferenced = sorted.unreferenced.iter().map(|hash| (*hash, since(hash))).collect();
         for (hash, _) in unreferenced.iter().filter(|(_, since)| since.elapsed() > UNREFERENCED_TTL) {
             if !node.holds_last_copy(*hash).await {
                 node.remove_file(*hash).await;
             }
         }
-        metrics::gauge!("tandem_files").set(node.files.all().len() as f64);
+        metrics::gauge!("tandem_files").set(node.files.count() as f64);
     }
 }
 
-/// The files that this node needs, and its other referenced files that have an object. With objects, the scan looks up
-/// every recording, so it runs on a blocking thread.
-async fn sort_files(node: &Arc<Node>, view: Arc<State>) -> (BTreeSet<FileHash>, BTreeSet<FileHash>) {
-    if view.object_stores.moved_files().is_empty() {
-        return (witness::kept_files(&view, node.record.role), BTreeSet::new());
+/// The files on which this node has to act.
+struct Sorted {
+    /// Needed, but absent or damaged.
+    missing: Vec<FileHash>,
+    /// Present and referenced, but replaced by an object.
+    moved: BTreeSet<FileHash>,
+    unreferenced: Vec<FileHash>,
+}
+
+impl Sorted {
+    fn of(node: &Node, view: &State) -> Sorted {
+        let needed = witness::kept_files(view, node.record.role);
+        let missing = needed.iter().copied().filter(|hash| !node.files.has(*hash)).collect();
+        let mut unreferenced = node.files.all();
+        unreferenced.retain(|hash| !needed.contains(hash));
+        let has_object = |hash: &FileHash| view.object_stores.moved_file(*hash).is_some();
+        let spare: BTreeSet<FileHash> = unreferenced.iter().copied().filter(has_object).collect();
+        let moved: BTreeSet<FileHash> = match spare.is_empty() {
+            true => BTreeSet::new(),
+            false => view.movable_files().map(|(hash, _)| hash).filter(|hash| spare.contains(hash)).collect(),
+        };
+        unreferenced.retain(|hash| !moved.contains(hash));
+        Sorted { missing, moved, unreferenced }
     }
-    let (role, here) = (node.record.role, node.files.all());
-    let sort = move || {
-        let needed = witness::kept_files(&view, role);
-        let is_spare =
-            |hash: &FileHash| !needed.contains(hash) && view.object_stores.moved_file(*hash).is_some();
-        let spare: BTreeSet<FileHash> = here.into_iter().filter(is_spare).collect();
-        let moved = view.movable_files().map(|(hash, _)| hash).filter(|hash| spare.contains(hash)).collect();
-        (needed, moved)
-    };
-    match tokio::task::spawn_blocking(sort).await {
-        Ok(sorted) => sorted,
-        // The runtime is shutting down. Until the next scan, every file counts as needed.
-        Err(_) => (node.files.all().into_iter().collect(), BTreeSet::new()),
+}
+
+/// The scan looks up every file and recording, and an invoice run or recorded calls cause one each second. Unless it is
+/// short, it runs on a blocking thread.
+async fn sort_files(node: &Arc<Node>, view: Arc<State>) -> Option<Sorted> {
+    if node.files.count() <= FEW_FILES && view.object_stores.moved_files().is_empty() {
+        return Some(Sorted::of(node, &view));
     }
+    let node = Arc::clone(node);
+    tokio::task::spawn_blocking(move || Sorted::of(&node, &view)).await.ok()
 }
 
 impl Node {
-    async fn fetch_all(self: &Arc<Self>, needed: &BTreeSet<FileHash>) {
-        for hash in needed.iter().filter(|hash| !self.files.has(**hash)) {
+    async fn fetch_all(self: &Arc<Self>, missing: &[FileHash]) {
+        for hash in missing.iter().filter(|hash| !self.files.has(**hash)) {
             if !self.fetch_file(*hash, self.replica_nodes()).await && !self.is_moved(*hash) {
                 tracing::warn!(%hash, "a referenced file is missing, and no reachable node has it");
             }

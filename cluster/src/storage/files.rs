@@ -75,6 +75,11 @@ impl Files {
         self.present().iter().copied().collect()
     }
 
+    /// The number of files on this node, including the damaged ones.
+    pub(crate) fn count(&self) -> usize {
+        self.present().len()
+    }
+
     /// Writes a file durably.
     pub(crate) fn write(&self, bytes: &[u8]) -> io::Result<FileHash> {
         let hash = hash_of(bytes);
@@ -236,7 +241,7 @@ mod tests {
         let hash = open().write(b"hello").unwrap();
         std::fs::write(directory.path().join(format!("{hash}.new")), b"half").unwrap();
         let files = open();
-        assert_eq!(files.all(), [hash]);
+        assert_eq!((files.all(), files.count()), (vec![hash], 1));
         assert_eq!(std::fs::read_dir(directory.path()).unwrap().count(), 1, "no temporary file is left");
         assert_eq!(files.read(hash).unwrap().as_deref(), Some(&b"hello"[..]));
         assert_eq!(files.part(hash, 3).unwrap(), Some((5, b"lo".to_vec())));
