@@ -84,6 +84,7 @@ fn check_unwinding() {
 const BUCKETS_S: [f64; 13] = [0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.5, 10.0];
 
 async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
+    let incidents = logs::incidents::collect();
     let mut signals = Signals::listen()?;
     let prometheus = PrometheusBuilder::new()
         .set_buckets_for_metric(Matcher::Suffix("_seconds".to_owned()), &BUCKETS_S)
@@ -100,7 +101,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         StartError::Removed(_) => for_good(error.to_string(), start_hint(config, &error)),
         _ => refused(error.to_string(), start_hint(config, &error)),
     })?;
-    logs::incidents::raise_alerts(cluster.clone());
+    logs::incidents::raise_alerts(cluster.clone(), incidents);
     let pid_file = pid::PidFile::write(config);
     if let Some(warning) = config.role_warning(cluster.role()) {
         tracing::warn!("{warning}");

@@ -192,7 +192,7 @@ impl WatchdogLink {
                 serde_json::to_vec(&AddressReport { addresses, for_ms, immovable }).unwrap_or_default();
             self.send(ADDRESS_REPORT, &report);
             for (kind, line) in read_incidents(&self.socket) {
-                logs::incidents::raise(&self.cluster, kind, &line);
+                logs::incidents::report(kind, line);
             }
             tokio::select! {
                 changed = wanted.changed() => if changed.is_err() { return },
