@@ -6,7 +6,7 @@
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-use ractor::{Actor, ActorProcessingErr, ActorRef};
+use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef};
 use tandem_state::TenantId;
 use tandem_switching::{Machine, Now};
 
@@ -104,7 +104,7 @@ impl<P: Ports> Actor for MachineActor<P> {
             Some(deadline_ms) => running.alarm.set(running.ports.now().steady_ms, deadline_ms),
             None => running.alarm.clear(),
         }
-        if !is_finished && running.try_hibernate(deadline) {
+        if !is_finished && running.try_hibernate(myself.get_id(), deadline) {
             myself.stop(Some(HIBERNATES.to_owned()));
         }
         Ok(())
@@ -117,14 +117,14 @@ impl<P: Ports> MachineActorState<P> {
         self.execute(self.slot.step(self.ports.now(), input, P::STEPS_PER_COPY));
     }
 
-    fn try_hibernate(&mut self, deadline_ms: Option<u64>) -> bool {
+    fn try_hibernate(&mut self, actor: ActorId, deadline_ms: Option<u64>) -> bool {
         let Some(beyond_ms) = P::HIBERNATES_BEYOND_MS else { return false };
         if deadline_ms.is_some_and(|at_ms| at_ms.saturating_sub(self.ports.now().steady_ms) <= beyond_ms) {
             return false;
         }
         let member = Member { slot: Arc::clone(&self.slot), ports: Arc::clone(&self.ports) };
         let supervision = Arc::clone(&self.supervision);
-        self.slot.hibernate(&mut self.alarm, move || supervision.adopt(member))
+        self.slot.hibernate(actor, &mut self.alarm, move || supervision.adopt(member))
     }
 
     fn execute(&self, outputs: Vec<<P::Machine as Machine>::Output>) {

@@ -42,6 +42,8 @@ pub(crate) trait Child: Send + Sync {
     fn kind(&self) -> &'static str;
     /// Identifies it in logs and in fixture file names.
     fn name(&self) -> String;
+    /// Its last actor, unless that has hibernated.
+    fn actor(&self) -> Option<ActorId>;
     /// Starts an actor that resumes from the machine's last completed step.
     fn start(&self, supervisor: ActorCell, supervision: Arc<Supervision>) -> Starting<'_>;
     /// The input whose step panicked, as text.
@@ -66,6 +68,10 @@ impl<P: Ports> Child for Member<P> {
 
     fn name(&self) -> String {
         self.ports.name()
+    }
+
+    fn actor(&self) -> Option<ActorId> {
+        self.slot.actor()
     }
 
     fn start(&self, supervisor: ActorCell, supervision: Arc<Supervision>) -> Starting<'_> {

@@ -9,7 +9,7 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use ractor::ActorRef;
+use ractor::{ActorId, ActorRef};
 use tandem_switching::{Machine, Now};
 
 use crate::supervision::journal::Journaled;
@@ -43,6 +43,15 @@ enum Runner {
         _alarm: Alarm,
         resume: Box<dyn FnOnce() + Send>,
     },
+}
+
+impl Runner {
+    fn actor(&self) -> Option<ActorId> {
+        match self {
+            Runner::Running(actor) => Some(actor.get_id()),
+            Runner::Starting | Runner::Hibernating { .. } => None,
+        }
+    }
 }
 
 /// A machine and its inbox.
@@ -112,11 +121,17 @@ impl<M: Machine> Slot<M> {
     }
 
     /// Takes over the actor's timer, and calls `resume` at the next wake-up. The actor must then stop without a further
-    /// step. Returns false and changes nothing if a wake-up is already on its way to that actor.
-    pub(super) fn hibernate(&self, alarm: &mut Alarm, resume: impl FnOnce() + Send + 'static) -> bool {
+    /// step. Returns false and changes nothing if a wake-up is already on its way to that actor, or if another actor
+    /// has replaced it, as after the failure of its supervisor.
+    pub(super) fn hibernate(
+        &self,
+        actor: ActorId,
+        alarm: &mut Alarm,
+        resume: impl FnOnce() + Send + 'static,
+    ) -> bool {
         let mut runner = lock(&self.runner);
         let mut inbox = lock(&self.inbox);
-        if !inbox.is_empty() || alarm.has_fired() {
+        if runner.actor() != Some(actor) || !inbox.is_empty() || alarm.has_fired() {
             return false;
         }
         inbox.shrink_to_fit();
@@ -157,6 +172,11 @@ impl<M: Machine> Slot<M> {
     /// Whether the inbox is empty.
     pub(crate) fn is_idle(&self) -> bool {
         lock(&self.inbox).is_empty()
+    }
+
+    /// The last actor that was started, unless it has hibernated. It may have stopped.
+    pub(super) fn actor(&self) -> Option<ActorId> {
+        lock(&self.runner).actor()
     }
 
     pub(crate) fn set_actor(&self, actor: ActorRef<Wake>) {
@@ -201,25 +221,43 @@ mod tests {
         }
     }
 
+    impl ractor::Actor for Inert {
+        type Msg = Wake;
+        type State = ();
+        type Arguments = ();
+
+        async fn pre_start(&self, _: ActorRef<Wake>, _: ()) -> Result<(), ractor::ActorProcessingErr> {
+            Ok(())
+        }
+    }
+
+    async fn start_actor(slot: &Slot<Inert>) -> ActorId {
+        let (actor, _) = <Inert as ractor::Actor>::spawn(None, Inert, ()).await.unwrap();
+        slot.set_actor(actor.clone());
+        actor.get_id()
+    }
+
     /// A slot whose actor has set its timer to one second, and that counts the requests for a new actor.
     struct Fixture {
         slot: Arc<Slot<Inert>>,
+        actor: ActorId,
         alarm: Alarm,
         resumed: Arc<AtomicUsize>,
     }
 
     impl Fixture {
-        fn new() -> Fixture {
+        async fn new() -> Fixture {
             let slot = Arc::new(Slot::new(Inert));
+            let actor = start_actor(&slot).await;
             let timed = Arc::clone(&slot);
             let mut alarm = Alarm::new(move || timed.wake(Wake::Timer));
             alarm.set(0, 1_000);
-            Fixture { slot, alarm, resumed: Arc::default() }
+            Fixture { slot, actor, alarm, resumed: Arc::default() }
         }
 
         fn hibernate(&mut self) -> bool {
             let resumed = Arc::clone(&self.resumed);
-            self.slot.hibernate(&mut self.alarm, move || {
+            self.slot.hibernate(self.actor, &mut self.alarm, move || {
                 resumed.fetch_add(1, Ordering::Relaxed);
             })
         }
@@ -232,7 +270,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_timer_resumes_a_hibernating_actor_once() {
-        let mut fixture = Fixture::new();
+        let mut fixture = Fixture::new().await;
         assert!(fixture.hibernate());
         assert_eq!(fixture.resumed_after(990).await, 0);
         assert_eq!(fixture.resumed_after(20).await, 1);
@@ -242,7 +280,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_input_resumes_a_hibernating_actor_and_waits_for_it() {
-        let mut fixture = Fixture::new();
+        let mut fixture = Fixture::new().await;
         assert!(fixture.hibernate());
         fixture.slot.send(7).unwrap();
         assert_eq!(fixture.resumed_after(0).await, 1);
@@ -250,8 +288,27 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_replaced_actor_cannot_hibernate_and_so_cause_a_second_actor() {
+        let mut fixture = Fixture::new().await;
+        let replacement = start_actor(&fixture.slot).await;
+        assert!(!fixture.hibernate());
+        fixture.slot.send(7).unwrap();
+        assert_eq!((fixture.resumed_after(5_000).await, fixture.slot.actor()), (0, Some(replacement)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn of_two_requests_for_an_actor_only_the_first_finds_none() {
+        let mut fixture = Fixture::new().await;
+        assert!(fixture.hibernate());
+        fixture.slot.send(7).unwrap();
+        assert_eq!(fixture.slot.actor(), None, "the supervisor may still list the actor that hibernates");
+        let started = start_actor(&fixture.slot).await;
+        assert_eq!(fixture.slot.actor(), Some(started));
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn an_actor_with_a_pending_wake_up_stays() {
-        let mut fixture = Fixture::new();
+        let mut fixture = Fixture::new().await;
         fixture.slot.send(7).unwrap();
         assert!(!fixture.hibernate(), "an input waits");
         fixture.slot.next();

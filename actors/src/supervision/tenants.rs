@@ -123,6 +123,10 @@ impl Actor for Tenant {
         Adopt(child): Adopt,
         state: &mut Self::State,
     ) -> Result<(), ActorProcessingErr> {
+        // After a supervisor's restart, the search of the registries also finds machines that have asked by themselves.
+        if child.actor().is_some_and(|actor| state.children.contains_key(&actor)) {
+            return Ok(());
+        }
         state.start(&myself, child, Intensity::new(RESTARTS_MAX, SPAN_MS)).await
     }
 
