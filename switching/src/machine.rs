@@ -29,8 +29,8 @@ pub struct Now {
     pub cluster: tandem_state::ClusterTime,
     /// The sum of the steps of cluster time. A machine that keeps times shifts them when this changes.
     pub steps_ms: i64,
-    /// How long the process was stalled, if a stall has just ended; otherwise 0. An input that arrives now may have
-    /// been queued for that long.
+    /// How long an input that is handled now may have waited: in the node's queues, or during a stall of the process
+    /// that has just ended.
     pub stalled_ms: u64,
 }
 

@@ -10,15 +10,15 @@ use crate::supervision::slot::{InboxFull, Slot};
 
 /// A machine of any kind that owns dialogs.
 pub(crate) trait DialogOwner: Send + Sync {
-    /// Delivers an event of one of its dialogs.
-    fn deliver(&self, dialog: DialogId, event: Event) -> Result<(), InboxFull>;
+    /// Delivers an event of one of its dialogs. `received_ms` is when this node received the event's message.
+    fn deliver(&self, dialog: DialogId, event: Event, received_ms: Option<u64>) -> Result<(), InboxFull>;
     /// Whether this in-dialog request must not be sent now.
     fn holds_back(&self, request: &RequestOrigin) -> bool;
 }
 
 impl<M: OwnsDialogs> DialogOwner for Slot<M> {
-    fn deliver(&self, dialog: DialogId, event: Event) -> Result<(), InboxFull> {
-        self.send(M::input_of(dialog, event))
+    fn deliver(&self, dialog: DialogId, event: Event, received_ms: Option<u64>) -> Result<(), InboxFull> {
+        self.send_received(M::input_of(dialog, event), received_ms)
     }
 
     fn holds_back(&self, request: &RequestOrigin) -> bool {

@@ -59,6 +59,8 @@ pub(crate) struct EndpointState {
     alarm: Alarm,
     held: HeldCalls,
     counters: Counters,
+    /// When this node received the SIP message that is being handled.
+    received_ms: Option<u64>,
 }
 
 impl Actor for EndpointActor {
@@ -82,6 +84,7 @@ impl Actor for EndpointActor {
             alarm,
             held: HeldCalls::default(),
             counters: Counters::default(),
+            received_ms: None,
         })
     }
 
@@ -100,7 +103,8 @@ impl Actor for EndpointActor {
 impl EndpointState {
     fn execute(&mut self, command: EndpointCommand) {
         match command {
-            EndpointCommand::Message { input, is_authenticated } => {
+            EndpointCommand::Message { input, is_authenticated, received_ms } => {
+                self.received_ms = Some(received_ms);
                 self.dispatch.client.endpoints.on_dequeued(self.index, is_authenticated);
                 self.input(input);
             }
@@ -121,6 +125,7 @@ impl EndpointState {
         while let Some(output) = self.endpoint.poll_output() {
             self.carry_out(output);
         }
+        self.received_ms = None;
     }
 
     /// Feeds an input to the machine. The caller executes the outputs.
@@ -176,7 +181,7 @@ impl EndpointState {
                 _ => {}
             };
         }
-        let is_delivered = owner.is_some_and(|owner| owner.deliver(dialog, event).is_ok());
+        let is_delivered = owner.is_some_and(|owner| owner.deliver(dialog, event, self.received_ms).is_ok());
         if let Some((key, message, flow)) = request.filter(|_| !is_delivered) {
             self.input(Input::Undelivered { key, message, flow });
         }

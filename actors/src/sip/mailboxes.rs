@@ -95,7 +95,7 @@ impl Endpoints {
     }
 
     /// Queues a received SIP message, or drops it if the queue is full. Authenticated sources have a higher limit.
-    pub(crate) fn receive(&self, input: Input, is_authenticated: bool) {
+    pub(crate) fn receive(&self, input: Input, is_authenticated: bool, received_ms: u64) {
         let mailbox = self.mailbox(input.call_id().unwrap_or_default());
         let limit = if is_authenticated { QUEUED_MAX } else { UNAUTHENTICATED_MAX };
         if mailbox.queued.fetch_add(1, Ordering::Relaxed) >= limit / self.mailboxes.len() as u64 {
@@ -103,7 +103,7 @@ impl Endpoints {
             return metrics::counter!("tandem_sip_overload_total").increment(1);
         }
         mailbox.authenticated.fetch_add(is_authenticated.into(), Ordering::Relaxed);
-        mailbox.cast(EndpointCommand::Message { input, is_authenticated });
+        mailbox.cast(EndpointCommand::Message { input, is_authenticated, received_ms });
     }
 
     /// A connection of this node closed. `on_drop` runs once every endpoint has seen that.
@@ -131,8 +131,9 @@ impl EndpointMailbox {
 
 /// A message to an endpoint actor.
 pub(crate) enum EndpointCommand {
-    /// A received SIP message, which counts towards the queue limit.
-    Message { input: Input, is_authenticated: bool },
+    /// A received SIP message, which counts towards the queue limit. `received_ms` is the earliest time at which it
+    /// may have reached this node, on the monotonic clock.
+    Message { input: Input, is_authenticated: bool, received_ms: u64 },
     /// Any other input for the machine.
     Input(Input),
     /// A connection of this node closed.

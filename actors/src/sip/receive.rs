@@ -25,7 +25,8 @@ pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
             Input::Malformed { flow, bytes, error }
         }
     };
-    client.endpoints.receive(input, is_authenticated);
+    let now = client.node.now();
+    client.endpoints.receive(input, is_authenticated, now.steady_ms.saturating_sub(now.stalled_ms));
 }
 
 /// The next message. Taking a waiting one does not use up the task's budget, so that a backlog moves on to the

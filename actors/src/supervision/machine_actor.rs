@@ -91,10 +91,11 @@ impl<P: Ports> Actor for MachineActor<P> {
         if wake == Wake::Timer {
             running.alarm.clear();
             running.execute(running.slot.take_initial_outputs());
-            running.step(None);
+            running.step(running.ports.now(), None);
         }
-        while let Some(input) = running.slot.next() {
-            running.step(Some(input));
+        while let Some(queued) = running.slot.next() {
+            let now = queued.time_of_step(running.ports.now());
+            running.step(now, Some(queued.input));
         }
         let read_status = |machine: &P::Machine| (machine.is_finished(), machine.poll_timeout());
         let (is_finished, deadline) = running.slot.with(read_status);
@@ -113,8 +114,8 @@ impl<P: Ports> Actor for MachineActor<P> {
 
 impl<P: Ports> MachineActorState<P> {
     /// Handles an input, or a timeout for `None`. Outputs are executed only after the step has completed.
-    fn step(&self, input: Option<<P::Machine as Machine>::Input>) {
-        self.execute(self.slot.step(self.ports.now(), input, P::STEPS_PER_COPY));
+    fn step(&self, now: Now, input: Option<<P::Machine as Machine>::Input>) {
+        self.execute(self.slot.step(now, input, P::STEPS_PER_COPY));
     }
 
     fn try_hibernate(&mut self, actor: ActorId, deadline_ms: Option<u64>) -> bool {

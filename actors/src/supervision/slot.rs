@@ -32,6 +32,21 @@ pub(crate) enum Wake {
 #[error("the inbox is full")]
 pub(crate) struct InboxFull;
 
+/// An input in an inbox.
+pub(crate) struct Queued<I> {
+    pub(crate) input: I,
+    /// For a SIP message, the earliest time at which it may have reached this node, on the monotonic clock.
+    received_ms: Option<u64>,
+}
+
+impl<I> Queued<I> {
+    /// The time for the input's step. The wait in this node's queues counts as a stall, so that it is not billed.
+    pub(crate) fn time_of_step(&self, now: Now) -> Now {
+        let waited_ms = self.received_ms.map_or(0, |received_ms| now.steady_ms.saturating_sub(received_ms));
+        Now { stalled_ms: now.stalled_ms.max(waited_ms), ..now }
+    }
+}
+
 /// The actor of a slot.
 #[derive(Default)]
 enum Runner {
@@ -56,7 +71,7 @@ impl Runner {
 
 /// A machine and its inbox.
 pub(crate) struct Slot<M: Machine> {
-    inbox: Mutex<VecDeque<M::Input>>,
+    inbox: Mutex<VecDeque<Queued<M::Input>>>,
     machine: Mutex<Journaled<M>>,
     runner: Mutex<Runner>,
 }
@@ -72,25 +87,30 @@ impl<M: Machine> Slot<M> {
 
     /// Queues an input and wakes the actor. Fails if the inbox already has [`INBOX_MAX`] inputs.
     pub(crate) fn send(&self, input: M::Input) -> Result<(), InboxFull> {
+        self.send_received(input, None)
+    }
+
+    /// Like [`Slot::send`], with the time at which this node received the input's SIP message.
+    pub(crate) fn send_received(&self, input: M::Input, received_ms: Option<u64>) -> Result<(), InboxFull> {
         let inbox = lock(&self.inbox);
         if inbox.len() >= INBOX_MAX {
             metrics::counter!("tandem_inbox_refused_total").increment(1);
             return Err(InboxFull);
         }
-        self.push(inbox, input);
+        self.push(inbox, Queued { input, received_ms });
         Ok(())
     }
 
     /// Queues the result of one of the machine's own effects. This ignores the limit: the machine waits for the result,
     /// and the number of results is bounded by its effects.
     pub(crate) fn answer(&self, input: M::Input) {
-        self.push(lock(&self.inbox), input);
+        self.push(lock(&self.inbox), Queued { input, received_ms: None });
     }
 
     /// Only the first input wakes the actor, which then empties the inbox.
-    fn push(&self, mut inbox: MutexGuard<'_, VecDeque<M::Input>>, input: M::Input) {
+    fn push(&self, mut inbox: MutexGuard<'_, VecDeque<Queued<M::Input>>>, queued: Queued<M::Input>) {
         let is_first = inbox.is_empty();
-        inbox.push_back(input);
+        inbox.push_back(queued);
         drop(inbox);
         if is_first {
             self.wake(Wake::Inbox);
@@ -99,10 +119,10 @@ impl<M: Machine> Slot<M> {
 
     /// Replaces the whole inbox with this input, and returns the previous contents.
     pub(crate) fn replace_inbox(&self, input: M::Input) -> VecDeque<M::Input> {
-        let replacement = VecDeque::from([input]);
+        let replacement = VecDeque::from([Queued { input, received_ms: None }]);
         let previous = std::mem::replace(&mut *lock(&self.inbox), replacement);
         self.wake(Wake::Inbox);
-        previous
+        previous.into_iter().map(|queued| queued.input).collect()
     }
 
     /// Wakes the actor, or has a new one started if it hibernates.
@@ -160,7 +180,7 @@ impl<M: Machine> Slot<M> {
     }
 
     /// Dequeues the next input.
-    pub(crate) fn next(&self) -> Option<M::Input> {
+    pub(crate) fn next(&self) -> Option<Queued<M::Input>> {
         lock(&self.inbox).pop_front()
     }
 
@@ -284,7 +304,21 @@ mod tests {
         assert!(fixture.hibernate());
         fixture.slot.send(7).unwrap();
         assert_eq!(fixture.resumed_after(0).await, 1);
-        assert_eq!((fixture.resumed_after(5_000).await, fixture.slot.next()), (1, Some(7)));
+        assert_eq!(fixture.resumed_after(5_000).await, 1);
+        assert_eq!(fixture.slot.next().map(|queued| queued.input), Some(7));
+    }
+
+    #[test]
+    fn the_wait_of_a_sip_message_counts_as_a_stall() {
+        let stalled_ms = |received_ms: Option<u64>, stalled_ms: u64| {
+            let (slot, now) = (Slot::new(Inert), Now { steady_ms: 9_000, stalled_ms, ..Now::default() });
+            slot.send_received(7, received_ms).unwrap();
+            slot.next().unwrap().time_of_step(now).stalled_ms
+        };
+        assert_eq!(stalled_ms(Some(7_000), 0), 2_000);
+        assert_eq!(stalled_ms(Some(3_000), 3_000), 6_000, "it has waited through two stalls");
+        assert_eq!(stalled_ms(Some(8_990), 3_000), 3_000, "it may have waited in the socket's buffer");
+        assert_eq!(stalled_ms(None, 0), 0);
     }
 
     #[tokio::test(start_paused = true)]

@@ -144,7 +144,7 @@ impl Call {
         let answered = self.attempts.current.answer.unwrap_or(self.attempts.current.start);
         let is_paid = self.attempts.all().any(|attempt| attempt.end.is_none() && attempt.charge.is_some());
         let silent_ms = if is_paid && self.attempts.outage_ms == 0 { 0 } else { ago_ms };
-        // If the node has just resumed from a stall, the call was last known to be up before the stall.
+        // The call was last known to be up before a stall of the node, and before its BYE began to wait in a queue.
         let ago_ms = self.attempts.outage_ms.saturating_add(silent_ms).max(now.stalled_ms);
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
         self.attempts.report_emergency_failure(&mut self.legs, now, cause);

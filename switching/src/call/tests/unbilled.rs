@@ -21,6 +21,14 @@ fn a_paid_call_that_is_silent_after_its_takeover_ends_at_its_last_evidence() {
     assert!(end.contains("answered 200 ended 10000 NoMedia"), "{end}");
 }
 
+#[test]
+fn a_paid_call_runs_from_the_callees_answer_however_late_the_commits_are() {
+    let mut harness = Harness::new();
+    play(&mut harness, "0 start sdp carrier paid\n5 log create ok\n200 102a > 200 sdp\n3200 log answer ok");
+    let end = play(&mut harness, "3210 101 > ACK\n5200 101 > BYE\n8000 media figures");
+    assert!(end.contains("answered 200 ended 5200 NormalClearing"), "{end}");
+}
+
 /// The outputs of a paid call in which the carrier makes the offer, and the caller sends this ACK.
 fn late_offer(offer: &str, ack: &str) -> String {
     let start = format!("0 start carrier paid\n5 log create ok\n200 102a > 200 {offer}\n210 log answer ok");
