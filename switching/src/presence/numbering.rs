@@ -3,10 +3,7 @@
 //! Neither is replicated, which would take a Raft log entry for each NOTIFY. A phone discards a document whose version
 //! is not higher than the last one, but accepts a gap, because each document has the full state. So a node counts by
 //! one only while no other node can have notified the phone. Otherwise it continues with a number from the
-//! subscription's age, which no node has exceeded.
-//!
-//! Ending the subscription with `reason=deactivated` would avoid the gap. But every BLF key would then need a commit
-//! during a failover, and a phone that ignores the reason would show nothing until its next refresh.
+//! subscription's age, which no node has exceeded (decision 0132).
 
 use tandem_state::config::Subscription;
 use tandem_state::{ClusterTime, NodeEpoch};
@@ -85,6 +82,20 @@ mod tests {
         let second = next(Some(first), Trigger::Changed, (10, 60), 1);
         let third = next(Some(second), Trigger::Refreshed(ClusterTime(60)), (50, 110), 1);
         assert_eq!([first, second, third].map(|numbers| numbers.version), [0, 1, 2]);
+    }
+
+    #[test]
+    fn a_successor_exceeds_every_version_that_a_crashed_node_may_have_sent_and_then_counts_by_one() {
+        let successor = next(None, Trigger::Changed, (1, 60), 2);
+        let mut sent = next(None, Trigger::Subscribed, (0, 60), 1);
+        let subscription = Subscription { until: ClusterTime(60), ..Subscription::default() };
+        for at_ms in (10..1_000).step_by(10) {
+            sent =
+                Numbers::next(Some(sent), &subscription, Trigger::Changed, ClusterTime(at_ms), NodeEpoch(1));
+            assert!(successor.version > sent.version && successor.cseq > sent.cseq, "{sent:?}");
+        }
+        assert_eq!(sent.version, 99);
+        assert_eq!(next(Some(successor), Trigger::Changed, (30, 60), 2).version, successor.version + 1);
     }
 
     #[test]

@@ -127,6 +127,14 @@ mod tests {
     use super::*;
 
     #[test]
+    fn each_document_has_the_full_state_so_that_its_version_may_skip() {
+        for dialogs in ["", "<dialog id=\"1\"><state>early</state></dialog>"] {
+            let document = dialog_info("a.example", ("101", false), 7, dialogs.to_owned());
+            assert!(document.contains("version=\"7\" state=\"full\""), "{document}");
+        }
+    }
+
+    #[test]
     fn a_display_name_cannot_inject_xml() {
         assert_eq!(xml_escape("Ann"), "Ann");
         assert_eq!(xml_escape("<b>\"&'"), "&lt;b&gt;&quot;&amp;&apos;");
