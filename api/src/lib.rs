@@ -17,6 +17,7 @@ mod caller_id;
 mod carrier_costs;
 mod challenges;
 mod change;
+mod client_network;
 mod config_edge;
 mod connections;
 mod console;

@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use axum::http::header;
 use axum::http::request::Parts;
 use subtle::ConstantTimeEq;
 use tandem_state::State;
 use tandem_state::config::UserRole;
 
+use crate::client_network::is_proxied;
 use crate::problem::Problem;
 use crate::session::{TokenIdentity, bearer};
 use crate::token;
@@ -37,9 +37,7 @@ impl MetricsAccess {
                 "send Authorization: Bearer TOKEN, with the token in this node's api.metrics_token_file",
             ));
         }
-        let headers = &request.headers;
-        let is_proxied = headers.contains_key(header::FORWARDED) || headers.contains_key("x-forwarded-for");
-        Ok(self.is_loopback && !is_proxied)
+        Ok(self.is_loopback && !is_proxied(&request.headers))
     }
 }
 

@@ -16,8 +16,9 @@ use tandem_state::config::{ConfigChange, Device, Kind, ResourceEnv as _, Token};
 use tandem_state::{NodeId, Principal, Refusal, State, TenantId};
 
 use self::template::Template;
-use self::variables::{DeviceVariables, LinkVariables};
+use self::variables::{DeviceVariables, LinkVariables, provisioning_url};
 use crate::api::Api;
+use crate::client_network::ClientNetwork;
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 use crate::query::Path;
@@ -51,6 +52,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 pub(crate) async fn settings(
     api: Shared,
     method: Method,
+    client: ClientNetwork,
     Path((secret, file)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     let mut view = api.cluster.view();
@@ -59,7 +61,7 @@ pub(crate) async fn settings(
         view = api.consistent_view().await?;
     }
     if let Some(template) = Template::all().find(|template| template.is_model_file(&file)) {
-        return model_file(&view, api.cluster.node_id(), template, &secret);
+        return model_file(&view, api.cluster.node_id(), template, &secret, client);
     }
     let request = authenticate(&view, &file, &secret).map_err(refused)?;
     if let Some(redirect) =
@@ -67,7 +69,7 @@ pub(crate) async fn settings(
     {
         return Ok(redirect);
     }
-    configuration(&api, &view, &method, request).await
+    configuration(&api, &view, &method, request, client).await
 }
 
 /// Serves a device's file with its SIP login, and records the fetch.
@@ -76,9 +78,11 @@ async fn configuration(
     view: &State,
     method: &Method,
     request: DeviceRequest<'_>,
+    client: ClientNetwork,
 ) -> Result<Response, Problem> {
     let DeviceRequest { template, owner, device, one_time_token } = request;
-    let variables = DeviceVariables::of(view, owner, device).ok_or_else(|| refused("no_extension"))?;
+    let variables =
+        DeviceVariables::of(view, owner, device, client).ok_or_else(|| refused("no_extension"))?;
     let mut text = template.render(&variables)?;
     // Neither a HEAD request nor a file that only names other files uses up a link.
     if text.contains(variables.password.as_str()) {
@@ -107,12 +111,13 @@ fn model_file(
     this_node: NodeId,
     template: Template,
     secret: &str,
+    client: ClientNetwork,
 ) -> Result<Response, Problem> {
     if !token::find(view, secret).is_some_and(|(_, link)| link.is_for_phones()) {
         return Err(refused("wrong_secret"));
     }
     let node = view.nodes.records().get(&this_node).ok_or_else(Problem::internal)?;
-    let text = template.render(&LinkVariables { url: node.provisioning_url(secret) })?;
+    let text = template.render(&LinkVariables { url: provisioning_url(node, secret, client) })?;
     Ok(respond(template, text))
 }
 

@@ -21,6 +21,7 @@ use super::template::Template;
 use super::variables::DeviceVariables;
 use super::{DeviceRequest, configuration, phone_book, refused, respond};
 use crate::api::Api;
+use crate::client_network::ClientNetwork;
 use crate::connections::ConnectionSlot;
 use crate::login::ThrottleKey;
 use crate::problem::Problem;
@@ -130,13 +131,14 @@ async fn serve(
         return phone_book::whole(view.clone(), owner, device.vendor.clone()).await;
     }
     let template = wanted.template(device).ok_or_else(|| Problem::not_found("no such file"))?;
+    let network = ClientNetwork::of(from, &headers);
     if settings.hand_over {
         // All phones know the old login, so it must not reveal the password of a phone in use.
         if device.fetched.is_some() {
             return Err(refused("link_used"));
         }
         let request = DeviceRequest { template, owner, device, one_time_token: None };
-        return configuration(&api, &view, &method, request).await;
+        return configuration(&api, &view, &method, request, network).await;
     }
     without_account(&view, owner, device, template)
 }
@@ -158,7 +160,8 @@ fn without_account(
     if device.vendor == "poly" {
         return Err(Problem::not_found("no such file"));
     }
-    let variables = DeviceVariables::of(view, owner, device).ok_or_else(|| refused("no_extension"))?;
+    let variables = DeviceVariables::of(view, owner, device, ClientNetwork(None))
+        .ok_or_else(|| refused("no_extension"))?;
     let text = template.render(&variables.keeping_account())?;
     metrics::counter!("tandem_provision_fetched_total", "vendor" => device.vendor.clone()).increment(1);
     Ok(respond(template, text))

@@ -12,6 +12,7 @@ use utoipa::IntoParams;
 use super::template::Template;
 use super::variables::permanent_url;
 use super::{is_device_secret, refused, respond};
+use crate::client_network::ClientNetwork;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
@@ -77,6 +78,7 @@ struct PhoneBookVariables<'a> {
     responses((status = 200, description = "The phone book", body = String, content_type = "application/xml")))]
 pub(crate) async fn download(
     api: Shared,
+    client: ClientNetwork,
     Path((secret, mac, file)): Path<(String, String, String)>,
     Query(PageOption { page }): Query<PageOption>,
 ) -> Result<Response, Problem> {
@@ -90,7 +92,7 @@ pub(crate) async fn download(
     }
     let (owner, device) = authenticate(&view, &mac, &secret).map_err(refused)?;
     let template = Template::named(&device.vendor, FILE).ok_or_else(|| refused("unknown_phone"))?;
-    let url = format!("{}{mac}/{FILE}", permanent_url(&view, device).ok_or_else(Problem::internal)?);
+    let url = format!("{}{mac}/{FILE}", permanent_url(&view, device, client).ok_or_else(Problem::internal)?);
     let text = blocking(move || render(template, &entries(&view, owner), url, page)).await??;
     Ok(respond(template, text))
 }

@@ -5,6 +5,7 @@ use tandem_state::config::{Device, Resource as _};
 use super::overrides;
 use super::template::Template;
 use super::variables::DeviceVariables;
+use crate::client_network::ClientNetwork;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
 use crate::query::Path;
@@ -35,7 +36,7 @@ pub(crate) async fn show(
     let stored = view.find::<Device>(owner, &Device::normalize_key(&key));
     let mut device = stored.cloned().ok_or_else(|| Problem::not_found(format!("no device {key}")))?;
     HIDDEN.clone_into(&mut device.secret.0);
-    let variables = DeviceVariables::of(view, owner, &device)
+    let variables = DeviceVariables::of(view, owner, &device, ClientNetwork(None))
         .ok_or_else(|| Problem::not_found("a phone without an extension has no configuration"))?;
     for template in Template::all() {
         let Some(file) = template.file_of(&device) else { continue };

@@ -1,6 +1,7 @@
 //! The variables of the provisioning templates, which are the same for all vendors.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use jiff::Timestamp;
 use serde::Serialize;
@@ -9,6 +10,7 @@ use tandem_state::{NodeRecord, Role, State, TenantId, Transport};
 
 use super::keys::Keys;
 use super::time_zone::ZoneRule;
+use crate::client_network::ClientNetwork;
 use crate::config_edge::HostEnv;
 
 /// The transport and port that are assumed of a node that has not announced its own.
@@ -34,7 +36,7 @@ pub(super) struct DeviceVariables<'a> {
     pub(super) password: String,
     transport: Transport,
     /// The SIP servers that have this transport. The first ones are in different sites.
-    servers: Vec<Server<'a>>,
+    servers: Vec<Server>,
     /// The first two servers are in different sites, and the phone must be ready for the loss of either.
     two_sites: bool,
     /// The number of nodes that may send the phone a request.
@@ -62,8 +64,8 @@ pub(super) struct DeviceVariables<'a> {
 }
 
 #[derive(Debug, Serialize)]
-struct Server<'a> {
-    host: &'a str,
+struct Server {
+    host: String,
     port: u16,
     /// `host:port`, with an IPv6 address in brackets.
     address: String,
@@ -80,7 +82,12 @@ struct Line<'a> {
 
 impl<'a> DeviceVariables<'a> {
     /// `None` for a phone in stock.
-    pub(super) fn of(view: &'a State, owner: TenantId, device: &'a Device) -> Option<DeviceVariables<'a>> {
+    pub(super) fn of(
+        view: &'a State,
+        owner: TenantId,
+        device: &'a Device,
+        client: ClientNetwork,
+    ) -> Option<DeviceVariables<'a>> {
         let (tenant, extension) = (view.tenant(owner)?, view.extension(owner, device.extension.as_deref()?)?);
         let nodes = nodes_for(view, &device.mac);
         let first = *nodes.first()?;
@@ -108,9 +115,9 @@ impl<'a> DeviceVariables<'a> {
             password: HostEnv.derive_secret(&device.secret.0),
             transport,
             two_sites: has_third_site(view) && servers.get(1).is_some_and(|backup| backup.site != first.site),
-            servers: servers.into_iter().map(server).collect(),
+            servers: servers.into_iter().map(|node| server(node, client)).collect(),
             node_count: nodes.len(),
-            url: permanent_url(view, device)?,
+            url: permanent_url(view, device, client)?,
             keeps_account: false,
             lines: lines.collect(),
             owns_accounts,
@@ -141,10 +148,24 @@ impl<'a> DeviceVariables<'a> {
 }
 
 /// The phone's permanent provisioning URL, with a trailing slash.
-pub(super) fn permanent_url(view: &State, device: &Device) -> Option<String> {
+pub(super) fn permanent_url(view: &State, device: &Device, client: ClientNetwork) -> Option<String> {
     let nodes = nodes_for(view, &device.mac);
     let published = nodes.iter().find(|node| node.public_provisioning_url().is_some());
-    Some(published.or(nodes.first())?.provisioning_url(&device.secret.0))
+    Some(provisioning_url(published.or(nodes.first())?, &device.secret.0, client))
+}
+
+/// A node's provisioning URL. If its host is one of the node's SIP addresses, it gets that of the client's family.
+pub(super) fn provisioning_url(node: &NodeRecord, secret: &str, client: ClientNetwork) -> String {
+    let url = node.provisioning_url(secret);
+    let Some(own) = address_for(node, client).filter(|_| node.public_provisioning_url().is_none()) else {
+        return url;
+    };
+    let start = |host: IpAddr| if host.is_ipv6() { format!("://[{host}]:") } else { format!("://{host}:") };
+    node.sip_addresses().fold(url, |url, other| url.replacen(&start(other), &start(own), 1))
+}
+
+fn address_for(node: &NodeRecord, client: ClientNetwork) -> Option<IpAddr> {
+    node.sip_address_for(client.0?)
 }
 
 /// Whether the cluster spans three sites. With fewer, its quorum depends on one of them.
@@ -157,15 +178,16 @@ pub(crate) fn listener(node: &NodeRecord) -> (Transport, u16) {
     node.phone_access.as_ref().map_or(DEFAULT_LISTENER, |access| (access.transport, access.sip_port))
 }
 
-fn server(node: &NodeRecord) -> Server<'_> {
-    let (host, (_, port)) = (node.sip_advertise.as_str(), listener(node));
+fn server(node: &NodeRecord, client: ClientNetwork) -> Server {
+    let host = address_for(node, client).map_or_else(|| node.sip_advertise.clone(), |own| own.to_string());
+    let (_, port) = listener(node);
     let address = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
     Server { host, port, address }
 }
 
 /// The host and port at which phones reach a node.
 pub(crate) fn sip_address(node: &NodeRecord) -> String {
-    server(node).address
+    server(node, ClientNetwork(None)).address
 }
 
 /// A phone's nodes. The MAC address rotates the list, which spreads phones over the nodes.
@@ -189,4 +211,64 @@ pub(crate) fn nodes_across_sites(view: &State, rotation: usize) -> Vec<&NodeReco
     }
     let longest = sites.iter().map(Vec::len).max().unwrap_or_default();
     (0..longest).flat_map(|round| sites.iter().filter_map(move |nodes| nodes.get(round).copied())).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_state::{Incarnation, NodeEpoch, NodeId, PhoneAccess};
+
+    use super::*;
+
+    /// The SIP server and the URL that a client gets from a node with these advertised hosts.
+    fn given([first, second]: [&str; 2], api_url: &str, client: &str) -> String {
+        let node = NodeRecord {
+            id: NodeId(1),
+            name: "n1".into(),
+            site: "east".into(),
+            role: Role::Full,
+            incarnation: Incarnation(1),
+            epoch: NodeEpoch(1),
+            cluster_address: "10.0.0.1:7400".into(),
+            sip_advertise: first.into(),
+            api_url: api_url.into(),
+            version: "1.0.0".into(),
+            apply_version: 5,
+            draining: false,
+            drain_reason: String::new(),
+            phone_access: Some(PhoneAccess {
+                transport: Transport::Udp,
+                sip_port: 5060,
+                provisioning_url: None,
+                second_sip_address: second.parse().ok(),
+                rtp_addresses: Vec::new(),
+                nat: None,
+            }),
+        };
+        let client = ClientNetwork(client.parse().ok());
+        format!("{} {}", server(&node, client).address, provisioning_url(&node, "s", client))
+    }
+
+    #[test]
+    fn a_phone_gets_literal_addresses_in_its_own_family() {
+        let (both, url) = (["192.0.2.1", "2001:db8::1"], "http://192.0.2.1:8080");
+        let ipv4 = "192.0.2.1:5060 http://192.0.2.1:8080/provision/s/";
+        assert_eq!(
+            given(both, url, "2001:db8:7::"),
+            "[2001:db8::1]:5060 http://[2001:db8::1]:8080/provision/s/"
+        );
+        assert_eq!(given(both, url, "198.51.100.7"), ipv4);
+        assert_eq!(given(both, url, "behind a proxy"), ipv4);
+        assert_eq!(given(["192.0.2.1", ""], url, "2001:db8:7::"), ipv4);
+        assert_eq!(given(["2001:db8::1", "192.0.2.1"], "http://[2001:db8::1]:8080", "198.51.100.7"), ipv4);
+    }
+
+    #[test]
+    fn a_host_name_serves_both_families() {
+        let of = |hosts: [&str; 2]| given(hosts, "https://n1.example:443", "2001:db8:7::");
+        assert_eq!(of(["n1.example", ""]), "n1.example:5060 https://n1.example:443/provision/s/");
+        assert_eq!(
+            of(["192.0.2.1", "2001:db8::1"]),
+            "[2001:db8::1]:5060 https://n1.example:443/provision/s/"
+        );
+    }
 }
