@@ -6,7 +6,7 @@
 mod meter;
 mod streams;
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use crate::ice::Credentials;
 
@@ -52,8 +52,16 @@ pub enum Busy {
 /// A node's responder, as the API uses it. The methods may block briefly. A session belongs to one link, and is
 /// identified by its ICE username fragment.
 pub trait Responder: Send + Sync {
-    /// Opens a session for a run, which will load the line with at most `calls_max` calls.
-    fn open(&self, link: &str, run: &str, calls_max: u32, load: Load) -> Result<Session, Busy>;
+    /// Opens a session for a run, which will load the line with at most `calls_max` calls. `at` is one of the
+    /// node's advertised media addresses, by default the first.
+    fn open(
+        &self,
+        link: &str,
+        run: &str,
+        calls_max: u32,
+        load: Load,
+        at: Option<IpAddr>,
+    ) -> Result<Session, Busy>;
 
     /// The session's run, and its upstream since the last reading. `None` if the session has ended, or if it has
     /// measured less than a second.

@@ -1,6 +1,7 @@
 //! A node's sessions of line tests, and the limits that keep them out of the way of calls.
 
 use std::io;
+use std::net::{IpAddr, SocketAddr};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, Mutex};
 
@@ -65,26 +66,36 @@ impl LineResponder {
         if fits && has_room(&self.engine) { Ok(()) } else { Err(Busy::Node) }
     }
 
-    fn start(&self, line: &Arc<Mutex<Line>>) -> io::Result<Session> {
+    fn start(&self, line: &Arc<Mutex<Line>>, at: Option<IpAddr>) -> io::Result<Session> {
         let password = format!("{:016x}{:016x}", random(), random());
         let credentials = Credentials { ufrag: format!("{:016x}", random()), password };
         let identity = identity()?;
         let fingerprint = identity.fingerprint;
         let peer = Peer::new(Role::Responder, credentials.clone(), identity, Arc::clone(line))?;
         let port = Port::bind(&self.engine)?;
-        let address = port.address()?;
-        std::thread::Builder::new().name("line-test".to_owned()).spawn(move || port.serve(peer))?;
+        let first = port.address()?;
+        let address = SocketAddr::new(at.unwrap_or(first.ip()), first.port());
+        std::thread::Builder::new()
+            .name("line-test".to_owned())
+            .spawn(move || port.serve(peer, address.is_ipv6()))?;
         Ok(Session { address, credentials, fingerprint })
     }
 }
 
 impl Responder for LineResponder {
-    fn open(&self, link: &str, run: &str, calls_max: u32, load: Load) -> Result<Session, Busy> {
+    fn open(
+        &self,
+        link: &str,
+        run: &str,
+        calls_max: u32,
+        load: Load,
+        at: Option<IpAddr>,
+    ) -> Result<Session, Busy> {
         let (mut slots, now_us) = (lock(&self.slots), SystemClock.monotonic_us());
         slots.retain(|slot| !slot.is_over() || now_us < slot.opened_us + COUNTED_US);
         self.admit(&slots, link, calls_max)?;
         let line = Line::new(Load { calls: load.calls.min(calls_max), ..load });
-        let session = self.start(&line).map_err(|error| {
+        let session = self.start(&line, at).map_err(|error| {
             tracing::warn!(%error, "cannot start a line test");
             Busy::Node
         })?;
@@ -129,16 +140,17 @@ impl Port {
         Ok(Port { engine: engine.clone(), sockets: engine.shared.bind_ends(1).map_err(io::Error::other)? })
     }
 
-    fn address(&self) -> io::Result<std::net::SocketAddr> {
+    fn address(&self) -> io::Result<SocketAddr> {
         let address = self.sockets.first().map(|end| self.engine.shared.advertised(end));
         address.ok_or_else(|| io::ErrorKind::AddrNotAvailable.into())
     }
 
-    fn serve(self, peer: Peer) {
+    fn serve(self, peer: Peer, is_ipv6: bool) {
         // On Linux this affects only the calling thread.
         let _ = rustix::process::setpriority_process(None, NICE);
         let Some(end) = self.sockets.first() else { return };
-        if catch_unwind(AssertUnwindSafe(|| peer.run(&end.rtp, None, &|| has_room(&self.engine)))).is_err() {
+        let socket = end.socket(false, is_ipv6);
+        if catch_unwind(AssertUnwindSafe(|| peer.run(socket, None, &|| has_room(&self.engine)))).is_err() {
             tracing::error!("a line test panicked, and has ended");
         }
     }

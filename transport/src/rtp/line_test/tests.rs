@@ -13,12 +13,16 @@ const PATIENCE: Duration = Duration::from_secs(14);
 
 /// A responder at an address of its own, with this many port pairs.
 fn responder(host: u8, pairs: u16) -> (LineResponder, Engine) {
+    responder_with(host, pairs, None)
+}
+
+fn responder_with(host: u8, pairs: u16, listen_ipv6: Option<Ipv6Addr>) -> (LineResponder, Engine) {
     let (listen, media_timeout) = ([127, 74, 0, host].into(), PATIENCE);
     let ports = 24_000..=23_999 + 2 * pairs;
     let config = RtpConfig {
         listen,
         advertise: listen,
-        listen_ipv6: None,
+        listen_ipv6,
         ports,
         workers: 1,
         media_timeout,
@@ -45,7 +49,7 @@ fn socket() -> UdpSocket {
 #[test]
 fn before_a_handshake_only_the_first_authentic_address_gets_anything_and_less_than_it_sent() {
     let (responder, _) = responder(1, 40);
-    let Session { address, credentials, .. } = responder.open("link", "run", 1, ONE_CALL).unwrap();
+    let Session { address, credentials, .. } = responder.open("link", "run", 1, ONE_CALL, None).unwrap();
     let (guesser, first, second) = (socket(), socket(), socket());
     let guessed = Credentials { password: "a password of 22 octets".into(), ..credentials.clone() };
     guesser.send_to(&ice::check(&guessed, "probe"), address).unwrap();
@@ -66,7 +70,7 @@ fn before_a_handshake_only_the_first_authentic_address_gets_anything_and_less_th
 #[test]
 fn a_probe_connects_and_only_its_link_ends_the_session() {
     let (responder, engine) = responder(2, 40);
-    let session = responder.open("link", "run", 1, ONE_CALL).unwrap();
+    let session = responder.open("link", "run", 1, ONE_CALL, None).unwrap();
     responder.load("other", &session.credentials.ufrag, None);
     let probe = Probe::start(&session, ONE_CALL).unwrap();
     eventually(|| probe.is_connected());
@@ -76,9 +80,20 @@ fn a_probe_connects_and_only_its_link_ends_the_session() {
 }
 
 #[test]
+fn a_dual_stack_responder_serves_a_probe_of_either_family() {
+    let (responder, _) = responder_with(5, 40, Some(Ipv6Addr::LOCALHOST));
+    for at in [None, Some(std::net::IpAddr::V6(Ipv6Addr::LOCALHOST))] {
+        let session = responder.open("link", "run", 1, ONE_CALL, at).unwrap();
+        assert_eq!(session.address.is_ipv6(), at.is_some());
+        let probe = Probe::start(&session, ONE_CALL).unwrap();
+        eventually(|| probe.is_connected());
+    }
+}
+
+#[test]
 fn sessions_are_limited_for_a_link_and_for_the_node() {
     let (responder, _) = responder(3, 40);
-    let open = |link: &str, calls_max| responder.open(link, "run", calls_max, ONE_CALL).err();
+    let open = |link: &str, calls_max| responder.open(link, "run", calls_max, ONE_CALL, None).err();
     assert_eq!(
         [open("a", 100), open("a", 1), open("a", 1), open("a", 1)],
         [None, None, None, Some(Busy::Link)]
@@ -90,5 +105,5 @@ fn sessions_are_limited_for_a_link_and_for_the_node() {
 fn calls_keep_the_last_ports() {
     let (responder, engine) = responder(4, 34);
     let _call = engine.open(2).unwrap();
-    assert_eq!(responder.open("link", "run", 1, ONE_CALL).err(), Some(Busy::Node));
+    assert_eq!(responder.open("link", "run", 1, ONE_CALL, None).err(), Some(Busy::Node));
 }

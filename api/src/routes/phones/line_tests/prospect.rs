@@ -1,6 +1,7 @@
 //! The routes that a line test's client calls with the link's secret. The run is replicated and its session is not, so
 //! a client can continue a run at another node.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use serde::Deserialize;
@@ -13,6 +14,7 @@ use utoipa::ToSchema;
 use super::{id_of, random_hex};
 use crate::api::Api;
 use crate::change::SmallJson;
+use crate::client_network::ClientNetwork;
 use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
@@ -100,6 +102,7 @@ async fn describe(api: Shared, Path(secret): Path<String>) -> Result<JsonRespons
     responses((status = 201, body = LineSessionView)))]
 async fn open_session(
     api: Shared,
+    client: ClientNetwork,
     Path(secret): Path<String>,
     SmallJson(body): SmallJson<LineSessionBody>,
 ) -> Result<JsonResponse<LineSessionView>, Problem> {
@@ -113,7 +116,9 @@ async fn open_session(
     };
     let (load, run) = (run.as_ref().and_then(next_load).zip(run))
         .ok_or_else(|| Problem::not_found("this run is finished or unknown; start a new one"))?;
-    let session = open(&api, &id, &run, load).await?;
+    let access = view.nodes.records().get(&api.cluster.node_id()).and_then(|node| node.phone_access.as_ref());
+    let at = access.and_then(|access| media_address(&access.rtp_addresses, client, run.is_relayed));
+    let session = open(&api, &id, &run, load, at).await?;
     let shown = session_view(&api, &session, &run, load);
     if body.run.is_none()
         && let Err(problem) = commit(&api, LineTestAction::Start(id.clone(), run)).await
@@ -209,11 +214,18 @@ fn next_load(run: &Run) -> Option<Load> {
     Some(Load { calls: run.next_calls()?, duration_ms })
 }
 
-async fn open(api: &Api, id: &str, run: &Run, load: Load) -> Result<Session, Problem> {
+/// The node's media address in the client's family. In a relayed run, the TURN server is the node's peer.
+fn media_address(own: &[IpAddr], client: ClientNetwork, is_relayed: bool) -> Option<IpAddr> {
+    let peer = client.0.filter(|_| !is_relayed)?;
+    own.iter().copied().find(|address| address.is_ipv6() == peer.is_ipv6())
+}
+
+async fn open(api: &Api, id: &str, run: &Run, load: Load, at: Option<IpAddr>) -> Result<Session, Problem> {
     api.switch.readiness().map_err(|_| not_here())?;
     let calls_max = if load.duration_ms.is_some() { run.calls_max } else { load.calls };
     let (id, run) = (id.to_owned(), run.id.clone());
-    let session = with_responder(api, move |responder| responder.open(&id, &run, calls_max, load)).await?;
+    let session =
+        with_responder(api, move |responder| responder.open(&id, &run, calls_max, load, at)).await?;
     let result = match session {
         Ok(_) => "opened",
         Err(Busy::Link) => "link_busy",
@@ -279,4 +291,20 @@ fn find_in(view: &State, secret: &str) -> Result<Arc<LineTest>, Problem> {
     let link = link.filter(|link| link.hash == token::hash(secret) && link.expires > view.time);
     link.cloned()
         .ok_or_else(|| Problem::not_found("this link has expired or is incomplete; ask for a new one"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_direct_run_uses_the_clients_family_if_the_node_has_it() {
+        let [ipv4, ipv6, peer] =
+            ["192.0.2.1", "2001:db8::1", "2001:db8:7::"].map(|text| text.parse::<IpAddr>().unwrap());
+        let client = ClientNetwork(Some(peer));
+        assert_eq!(media_address(&[ipv4, ipv6], client, false), Some(ipv6));
+        assert_eq!(media_address(&[ipv4, ipv6], ClientNetwork(Some(ipv4)), false), Some(ipv4));
+        assert_eq!(media_address(&[ipv4, ipv6], client, true), None);
+        assert_eq!(media_address(&[ipv4], client, false), None);
+    }
 }
