@@ -190,6 +190,8 @@ pub(super) struct Unacknowledged {
     pub(super) until_ms: u64,
     /// The call ends if no ACK arrives. False if a previous owner may already have sent this 2xx and received the ACK.
     pub(super) is_first: bool,
+    /// A previous owner ran long enough to send this 2xx twice, so the peer very probably has it.
+    pub(super) is_old: bool,
 }
 
 /// T1, the round-trip estimate.
@@ -286,6 +288,7 @@ impl Leg {
             wait_ms: T1_MS,
             until_ms: now_ms + 64 * T1_MS,
             is_first: true,
+            is_old: false,
         });
     }
 

@@ -14,6 +14,7 @@ mod random;
 mod record;
 mod replica;
 mod show;
+mod takeover;
 mod transcripts;
 mod trunks;
 mod unbilled;

@@ -228,10 +228,9 @@ impl OfferAnswer {
 }
 
 impl Legs {
-    /// Schedules the caller's re-INVITE, slightly later if its 200 has only just been sent.
+    /// Schedules the caller's re-INVITE, slightly later if it may only just have got its 200.
     fn schedule_caller_refresh(&self, now: Now) -> TargetRefresh {
-        let wait_ms = if self.caller.unacknowledged.is_some() { AFTER_ANSWER_DELAY_MS } else { 0 };
-        TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 }
+        TargetRefresh::Due { at_ms: now.steady_ms + self.caller.delay_after_answer_ms(), tries: 0 }
     }
 
     /// The leg at this end, if it has accepted this node's media address and has no re-INVITE pending.
@@ -321,9 +320,11 @@ impl Call {
             }
             // The phone hung up during the outage.
             481 => {
-                if tries > 0 && self.legs.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) {
+                if let Some(leg) =
+                    self.legs.leg_mut(id).filter(|leg| tries > 0 && leg.unacknowledged.is_some())
+                {
                     // The time spent on retrying after the first 481 is not billed.
-                    self.attempts.outage_ms += AFTER_ANSWER_DELAY_MS + RETRY_MS;
+                    self.attempts.outage_ms += leg.delay_after_answer_ms() + RETRY_MS;
                 }
                 self.legs.terminate_leg(id);
                 self.finish(now, Cause::NormalClearing);
@@ -449,6 +450,11 @@ impl Call {
 }
 
 impl Leg {
+    /// How long the first re-INVITE of a takeover waits behind a resent 200.
+    fn delay_after_answer_ms(&self) -> u64 {
+        if self.unacknowledged.as_ref().is_some_and(|wait| !wait.is_old) { AFTER_ANSWER_DELAY_MS } else { 0 }
+    }
+
     /// The remote party's number, Contact, flow and trunk.
     pub fn phone(&self) -> Phone<'_> {
         let (number, contact) = (self.reached_number(), &self.dialog.remote_target);

@@ -81,6 +81,8 @@ pub struct TakeoverLeg {
 
 /// For this long after the answer, the 2xx or its ACK may still be missing (RFC 3261 section 13.3.1.4: 64*T1).
 const UNSETTLED_MS: u64 = 32_000;
+/// An owner that runs this long after the answer has the ACK, or has retransmitted its 200.
+const REPEATED_MS: u64 = 1_000;
 
 impl Legs {
     /// Delayed offer: holds back the callee's ACK if its first 2xx has an offer that the caller has not answered,
@@ -186,6 +188,9 @@ impl Call {
         }
         let attempt = record.attempts.values().rev().find(|attempt| attempt.answer.is_some())?.clone();
         let is_callee_unsettled = attempt.answer.is_some_and(|at| now.cluster.since_ms(at) < UNSETTLED_MS);
+        // An owner that only went silent may have been unable to send.
+        let seen_and_answered = record.owner_lost_at.zip(attempt.answer).filter(|_| exit_confirmed);
+        let is_answer_old = seen_and_answered.is_some_and(|(seen, at)| seen.since_ms(at) >= REPEATED_MS);
         let epoch = record.epoch;
         let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
         let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
@@ -282,6 +287,7 @@ impl Call {
             let is_callers = |invite: &Message| invite.call_id() == call.legs.caller.dialog.call_id;
             if let Some(invite) = invite.filter(is_callers) {
                 call.legs.resend_answer(now, call.legs.caller.id, invite);
+                call.legs.caller.unacknowledged.iter_mut().for_each(|wait| wait.is_old = is_answer_old);
             }
         }
         match is_unanswered {
