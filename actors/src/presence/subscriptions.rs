@@ -9,7 +9,7 @@ use tandem_sip::name_addr::NameAddr;
 use tandem_state::config::Subscription;
 use tandem_state::{Flow, State, TenantId};
 use tandem_switching::endpoint::Input;
-use tandem_switching::presence::blf::{self, BusyExtensions, NotifyParams};
+use tandem_switching::presence::blf::{self, BusyExtensions, NotifyParams, Orphans};
 use tandem_switching::presence::numbering::{Numbers, Trigger};
 
 use crate::sip::client::Client;
@@ -38,6 +38,10 @@ const SCAN_INTERVAL: Duration = Duration::from_secs(10);
 const REMOVED_MAX: usize = 500;
 /// Lets the response to the SUBSCRIBE reach the phone before the first NOTIFY.
 const FIRST_NOTIFY_DELAY: Duration = Duration::from_millis(50);
+/// Lets the re-INVITEs of a lost node's calls finish before its phones get their NOTIFYs.
+const ORPHANS_DELAY: Duration = Duration::from_millis(500);
+/// The pause after each slice of those NOTIFYs, so that they and their responses fill no queue.
+const ORPHANS_PAUSE: Duration = Duration::from_millis(20);
 
 impl Subscriptions {
     pub(crate) fn new(client: Client) -> Subscriptions {
@@ -50,11 +54,31 @@ impl Subscriptions {
 }
 
 /// Notifies the subscribers of each extension whose state has changed in this view.
-pub(crate) fn on_state_changed(subscriptions: &Subscriptions, view: &Arc<State>) {
-    for (tenant, id) in subscriptions.with(|state| state.busy.follow(view)) {
-        view.find::<Subscription>(tenant, &id).into_iter().for_each(|subscription| {
-            notify(subscriptions, view, tenant, subscription, None, Trigger::Changed)
-        });
+pub(crate) fn on_state_changed(subscriptions: &Arc<Subscriptions>, view: &Arc<State>) {
+    let (changed, losses) = subscriptions.with(|state| (state.busy.follow(view), state.busy.take_orphans()));
+    for (tenant, id) in changed {
+        notify_of_change(subscriptions, view, tenant, &id);
+    }
+    for orphans in losses {
+        tokio::spawn(notify_orphans(Arc::clone(subscriptions), orphans));
+    }
+}
+
+async fn notify_orphans(subscriptions: Arc<Subscriptions>, mut orphans: Orphans) {
+    tokio::time::sleep(ORPHANS_DELAY).await;
+    loop {
+        let Some(found) = orphans.next_slice(&subscriptions.client.node.cluster.view()) else { return };
+        for (tenant, id) in found {
+            // The view of the slice may be older than the subscriber's last NOTIFY by now.
+            notify_of_change(&subscriptions, &subscriptions.client.node.cluster.view(), tenant, &id);
+        }
+        tokio::time::sleep(ORPHANS_PAUSE).await;
+    }
+}
+
+fn notify_of_change(subscriptions: &Subscriptions, view: &State, tenant: TenantId, id: &str) {
+    if let Some(subscription) = view.find::<Subscription>(tenant, id) {
+        notify(subscriptions, view, tenant, subscription, None, Trigger::Changed);
     }
 }
 

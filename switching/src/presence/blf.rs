@@ -5,6 +5,7 @@
 //! is down, the live full node with the lowest ID.
 
 pub(crate) mod bodies;
+mod orphans;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -28,6 +29,8 @@ use crate::features::{linked_calls, settings};
 use crate::presence::{feature_keys, mwi};
 use crate::routing::{self, feature_codes};
 
+pub use orphans::Orphans;
+
 /// A tenant and an extension number.
 pub type ExtensionKey = (TenantId, String);
 
@@ -37,6 +40,7 @@ pub type ExtensionKey = (TenantId, String);
 pub struct BusyExtensions {
     before: Option<Arc<State>>,
     legs: BTreeMap<ExtensionKey, BTreeSet<LegId>>,
+    orphans: Vec<Orphans>,
 }
 
 impl BusyExtensions {
@@ -47,6 +51,7 @@ impl BusyExtensions {
             return BTreeSet::new();
         }
         let before = self.before.replace(Arc::clone(now)).unwrap_or_default();
+        self.orphans.extend(Orphans::between(&before, now));
         let busy = self.changed(&before, now).into_iter().map(|extension_key| (extension_key, false));
         let messages = mwi::Mailboxes::of(now)
             .changed_since(&mwi::Mailboxes::of(&before))
@@ -67,8 +72,12 @@ impl BusyExtensions {
             .chain(changed_reachability(&before, now))
             .chain(feature_keys::changed(&before, now))
             .chain(changed_parking_slots(&before, now))
-            .chain(orphaned_subscriptions(&before, now))
             .collect()
+    }
+
+    /// One pass for each loss of nodes that [`BusyExtensions::follow`] has seen since the last call.
+    pub fn take_orphans(&mut self) -> Vec<Orphans> {
+        std::mem::take(&mut self.orphans)
     }
 
     /// The extensions whose call, registration or DND state has changed.
@@ -234,22 +243,6 @@ fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)>
             .map(|(row, _)| row.clone())
     });
     subscriptions.collect()
-}
-
-/// The subscriptions of phones whose flow node has just gone down. That node may have left NOTIFYs unsent.
-fn orphaned_subscriptions(before: &State, now: &State) -> Vec<(TenantId, String)> {
-    let is_lost = |node: &NodeId| now.nodes.is_down(*node) && !before.nodes.is_down(*node);
-    let lost: Vec<NodeId> = now.nodes.records().keys().copied().filter(is_lost).collect();
-    if lost.is_empty() {
-        return Vec::new();
-    }
-    let is_available = |tenant: TenantId, subscription: &Subscription| {
-        binding_of(now, tenant, subscription)
-            .is_some_and(|binding| lost.contains(&now.nodes.holder_of(&binding.spec.flow)))
-    };
-    let subscriptions =
-        now.config().watches.iter().filter(|((tenant, _), subscription)| is_available(*tenant, subscription));
-    subscriptions.map(|(row, _)| row.clone()).collect()
 }
 
 /// The parts of a leg that BLF shows.
@@ -533,6 +526,27 @@ mod tests {
             notify_body(&busy, &free)
         );
         assert_eq!(busy.follow(&free), BTreeSet::new());
+    }
+
+    #[test]
+    fn the_subscriptions_of_a_lost_nodes_phones_are_found_later_and_in_slices() {
+        let (mut busy, mut state) = (BusyExtensions::default(), state_with_subscription("102"));
+        // Extension 102 has no phone.
+        for nth in 2..=150 {
+            let by = if nth == 99 { "102" } else { "101" };
+            let one = Subscription { id: format!("w{nth}"), by: by.into(), ..subscription("102") };
+            apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", one)] });
+        }
+        busy.follow(&Arc::new(state.clone()));
+        assert!(busy.take_orphans().is_empty());
+
+        state.nodes.edit().leases.clear();
+        assert_eq!(busy.follow(&Arc::new(state.clone())), BTreeSet::new());
+        let mut orphans = busy.take_orphans().pop().unwrap();
+        let slices: Vec<usize> =
+            std::iter::from_fn(|| orphans.next_slice(&state)).map(|found| found.len()).collect();
+        assert_eq!(slices, [100, 49]);
+        assert!(busy.take_orphans().is_empty());
     }
 
     #[test]

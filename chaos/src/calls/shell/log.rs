@@ -265,7 +265,11 @@ impl Simulation {
 
     fn notify_watchers(&mut self) {
         let state = Arc::clone(&self.state);
-        for (tenant, id) in self.busy.follow(&state) {
+        let mut affected = self.busy.follow(&state);
+        for mut orphans in self.busy.take_orphans() {
+            affected.extend(std::iter::from_fn(|| orphans.next_slice(&state)).flatten());
+        }
+        for (tenant, id) in affected {
             let Some(subscription) = state.find::<Subscription>(tenant, &id) else { continue };
             for node in self.processes.keys().copied().collect::<Vec<NodeId>>() {
                 self.notify(node, tenant, subscription, None);
