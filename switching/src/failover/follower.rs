@@ -76,7 +76,8 @@ impl Order {
     }
 }
 
-/// The orders that a log entry's events produce for this node. Lost calls come before takeovers.
+/// The orders that a log entry's events produce for this node. Lost calls come before takeovers. The bindings that
+/// move or end with a node come after them, because the calls are silent meanwhile.
 pub fn follow<'a, 'e>(
     ctx: NodeContext<'a>,
     events: impl Iterator<Item = &'e EventKind> + Clone,
@@ -102,11 +103,22 @@ pub fn follow<'a, 'e>(
             let follows = monitor.map(|monitor| follow_monitored_call(&ctx, monitor.call));
             std::iter::once(order).chain(follows.into_iter().flatten())
         });
+    let bindings = events.clone().filter(|event| follows_takeovers(event));
     events
+        .filter(|event| !follows_takeovers(event))
         .flat_map(move |event| orders_for(&ctx, event))
         .chain((!lost.is_empty()).then_some(Order::DropCalls(lost)))
         .chain(gained)
+        .chain(bindings.flat_map(move |event| orders_for(&ctx, event)))
         .chain(obsolete.into_iter().flatten())
+}
+
+/// The orders of these events follow from the view, so their place among an entry's other orders is free.
+fn follows_takeovers(event: &EventKind) -> bool {
+    matches!(
+        event,
+        EventKind::AddressMoved(_) | EventKind::RegistrationRemoved(_, UnbindReason::ConnectionLost)
+    )
 }
 
 /// Hangs up this node's unanswered originated calls whose scheduled call was cancelled or whose conference is empty.
@@ -380,8 +392,8 @@ fn own(ctx: &NodeContext<'_>, call: &tandem_state::Call) -> Option<Order> {
 mod tests {
     use super::*;
     use crate::fixture::{self, Node};
-    use tandem_state::event::CallInfo;
-    use tandem_state::{InteractionId, Party};
+    use tandem_state::event::{CallInfo, CallMove};
+    use tandem_state::{CallEpoch, Command, InteractionId, NodeEpoch, Party};
 
     fn ended(id: u128, node: u64, cause: Cause) -> EventKind {
         let party = || Party { number: "101".into(), name: String::new() };
@@ -390,6 +402,22 @@ mod tests {
             CallInfo { id, interaction, node: NodeId(node), from: party(), to: party(), connected: None },
             cause,
         )
+    }
+
+    #[test]
+    fn calls_are_taken_over_before_the_bindings_of_their_service_address() {
+        let (node, mut state, binding) = (Node::default(), fixture::state(), fixture::binding());
+        let address = AddressMove { address: binding.flow.local.ip(), from: NodeId(2), to: NodeId(1) };
+        fixture::apply(
+            &mut state,
+            1_000,
+            Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None },
+        );
+        let EventKind::CallEnded(call, _) = ended(1, 1, Cause::NodeLost) else { panic!("another event") };
+        let moved = CallMove { from: NodeId(2), epoch: CallEpoch(2), exit_confirmed: true };
+        let events = [EventKind::AddressMoved(address), EventKind::CallMoved(call, moved)];
+        let orders: Vec<Order> = follow(node.context(&state, 0), events.iter()).collect();
+        assert!(matches!(orders.as_slice(), [Order::TakeOver { .. }, Order::StartBinding(_)]), "{orders:?}");
     }
 
     #[test]
