@@ -8,6 +8,9 @@ use tandem_state::Command;
 
 use crate::runner::{Failure, Job};
 
+/// The accounts in one command. Calls wait while it is applied, and at midnight all accounts of a time zone are due.
+const BATCH: usize = 50;
+
 pub(crate) struct Periods(pub(crate) Cluster);
 
 impl Periods {
@@ -28,7 +31,10 @@ impl Job for Periods {
     }
 
     async fn run(&self, (): &(), _: u32) -> Result<(), String> {
-        crate::commit(&self.0, Command::OpenPeriods { periods: self.due() }).await
+        for periods in self.due().chunks(BATCH) {
+            crate::commit(&self.0, Command::OpenPeriods { periods: periods.to_vec() }).await?;
+        }
+        Ok(())
     }
 
     fn log_failure(&self, (): &(), failure: &Failure, is_repeat: bool) {
