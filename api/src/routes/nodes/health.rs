@@ -4,6 +4,7 @@ use axum::http::header;
 use axum::http::request::Parts;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
+use tokio::sync::Semaphore;
 use utoipa::ToSchema;
 
 use crate::metrics_access::without_tenants;
@@ -11,6 +12,9 @@ use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+
+/// Scrapes need no token, so all of them together get one thread.
+static RENDERING: Semaphore = Semaphore::const_new(1);
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(healthz), Access::Public, BodyLimit::None, ListKind::No);
@@ -59,7 +63,14 @@ pub(crate) async fn readyz(api: Shared) -> Result<JsonResponse<Health>, Problem>
 pub(crate) async fn metrics(api: Shared, request: Parts) -> Result<Response, Problem> {
     let shows_tenants = api.metrics_access.shows_tenants(&api.cluster.view(), &request)?;
     crate::metrics::refresh(&api).await;
-    let page = api.prometheus.render();
-    let page = if shows_tenants { page } else { without_tenants(&page) };
+    // Thousands of series take long enough to delay calls. The pool of `workers` is no place for this, because a disk
+    // that hangs can fill it.
+    let permit = RENDERING.acquire().await.map_err(|_| Problem::internal())?;
+    let prometheus = api.prometheus.clone();
+    let render = move || {
+        let (_permit, page) = (permit, prometheus.render());
+        if shows_tenants { page } else { without_tenants(&page) }
+    };
+    let page = tokio::task::spawn_blocking(render).await.map_err(|_| Problem::internal())?;
     Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4; charset=utf-8")], page).into_response())
 }
