@@ -57,7 +57,7 @@ image: docs build ## the package and its OCI image, into target/debian
 # What can fail quickly comes before the long build.
 release: ## package, apt repository, OCI image, SBOM and checksums, into target/dist (TANDEM_SIGNING_KEY=fingerprint)
 	@deploy/install/repository.sh
-	@deploy/release/key.sh >/dev/null
+	@deploy/release/maintainer.sh >/dev/null
 	@deploy/install/release.sh
 	@console/build.sh
 	@[ -e console/dist/app.js.br ] || { echo 'release: the console needs Node.js 20 or later' >&2; exit 1; }

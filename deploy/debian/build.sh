@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Makes the Debian package of a program that is built already, and prints where it is: build.sh PROGRAM FOLDER
 # MANUAL names the output of `make docs`, which the package then includes.
+# TANDEM_MAINTAINER is "NAME <ADDRESS>". By default it is the user who builds.
 # Tests save time with DPKG_DEB_COMPRESSOR_TYPE=none.
 set -eu -o pipefail
 umask 022
@@ -9,6 +10,7 @@ mkdir -p "$2"
 folder=$(realpath "$2")
 manual=${MANUAL:+$(realpath "$MANUAL")}
 [ -z "$manual" ] || [ -f "$manual/searchindex.js" ] || { echo "package: $manual is not the site; run make docs" >&2; exit 1; }
+[ -z "${CARGO_TARGET_DIR:-}" ] || CARGO_TARGET_DIR=$(realpath -m "$CARGO_TARGET_DIR")
 cd "$(dirname "$0")"
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -45,7 +47,8 @@ completion fish usr/share/fish/vendor_completions.d/tandem.fish
 
 { cat copyright && sed -n '5,$ { s/^$/./; s/^/ /; p }' ../../LICENSE-MIT; } >"$work/copyright"
 put 644 "$work/copyright" usr/share/doc/tandem/copyright
-maintainer=$(sed -n 's/^Maintainer: //p' control.in)
+python3 -B ../release/licenses.py "$root/usr/share/doc/tandem/licenses"
+maintainer=${TANDEM_MAINTAINER:-$(id -un) <$(id -un)@$(uname -n)>}
 printf 'tandem (%s) unstable; urgency=medium\n\n  * This release.\n\n -- %s  %s\n' \
     "$version" "$maintainer" "$(date -R -r "$program")" | gzip -9n >"$work/changelog.gz"
 put 644 "$work/changelog.gz" usr/share/doc/tandem/changelog.gz
@@ -58,7 +61,8 @@ libraries=$(cd "$work" && dpkg-shlibdeps -O "$root/usr/bin/tandem" "$root/usr/bi
 size=$(du -sk "$root" | cut -f1)
 (cd "$root" && find usr -type f -print0 | sort -z | xargs -0 md5sum) >"$work/md5sums"
 put 644 "$work/md5sums" DEBIAN/md5sums
-sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/; s/@LIBRARIES@/$libraries/" control.in >"$root/DEBIAN/control"
+sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/; s/@LIBRARIES@/$libraries/" control.in |
+    MAINTAINER=$maintainer awk '/^Maintainer:/ { $0 = "Maintainer: " ENVIRON["MAINTAINER"] } 1' >"$root/DEBIAN/control"
 (cd "$root" && find etc -type f -printf '/%p\n') >"$root/DEBIAN/conffiles"
 install -m 755 postinst prerm postrm "$root/DEBIAN/"
 

@@ -8,6 +8,8 @@ umask 022
 here=$(dirname "$0")
 python=${CARGO_TARGET_DIR:-$here/../../target}/release-python/bin/python
 key=$("$here/key.sh")
+TANDEM_MAINTAINER=$("$here/maintainer.sh")
+export TANDEM_MAINTAINER
 folder=$(realpath -m "$2")
 if [ -e "$folder" ] && [ -n "$(ls -A "$folder")" ] && [ ! -e "$folder/SHA256SUMS" ]; then
     echo "release: $folder is not empty, and holds no release" >&2
@@ -21,7 +23,7 @@ dist=$work/dist
 echo "release: $("$1" --version), signed by $key"
 package=$("$here/../debian/build.sh" "$1" "$dist")
 echo "release: the SBOM"
-"$python" "$here/sbom.py" "$package" >"${package%.deb}.cdx.json"
+"$python" -B "$here/sbom.py" "$package" >"${package%.deb}.cdx.json"
 echo "release: the OCI image"
 "$here/../container/build.sh" "$package" "$dist" >/dev/null
 echo "release: the apt repository and the checksums"

@@ -8,39 +8,21 @@ It fails if the document violates the schema, or if the program contains a crate
 import base64
 import hashlib
 import json
-import os
 import re
-import subprocess
 import sys
 import tempfile
-import tomllib
 import uuid
 from collections.abc import Iterator
 from datetime import UTC, datetime
 from pathlib import Path
-from typing import Any
 from urllib.parse import quote
 
 # The linters' environment does not have this package.
 from cyclonedx.schema import SchemaVersion  # type: ignore[import-not-found]
 from cyclonedx.validation.json import JsonStrictValidator  # type: ignore[import-not-found]
+from dependencies import ROOT, SITE_PACKAGES, Json, bundled_entries, console_packages, linked_crates, run, site_pins
 
-HERE = Path(__file__).resolve().parent
-ROOT = HERE.parent.parent
 LICENSE = "MIT OR Apache-2.0"
-
-# Its manifest names no licence; see deny.toml.
-CRATE_LICENSES = {"rsip": "X11-swapped"}
-# Vite compiles tables from this development dependency into the console.
-NPM_DATA = "node_modules/libphonenumber-js"
-# Their scripts and style sheets are part of the manual's site.
-SITE_PACKAGES = {"furo": "MIT", "sphinx": "BSD-2-Clause"}
-
-Json = dict[str, Any]
-
-
-def run(*command: str | Path) -> str:
-    return subprocess.run(command, cwd=ROOT, stdout=subprocess.PIPE, text=True, check=True).stdout
 
 
 def sha256(content: bytes) -> list[Json]:
@@ -57,19 +39,9 @@ def library(ecosystem: str, name: str, version: str, expression: str | None) -> 
 
 
 def crates() -> Iterator[Json]:
-    """The crates that are linked for this machine: without build scripts' and tests' dependencies, and macros."""
-    lock = tomllib.loads((ROOT / "Cargo.lock").read_text())["package"]
-    checksums = {(crate["name"], crate["version"]): crate.get("checksum") for crate in lock}
-    selection = ["--locked", "--package", "tandem", "--edges", "normal,no-proc-macro"]
-    layout = ["--prefix", "depth", "--color", "never", "--format", "|{p}|{l}|{r}|"]
-    tree = run(os.environ.get("CARGO", "cargo"), "tree", *selection, *layout)
-    rows = re.findall(r"^\d+\|(\S+) v([^ |]+)[^|]*\|([^|]*)\|([^|]*)\|", tree, re.MULTILINE)
-    for name, version, expression, repository in sorted(set(rows)):
-        # Tandem's own crates have no checksum.
-        if checksum := checksums[name, version]:
-            expression = re.sub(" */ *", " OR ", expression) or CRATE_LICENSES[name]
-            crate = library("cargo", name, version, expression) | {"hashes": [{"alg": "SHA-256", "content": checksum}]}
-            yield crate | ({"externalReferences": [{"type": "vcs", "url": repository}]} if repository else {})
+    for name, version, expression, repository, checksum in linked_crates():
+        crate = library("cargo", name, version, expression) | {"hashes": [{"alg": "SHA-256", "content": checksum}]}
+        yield crate | ({"externalReferences": [{"type": "vcs", "url": repository}]} if repository else {})
 
 
 def standard_library(program: bytes) -> Json:
@@ -80,24 +52,20 @@ def standard_library(program: bytes) -> Json:
 
 
 def npm_packages() -> Iterator[Json]:
-    """The console's run-time dependencies."""
-    for path, package in json.loads((ROOT / "console/package-lock.json").read_text())["packages"].items():
-        name = path.rpartition("node_modules/")[2]
-        is_for_build = package.get("dev") or package.get("devOptional") or name.startswith("@types/")
-        if path == NPM_DATA or (path and not is_for_build):
-            digest = base64.b64decode(package["integrity"].removeprefix("sha512-")).hex()
-            hashes = [{"alg": "SHA-512", "content": digest}]
-            yield library("npm", name, package["version"], package["license"]) | {"hashes": hashes}
+    for name, _, package in console_packages():
+        digest = base64.b64decode(package["integrity"].removeprefix("sha512-")).hex()
+        hashes = [{"alg": "SHA-512", "content": digest}]
+        yield library("npm", name, package["version"], package["license"]) | {"hashes": hashes}
 
 
 def site_packages() -> Iterator[Json]:
-    pins = dict(re.findall(r"^(\S+)==(\S+)", (ROOT / "docs/site/requirements.txt").read_text(), re.MULTILINE))
+    pins = site_pins()
     for name, expression in SITE_PACKAGES.items():
         yield library("pypi", name, pins[name], expression)
 
 
 def bundled() -> Iterator[Json]:
-    for entry in tomllib.loads((HERE / "bundled.toml").read_text())["component"]:
+    for entry in bundled_entries():
         files = [(ROOT / name).resolve(strict=True) for name in entry["files"]]
         component = {key: entry[key] for key in ("type", "name", "description")} | licensed(entry.get("license"))
         component["bom-ref"] = f"bundled:{entry['name']}"

@@ -11,6 +11,7 @@ version=$("$program" --version | cut -d' ' -f2)
 export GNUPGHOME=$work/gnupg DPKG_DEB_COMPRESSOR_TYPE=none
 TANDEM_SIGNING_KEY=$("$here/test-key.sh" "$GNUPGHOME")
 export TANDEM_SIGNING_KEY
+unset TANDEM_MAINTAINER
 
 step() {
     local name=$1 began=$SECONDS
@@ -60,6 +61,23 @@ sbom_lists_each_kind() {
         and $names - ["proptest", "serde_derive", "windows-sys", "vite"] == $names' "$dist"/*.cdx.json
 }
 
+names_its_maintainer() {
+    [ "$(dpkg-deb --field "$dist"/tandem_*.deb Maintainer)" = 'Tandem test key <test@tandem.example>' ] &&
+        [ "$(TANDEM_MAINTAINER='A & B <a@b.example>' "$here/maintainer.sh")" = 'A & B <a@b.example>' ] &&
+        TANDEM_MAINTAINER=nobody fails_with "is not NAME <ADDRESS>" "$here/maintainer.sh"
+}
+
+has_licence_texts() {
+    local texts=$work/files/usr/share/doc/tandem/licenses listed title
+    dpkg-deb --extract "$dist"/tandem_*.deb "$work/files" && [ -s "$texts/rust-standard-library.html" ] &&
+        listed=$(jq -r '.components[] | select(.purl // "" | test("^pkg:(cargo|npm|pypi)/"))
+            | "\(.name) \(.version) "' "$dist"/*.cdx.json) || return
+    while IFS= read -r title; do
+        grep -qF -- "$title" "$texts/third-party.txt" || { echo "no text for $title"; return 1; }
+    done <<<"$listed"
+    grep -q 'Xiph.Org' "$texts/third-party.txt" && grep -q 'SIL OPEN FONT LICENSE' "$texts/third-party.txt"
+}
+
 keeps_a_published_version() {
     cp "$dist"/tandem_*.deb "$work/changed.deb" && echo >>"$work/changed.deb" &&
         "$here/repository.sh" "$dist/apt" "$dist"/tandem_*.deb &&
@@ -73,4 +91,6 @@ step "apt accepts the repository and downloads the package" download "$dist/tand
 step "apt refuses it under another key" refuses_another_key
 step "a published version cannot change" keeps_a_published_version
 step "the SBOM lists crates, npm packages, fonts and data, and no build tools" sbom_lists_each_kind
+step "the package has the licence text of each component in the SBOM" has_licence_texts
+step "the package's maintainer is the key's owner, unless another is given" names_its_maintainer
 "$here/../container/try.sh" "$dist"/*.oci.tar "$phones"
