@@ -1,5 +1,6 @@
 //! The steps of the old cluster. Its leader proposes them, except for the start and a cancellation.
 
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
@@ -62,6 +63,11 @@ impl Destination {
     /// The URL that the tenant's users and phones are sent to.
     pub fn first_url(&self) -> &str {
         self.url.split(',').next().unwrap_or_default()
+    }
+
+    /// One URL in common shows that it is the same cluster.
+    fn is_same_cluster(&self, other: &Destination) -> bool {
+        self.url.split(',').any(|known| other.url.split(',').any(|url| url == known))
     }
 }
 
@@ -187,8 +193,7 @@ pub(super) fn start(state: &mut State, step: &mut ApplyStep<'_>, name: &str, to:
     let key = former.as_ref().map_or(&to.key, |former| &former.to.key).clone();
     let departure = match former {
         Some(former) if !matches!(former.phase, MovePhase::Undone | MovePhase::Returned) => {
-            // One URL in common shows that it is the same cluster.
-            if !former.to.url.split(',').any(|known| to.url.split(',').any(|url| url == known)) {
+            if !former.to.is_same_cluster(to) {
                 let url = &former.to.url;
                 return Err(conflict(reason!(WrongState, "tenant {name} has a move to {url} already")));
             }
@@ -205,6 +210,7 @@ pub(super) fn start(state: &mut State, step: &mut ApplyStep<'_>, name: &str, to:
         }
         _ => {
             check_no_port(state, name)?;
+            check_shared_hosts(state, name, to)?;
             Departure { to: Destination { key, ..to.clone() }, since: step.now, ..Departure::default() }
         }
     };
@@ -222,6 +228,31 @@ fn check_no_port(state: &State, name: &str) -> Result<(), Refusal> {
     }
 }
 
+/// A login that is added after a move shows only its shared host, so all tenants that leave a host must go to one
+/// cluster (decision 0130).
+fn check_shared_hosts(state: &State, name: &str, to: &Destination) -> Result<(), Refusal> {
+    let hosts_of = |root: &str| -> Vec<String> {
+        let members = family(state, root).into_iter().filter_map(|id| state.tenant(id));
+        members.flat_map(|tenant| tenant.shared_hosts().iter().cloned()).collect()
+    };
+    let own: BTreeSet<String> = hosts_of(name).into_iter().collect();
+    for (other, departure) in &state.moves.departures {
+        let is_here = matches!(departure.phase, MovePhase::Undone | MovePhase::Returned);
+        if is_here || departure.to.is_same_cluster(to) {
+            continue;
+        }
+        if let Some(host) = hosts_of(other).into_iter().find(|host| own.contains(host)) {
+            let url = departure.to.first_url();
+            return Err(conflict(reason!(
+                InUse,
+                "the shared host {host} leads to {url} for tenant {other}, and can lead to only one cluster: move \
+                 there, or first give these phones another server and remove the host"
+            )));
+        }
+    }
+    Ok(())
+}
+
 pub(super) fn advance(
     state: &mut State,
     step: &mut ApplyStep<'_>,
@@ -234,7 +265,11 @@ pub(super) fn advance(
     let known = state.moves.departures.get(name).filter(|one| one.to.id == id).cloned();
     let known = known.ok_or_else(|| Refusal::NoSuch(format!("move of tenant {}", excerpt(name))))?;
     match (next, known.phase) {
-        (Step::Freeze, Copying) => freeze(state, step, name)?,
+        (Step::Freeze, Copying) => {
+            // The tenant may have got a shared host since the start.
+            check_shared_hosts(state, name, &known.to)?;
+            freeze(state, step, name)?;
+        }
         (Step::Offer(copy), Frozen) if copy.position >= known.frozen_at => {
             state.moves.enter(name, Offered, step.now);
             state.moves.change(name, |one| one.copy = Some(*copy));

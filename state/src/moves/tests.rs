@@ -326,6 +326,40 @@ fn a_reseller_moves_with_its_customers_and_can_return() {
 }
 
 #[test]
+fn the_tenants_that_leave_a_shared_host_go_to_one_cluster() {
+    let share = |cluster: &mut Cluster, name: &str, hosts: &[&str]| {
+        let shared_hosts = Some(hosts.iter().map(|host| (*host).to_owned()).collect());
+        let sharing = Tenant { shared_hosts, ..cluster.state.tenant(cluster.id_of(name)).unwrap().clone() };
+        cluster.commit(configure(vec![ConfigChange::tenant(sharing)])).unwrap();
+    };
+    let mut world = World::new();
+    world.old.add_paying("other", "");
+    world.old.add_paying("resold", "other");
+    share(&mut world.old, "acme", &["shared.example"]);
+    share(&mut world.old, "resold", &["shared.example"]);
+    world.start("acme").unwrap();
+    world.reach(MovePhase::Moved);
+    let (first, old) = (world.departure().to, &mut world.old);
+    let start = |url: &str| {
+        MoveAction::Start("other".into(), Destination { id: 9, url: url.into(), ..first.clone() })
+    };
+    let step = |step: DepartureStep| MoveAction::Depart("other".into(), 9, step);
+    let is_refused = |outcome: Outcome| {
+        outcome.is_err_and(|why| why.to_string().contains("shared.example leads to https://new.example"))
+    };
+    assert!(is_refused(old.commit(start("https://third.example"))));
+    old.commit(start("https://n2.new.example,https://new.example")).unwrap();
+    old.commit(step(DepartureStep::Cancel("cancelled".into()))).unwrap();
+
+    share(old, "resold", &["another.example"]);
+    old.commit(start("https://third.example")).unwrap();
+    share(old, "resold", &["shared.example"]);
+    assert!(is_refused(old.commit(step(DepartureStep::Freeze))));
+    share(old, "resold", &["another.example"]);
+    old.commit(step(DepartureStep::Freeze)).unwrap();
+}
+
+#[test]
 fn an_inbound_sms_and_the_refund_of_a_failed_one_follow() {
     let mut world = World::new();
     world.old.put::<Number>(
@@ -467,7 +501,10 @@ fn a_frozen_tenant_resumes_without_the_new_cluster_but_an_offered_one_raises_an_
     }
     assert_raised(&world.old.state, AlertKind::MoveStuck);
     world.old.start_call("acme", 10).unwrap();
+    let is_held = |at: &Cluster| at.state.billing.is_bill_held(&at.state.common, TenantId(1));
+    assert!(is_held(&world.old));
     world.reach(MovePhase::Undone);
+    assert!(!is_held(&world.old), "its invoices need no activation");
     assert_cleared(&world.old.state, AlertKind::MoveStuck);
     assert!(world.old.is_active());
 }
