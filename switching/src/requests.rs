@@ -113,7 +113,8 @@ pub enum Output {
     Count(Count),
 }
 
-/// Whether the request is an INVITE to an emergency number of the tenant that it claims, or whose PBX has sent it.
+/// Whether the request is an INVITE to an emergency number of the tenant that it claims, or whose PBX or Teams user
+/// has sent it.
 pub(crate) fn is_emergency_invite(
     ctx: &NodeContext<'_>,
     request: &Message,
@@ -122,7 +123,8 @@ pub(crate) fn is_emergency_invite(
     let of_pbx = || crate::routing::pbx::caller(ctx.view, flow, request).map(|user| user.tenant);
     let dials = |tenant: TenantId| dials_emergency(ctx, tenant, request);
     let is_claimed = || Claim::of(ctx.view, request).any_tenant(ctx.view, dials);
-    *request.method() == Method::Invite && of_pbx().map_or_else(is_claimed, dials)
+    crate::routing::teams::is_emergency_invite(ctx.view, flow, request)
+        || (*request.method() == Method::Invite && of_pbx().map_or_else(is_claimed, dials))
 }
 
 /// Whether the request is an INVITE to an emergency number of this tenant.

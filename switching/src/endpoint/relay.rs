@@ -33,7 +33,7 @@ use crate::metric::Count;
 use crate::requests::authentication::{Claim, has_wrong_credentials};
 use crate::requests::response::Answer;
 use crate::requests::{dials_emergency, is_emergency_invite};
-use crate::routing::{self, pbx, trunks};
+use crate::routing::{self, pbx, teams, trunks};
 
 /// An address that has left a request unanswered for this long is tried last. The sender's second retransmission then
 /// goes to another one.
@@ -96,7 +96,17 @@ pub(crate) fn host_behind(route_set: &[String]) -> Option<IpAddr> {
 
 /// The address to which a former cluster's ticket in a route set or a `Path` leads.
 pub(crate) fn address_behind(routes: &[String]) -> Option<SocketAddr> {
-    routes.iter().rev().find_map(|route| Some(Ticket::peek(user_of(route)?)?.flow?.remote))
+    flow_behind(routes).map(|flow| flow.remote)
+}
+
+/// The former cluster's flow in such a ticket. Nothing can be sent on it.
+pub(crate) fn flow_behind(routes: &[String]) -> Option<Flow> {
+    routes.iter().rev().find_map(|route| Ticket::peek(user_of(route)?)?.flow)
+}
+
+/// Whether only one of a request and its dialog runs through a former cluster.
+pub(crate) fn has_other_path(request: &Message, route_set: &[String]) -> bool {
+    request.header(SOURCE).is_some() != flow_behind(route_set).is_some()
 }
 
 fn user_of(route: &str) -> Option<&str> {
@@ -130,7 +140,7 @@ fn tenant_of(view: &State, flow: &Flow, request: &Message) -> Option<TenantId> {
         let (tenant, _) = view.tenant_by_name(owner)?;
         senders.iter().all(|other| other.tenant.as_deref() == Some(owner)).then_some(tenant)
     };
-    by_did.or_else(by_pbx).or_else(by_claim).or_else(by_owner)
+    teams::tenant_of(view, flow, request).or(by_did).or_else(by_pbx).or_else(by_claim).or_else(by_owner)
 }
 
 impl Relay {
@@ -274,7 +284,9 @@ impl Endpoint {
             |dialog| ctx.local.has_dialog(dialog) || owner_of(view, dialog, false).is_some();
         // The ACK of an error has no route. The new cluster's 481 to a refresh makes the phone subscribe again.
         let may_have_tag = matches!(method, Method::Ack | Method::Subscribe);
-        if (request.to().tag().is_some() && !may_have_tag)
+        // Teams sends the requests of a dialog to the SBC name, also if the new cluster has called it directly.
+        let is_from_teams = || teams::addressed(view, flow, request).is_some();
+        if (request.to().tag().is_some() && !may_have_tag && !is_from_teams())
             || *method == Method::Options
             || self.table.contains(&key)
             || DialogId::of_incoming(request).is_some_and(is_local_dialog)
@@ -291,7 +303,8 @@ impl Endpoint {
         let tenant = tenant_of(view, flow, request).filter(|tenant| view.has_moved(*tenant))?;
         let (departure, _) = view.moves.departure_of(view.tenant(tenant)?)?;
         // A login that this cluster refuses may have been added or changed in the new one.
-        let stays = dials_emergency(ctx, tenant, request)
+        let stays = (dials_emergency(ctx, tenant, request)
+            || teams::is_emergency_invite(view, flow, request))
             && !self.relay.takes_emergency_call(ctx, departure, flow)
             && !has_wrong_credentials(&Claim::of(view, request));
         (!stays).then(|| departure.to_owned())

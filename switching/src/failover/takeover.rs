@@ -231,7 +231,7 @@ fn resume_answered(
         legs: legs
             .map(|((record, signalling_paths), media)| {
                 let trunk_line = trunk_line(ctx, &record);
-                let teams = routing::teams::line_of(ctx.view, tenant, &record.flow);
+                let teams = routing::teams::line_of_leg(ctx.view, tenant, &record);
                 let takes_tones = routing::takes_tones(ctx.view, tenant, &record.party.number, &record.flow);
                 TakeoverLeg { record, media: *media, paths: signalling_paths, trunk_line, teams, takes_tones }
             })
@@ -354,7 +354,7 @@ fn resume_ringing(
         invite,
         flow: signalling_path.flow,
         trunk_line: trunk_line(ctx, &caller),
-        teams: routing::teams::line_of(ctx.view, record.tenant, &caller.flow),
+        teams: routing::teams::line_of_leg(ctx.view, record.tenant, &caller),
         sent_by: signalling_path.sent_by,
         leg,
         media: *towards_caller,

@@ -161,7 +161,7 @@ impl RequestHandler {
             return self.answer(request, Answer::of(484));
         };
         let domain;
-        if routing::teams::line_of(ctx.view, user.tenant, &request.flow).is_some() {
+        if routing::teams::line_of_request(ctx.view, user.tenant, &request).is_some() {
             let number = routing::teams::dialled(ctx.view, user.tenant, &dialled.number).to_owned();
             domain = user.domain.clone();
             dialled = Dialled { number: number.into(), host: &domain };
@@ -506,7 +506,7 @@ impl RequestHandler {
         Some(Pickup {
             takes_tones: routing::takes_tones(ctx.view, user.tenant, &user.party.number, &request.flow),
             wants_srtp: routing::wants_srtp(ctx.view, user.tenant, &user.party.number, &request.flow),
-            teams: routing::teams::line_of(ctx.view, user.tenant, &request.flow),
+            teams: routing::teams::line_of_request(ctx.view, user.tenant, &request),
             leg: ctx.generate_leg_id(),
             party: user.party,
             sent_by: routing::sent_by(ctx.view, &request.flow),
@@ -558,7 +558,7 @@ impl RequestHandler {
             invite: request.message.clone(),
             key: request.key.clone(),
             flow: request.flow.clone(),
-            teams: routing::teams::line_of(ctx.view, user.tenant, &request.flow),
+            teams: routing::teams::line_of_request(ctx.view, user.tenant, &request),
             trunk_line,
             leg,
             media: *towards_caller,

@@ -16,6 +16,7 @@ mod explained;
 mod logins;
 mod overload;
 mod phones;
+mod teams;
 
 /// A request handler on node 1, with its context.
 struct Harness {

@@ -79,7 +79,7 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
     let link = linked_calls::target(ctx, leg, &other.party, by);
     let is_phone = other.trunk.is_empty() && !linked_calls::is_loopback_flow(&other.flow);
     // Teams takes no INVITE with `Replaces`.
-    let is_phone = is_phone && super::teams::line_of(ctx.view, call.tenant, &other.flow).is_none();
+    let is_phone = is_phone && super::teams::line_of_leg(ctx.view, call.tenant, other).is_none();
     // A mute belongs to the party's leg, which a link keeps.
     let is_phone = is_phone && !other.control().is_muted;
     let target = match ctx.view.extension(call.tenant, &other.party.number).filter(|_| is_phone) {

@@ -6,15 +6,16 @@ use std::sync::Arc;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
+use tandem_sip::method::Method;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{DirectRouting, Extension, Proxy, Trunk};
-use tandem_state::{Flow, Party, State, TenantId, Transport};
+use tandem_state::{Flow, LegRecord, Party, State, TenantId, Transport};
 
 use super::trunks::{self, Hop};
 use super::{TARGETS_MAX, Target, ThisNode};
 use crate::context::NodeContext;
-use crate::endpoint::Request;
+use crate::endpoint::{Request, relay};
 use crate::requests::authentication::User;
 use crate::requests::response::Answer;
 
@@ -54,13 +55,23 @@ fn comes_from(trunk: &Trunk, flow: &Flow) -> bool {
 }
 
 /// The line of a tenant's leg on this flow, if the flow's peer is Teams.
-pub(crate) fn line_of(view: &State, tenant: TenantId, flow: &Flow) -> Option<Arc<TeamsLine>> {
+fn line_of(view: &State, tenant: TenantId, flow: &Flow) -> Option<Arc<TeamsLine>> {
     if flow.transport != Transport::Tls {
         return None;
     }
     view.teams_trunks(tenant)
         .find(|(trunk, _)| comes_from(trunk, flow))
         .and_then(|(trunk, _)| TeamsLine::of(trunk))
+}
+
+/// The line of the leg that a request starts, if Teams has sent it here or to a former cluster of the tenant.
+pub(crate) fn line_of_request(view: &State, tenant: TenantId, request: &Request) -> Option<Arc<TeamsLine>> {
+    line_of(view, tenant, &relay::origin(view, &request.flow, &request.message))
+}
+
+/// The line of a stored leg, if its peer is Teams, also through a former cluster of the tenant.
+pub(crate) fn line_of_leg(view: &State, tenant: TenantId, leg: &LegRecord) -> Option<Arc<TeamsLine>> {
+    line_of(view, tenant, relay::flow_behind(&leg.dialog.route_set).as_ref().unwrap_or(&leg.flow))
 }
 
 /// The trunk that a request from Teams addresses. All organisations share Microsoft's addresses, so the FQDN in the
@@ -70,12 +81,39 @@ pub(crate) fn addressed<'a>(
     flow: &Flow,
     request: &Message,
 ) -> Option<(&'a Trunk, &'a DirectRouting)> {
+    let flow = relay::origin(view, flow, request);
     if flow.transport != Transport::Tls {
         return None;
     }
-    let host = Uri::parse(request.request_uri()).ok()?.host;
+    named(view, &flow, Uri::parse(request.request_uri()).ok()?.host)
+}
+
+/// The trunk with the SBC name `host`, if the flow's peer is Teams.
+fn named<'a>(view: &'a State, flow: &Flow, host: &str) -> Option<(&'a Trunk, &'a DirectRouting)> {
     let mut trunks = view.index().trunks.shared().filter_map(|one| Some((one, one.teams.as_deref()?)));
     trunks.find(|(trunk, teams)| teams.fqdn.eq_ignore_ascii_case(host) && comes_from(trunk, flow))
+}
+
+/// This node's address on a flow, if its peer is Teams and knows the node as `host`.
+pub(crate) fn sent_by(view: &State, flow: &Flow, host: &str) -> Option<String> {
+    if flow.transport != Transport::Tls {
+        return None;
+    }
+    Some(TeamsLine::of(named(view, flow, host)?.0)?.sent_by(flow))
+}
+
+/// The tenant that a request from Teams addresses.
+pub(crate) fn tenant_of(view: &State, flow: &Flow, request: &Message) -> Option<TenantId> {
+    Some(view.tenant_by_name(&addressed(view, flow, request)?.1.tenant)?.0)
+}
+
+/// Whether the request is an INVITE from Teams to an emergency number.
+pub(crate) fn is_emergency_invite(view: &State, flow: &Flow, request: &Message) -> bool {
+    let dials = |tenant: TenantId| {
+        let number = Uri::parse(request.request_uri()).ok().and_then(|uri| uri.number());
+        number.is_some_and(|number| view.is_emergency(tenant, dialled(view, tenant, &number)))
+    };
+    *request.method() == Method::Invite && tenant_of(view, flow, request).is_some_and(dials)
 }
 
 /// The response to an OPTIONS ping, if it comes from Teams.

@@ -201,7 +201,7 @@ impl Call {
             // No path to the phone was known at the takeover, so use the address on which its request arrived.
             leg.sent_by = flow.local.to_string();
         }
-        leg.flow = flow;
+        leg.follow_flow(flow, &message);
         if !super::messages::unsupported_option_tags(&message).is_empty() && *message.method() != Method::Bye
         {
             return self.legs.respond_without_body(id, key, &message, 420, None);

@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
-use tandem_state::LegId;
+use tandem_sip::message::Message;
+use tandem_state::{Flow, LegId};
 
 use super::messages::{ALLOW, name_addr};
 use crate::call::attempts::Attempts;
 use crate::call::legs::Legs;
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Effect, Leg};
+use crate::endpoint::relay;
 use crate::machine::Now;
 use crate::routing::caller_id::Identity;
 use crate::routing::teams::{self, TeamsLine};
@@ -32,6 +34,14 @@ impl Leg {
         self.dialog.remote =
             name_addr("", self.dialog.remote_target.trim_end_matches(";transport=tls"), None);
         self.set_teams(Some(line));
+    }
+
+    /// Continues on the flow of the peer's latest request. Teams sends to whichever cluster has the SBC name, and a
+    /// flow of that path is of no use to a dialog that has the other one.
+    pub(in crate::call) fn follow_flow(&mut self, flow: Flow, request: &Message) {
+        if !(self.is_teams() && relay::has_other_path(request, &self.dialog.route_set)) {
+            self.flow = flow;
+        }
     }
 
     pub fn is_teams(&self) -> bool {

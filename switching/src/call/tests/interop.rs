@@ -201,6 +201,16 @@ fn a_teams_user_on_hold_gets_music_and_no_sendonly() {
 }
 
 #[test]
+fn a_direct_leg_to_teams_keeps_its_flow_when_a_former_cluster_forwards_a_request() {
+    for (more, is_followed) in [(&["Tandem-Source: signed"][..], false), (&[][..], true)] {
+        let (mut harness, other) = (call_to_teams(), crate::fixture::flow(77));
+        let leg = &mut harness.call.as_mut().unwrap().legs.callees[0];
+        leg.follow_flow(other.clone(), &crate::fixture::register("102", "acme.example", 2, more));
+        assert_eq!(leg.flow == other, is_followed);
+    }
+}
+
+#[test]
 fn only_teams_may_send_notify_in_a_call() {
     let mut harness = call_to_teams();
     assert!(play(&mut harness, "1000 102a > NOTIFY").contains("102a < SIP/2.0 200"));

@@ -5,13 +5,14 @@ use tandem_sip::digest::ha1_md5;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_sip::uri::Uri;
 use tandem_sip::via::MAGIC_COOKIE;
 use tandem_state::moves::{Ticket, sign_source};
 use tandem_state::{Flow, State};
 
 use crate::endpoint::nat::request_flow;
 use crate::endpoint::transport::to_sip;
-use crate::routing::sent_by;
+use crate::routing::{sent_by, teams};
 
 /// The header with the signed source of a request.
 pub(super) const SOURCE: &str = "Tandem-Source";
@@ -41,9 +42,15 @@ pub(super) fn response(response: &Message) -> Bytes {
 pub(super) fn request(view: &State, request: &Message, hop: &Hop<'_>) -> Option<Bytes> {
     let Hop { from, to, onward, own_routes } = *hop;
     let sign = |flow: Option<Flow>| Ticket { tenant: onward.tenant.clone(), flow }.sign(&view.moves);
+    // Teams refuses an IP address. It has the SBC name in its Request-URI, and the new cluster in its Via.
+    let names = [Uri::parse(request.request_uri()).map_or("", |uri| uri.host), request.via_top().host];
+    let own_address = |facing: &Flow| {
+        let name = names.iter().find_map(|host| teams::sent_by(view, facing, host));
+        name.unwrap_or_else(|| sent_by(view, facing))
+    };
     let uri = |ticket: &str, facing: &Flow, more: &str| {
         let transport = to_sip(facing.transport).uri_name();
-        format!("<sip:{ticket}@{};transport={transport};lr{more}>", sent_by(view, facing))
+        format!("<sip:{ticket}@{};transport={transport};lr{more}>", own_address(facing))
     };
     // A retransmission, a CANCEL and the ACK of an error get the branch of their request.
     let via = request.via_top();
@@ -54,7 +61,7 @@ pub(super) fn request(view: &State, request: &Message, hop: &Hop<'_>) -> Option<
         format!(
             "Via: SIP/2.0/{} {};branch={MAGIC_COOKIE}f{branch};rport;{VIA_PARAMETER}={}",
             to_sip(to.transport).name(),
-            sent_by(view, to),
+            own_address(to),
             sign(Some(from.clone()))?
         ),
         format!("Max-Forwards: {}", request.max_forwards().map_or(70, |left| left.saturating_sub(1))),

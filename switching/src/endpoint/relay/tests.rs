@@ -214,3 +214,61 @@ fn a_request_with_a_copied_route_shows_its_source_too() {
     let path: Vec<String> = register.values(Header::Path).map(str::to_owned).collect();
     assert_eq!(address_behind(&path), Some(phone().remote));
 }
+
+const SBC: &str = "acme.sbc.example";
+
+/// Gives acme a trunk to Teams, and returns a connection from there.
+fn add_teams(state: &mut State) -> Flow {
+    let trunk = serde_json::json!({"name": "teams", "preset": "teams", "proxy": "sips:192.0.2.50",
+        "from": ["192.0.2.48/28"], "teams": {"fqdn": SBC, "tenant": "acme"}});
+    let changes = vec![ConfigChange::put("", serde_json::from_value::<Trunk>(trunk).unwrap())];
+    fixture::apply(state, 1_000, Command::Configure { changes });
+    Flow { transport: Transport::Tls, remote: "192.0.2.50:4000".parse().unwrap(), ..fixture::flow(1) }
+}
+
+#[test]
+fn a_call_from_teams_goes_to_the_new_cluster_and_teams_sees_only_the_sbc_name() {
+    let (mut old, call) = (Old::new(), request("INVITE", "102", SBC, ""));
+    let microsoft = add_teams(&mut old.state);
+    assert_eq!(old.pass(&fixture::flow(1), &call), None, "only Microsoft's addresses count");
+    let (new, invite) = old.pass(&microsoft, &request("INVITE", "103", SBC, "")).unwrap();
+    let route_set: Vec<String> = invite.values(Header::RecordRoute).map(str::to_owned).collect();
+    assert!(route_set[1].contains("@acme.sbc.example:5060;transport=tls"), "{route_set:?}");
+    assert!(!route_set[0].contains(SBC), "{route_set:?}");
+    assert_eq!(flow_behind(&route_set), Some(microsoft.clone()));
+
+    let bye = request("BYE", "101;a", "teams.example", &routes(route_set.iter().map(String::as_str)));
+    let bye = String::from_utf8_lossy(bye.bytes()).replace("UDP 10.0.0.7", &format!("UDP {SBC}"));
+    let (to, bye) = old.pass(&new, &Message::parse(bye.into()).unwrap()).unwrap();
+    assert_eq!((&to, bye.via_top().host), (&microsoft, SBC));
+
+    for (key, is_teams) in [("key", true), ("another key", false)] {
+        let (mut there, key) = (fixture::state().at_version(5), Secret(key.into()));
+        add_teams(&mut there);
+        there.moves.edit().arrivals.insert(7, Arrival { is_active: true, key, ..Arrival::default() });
+        let arrived =
+            Request { key: ServerKey::of(&invite), message: invite.clone(), flow: fixture::flow(0) };
+        assert_eq!(teams::addressed(&there, &arrived.flow, &invite).is_some(), is_teams);
+        assert_eq!(teams::line_of_request(&there, TenantId(1), &arrived).is_some(), is_teams);
+    }
+}
+
+#[test]
+fn teams_ends_a_call_of_the_new_cluster_through_the_old_one() {
+    let mut old = Old::new();
+    let microsoft = add_teams(&mut old.state);
+    let (to, _) = old.pass(&microsoft, &request("BYE", "102;b", SBC, "")).unwrap();
+    assert!(NEW.contains(&to.remote.to_string().as_str()));
+}
+
+#[test]
+fn an_emergency_call_from_teams_connects_here_if_the_new_cluster_is_silent() {
+    let mut old = Old::new();
+    let microsoft = add_teams(&mut old.state);
+    old.pass(&microsoft, &request("INVITE", "+44999", SBC, "")).unwrap();
+    old.endpoint.handle_timeout(&old.node.context(&old.state, SILENT_MS));
+    let outputs: Vec<Output> = std::iter::from_fn(|| old.endpoint.poll_output()).collect();
+    assert!(outputs.iter().any(|output| matches!(output, Output::New(_))));
+    old.now_ms = 1_500;
+    assert_eq!(old.pass(&microsoft, &request("INVITE", "+999", SBC, "")), None);
+}
