@@ -131,6 +131,11 @@ async fn an_archive_of_format_5_opens_and_its_tenants_travel_on_and_back_without
         let found = report.body["items"].as_array().unwrap().len().min(1);
         assert_eq!(found, rows, "another cluster has carried the calls: {}", report.text);
     }
+    for (imported, rows) in [(true, 3), (false, 0)] {
+        let list = home.get(&format!("/v1/tenants/acme/cdrs?imported={imported}")).await;
+        assert_eq!(list.body["items"].as_array().unwrap().len(), rows, "{}", list.text);
+    }
+    assert_eq!(home.get("/v1/cdrs?imported=false").await.body["items"], json!([]));
     assert!(home.get("/v1/tenants/acme/invoices/NW-00000001/pdf").await.text.contains("%PDF"));
     assert_eq!(home.get("/v1/trunks/acme-pbx").await.body["tenant"], "acme");
     assert_eq!(home.log_in("nora@northwind.example", "a-long-one-please").await.body["role"], "reseller");

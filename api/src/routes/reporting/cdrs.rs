@@ -60,6 +60,9 @@ pub(crate) struct CdrConditions {
     call: Option<String>,
     /// Only calls that have this text in a number, a name or the trunk, in any case.
     q: Option<String>,
+    /// `false` omits the CDRs that a tenant's archive or move has brought, so that the lists of several clusters have
+    /// each call once. `true` selects only those.
+    imported: Option<bool>,
 }
 
 impl CdrConditions {
@@ -163,7 +166,8 @@ fn read(
         filter.tenants = Some(all.filter(|id| session.can_see_tenant(*id)).collect());
     }
     let found = api.cluster.archive().search_cdrs(&query, &filter)?;
-    let items = found.items.into_iter().map(|cdr| cdr_view(api, session, cdr)).collect();
+    let is_wanted = |cdr: &Cdr| conditions.imported.is_none_or(|wanted| wanted == cdr.is_imported());
+    let items = found.items.into_iter().filter(is_wanted).map(|cdr| cdr_view(api, session, cdr)).collect();
     Ok(List { items, next_cursor: found.next_cursor })
 }
 
