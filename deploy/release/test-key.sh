@@ -4,5 +4,6 @@
 set -eu -o pipefail
 home=${1:?usage: test-key.sh FOLDER}
 mkdir -m 700 "$home"
-gpg --homedir "$home" --batch --quiet --passphrase '' --quick-generate-key 'Tandem test key <test@tandem.example>' ed25519 sign 7d
+gpg --homedir "$home" --batch --quiet --passphrase '' \
+    --quick-generate-key 'Tandem test key <test@tandem.example>' ed25519 sign 7d
 gpg --homedir "$home" --batch --quiet --with-colons --list-secret-keys | awk -F: '$1 == "fpr" { print $10 }'
