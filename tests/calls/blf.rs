@@ -51,6 +51,8 @@ fn blf_follows_an_extension_and_survives_a_node_failure() {
     // After the notifying node fails, another node sends the NOTIFYs.
     demo.kill(1);
     subscriber.set_server(demo.sip(2));
+    // The successor repeats the state.
+    subscriber.await_notify(IDLE);
     let mut out = ann.call(&b.number);
     let mut ring = ben.ring_incoming();
     subscriber.await_notify(RINGING);
