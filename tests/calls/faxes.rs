@@ -141,7 +141,7 @@ fn a_fax_that_cannot_be_stored_is_not_confirmed_to_its_sender() {
     assert!(count("ok") < 1.0, "the sender saw success");
     let has_reason = |node: u8| {
         let log = std::fs::read_to_string(demo.dir.join(format!("n{node}/tandem.log")));
-        log.is_ok_and(|log| log.contains("storage quota is exhausted"))
+        log.is_ok_and(|log| log.contains("the tenant's storage quota"))
     };
     eventually(SOON, "the receiver logs the reason", || (1..=3).any(has_reason).then_some(()));
     assert!(demo.items(1, "/v1/tenants/globex/messages").is_empty());
