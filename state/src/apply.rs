@@ -123,7 +123,11 @@ impl State {
                 self.create_call(step, *node_epoch, call, invite.as_ref())
             }
             Command::MoveCall { call, epoch, to, change } => self.hand_over(step, *call, *epoch, *to, change),
-            Command::Drain { node, on, reason } => {
+            Command::Drain { node, is_repeat: true, .. } => {
+                self.nodes.drain_addresses(&self.calls, &mut self.registrations, step, *node);
+                Ok(crate::outcome::Reply::Done)
+            }
+            Command::Drain { node, on, reason, is_repeat: false } => {
                 self.nodes.drain(&self.calls, &mut self.registrations, step, *node, *on, reason)
             }
             Command::ReportAuthFailures { node_epoch, phones } => {

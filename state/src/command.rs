@@ -291,6 +291,9 @@ pub enum Command {
         /// The operator's reason, as free text.
         #[n(3, since = 2)]
         reason: String,
+        /// The node repeats the command to release its service addresses. That has no effect if the drain has ended.
+        #[n(4, since = 5)]
+        is_repeat: bool,
     },
     /// Announces that a node's SIP sockets are open. The node reclaims its service addresses, and takes those of its
     /// site that have no live holder.

@@ -46,8 +46,8 @@ pub(crate) fn set_draining(calls: &Arc<Calls>, on: bool) {
 async fn release_service_addresses(calls: &Calls) {
     tokio::time::sleep(REINVITE_WAIT).await;
     while calls.node.is_draining() {
-        let drain_command = Command::Drain { node: calls.node.id, on: true, reason: drain_reason(calls) };
-        if calls.node.propose(drain_command).await.is_some() {
+        let (node, reason) = (calls.node.id, drain_reason(calls));
+        if calls.node.propose(Command::Drain { node, on: true, reason, is_repeat: true }).await.is_some() {
             return;
         }
         tokio::time::sleep(RETRY_DELAY).await;
@@ -92,7 +92,7 @@ const CLUSTER_STOP_WAIT: Duration = Duration::from_millis(150);
 pub(crate) async fn drain_for_shutdown(calls: &Arc<Calls>) -> bool {
     let reason = Some(drain_reason(calls)).filter(|given| !given.is_empty());
     let reason = reason.unwrap_or_else(|| "the node stops".into());
-    let drain = Command::Drain { node: calls.node.id, on: true, reason };
+    let drain = Command::Drain { node: calls.node.id, on: true, reason, is_repeat: false };
     let drained = async {
         let _ = tokio::time::timeout(COMMIT_TIMEOUT, calls.node.propose(drain)).await;
         tokio::time::sleep(CLUSTER_STOP_WAIT).await;

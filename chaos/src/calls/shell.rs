@@ -250,7 +250,7 @@ impl Simulation {
             .into_iter()
             .filter(|node| self.processes.get(node).is_some_and(|process| process.is_draining));
         for node in drained.collect::<Vec<NodeId>>() {
-            self.commit_now(Command::Drain { node, on: false, reason: String::new() });
+            self.commit_now(Command::Drain { node, on: false, reason: String::new(), is_repeat: false });
         }
         match *fault {
             Fault::Kill { node, .. } => {
@@ -265,6 +265,7 @@ impl Simulation {
                     node: NodeId(node.into()),
                     on: true,
                     reason: String::new(),
+                    is_repeat: false,
                 });
             }
         }

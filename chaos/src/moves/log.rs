@@ -232,7 +232,8 @@ impl Sim {
     // ---- draining ----
 
     pub(super) fn propose_drain(&mut self, id: NodeId, on: bool) {
-        self.propose(id, Command::Drain { node: id, on, reason: String::new() }, OutcomeRecipient::Discard);
+        let drain = Command::Drain { node: id, on, reason: String::new(), is_repeat: false };
+        self.propose(id, drain, OutcomeRecipient::Discard);
     }
 
     fn follow_drain(&mut self, id: NodeId, on: bool) {

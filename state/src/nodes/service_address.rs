@@ -279,7 +279,11 @@ mod tests {
         let mut seq = 90;
         let mut drain = |node: u64, on: bool| {
             seq += 1;
-            propose(node, seq, Command::Drain { node: NodeId(node), on, reason: String::new() })
+            propose(
+                node,
+                seq,
+                Command::Drain { node: NodeId(node), on, reason: String::new(), is_repeat: false },
+            )
         };
         run(&mut state, propose(1, 76, create_call(1)));
         run(&mut state, drain(1, true));
@@ -294,6 +298,24 @@ mod tests {
         assert_eq!(moves(&run(&mut state, drain(1, true))), [(ip(OWN[0]), 1, 2)], "it has no calls");
         run(&mut state, drain(2, true));
         assert_eq!(holders(&state), [2, 2], "no other node of the site accepts calls");
+    }
+
+    #[test]
+    fn a_repeated_drain_releases_the_address_and_never_undoes_an_undrain() {
+        let mut state = serving();
+        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        let drain = |seq: u64, on: bool, is_repeat: bool| {
+            propose(1, seq, Command::Drain { node: NodeId(1), on, reason: String::new(), is_repeat })
+        };
+        run(&mut state, propose(1, 76, create_call(1)));
+        run(&mut state, drain(77, true, false));
+        run(&mut state, propose(1, 78, end_call(1, CallChange::default())));
+        assert_eq!(moves(&run(&mut state, drain(79, true, true))), [(ip(OWN[0]), 1, 2)]);
+
+        run(&mut state, drain(80, false, false));
+        assert!(run(&mut state, drain(81, true, true)).outcomes[0].is_ok());
+        assert!(!state.nodes.records()[&NodeId(1)].draining);
+        assert_eq!(holders(&state), [1, 2]);
     }
 
     #[test]

@@ -393,8 +393,8 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
             change.legs.iter_mut().for_each(|leg| leg.call = call);
             Command::MoveCall { call, epoch, to, change }
         }),
-        1 => (node_id(), any::<bool>(), text())
-            .prop_map(|(node, on, reason)| Command::Drain { node, on, reason }),
+        1 => (node_id(), any::<bool>(), text(), any::<bool>())
+            .prop_map(|(node, on, reason, is_repeat)| Command::Drain { node, on, reason, is_repeat }),
         2 => (node_epoch(), vec(0u8..4, 0..3)).prop_map(|(node_epoch, hosts)| {
             let addresses = hosts.into_iter().map(|host| IpAddr::from([192, 0, 2, host])).collect();
             Command::ServeSip { node_epoch, addresses }

@@ -279,7 +279,11 @@ fn token(owner: &str, id: &str) -> ConfigChange {
 /// The sample log of state machine version 2: its additions, before and after the version is raised.
 pub(crate) fn entries_v2() -> Vec<Batch> {
     let drain = |seq, reason: &str| {
-        node_proposal(1, seq, Command::Drain { node: NodeId(2), on: true, reason: reason.into() })
+        node_proposal(
+            1,
+            seq,
+            Command::Drain { node: NodeId(2), on: true, reason: reason.into(), is_repeat: false },
+        )
     };
     let serve = |node, seq, address: &str| {
         let addresses = vec![address.parse().unwrap()];
@@ -560,7 +564,11 @@ pub(crate) fn entries() -> Vec<Batch> {
                 node_proposal(1, 17, Command::Salvage { cdr: Box::new(salvaged()) }),
                 node_proposal(1, 18, Command::Audit { action: "hang up call 2".into() }),
                 node_proposal(1, 19, Command::UseClusterKey { from: None, to: KeyId(5) }),
-                node_proposal(1, 20, Command::Drain { node: NodeId(2), on: true, reason: String::new() }),
+                node_proposal(
+                    1,
+                    20,
+                    Command::Drain { node: NodeId(2), on: true, reason: String::new(), is_repeat: false },
+                ),
             ],
         ),
         at(

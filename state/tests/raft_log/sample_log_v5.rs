@@ -514,6 +514,10 @@ fn certificates() -> Vec<Command> {
     actions.map(Command::from).into()
 }
 
+fn repeated_drain() -> Command {
+    Command::Drain { node: tandem_state::NodeId(1), on: true, reason: String::new(), is_repeat: true }
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
@@ -547,5 +551,6 @@ pub(crate) fn entries() -> Vec<Batch> {
         .chain(commands)
         .chain(dialling().into_iter().zip(320..).map(one))
         .chain(certificates().into_iter().zip(930..).map(one))
+        .chain([one((repeated_drain(), 950))])
         .collect()
 }

@@ -109,7 +109,8 @@ async fn set_draining(
     let draining = reason.is_some();
     let action = format!("{} node {node} ({id})", if draining { "drain" } else { "undrain" });
     write_audit_record(api, &session, None, action).await?;
-    let command = Command::Drain { node: id, on: draining, reason: reason.unwrap_or_default() };
+    let command =
+        Command::Drain { node: id, on: draining, reason: reason.unwrap_or_default(), is_repeat: false };
     let committed = api.cluster.propose(session.principal(), key, command).await?;
     committed.outcome?;
     Ok(JsonResponse::ok(committed.position, DrainView { node, draining }))

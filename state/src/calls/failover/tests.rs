@@ -139,7 +139,7 @@ fn a_call_survives_consecutive_node_failures() {
 }
 
 fn drain(node: u64, on: bool) -> Command {
-    Command::Drain { node: NodeId(node), on, reason: "kernel".into() }
+    Command::Drain { node: NodeId(node), on, reason: "kernel".into(), is_repeat: false }
 }
 
 fn hand_over(call: u128, to: u64) -> Command {
