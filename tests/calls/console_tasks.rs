@@ -65,7 +65,6 @@ specs! {
     mobile: "mobile" in start,
     object_stores: "object-stores" in start,
     office: "office" in start,
-    pages: "pages" in start,
     pbx_settings: "pbx" in start,
     pbx_files: "pbx-files" in start,
     people: "people" in start,
@@ -84,13 +83,18 @@ specs! {
 }
 
 #[test]
-fn all_pages_of_all_roles_in_light() {
-    run_spec(&Demo::start_with_sample_data(), "pages", &[("CONSOLE_FULL", "1"), ("CONSOLE_SCHEME", "light")]);
+fn all_pages_of_an_operator() {
+    run_spec(&Demo::start_with_sample_data(), "pages", &[("CONSOLE_ROLES", "operator")]);
 }
 
 #[test]
-fn all_pages_of_all_roles_in_dark() {
-    run_spec(&Demo::start_with_sample_data(), "pages", &[("CONSOLE_FULL", "1"), ("CONSOLE_SCHEME", "dark")]);
+fn all_pages_of_a_reseller() {
+    run_spec(&Demo::start_with_sample_data(), "pages", &[("CONSOLE_ROLES", "reseller")]);
+}
+
+#[test]
+fn all_pages_of_a_tenants_users() {
+    run_spec(&Demo::start_with_sample_data(), "pages", &[("CONSOLE_ROLES", "tenant_admin,supervisor,user")]);
 }
 
 #[test]
@@ -99,6 +103,7 @@ fn every_spec_file_is_run() {
     let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
     let mut found: Vec<String> =
         names.filter_map(|name| Some(name.strip_suffix(".spec.ts")?.to_owned())).collect();
+    found.retain(|name| name != "pages");
     found.sort();
     assert_eq!(found, SPECS);
 }

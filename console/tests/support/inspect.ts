@@ -37,17 +37,21 @@ function textFaults(): string[] {
   return faults;
 }
 
-async function axeFaults(page: Page): Promise<string[]> {
+async function axeFaults(page: Page, runOnly: Axe.RunOnly): Promise<string[]> {
   if (!(await page.evaluate(() => "axe" in window))) await page.evaluate(AXE_SOURCE);
-  return page.evaluate(async () => {
+  return page.evaluate(async (runOnly) => {
     const { axe } = window as unknown as { axe: typeof Axe };
-    const runOnly = ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa"];
     const { violations } = await axe.run({ runOnly, resultTypes: ["violations"] });
     return violations.map(({ id, nodes: [first, ...others] }) => {
       const summary = first?.failureSummary?.replace(/\s+/g, " ").slice(0, 220);
       return `axe ${id}: ${first?.html.slice(0, 200)} (and ${others.length} more) ${summary}`;
     });
-  });
+  }, runOnly);
+}
+
+/** The accessibility violations that depend on the colour scheme. */
+export function contrastFaults(page: Page): Promise<string[]> {
+  return axeFaults(page, { type: "rule", values: ["color-contrast", "link-in-text-block"] });
 }
 
 export async function overflowFaults(page: Page): Promise<string[]> {
@@ -61,5 +65,6 @@ export async function overflowFaults(page: Page): Promise<string[]> {
 
 /** Errors, raw API values, accessibility violations and horizontal overflow. */
 export async function pageFaults(page: Page): Promise<string[]> {
-  return [...(await page.evaluate(textFaults)), ...(await axeFaults(page)), ...(await overflowFaults(page))];
+  const wcag: Axe.RunOnly = { type: "tag", values: ["wcag2a", "wcag2aa", "wcag21a", "wcag21aa"] };
+  return [...(await page.evaluate(textFaults)), ...(await axeFaults(page, wcag)), ...(await overflowFaults(page))];
 }
