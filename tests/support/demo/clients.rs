@@ -21,7 +21,7 @@ impl Demo {
     /// Sends a request without a body, with another token than the operator's. Returns the status.
     pub fn status_for(&self, token: &str, node: u8, method: &str, path: &str) -> u16 {
         self.catch_up(node);
-        let response = self.send_as(token, node, (method, path), "", Duration::from_secs(5));
+        let response = self.send_as(token, node, (method, path), "", self.patience(node, path));
         let text = String::from_utf8_lossy(&response.expect("the node answers")).into_owned();
         text.get(9..12).and_then(|code| code.parse().ok()).expect("a status")
     }
@@ -39,11 +39,20 @@ impl Demo {
         if positions::needs_catch_up(path) {
             self.catch_up(node);
         }
-        // A node converts an import at the lowest priority, and allows two minutes for it.
-        let seconds = if path.starts_with("/v1/imports") { 125 } else { 5 };
-        let response = self.send(node, method, path, body, Duration::from_secs(seconds))?;
+        let response = self.send(node, method, path, body, self.patience(node, path))?;
         self.note_position(node, &response);
         Ok(response)
+    }
+
+    /// A little more than the node itself allows for the request, unless the node is frozen.
+    fn patience(&self, node: u8, path: &str) -> Duration {
+        let pid = std::fs::read_to_string(self.dir.join(format!("n{node}/tandem.pid")));
+        let is_frozen = pid.is_ok_and(|pid| super::process::is_stopped(pid.trim()));
+        Duration::from_secs(match (is_frozen, path.starts_with("/v1/imports")) {
+            (true, _) => 5,
+            (false, true) => 125,
+            (false, false) => 35,
+        })
     }
 
     pub(super) fn send(

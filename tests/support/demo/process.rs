@@ -49,7 +49,7 @@ pub(super) fn parent_pid(pid: u32) -> u32 {
 
 /// Whether all threads of a process are stopped.
 pub(super) fn is_stopped(pid: &str) -> bool {
-    let threads = std::fs::read_dir(format!("/proc/{pid}/task")).expect("the process exists");
+    let Ok(threads) = std::fs::read_dir(format!("/proc/{pid}/task")) else { return false };
     threads.flatten().all(|thread| {
         let stat = std::fs::read_to_string(thread.path().join("stat")).unwrap_or_default();
         stat.rsplit_once(") ").is_some_and(|(_, rest)| rest.starts_with('T'))
