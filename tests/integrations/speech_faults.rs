@@ -119,7 +119,7 @@ fn a_hanging_server_costs_neither_the_call_nor_the_mail_and_the_next_leader_tran
     await_error(&demo, "longer than 500 ms");
     hang_up_after(&caller, heard.seconds() + 7.0);
     let mail = await_mail_text(&mails);
-    assert!(mail.contains("left a message") && !mail.contains("transcript"), "{mail}");
+    assert!(mail.contains("eine Nachricht für") && mail.trim_end().ends_with("*97."), "{mail}");
 
     eventually(SOON, "the leader's request", || server.requests("transcriptions").pop());
     let leader = demo.leader(1).expect("a leader");
