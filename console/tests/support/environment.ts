@@ -5,6 +5,8 @@ export const CONSOLE_URL = process.env.CONSOLE_URL ?? TANDEM_URL;
 export const LAUNCH_OPTIONS = {
   executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
   args: [
+    // Emulating a GPU takes more CPU time than drawing without one.
+    "--disable-gpu",
     "--use-fake-device-for-media-stream",
     "--use-fake-ui-for-media-stream",
     "--allow-loopback-in-peer-connection",
