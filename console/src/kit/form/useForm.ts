@@ -53,12 +53,16 @@ export interface FormState<T = unknown> {
 
 const isBlank = (value: unknown) => (Array.isArray(value) ? value.length === 0 : String(value ?? "").trim() === "");
 
-function focusFirstError() {
-  requestAnimationFrame(() => {
+/** Returns a function that focuses the first invalid field, once React has rendered the errors. */
+function useErrorFocus() {
+  const [requests, setRequests] = useState(0);
+  useEffect(() => {
+    if (requests === 0) return;
     const field = document.querySelector<HTMLElement>("form [aria-invalid=true]");
     field?.focus();
     field?.scrollIntoView({ block: "center" });
-  });
+  }, [requests]);
+  return () => setRequests((before) => before + 1);
 }
 
 function createRegistry() {
@@ -82,6 +86,7 @@ export function useForm<T extends object, Result = unknown>(options: FormOptions
   const [errors, setErrors] = useState<FormErrors>({});
   const [error, setError] = useState<unknown>();
   const [isSubmitting, setSubmitting] = useState(false);
+  const focusFirstError = useErrorFocus();
   const submitted = useRef<Edit[]>(undefined);
   const values = edits.reduce<unknown>((root, [path, value]) => setPath(root, path, value), initial) as T;
   const isDirty = edits.length > 0 && JSON.stringify(values) !== JSON.stringify(initial);
