@@ -47,6 +47,7 @@ test("an administrator renames the company, and the header shows the name", asyn
   await button(page, "Rename").click();
   await field(page, "Name").fill("Müller & Söhne Dental Ltd");
   await button(page, "Save").click();
+  await expect(page.getByRole("dialog")).toBeHidden();
   await expect(page.getByRole("banner")).toContainText("Müller & Söhne Dental Ltd");
 });
 
