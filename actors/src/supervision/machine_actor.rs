@@ -67,16 +67,17 @@ pub(crate) struct MachineActorState<P: Ports> {
 impl<P: Ports> Actor for MachineActor<P> {
     type Msg = Wake;
     type State = MachineActorState<P>;
-    type Arguments = (Member<P>, Arc<Supervision>);
+    /// The ID is that of the supervisor.
+    type Arguments = (Member<P>, ActorId, Arc<Supervision>);
 
     async fn pre_start(
         &self,
         myself: ActorRef<Wake>,
-        (Member { slot, ports }, supervision): Self::Arguments,
+        (Member { slot, ports }, supervisor, supervision): Self::Arguments,
     ) -> Result<Self::State, ActorProcessingErr> {
         // The first wake-up must be this one, which executes the initial outputs and then empties the inbox.
         myself.cast(Wake::Timer)?;
-        slot.set_actor(myself);
+        slot.set_actor(myself, supervisor)?;
         let timed = Arc::downgrade(&slot);
         let alarm = Alarm::new(move || timed.upgrade().iter().for_each(|slot| slot.wake(Wake::Timer)));
         Ok(MachineActorState { slot, ports, supervision, alarm })

@@ -75,7 +75,7 @@ impl<P: Ports> Child for Member<P> {
     }
 
     fn start(&self, supervisor: ActorCell, supervision: Arc<Supervision>) -> Starting<'_> {
-        let arguments = (self.clone(), supervision);
+        let arguments = (self.clone(), supervisor.get_id(), supervision);
         Box::pin(async move {
             let (actor, _) = Actor::spawn_linked(None, MachineActor::new(), arguments, supervisor).await?;
             Ok(actor.get_id())

@@ -7,6 +7,7 @@
 //! A slot also lets an idle actor hibernate: it keeps the timer, and has a new actor started for the next wake-up.
 
 use std::collections::VecDeque;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use ractor::{ActorId, ActorRef};
@@ -31,6 +32,11 @@ pub(crate) enum Wake {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("the inbox is full")]
 pub(crate) struct InboxFull;
+
+/// A supervisor that is being stopped has tried to start an actor.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("the actor's supervisor has been replaced")]
+pub(super) struct SupervisorReplaced;
 
 /// An input in an inbox.
 pub(crate) struct Queued<I> {
@@ -74,6 +80,8 @@ pub(crate) struct Slot<M: Machine> {
     inbox: Mutex<VecDeque<Queued<M::Input>>>,
     machine: Mutex<Journaled<M>>,
     runner: Mutex<Runner>,
+    /// The pid of the newest supervisor that has started an actor. Pids only grow.
+    supervisor: AtomicU64,
 }
 
 impl<M: Machine> Slot<M> {
@@ -82,6 +90,7 @@ impl<M: Machine> Slot<M> {
             inbox: Mutex::default(),
             machine: Mutex::new(Journaled::new(machine)),
             runner: Mutex::default(),
+            supervisor: AtomicU64::new(0),
         }
     }
 
@@ -199,8 +208,18 @@ impl<M: Machine> Slot<M> {
         lock(&self.runner).actor()
     }
 
-    pub(crate) fn set_actor(&self, actor: ActorRef<Wake>) {
-        *lock(&self.runner) = Runner::Running(actor);
+    /// Fails if the supervisor's replacement has started an actor already. The actor must then take no step.
+    pub(super) fn set_actor(
+        &self,
+        actor: ActorRef<Wake>,
+        supervisor: ActorId,
+    ) -> Result<(), SupervisorReplaced> {
+        let mut runner = lock(&self.runner);
+        if self.supervisor.fetch_max(supervisor.pid(), Ordering::Relaxed) > supervisor.pid() {
+            return Err(SupervisorReplaced);
+        }
+        *runner = Runner::Running(actor);
+        Ok(())
     }
 }
 
@@ -212,7 +231,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
-    use std::sync::atomic::{AtomicUsize, Ordering};
+    use std::sync::atomic::AtomicUsize;
     use std::time::Duration;
 
     use super::*;
@@ -251,9 +270,11 @@ mod tests {
         }
     }
 
+    const SUPERVISOR: ActorId = ActorId::Local(7);
+
     async fn start_actor(slot: &Slot<Inert>) -> ActorId {
         let (actor, _) = <Inert as ractor::Actor>::spawn(None, Inert, ()).await.unwrap();
-        slot.set_actor(actor.clone());
+        slot.set_actor(actor.clone(), SUPERVISOR).unwrap();
         actor.get_id()
     }
 
@@ -328,6 +349,14 @@ mod tests {
         assert!(!fixture.hibernate());
         fixture.slot.send(7).unwrap();
         assert_eq!((fixture.resumed_after(5_000).await, fixture.slot.actor()), (0, Some(replacement)));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_late_start_by_a_replaced_supervisor_leaves_the_actor_of_its_replacement() {
+        let fixture = Fixture::new().await;
+        let (late, _) = <Inert as ractor::Actor>::spawn(None, Inert, ()).await.unwrap();
+        assert_eq!(fixture.slot.set_actor(late, ActorId::Local(6)), Err(SupervisorReplaced));
+        assert_eq!(fixture.slot.actor(), Some(fixture.actor));
     }
 
     #[tokio::test(start_paused = true)]
