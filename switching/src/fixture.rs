@@ -36,6 +36,7 @@ pub(crate) struct Node {
     pub(crate) load: crate::context::Load,
     pub(crate) is_draining: bool,
     pub(crate) has_quorum: bool,
+    pub(crate) can_connect: bool,
     pub(crate) avoided: BTreeSet<SocketAddr>,
     pub(crate) rate_decks: BTreeMap<FileHash, LoadedRates>,
 }
@@ -56,6 +57,7 @@ impl Default for Node {
             rate_decks: BTreeMap::new(),
             is_draining: false,
             has_quorum: true,
+            can_connect: false,
             avoided: BTreeSet::new(),
         }
     }
@@ -104,8 +106,9 @@ impl DecisionContext for Node {
         7
     }
 
-    fn connect(&self, _: SocketAddr, _: Option<&str>) -> Option<Flow> {
-        None
+    fn connect(&self, remote: SocketAddr, name: Option<&str>) -> Option<Flow> {
+        let transport = if name.is_some() { Transport::Tls } else { Transport::Tcp };
+        self.can_connect.then(|| Flow { transport, remote, ..flow(99) })
     }
 
     /// Two addresses for each proxy, derived from the last digit of its port.

@@ -33,7 +33,7 @@ use crate::metric::Count;
 use crate::requests::authentication::{Claim, has_wrong_credentials};
 use crate::requests::response::Answer;
 use crate::requests::{dials_emergency, is_emergency_invite};
-use crate::routing::{self, pbx, teams, trunks};
+use crate::routing::{self, pbx, reconnect, teams, trunks};
 
 /// An address that has left a request unanswered for this long is tried last. The sender's second retransmission then
 /// goes to another one.
@@ -320,7 +320,8 @@ impl Endpoint {
     ) -> Option<()> {
         let to = match &onward.flow {
             Some(phone) if ctx.view.nodes.is_flow_up(phone) => phone.clone(),
-            Some(phone) => routing::substitute_flow(ctx.here, phone)?,
+            Some(lost) if lost.is_connection() => reconnect::other_flow(ctx, lost, request)?,
+            Some(lost) => routing::substitute_flow(ctx.here, lost)?,
             None => self.relay.flow_to(ctx, &onward.tenant, from)?,
         };
         let bytes = rewrite::request(ctx.view, request, &Hop { from, to: &to, onward: &onward, own_routes })?;

@@ -254,6 +254,26 @@ fn a_call_from_teams_goes_to_the_new_cluster_and_teams_sees_only_the_sbc_name() 
 }
 
 #[test]
+fn the_new_clusters_bye_reaches_teams_after_its_connection_or_the_node_of_that_is_lost() {
+    let mut old = Old::new();
+    old.node.can_connect = true;
+    let microsoft = add_teams(&mut old.state);
+    let listener: SocketAddr = "192.0.2.50:5061".parse().unwrap();
+    let mut bye_after = |flow: &Flow| {
+        let (new, invite) = old.pass(flow, &request("INVITE", "103", SBC, "")).unwrap();
+        let bye = request("BYE", "101;a", "teams.example", &routes(invite.values(Header::RecordRoute)));
+        old.pass(&new, &bye).unwrap()
+    };
+    let (to, bye) = bye_after(&Flow { node: NodeId(2), ..microsoft.clone() });
+    assert_eq!((to.remote, to.transport, bye.is_request()), (listener, Transport::Tls, true));
+
+    // The sender of a request asks for another flow when it finds a connection closed.
+    let (closed, bye) = bye_after(&microsoft);
+    let other = reconnect::other_flow(&old.node.context(&old.state, 0), &closed, &bye);
+    assert_eq!((closed, other.map(|flow| flow.remote)), (microsoft, Some(listener)));
+}
+
+#[test]
 fn teams_ends_a_call_of_the_new_cluster_through_the_old_one() {
     let mut old = Old::new();
     let microsoft = add_teams(&mut old.state);
