@@ -1,5 +1,5 @@
-# The promise of DESIGN (P1): four hundred calls with sound, the process that owns all of them is killed. It is for the
-# optimised build of `make chaos`.
+# The promise of DESIGN (P1): four hundred calls with sound, the process that owns all of them is killed. It needs the
+# release binary.
 workload:
   for_s: 30
   calls:

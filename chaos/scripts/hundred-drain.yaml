@@ -1,5 +1,5 @@
-# A hundred calls with sound are handed over one by one while their node is emptied, and nobody hears it. It is for the optimised
-# build of `make chaos`.
+# A hundred calls with sound are handed over one by one while their node is emptied, and nobody hears it. It needs the
+# release binary.
 workload:
   for_s: 24
   calls:

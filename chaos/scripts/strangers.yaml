@@ -1,5 +1,5 @@
 # A stranger sends eight thousand INVITEs a second to one node, without a proof, for half a minute. Twenty calls talk on, of twenty new
-# ones eighteen succeed at least, nobody loses a lease, and the memory comes back.
+# ones eighteen succeed at least, nobody loses a lease, and the memory comes back. It needs the release binary.
 workload:
   for_s: 38
   calls:
