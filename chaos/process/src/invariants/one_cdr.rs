@@ -86,8 +86,12 @@ fn check_billed_duration(
     let lost_ms =
         history.faults.iter().map(|fault| fault.from_ms).find(|at| was_taken_over && outage.contains(at));
     let least_ms = lost_ms.unwrap_or(hung_up).saturating_sub(answered);
+    // The bill runs from the callee's answer, which reaches the caller only after a commit. A callee answers at once.
+    let mut received = history.phones.iter().flat_map(|group| &group.observed.received);
+    let rang = received.find(|message| Some(&message.call_id) == call.callee_id.as_ref());
+    let most_ms = hung_up.saturating_sub(rang.map_or(answered, |invite| invite.at_ms.min(answered)));
     // `billed_s` is rounded to the nearest second.
-    let off_ms = billed_ms.abs_diff(billed_ms.clamp(least_ms, talked_ms)).saturating_sub(500);
+    let off_ms = billed_ms.abs_diff(billed_ms.clamp(least_ms, most_ms)).saturating_sub(500);
     (off_ms > history.bounds.billed_off_s * 1_000)
         .then(|| format!("{tenant}, {from} to {to}: billed {billed_ms} ms, talked {talked_ms} ms"))
 }
@@ -141,6 +145,18 @@ mod tests {
         for (fault_ms, epoch, billed_s) in [(8_500, 2, 5), (8_500, 2, 12), (8_500, 1, 7), (7_500, 2, 7)] {
             assert_ne!(billed(fault_ms, epoch, billed_s), "", "{fault_ms} {epoch} {billed_s}");
         }
+    }
+
+    #[test]
+    fn a_bill_may_run_from_the_callees_answer_but_not_from_before_it() {
+        let billed = |billed_s: u32| {
+            violations(|history| {
+                history.phones[0].observed.calls[0].answered_ms = Some(3_500);
+                history.final_states.iter_mut().for_each(|node| node.cdrs[0]["billed_s"] = billed_s.into());
+            })
+        };
+        assert_eq!(billed(10), "");
+        assert!(billed(12).contains("billed 12000 ms, talked 7500 ms"));
     }
 
     #[test]
