@@ -91,7 +91,10 @@ fn a_tenants_requests_stay_within_its_share_of_memory() {
     under_cap(&demo, 150, || {
         std::thread::scope(|scope| {
             for _ in 0..50 {
-                scope.spawn(|| assert!(send(node, token, contact, &densest).starts_with("HTTP/1.1 422")));
+                scope.spawn(|| {
+                    let response = send(node, token, contact, &densest);
+                    assert!(response.starts_with("HTTP/1.1 422"), "{response}");
+                });
             }
         });
     });
