@@ -80,18 +80,8 @@ fn check_billed_duration(
     };
     let talked_ms = hung_up.saturating_sub(answered);
     let billed_ms = cdr.get("billed_s")?.as_u64()? * 1_000;
-    // If a phone hangs up between the loss of the call's node and the takeover, the call is billed until that loss.
-    let was_taken_over = cdr.get("epoch")?.as_u64()? > 1;
-    let outage = hung_up.saturating_sub(history.bounds.audio_gap_ms)..hung_up;
-    let lost_ms =
-        history.faults.iter().map(|fault| fault.from_ms).find(|at| was_taken_over && outage.contains(at));
-    let least_ms = lost_ms.unwrap_or(hung_up).saturating_sub(answered);
-    // The bill runs from the callee's answer, which reaches the caller only after a commit. A callee answers at once.
-    let mut received = history.phones.iter().flat_map(|group| &group.observed.received);
-    let rang = received.find(|message| Some(&message.call_id) == call.callee_id.as_ref());
-    let most_ms = hung_up.saturating_sub(rang.map_or(answered, |invite| invite.at_ms.min(answered)));
     // `billed_s` is rounded to the nearest second.
-    let off_ms = billed_ms.abs_diff(billed_ms.clamp(least_ms, most_ms)).saturating_sub(500);
+    let off_ms = billed_ms.abs_diff(talked_ms).saturating_sub(500);
     (off_ms > history.bounds.billed_off_s * 1_000)
         .then(|| format!("{tenant}, {from} to {to}: billed {billed_ms} ms, talked {talked_ms} ms"))
 }
@@ -127,36 +117,6 @@ mod tests {
     fn nodes_with_different_cdrs_are_found() {
         let found = violations(|history| history.final_states[2].cdrs[0]["billed_s"] = 11.into());
         assert!(found.contains("n3: 2 CDRs differ from the first node's"), "{found}");
-    }
-
-    #[test]
-    fn only_a_call_that_ends_during_its_takeover_may_be_billed_until_the_fault() {
-        let billed = |fault_ms: u64, epoch: u32, billed_s: u32| {
-            violations(|history| {
-                history.bounds.audio_gap_ms = 3_000;
-                history.faults[0].from_ms = fault_ms;
-                for node in &mut history.final_states {
-                    node.cdrs[0]["billed_s"] = billed_s.into();
-                    node.cdrs[0]["epoch"] = epoch.into();
-                }
-            })
-        };
-        assert_eq!(billed(8_500, 2, 7), "");
-        for (fault_ms, epoch, billed_s) in [(8_500, 2, 5), (8_500, 2, 12), (8_500, 1, 7), (7_500, 2, 7)] {
-            assert_ne!(billed(fault_ms, epoch, billed_s), "", "{fault_ms} {epoch} {billed_s}");
-        }
-    }
-
-    #[test]
-    fn a_bill_may_run_from_the_callees_answer_but_not_from_before_it() {
-        let billed = |billed_s: u32| {
-            violations(|history| {
-                history.phones[0].observed.calls[0].answered_ms = Some(3_500);
-                history.final_states.iter_mut().for_each(|node| node.cdrs[0]["billed_s"] = billed_s.into());
-            })
-        };
-        assert_eq!(billed(10), "");
-        assert!(billed(12).contains("billed 12000 ms, talked 7500 ms"));
     }
 
     #[test]
