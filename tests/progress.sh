@@ -43,6 +43,23 @@ progress_note() {
     mv "$progress/results.new" "$progress/results"
 }
 
+# A stage that a resumed run does not repeat. The caller defines `stage`.
+once() {
+    progress_has "$1" && return
+    stage "$@"
+    progress_note "$1"
+}
+
+# A stage that builds what later ones need, up to stage `$1`. Until that has ended, a resumed run builds again, because
+# the files may be gone. It counts such a build only if it fails.
+needed_until() {
+    progress_has "$1" && return
+    progress_has "$2" || { once "${@:2}"; return; }
+    local before=$passed
+    "${@:3}"
+    passed=$before
+}
+
 progress_close() {
     rm -rf "$progress"
 }
