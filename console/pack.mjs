@@ -7,7 +7,7 @@ import { brotliCompressSync } from "node:zlib";
 
 const BUILD = "node_modules/.cache/console";
 const DIST = "dist";
-/** build.sh and api/build.rs take this file's Brotli copy as proof of a complete build, so it is written last. */
+/** build.sh and crates/api/build.rs take this file's Brotli copy as proof of a complete build, so it is written last. */
 const ENTRY = "app.js";
 /** main.tsx imports this module when the catalogue has loaded. */
 const START = "src/shell/start.tsx";

@@ -67,6 +67,6 @@ fn the_reference_has_every_event_metric_and_label() {
     let missing: Vec<&str> = CURRENT.lines().filter(|entry| !is_documented(entry)).collect();
     assert!(
         missing.is_empty(),
-        "add these to src/metric_catalogue.rs or api/src/views/event/catalogue.rs: {missing:#?}"
+        "add these to src/metric_catalogue.rs or crates/api/src/views/event/catalogue.rs: {missing:#?}"
     );
 }

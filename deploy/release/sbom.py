@@ -1,6 +1,6 @@
 """Prints the SBOM of a Debian package that was built from this checkout, as CycloneDX 1.6 JSON.
 
-Usage: sbom.py PACKAGE, with the Python that deploy/install/release.sh installs.
+Usage: sbom.py PACKAGE, with the Python that tests/tools/release.sh installs.
 
 It fails if the document violates the schema, or if the program contains a crate that the document does not list.
 """

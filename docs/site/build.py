@@ -1,4 +1,4 @@
-"""Builds the manual's site. Usage: build.py OUTPUT, with the Python that deploy/install/docs.sh installs.
+"""Builds the manual's site. Usage: build.py OUTPUT, with the Python that tests/tools/docs.sh installs.
 
 The pages are written to be read in the repository. This script copies them, and everything that they link to, into one
 folder for Sphinx. It takes the navigation from docs/README.md.

@@ -24,7 +24,7 @@ const USER_EMAIL: &str = "you@demo.example";
 const HOST: u8 = 104;
 /// The interval for polling the browser's registration.
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
-pub(super) const VOICE: &[u8] = include_bytes!("../../prompts/en/colleague.wav");
+pub(super) const VOICE: &[u8] = include_bytes!("../../crates/prompts/en/colleague.wav");
 
 /// Creates a single-use console login link, with the first node's URL.
 pub(super) async fn link(

@@ -28,7 +28,8 @@ pub(super) fn page() -> Page {
     schemas.write_fields(&mut page, schemas.fields(schemas.get("CdrView")), &in_api_types);
     page.heading(2, "Hangup causes");
     page.text(CAUSES);
-    let causes = source::item(include_str!("../../state/src/calls/attempt.rs"), "enum Cause {").members;
+    let causes =
+        source::item(include_str!("../../crates/state/src/calls/attempt.rs"), "enum Cause {").members;
     page.table(["Cause", "SIP status", "Q.850", "Meaning"], causes.into_iter().map(row));
     page
 }

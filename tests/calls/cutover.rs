@@ -103,7 +103,7 @@ impl Phones {
             .stdout(log.try_clone().expect("a log"))
             .stderr(log)
             .spawn()
-            .expect("Python is installed: deploy/install/python.sh");
+            .expect("Python is installed: tests/tools/python.sh");
         Phones { pjsua, dir, baresip }
     }
 

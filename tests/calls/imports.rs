@@ -10,7 +10,7 @@ use crate::support::demo::{Account, Demo};
 use crate::support::phone::Phone;
 use crate::support::{scratch, tone};
 
-const DUMP: &str = include_str!("../../fuzz/seeds/fusionpbx/copy");
+const DUMP: &str = include_str!("../fuzz/seeds/fusionpbx/copy");
 const TENANT: &str = "/v1/tenants/clinic-example";
 
 fn run(demo: &Demo, arguments: &[&str]) -> String {

@@ -136,7 +136,7 @@ fn balance(files: &[&PathBuf], accounts: &str) -> Money {
         .expect("a writable file");
     let mut hledger = Command::new("hledger");
     hledger.env("LC_ALL", "C.UTF-8").arg("-f").arg(&main).args(["balance", accounts, "-O", "csv"]);
-    let output = hledger.output().expect("hledger, which deploy/install/chaos.sh installs");
+    let output = hledger.output().expect("hledger, which tests/tools/chaos.sh installs");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     let report = String::from_utf8_lossy(&output.stdout).into_owned();
     let total = report.lines().last().and_then(|line| line.split('"').nth(3)).expect("a total");

@@ -54,7 +54,7 @@ impl SitePhone {
             .stdout(log.try_clone().unwrap())
             .stderr(log)
             .spawn()
-            .expect("Python is installed: deploy/install/python.sh");
+            .expect("Python is installed: tests/tools/python.sh");
         SitePhone { name: kind.join(" "), account, dir: site.dir, child }
     }
 

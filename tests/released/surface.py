@@ -17,8 +17,7 @@ from typing import Any
 
 from single_node import Node
 
-CRATES = ["actors", "api", "cluster", "media", "sip", "state", "switching", "transport", "billing", "jobs"]
-CRATES += ["integrations", "reports"]
+SOURCES = ["src", "actors/src", "cluster/src", "crates/*/src"]
 
 
 def fields(schema: Any, schemas: Any, path: str = "", seen: tuple[str, ...] = ()) -> Iterator[str]:
@@ -101,8 +100,8 @@ def config_keys(binary: Path, file: Path, table: str = "") -> Iterator[str]:
 
 def sources(tree: Path) -> Iterator[str]:
     """The product's source files, without their unit tests and comments."""
-    for folder in ["src", *(f"{crate}/src" for crate in CRATES)]:
-        for file in (tree / folder).rglob("*.rs"):
+    for folder in SOURCES:
+        for file in tree.glob(f"{folder}/**/*.rs"):
             if file.name != "tests.rs":
                 code = re.split(r"#\[cfg\(test\)\]\s*mod \w+ \{", file.read_text())[0]
                 yield re.sub(r"^\s*//.*", "", code, flags=re.MULTILINE)

@@ -156,7 +156,7 @@ impl Baresip {
             .stdout(log.try_clone().expect("a log"))
             .stderr(log)
             .spawn()
-            .expect("baresip is installed: deploy/install/phones.sh");
+            .expect("baresip is installed: tests/tools/phones.sh");
         let phone = Baresip { child, dir, control };
         eventually(SOON, "baresip's control port", || phone.connect());
         phone

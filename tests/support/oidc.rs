@@ -39,7 +39,7 @@ impl OidcServer {
     /// Installs the server if it is missing.
     fn at(address: SocketAddrV4, redirect_uris: &[String]) -> OidcServer {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../oidc");
-        let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/install/npm-server.sh");
+        let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tools/npm-server.sh");
         assert!(Command::new(install).arg("oidc").arg(&folder).status().expect("a shell").success());
         let (server, host) = (folder.join("server.mjs").display().to_string(), address.ip().to_string());
         let arguments =

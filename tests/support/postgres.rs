@@ -24,7 +24,7 @@ pub struct Postgres {
 }
 
 fn programs() -> PathBuf {
-    let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/install/postgres.sh");
+    let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tools/postgres.sh");
     assert!(Command::new(install).status().expect("the install script").success());
     let versions = fs::read_dir("/usr/lib/postgresql").expect("PostgreSQL is installed").flatten();
     versions

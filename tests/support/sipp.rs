@@ -70,7 +70,7 @@ impl Sipp {
             .stdout(log.try_clone().expect("a log"))
             .stderr(log)
             .spawn()
-            .expect("sipp is installed: deploy/install/phones.sh");
+            .expect("sipp is installed: tests/tools/phones.sh");
         Sipp { child, name: scenario.name.to_owned(), dir }
     }
 

@@ -40,7 +40,7 @@ impl Smsc {
     /// Installs the SMSC if it is missing, and starts it.
     pub fn start(demo: &Demo, uses_tls: bool) -> Smsc {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../smsc");
-        let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/install/npm-server.sh");
+        let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tools/npm-server.sh");
         assert!(Command::new(install).arg("smsc").arg(&folder).status().expect("a shell").success());
         let host = demo.host().to_string();
         let mut gateway = json!({"name": "smsc", "url": format!("smpp://{host}:2775"), "account": "tandem",

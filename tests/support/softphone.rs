@@ -96,7 +96,7 @@ impl Softphone {
             .stdout(log.try_clone().expect("a log"))
             .stderr(log)
             .spawn()
-            .expect("Python is installed: deploy/install/python.sh");
+            .expect("Python is installed: tests/tools/python.sh");
         let phone = Softphone { account, make, hertz, dir: site.dir, child };
         if matches!(make, Make::Linphone(_)) {
             linphone::USE_FILES.into_iter().for_each(|command| phone.send(command));

@@ -80,7 +80,7 @@ pub fn read_channels(path: &Path) -> Option<[Recording; 2]> {
 
 /// A built-in prompt, downsampled from 16 kHz to 8 kHz.
 pub fn prompt(name: &str) -> Recording {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("prompts/en/{name}.wav"));
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("crates/prompts/en/{name}.wav"));
     let Recording { rate, samples } = read(&path).expect("a shipped prompt");
     assert_eq!(rate, 16_000);
     let halved = samples.chunks_exact(2).map(|two| two[0].midpoint(two[1]));

@@ -42,7 +42,7 @@ impl WanLink {
     }
 }
 
-/// `deploy/install/python.sh` creates this environment next to the build directory's `tmp`.
+/// `tests/tools/python.sh` creates this environment next to the build directory's `tmp`.
 pub fn python() -> PathBuf {
     Path::new(env!("CARGO_TARGET_TMPDIR")).join("../python/bin/python")
 }

@@ -30,7 +30,7 @@ impl WebPush {
     /// Starts the service, which is installed if it is missing, and switches Web Push on in the cluster.
     pub fn start(demo: &Demo) -> WebPush {
         let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("../web-push");
-        let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("deploy/install/npm-server.sh");
+        let install = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tools/npm-server.sh");
         assert!(Command::new(install).arg("web-push").arg(&folder).status().expect("a shell").success());
         let address = SocketAddrV4::new(demo.host(), 8090);
         let (server, host) = (folder.join("server.mjs").display().to_string(), address.ip().to_string());

@@ -16,7 +16,10 @@ fn sources() -> Vec<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let entries =
         |folder: &Path| std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let packages = entries(root).chain([root.to_owned()]).filter(|folder| folder.join("Cargo.toml").exists());
+    let packages = entries(root)
+        .chain(entries(&root.join("crates")))
+        .chain([root.to_owned()])
+        .filter(|folder| folder.join("Cargo.toml").exists());
     let mut paths: Vec<_> = packages.flat_map(|folder| [folder.join("src"), folder.join("tests")]).collect();
     let mut texts = Vec::new();
     while let Some(path) = paths.pop() {

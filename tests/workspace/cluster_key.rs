@@ -4,12 +4,12 @@ use std::path::Path;
 
 /// The files that derive a secret from the cluster key, each with what becomes of it when a tenant moves.
 const USERS: [(&str, &str); 7] = [
-    ("api/src/login.rs", "a browser counts as unknown at its next login"),
-    ("api/src/password_link.rs", "a link whose e-mail is still to be sent stays behind"),
-    ("api/src/routes/commerce/signup/link.rs", "the link is for a tenant that does not exist yet"),
-    ("api/src/routes/phones/provision/old_path/http_auth.rs", "a phone gets a new nonce"),
-    ("api/src/session.rs", "entity tags change"),
-    ("integrations/src/oidc.rs", "a login that is under way starts again"),
+    ("crates/api/src/login.rs", "a browser counts as unknown at its next login"),
+    ("crates/api/src/password_link.rs", "a link whose e-mail is still to be sent stays behind"),
+    ("crates/api/src/routes/commerce/signup/link.rs", "the link is for a tenant that does not exist yet"),
+    ("crates/api/src/routes/phones/provision/old_path/http_auth.rs", "a phone gets a new nonce"),
+    ("crates/api/src/session.rs", "entity tags change"),
+    ("crates/integrations/src/oidc.rs", "a login that is under way starts again"),
     ("src/node/switch.rs", "phones get a new nonce, and browsers a new certificate"),
 ];
 
@@ -28,7 +28,7 @@ fn find_users(root: &Path, path: &Path, found: &mut Vec<String>) {
 #[test]
 fn each_secret_from_the_cluster_key_says_what_becomes_of_it_in_another_cluster() {
     let (root, mut found) = (Path::new(env!("CARGO_MANIFEST_DIR")), Vec::new());
-    for folder in ["actors/src", "api/src", "integrations/src", "jobs/src", "src"] {
+    for folder in ["actors/src", "crates/api/src", "crates/integrations/src", "crates/jobs/src", "src"] {
         find_users(root, &root.join(folder), &mut found);
     }
     found.retain(|file| USERS.iter().all(|(known, _)| known != file));

@@ -54,7 +54,7 @@ tandem_state::for_each_tenant_resource!(tenant_types);
 /// A restore from the trash puts a tenant's resources back in the order of their types' rows.
 #[test]
 fn no_resource_type_of_a_tenant_refers_to_a_later_one() {
-    let (sources, mut references) = (text_of(&root().join("state/src")), 0);
+    let (sources, mut references) = (text_of(&root().join("crates/state/src")), 0);
     for (row, name) in TENANT_TYPES.iter().enumerate() {
         let items = between(&sources, &format!("\nimpl Resource for {name} {{"), "\n}\n").expect(name);
         let refers_to = between(items, "fn refers_to(", "\n    }").unwrap_or_default();
@@ -75,7 +75,7 @@ fn no_resource_type_of_a_tenant_refers_to_a_later_one() {
 fn each_file_of_tests_is_a_module_of_its_binary() {
     let groups =
         std::fs::read_dir(root().join("tests")).expect("the folder").flatten().map(|entry| entry.path());
-    let others = ["api/tests", "state/tests/raft_log"].map(|folder| root().join(folder));
+    let others = ["crates/api/tests", "crates/state/tests/raft_log"].map(|folder| root().join(folder));
     for folder in groups.chain(others).filter(|folder| folder.join("main.rs").exists()) {
         let main = text_of(&folder.join("main.rs"));
         for file in std::fs::read_dir(&folder).expect("the folder").flatten() {
@@ -114,8 +114,8 @@ fn schema_names(sources: &str) -> Vec<&str> {
 /// The OpenAPI document has one table of schemas, in which a type silently replaces another of its name.
 #[test]
 fn no_two_schemas_have_one_name() {
-    let sources =
-        ["api/src", "billing/src", "callflow/src", "state/src"].map(|folder| text_of(&root().join(folder)));
+    let sources = ["crates/api/src", "crates/billing/src", "crates/callflow/src", "crates/state/src"]
+        .map(|folder| text_of(&root().join(folder)));
     let mut names: Vec<&str> = sources.iter().flat_map(|text| schema_names(text)).collect();
     names.sort_unstable();
     assert!(names.len() > 400 && names.contains(&"Wait"), "the test has missed schemas: {names:?}");

@@ -31,13 +31,13 @@ fn methods(folder: &str, name: &str) -> usize {
 
 #[test]
 fn state_has_fewer_than_100_methods() {
-    let methods = methods("state/src", "State");
+    let methods = methods("crates/state/src", "State");
     assert!((1..100).contains(&methods), "{methods} methods");
 }
 
 #[test]
 fn call_has_at_most_25_fields_and_150_methods() {
     let (fields, methods) =
-        (members("switching/src", "pub struct Call {").len(), methods("switching/src", "Call"));
+        (members("crates/switching/src", "pub struct Call {").len(), methods("crates/switching/src", "Call"));
     assert!((1..=25).contains(&fields) && (1..=150).contains(&methods), "{fields} fields, {methods} methods");
 }

@@ -257,7 +257,10 @@ fn in_repository(path: &str) -> PathBuf {
 }
 
 fn stored_types() -> Vec<StoredType> {
-    ["state/src", "callflow/src"].into_iter().flat_map(|folder| types_below(&in_repository(folder))).collect()
+    ["crates/state/src", "crates/callflow/src"]
+        .into_iter()
+        .flat_map(|folder| types_below(&in_repository(folder)))
+        .collect()
 }
 
 /// The file of the newest closed version. `TANDEM_REWRITE` writes it once, when that version has just been closed.

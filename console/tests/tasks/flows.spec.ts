@@ -14,7 +14,7 @@ function voicemailFlow(longest: string): Flow {
 }
 
 async function uploadGreeting(page: Page, name: string) {
-  const buffer = await readFile(new URL("../../../prompts/en/welcome.wav", import.meta.url));
+  const buffer = await readFile(new URL("../../../crates/prompts/en/welcome.wav", import.meta.url));
   await button(page, "Upload or record").click();
   const chooser = page.waitForEvent("filechooser");
   await page.getByText("Choose a file").click();

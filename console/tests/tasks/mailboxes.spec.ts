@@ -1,7 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { choose, expect, openPage, test } from "../fixtures";
 
-const AUDIO = fileURLToPath(new URL("../../../prompts/en/goodbye.wav", import.meta.url));
+const AUDIO = fileURLToPath(new URL("../../../crates/prompts/en/goodbye.wav", import.meta.url));
 
 test("an administrator adds a shared mailbox with two addresses and a greeting", async ({
   page,

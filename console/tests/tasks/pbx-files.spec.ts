@@ -5,7 +5,7 @@ import { fileURLToPath } from "node:url";
 import type { Page } from "@playwright/test";
 import { type Schemas, choose, expect, test } from "../fixtures";
 
-const GREETING = fileURLToPath(new URL("../../../prompts/en/goodbye.wav", import.meta.url));
+const GREETING = fileURLToPath(new URL("../../../crates/prompts/en/goodbye.wav", import.meta.url));
 
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
 const newMac = () => `0015${randomBytes(4).toString("hex")}`;

@@ -7,7 +7,7 @@ import { fileURLToPath } from "node:url";
 import type { Page } from "@playwright/test";
 import { type Schemas, choose, expect, test, unique } from "../fixtures";
 
-const WAV = fileURLToPath(new URL("../../../prompts/en/goodbye.wav", import.meta.url));
+const WAV = fileURLToPath(new URL("../../../crates/prompts/en/goodbye.wav", import.meta.url));
 
 const click = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
 const fill = (page: Page, name: string, text: string) => page.getByRole("textbox", { name, exact: true }).fill(text);

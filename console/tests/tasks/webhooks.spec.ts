@@ -85,7 +85,7 @@ test("retries one skipped event and dismisses another", async ({ page, api, make
 /** Starts `oidc-provider`, and returns its issuer and a function that stops it. */
 async function startIdentityProvider(redirectUri: string) {
   const folder = mkdtempSync(join(tmpdir(), "tandem-oidc-"));
-  const install = join(import.meta.dirname, "../../../deploy/install/npm-server.sh");
+  const install = join(import.meta.dirname, "../../../tests/tools/npm-server.sh");
   execFileSync(install, ["oidc", join(folder, "server")]);
   const probe = createServer();
   const port = await listen(probe);

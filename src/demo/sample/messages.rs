@@ -16,11 +16,11 @@ const TENANT: &str = "acme";
 const SAMPLES_PER_S: usize = 8_000;
 const MINUTE_MS: u64 = 60_000;
 
-const CALL_FROM: &[u8] = include_bytes!("../../../prompts/en/call-from.wav");
-const PLEASE_HOLD: &[u8] = include_bytes!("../../../prompts/en/please-hold.wav");
-const ZERO: &[u8] = include_bytes!("../../../prompts/en/say-0.wav");
-const SEVEN: &[u8] = include_bytes!("../../../prompts/en/say-7.wav");
-const NINE: &[u8] = include_bytes!("../../../prompts/en/say-9.wav");
+const CALL_FROM: &[u8] = include_bytes!("../../../crates/prompts/en/call-from.wav");
+const PLEASE_HOLD: &[u8] = include_bytes!("../../../crates/prompts/en/please-hold.wav");
+const ZERO: &[u8] = include_bytes!("../../../crates/prompts/en/say-0.wav");
+const SEVEN: &[u8] = include_bytes!("../../../crates/prompts/en/say-7.wav");
+const NINE: &[u8] = include_bytes!("../../../crates/prompts/en/say-9.wav");
 /// The outside caller, and a message that reads out this number.
 const CALLER: &str = "+447700900970";
 const CALL_ME: [&[u8]; 12] = [CALL_FROM, ZERO, SEVEN, SEVEN, ZERO, ZERO, NINE, ZERO, ZERO, NINE, SEVEN, ZERO];

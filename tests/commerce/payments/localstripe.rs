@@ -27,7 +27,7 @@ impl LocalStripe {
         let host = demo.host();
         let arguments = [script, &host.to_string(), &PORT.to_string()];
         let _process = ChildGuard::start(&python(), &arguments, Stdio::null(), Stdio::inherit());
-        eventually(PATIENCE, "localstripe listens (deploy/install/python.sh)", || {
+        eventually(PATIENCE, "localstripe listens (tests/tools/python.sh)", || {
             TcpStream::connect((host, PORT)).ok()
         });
         let stripe = LocalStripe { url: format!("http://{host}:{PORT}"), _process };

@@ -20,7 +20,7 @@ impl SeaweedFs {
     pub(super) fn start(address: Ipv4Addr) -> SeaweedFs {
         let root = Path::new(env!("CARGO_MANIFEST_DIR"));
         let installation = Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("seaweedfs");
-        let installed = Command::new(root.join("deploy/install/seaweedfs.sh")).arg(&installation).status();
+        let installed = Command::new(root.join("tests/tools/seaweedfs.sh")).arg(&installation).status();
         assert!(installed.expect("a shell").success(), "cannot install SeaweedFS");
         let folder = scratch(&format!("seaweedfs-{address}"));
         let [program, data] = [&installation, &folder].map(|path| path.display().to_string());

@@ -52,7 +52,7 @@ impl Pki {
 
     fn secsipidx(&self, arguments: &[&str]) -> (bool, String) {
         let output = Command::new("secsipidx").current_dir(&self.dir).args(arguments).output();
-        let output = output.expect("secsipidx, which deploy/install/secsipid.sh installs");
+        let output = output.expect("secsipidx, which tests/tools/secsipid.sh installs");
         (output.status.success(), String::from_utf8_lossy(&output.stdout).trim().to_owned())
     }
 

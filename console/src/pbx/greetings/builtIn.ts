@@ -1,4 +1,4 @@
-// The built-in prompts that suit a greeting or music on hold. prompts/en.txt lists all of them.
+// The built-in prompts that suit a greeting or music on hold. crates/prompts/en.txt lists all of them.
 
 import { t } from "../../i18n";
 

@@ -1,0 +1,814 @@
+#!/usr/bin/env bash
+# Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
+# docs/internals/benchmarks.md.
+#
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import"  a part
+#
+#   BENCH_BIN=DIR  programs other than those in target/release
+#
+#   BENCH_ONLY=provider  runs only when named. BENCH_TENANTS (10000), BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
+#
+# Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
+# Only processes started here are ended.
+set -u -o pipefail
+cd "$(dirname "$0")/../.." || exit 2
+export PATH=$PATH:/usr/sbin:/sbin
+target=${CARGO_TARGET_DIR:-$PWD/target}
+bin=${BENCH_BIN:-$target/release}
+phones=$bin/tandem-phones
+only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import}
+rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
+if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
+
+for program in "$phones" "$bin/tandem" kamailio rtpengine etcd jq node; do
+    command -v "$program" >/dev/null || { echo "bench: no $program; run make bench" >&2; exit 1; }
+done
+work=$(mktemp -d "$target/bench.XXXXXX") || exit 2
+rows=$work/rows
+: >"$rows"
+export PHONES_PASSWORD=bench-phones
+domain=bench.example
+ulimit -n 65536 2>/dev/null || ulimit -n "$(ulimit -Hn)"
+
+started=()
+start() { # start LOG COMMAND...: sets $pid
+    local log=$1
+    shift
+    "$@" >"$work/$log" 2>&1 &
+    pid=$!
+    started+=("$pid")
+}
+stop() { # stop PID: asks, and insists after ten seconds
+    kill -TERM "$1" 2>/dev/null
+    for _ in $(seq 100); do
+        kill -0 "$1" 2>/dev/null || break
+        sleep 0.1
+    done
+    kill -KILL "$1" 2>/dev/null
+    wait "$1" 2>/dev/null
+}
+ending() {
+    for p in "${started[@]}"; do stop "$p"; done
+    rm -rf "$work/cluster" "$work/etcd" "$work/commits" "$work/idle"
+}
+trap ending EXIT
+trap 'exit 130' INT TERM
+say() { echo "bench: $*" >&2; }
+
+# note ROW VALUE: one measured value; the median of a row's values is shown.
+note() { printf '%s\t%s\n' "$1" "$2" >>"$rows"; }
+median() { awk -F'\t' -v row="$1" '$1 == row { print $2 }' "$rows" | sort -g | awk '{ v[NR] = $1 } END { if (NR) print v[int((NR + 1) / 2)]; else print "-" }'; }
+# take JSON ROW FIELD: notes a field of a result.
+take() { note "$2" "$(jq -r "($3) // \"-\"" <<<"$1")"; }
+sound() { # sound WHO JSON: complains of a run that isn't clean
+    jq -e '.failed == 0 and (.surprises | length) == 0 and (.rtp.silent // 0) == 0' <<<"$2" >/dev/null ||
+        say "$1 was not clean: $(jq -c '{failed, failures, surprises, silent: .rtp.silent}' <<<"$2")"
+}
+
+kamailio_up() { # kamailio_up [define]: sets $kamailio
+    local define=${1:-PLAIN}
+    sed "s,@LISTEN@,udp:127.0.0.20:5060,; s,@REALM@,$domain,g; s,@PASSWORD@,$PHONES_PASSWORD,; s,@RTPENGINE@,udp:127.0.0.20:2223," \
+        tests/bench/kamailio.cfg >"$work/kamailio.cfg"
+    start kamailio.log kamailio -f "$work/kamailio.cfg" -A "$define" -DD -E -m 512 -M 16 -Y "$work" -P "$work/kamailio.pid"
+    kamailio=$pid
+    for _ in $(seq 50); do
+        "$phones" register --local 127.0.0.41:0 --target 127.0.0.20:5060 --domain $domain --first 90000 --count 1 2>/dev/null |
+            jq -e '.registered == 1' >/dev/null && return
+        sleep 0.2
+    done
+    say "Kamailio doesn't answer: $(cat "$work/kamailio.log")"
+    exit 1
+}
+
+rtpengine_up() {
+    start rtpengine.log rtpengine --table=-1 --interface=127.0.0.20 --listen-ng=127.0.0.20:2223 \
+        --port-min=20000 --port-max=29999 --num-threads=2 --foreground --log-stderr --log-level=3
+    rtpengine=$pid
+    sleep 1
+}
+
+tandem_up() { # tandem_up [PHONES MORE]: sets $tandem and the nodes' pids $n1 $n2 $n3
+    local more=${1:-0}
+    rm -rf "$work/cluster"
+    mkdir -p "$work/cluster"
+    {
+        printf 'tenants:\n  - name: bench\n    domain: %s\n    timezone: UTC\n    extensions:\n' $domain
+        seq 1000 6999 | sed "s/.*/      - {number: \"&\", name: Bench &, password: $PHONES_PASSWORD}/"
+        [ "$more" = 0 ] || seq 10000 $((9999 + more)) | sed "s/.*/      - {number: \"&\", name: Bench &, password: $PHONES_PASSWORD}/"
+        printf '      - {number: "90000", name: Probe, password: %s}\n' "$PHONES_PASSWORD"
+    } >"$work/bench.yaml"
+    tandem_start
+}
+
+tandem_start() { # starts the cluster in its directory, and sets the same
+    start tandem.log "$bin/tandem" demo --dir "$work/cluster" --file "$work/bench.yaml" --subnet 127.0.40
+    tandem=$pid
+    for _ in $(seq 600); do
+        grep -q '^ready' "$work/tandem.log" && break
+        kill -0 "$tandem" 2>/dev/null || { say "tandem demo ended: $(cat "$work/tandem.log")"; exit 1; }
+        sleep 0.1
+    done
+    grep -q '^ready' "$work/tandem.log" || { say "tandem demo is not ready: $(cat "$work/tandem.log")"; exit 1; }
+    n1=$(cat "$work/cluster/n1/tandem.pid") n2=$(cat "$work/cluster/n2/tandem.pid") n3=$(cat "$work/cluster/n3/tandem.pid")
+}
+
+cpu_s() { awk -v hz="$(getconf CLK_TCK)" '{ print ($14 + $15) / hz }' "/proc/$1/stat"; }
+
+# What a node does without a phone: leases, the archive, timers. It is in each figure per 1,000, by its share of the time.
+idle() {
+    local before
+    before=$(cpu_s "$n1")
+    sleep 20
+    note idle "$(awk -v a="$before" -v b="$(cpu_s "$n1")" 'BEGIN { print (b - a) / 20 * 100 }')"
+}
+
+# What lasts: the growth by more registrations, after the transactions of the earlier ones (32 s, timer J) are over and
+# their room is free again.
+registration_memory() {
+    local one
+    sleep 35
+    idle
+    one=$("$phones" register --local 127.0.0.41:0 --domain $domain --first $((1000 + registers)) --count "$registers" --rate 400 --fresh \
+        --target 127.0.40.1:5060 --pid "$n1")
+    sound Tandem "$one"
+    note memory/registration "$(jq "(.peer_rss_kb_after - .peer_rss_kb_before) / .registered" <<<"$one")"
+}
+
+bench_register() {
+    local common=(--local 127.0.0.41:0 --domain $domain --first 1000 --count "$registers" --rate 400) one first
+    kamailio_up
+    for round in $(seq "$rounds"); do
+        say "REGISTER, Kamailio, round $round"
+        one=$("$phones" register "${common[@]}" --target 127.0.0.20:5060 --pid "$kamailio" --unregister)
+        sound Kamailio "$one"
+        take "$one" register/refresh/kamailio .peer_cpu_s_per_1000
+        one=$("$phones" register "${common[@]}" --fresh --target 127.0.0.20:5060 --pid "$kamailio" --unregister)
+        sound Kamailio "$one"
+        take "$one" register/new/kamailio .peer_cpu_s_per_1000
+    done
+    stop "$kamailio"
+    for round in $(seq "$rounds"); do
+        tandem_up
+        say "REGISTER, Tandem, round $round"
+        one=$("$phones" register "${common[@]}" --target 127.0.40.1:5060 --pid "$n1" --unregister)
+        sound Tandem "$one"
+        take "$one" register/refresh/tandem .peer_cpu_s_per_1000
+        take "$one" register/p99/tandem .latency_ms.p99
+        first=$("$phones" register "${common[@]}" --fresh --target 127.0.40.1:5060 --pid "$n1")
+        sound Tandem "$first"
+        take "$first" register/new/tandem .peer_cpu_s_per_1000
+        registration_memory
+        stop "$tandem"
+    done
+}
+
+bench_calls() {
+    local common=(--local 127.0.0.41:5099 --domain $domain --first 1000 --count 500 --calls "$calls" --rate 50 --hold 1) one
+    kamailio_up
+    for round in $(seq "$rounds"); do
+        say "calls, Kamailio, round $round"
+        one=$("$phones" calls "${common[@]}" --target 127.0.0.20:5060 --pid "$kamailio")
+        sound Kamailio "$one"
+        take "$one" calls/kamailio .peer_cpu_s_per_1000
+        take "$one" calls/p99/kamailio .setup_ms.p99
+    done
+    stop "$kamailio"
+    tandem_up
+    for round in $(seq "$rounds"); do
+        say "calls, Tandem, round $round"
+        one=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060 --pid "$n1")
+        sound Tandem "$one"
+        take "$one" calls/one/tandem .peer_cpu_s_per_1000
+        take "$one" calls/p99/tandem .setup_ms.p99
+        one=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060 --callee-target 127.0.40.2:5060 --pid "$n1" --pid "$n2" --pid "$n3")
+        sound Tandem "$one"
+        take "$one" calls/cluster/tandem .peer_cpu_s_per_1000
+    done
+    stop "$tandem"
+}
+
+rates="200 400 600 800 1200 1600 2400 3200 4800"
+# offer RATE ARGUMENT...: half-second calls for $step_s seconds, between phones that are registered already.
+offer() {
+    "$phones" calls --local 127.0.0.41:5099 --domain $domain --first 1000 --count 3000 --no-register --hold 0.5 \
+        --rate "$1" --calls $(($1 * step_s)) "${@:2}"
+}
+
+climb() { # climb WHO TARGET PID: each rate in turn, up to four times the highest without failures
+    local rate one clean=0
+    "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
+    for rate in $rates; do
+        [ "$clean" = 0 ] || [ "$rate" -le $((4 * clean)) ] || break
+        say "$1, $rate calls per second"
+        one=$(offer "$rate" --target "$2" --pid "$3")
+        echo "$one" >>"$work/ladder.$1"
+        take "$one" "ladder/$rate/carried/$1" ".ok / ([.window_s - 0.5, $step_s] | max)"
+        take "$one" "ladder/$rate/failed/$1" '.failed / .calls * 100'
+        take "$one" "ladder/$rate/p99/$1" .setup_ms.p99
+        take "$one" "ladder/$rate/cpu/$1" .peer_cpu_s_per_1000
+        ! jq -e '.failed == 0' <<<"$one" >/dev/null || clean=$rate
+        sleep 5
+    done
+}
+
+# The highest call rate without failures, and what is carried above it.
+bench_ladder() {
+    for _ in $(seq "$rounds"); do
+        kamailio_up
+        climb kamailio 127.0.0.20:5060 "$kamailio"
+        stop "$kamailio"
+        tandem_up
+        climb tandem 127.0.40.1:5060 "$n1"
+        stop "$tandem"
+    done
+}
+
+sustain() { # sustain WHO TARGET PID
+    local rate one settle_s=35 measured_s=$((2 * step_s))
+    "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target "$2" >/dev/null
+    for rate in 400 800; do
+        say "$1, $rate calls per second, sustained"
+        { sleep $settle_s && "$phones" measure --pid "$3" --seconds $measured_s; } >"$work/measured" &
+        one=$(step_s=$((settle_s + measured_s + 5)) offer $rate --target "$2")
+        wait $!
+        echo "$one" >>"$work/sustained.$1"
+        take "$one" "sustained/$rate/failed/$1" '.failed / .calls * 100'
+        take "$one" "sustained/$rate/p99/$1" .setup_ms.p99
+        take "$(cat "$work/measured")" "sustained/$rate/cpu/$1" ".cpu_s * 1000 / $((rate * measured_s))"
+    done
+}
+
+# A step of the ladder ends before the transaction tables are full, which takes 32 s. This part runs past that.
+bench_sustained() {
+    for _ in $(seq "$rounds"); do
+        kamailio_up
+        sustain kamailio 127.0.0.20:5060 "$kamailio"
+        stop "$kamailio"
+        tandem_up
+        sustain tandem 127.0.40.1:5060 "$n1"
+        stop "$tandem"
+    done
+}
+
+configure() { # configure < JSON: applies it to the running cluster
+    curl -sf -o /dev/null --json @- http://127.0.40.1:8080/v1/config \
+        -H "Authorization: Bearer $(jq -r .admin_token "$work/cluster/credentials.json")" || say "a configuration was refused"
+}
+
+add_tenants() { # add_tenants FIRST COUNT EXTENSIONS [LIMITS]
+    jq -n --argjson limits "${4:-null}" "{tenants: [range($1; $1 + $2) | {name: \"t\(.)\", domain: \"t\(.).example\",
+        limits: (\$limits // {}), extensions: [range(1000; 1000 + $3) | {number: \"\(.)\", password: env.PHONES_PASSWORD}]}]}" | configure
+}
+
+# The cost of a call as tenants are added, and one tenant's set-up time while another offers ten times its limit.
+bench_tenants() {
+    local one count have first
+    for _ in $(seq "$rounds"); do
+        tandem_up
+        "$phones" register --local 127.0.0.41:5099 --domain $domain --first 4000 --count 3000 --rate 1000 --fresh --target 127.0.40.1:5060 >/dev/null
+        add_tenants 0 1 400 '{"calls_per_second": 20}'
+        local noisy=(--local 127.0.0.42:5099 --domain t0.example --count 200 --target 127.0.40.1:5060)
+        "$phones" register "${noisy[@]}" --first 1200 --rate 1000 --fresh >/dev/null
+        say "a tenant within its limit, and at ten times its limit"
+        for count in 20 200 20 200 20 200; do
+            start noisy.log "$phones" calls "${noisy[@]}" --no-register --hold 0.5 --rate $count --calls $((count * step_s))
+            take "$(offer 100 --target 127.0.40.1:5060)" tenants/noisy/$count .setup_ms.p99
+            wait "$pid"
+        done
+        have=0
+        for count in 1000 4000 7000 10000; do
+            say "$count tenants"
+            for first in $(seq $((have + 1)) 500 $count); do add_tenants "$first" 500 5; done
+            have=$count
+            sleep 10
+            one=$("$phones" measure --pid "$n2" --seconds "$step_s")
+            take "$one" tenants/$count/idle ".cpu_s / $step_s * 100"
+            take "$one" tenants/$count/memory '.rss_kb_after / 1000'
+            take "$(offer 200 --target 127.0.40.1:5060 --pid "$n1")" tenants/$count/call .peer_cpu_s_per_1000
+        done
+        stop "$tandem"
+    done
+}
+
+relay() { # relay WHO COUNT TARGET PIDS...: one plateau
+    local who=$1 count=$2 target=$3 one
+    shift 3
+    one=$("$phones" calls --local 127.0.0.41:5099 --domain $domain --first 1000 --count "$count" --calls "$count" --rate 40 \
+        --hold "$hold" --plateau --rtp --target "$target" "$@")
+    sound "$who" "$one"
+    take "$one" "relay/$count/$who" .peer_cpu_s_per_call_minute
+    note "loss/$count/$who" "$(jq '.rtp.lost / ([.rtp.received + .rtp.lost, 1] | max) * 100' <<<"$one")"
+    take "$one" "p50/$count/$who" .rtp.delay_ms.p50
+    take "$one" "p99/$count/$who" .rtp.delay_ms.p99
+    take "$one" "memory/$count/$who" .peer_rss_kb_per_call
+    note "back/$count/$who" "$(jq '(.peer_rss_kb_after - .peer_rss_kb_before)' <<<"$one")"
+}
+
+bench_relay() {
+    local round
+    for round in $(seq "$rounds"); do
+        # Memory grows from a fresh start, so each round starts the programs anew.
+        say "relay, no relay at all, round $round"
+        kamailio_up
+        relay direct 400 127.0.0.20:5060 --pid "$kamailio"
+        stop "$kamailio"
+        rtpengine_up
+        kamailio_up WITH_RTPENGINE
+        for count in 100 400; do
+            say "relay of $count calls, Kamailio and rtpengine, round $round"
+            relay kamailio $count 127.0.0.20:5060 --pid "$kamailio" --pid "$rtpengine"
+        done
+        stop "$kamailio"
+        stop "$rtpengine"
+        tandem_up
+        for count in 100 400; do
+            say "relay of $count calls, Tandem, round $round"
+            relay tandem $count 127.0.40.1:5060 --pid "$n1"
+        done
+        stop "$tandem"
+    done
+}
+
+# What a leg of a browser costs beside that of a plain phone; then Chromium itself, and what somebody notices who talks there.
+bench_browser() {
+    local round one link
+    for round in $(seq "$rounds"); do
+        tandem_up
+        say "relay of 100 calls of browsers, round $round"
+        relay plain 100 127.0.40.1:5060 --pid "$n1"
+        relay browsers 100 127.0.40.1:5060 --browsers --pid "$n1"
+        take "$(node tests/bench/sockets.mjs 127.0.40.1:8080 "$n1" 100)" browser/socket .kb
+        stop "$tandem"
+    done
+    say "a browser phone"
+    start people.log "$bin/tandem" demo --dir "$work/people"
+    for _ in $(seq 600); do
+        link=$(awk '$1 == "console" { print $2 }' "$work/people.log")
+        [ -n "$link" ] && break
+        sleep 0.1
+    done
+    one=$(node tests/bench/browser.mjs "$link" $((rounds * 4))) || say "the browser phone failed"
+    for figure in paint_ms silence_ms silence_ms_max; do take "$one" browser/$figure .$figure; done
+    stop "$pid"
+}
+
+bench_commits() {
+    local round writers one leader
+    for round in $(seq "$rounds"); do
+        rm -rf "$work/etcd"
+        mkdir -p "$work/etcd"
+        start etcd.log tests/bench/etcd.sh "$work/etcd"
+        local etcd=$pid
+        leader=
+        for _ in $(seq 100); do
+            for n in 1 2 3; do
+                # The leader's own metrics say so; asking it directly spares etcd a hop.
+                [ "$(curl -s "http://127.0.0.3$n:2379/metrics" | awk '$1 == "etcd_server_is_leader" { print $2 }')" = 1 ] && leader=127.0.0.3$n:2379
+            done
+            [ -n "$leader" ] && break
+            sleep 0.2
+        done
+        for writers in 1 16 256; do
+            say "commits, etcd, $writers writers, round $round"
+            one=$("$bin/examples/etcd_commits" "$leader" $writers $commit_s 200)
+            take "$one" "commits/$writers/etcd" .commits_per_second
+        done
+        stop "$etcd"
+        say "commits, Tandem, round $round"
+        rm -rf "$work/commits"
+        one=$("$bin/examples/commits" $commit_s "$work/commits")
+        for writers in 1 16 256; do
+            take "$one" "commits/$writers/tandem" ".steps[] | select(.writers == $writers) | .commits_per_s"
+        done
+    done
+}
+
+# Sessions whose sound the switch makes, hears or changes, without system calls.
+bench_media() {
+    local one
+    say "menus, recordings, transcoding, a conference"
+    for _ in $(seq "$rounds"); do
+        one=$("$bin/examples/sessions")
+        for kind in {relay,menu,recording,g722,opus}_100 room_{,g722_,opus_}{10,50,100}; do
+            take "$one" "media/$kind" ".$kind"
+        done
+    done
+}
+
+# 200 callers talk to a bot through n1, which has one core. The callers, the bot and the other nodes share another.
+bench_streams() {
+    local one other=$(($(nproc) - 1)) config='{"inner_networks": [{"network": "127.0.0.41"}],
+        "trunks": [{"name": "bench", "proxy": "sip:127.0.0.41", "from": ["127.0.0.41"]}],
+        "tenants": [{"name": "bench", "numbers": [{"number": "+15550100", "to": {"flow": "bot"}}],
+            "flows": [{"name": "bot", "start": "bot", "steps": {"bot": {"stream": {"url": "ws://127.0.0.41:8765"}}}}]}]}'
+    for round in $(seq "$rounds"); do
+        say "200 streams, round $round"
+        tandem_up
+        configure <<<"$config"
+        { taskset -apc 0 "$n1" && taskset -apc "$other" "$n2" && taskset -apc "$other" "$n3"; } >/dev/null
+        if one=$(taskset -c "$other" "$bin/examples/streams" 127.0.40.1:5060 200 "$hold" "$n1"); then
+            take "$one" streams/cpu .cpu_percent
+            take "$one" streams/frames ".upstream.frames / 200 / $hold"
+            for way in upstream downstream; do
+                for figure in p50 p99 max; do take "$one" streams/$way/$figure ".$way.${figure}_ms"; done
+            done
+        fi
+        stop "$tandem"
+    done
+}
+
+# The leader killed again and again, on direct links and on slow ones: each number is over all kills, not a median of rounds.
+bench_failover() {
+    local delay one
+    for delay in 0 10 80; do
+        say "$kills leaders killed, links of $delay ms"
+        one=$("$bin/examples/failover" "$kills" $delay) || { say "failover over links of $delay ms failed"; continue; }
+        for figure in median p99 max; do take "$one" failover/$delay/$figure ".${figure}_ms"; done
+    done
+}
+
+# The memory of a node of the plain demo, which has a few extensions and no phones.
+idle_memory() {
+    local status
+    start idle.log "$bin/tandem" demo --dir "$work/idle" --subnet 127.0.40 --no-people
+    for _ in $(seq 600); do
+        grep -q '^ready' "$work/idle.log" && break
+        sleep 0.1
+    done
+    sleep 10
+    status=/proc/$(cat "$work/idle/n2/tandem.pid")/status
+    note binary/rss "$(awk '$1 == "VmRSS:" { print $2 / 1000 }' "$status")"
+    note binary/heap "$(awk '$1 == "RssAnon:" { print $2 / 1000 }' "$status")"
+    stop "$pid"
+}
+
+# How large the program is, and how long a node that is started again takes until its API answers and until it may take calls.
+bench_binary() {
+    local begun
+    idle_memory
+    note binary/mb "$(awk -v b="$(stat -c %s "$bin/tandem")" 'BEGIN { print b / 1e6 }')"
+    tandem_up
+    for _ in $(seq "$rounds"); do
+        kill -9 "$n3"
+        while kill -0 "$n3" 2>/dev/null; do sleep 0.05; done
+        sleep 3
+        begun=$(date +%s%N)
+        start node.log "$bin/tandem" node run --config "$work/cluster/n3/tandem.toml"
+        n3=$pid
+        until curl -sf http://127.0.40.3:8080/healthz >/dev/null; do sleep 0.005; done
+        note binary/healthz "$((($(date +%s%N) - begun) / 1000000))"
+        until curl -sf http://127.0.40.3:8080/readyz >/dev/null; do sleep 0.005; done
+        note binary/readyz "$((($(date +%s%N) - begun) / 1000000))"
+    done
+    stop "$n3"
+    stop "$tandem"
+}
+
+# All phones of a town in the same second, over three nodes; they obey Retry-After.
+bench_avalanche() {
+    local one
+    tandem_up "$town"
+    say "avalanche of $town phones"
+    one=$("$phones" register --local 127.0.0.41:0 --domain $domain --first 10000 --count "$town" --avalanche --expires 300 --keep-nonce \
+        --rate 400 --rounds 1 --target 127.0.40.1:5060 --target 127.0.40.2:5060 --target 127.0.40.3:5060)
+    sound Tandem "$one"
+    take "$one" avalanche/seconds .avalanche.seconds
+    take "$one" avalanche/p50 .avalanche.wait_ms.p50
+    take "$one" avalanche/p99 .avalanche.wait_ms.p99
+    take "$one" avalanche/deferred .avalanche.deferred
+    stop "$tandem"
+}
+
+bench_storage() {
+    local lines
+    say "a restart after $commands commands, a large snapshot, CDRs on disk"
+    lines=$("$bin/examples/storage" "$commands") || { say "storage failed"; return; }
+    one() { jq -c "select(.measure == \"$1\")" <<<"$lines"; }
+    take "$(one restart)" storage/start .start_s
+    take "$(one snapshot)" storage/write .write_s
+    take "$(one snapshot)" storage/extra .write_extra_kb
+    take "$(one snapshot)" storage/read .read_s
+    take "$(one cdrs)" storage/cdrs '(.cdrs_bytes_per_1000 + .events_bytes_per_1000) / 1000'
+    take "$(one cdrs)" storage/index '.index_bytes_per_1000 / 1000'
+}
+
+await_scrub() { # await_scrub 0|1: until no node scrubs, or all do
+    for _ in $(seq 1800); do
+        [ "$(scrubbing)" != $((3 * $1)) ] || return 0
+        sleep 1
+    done
+    say "the scrub did not start or end in 30 minutes"
+    return 1
+}
+scrubbing() { curl -s "http://127.0.40.[1-3]:8080/metrics" | grep -c '^tandem_scrub_running 1'; }
+
+# The calls of the part `calls`, while all three nodes scrub and while none does. The nodes share the files by hard links.
+bench_scrub() {
+    local common=(--local 127.0.0.41:5099 --domain "$domain" --first 1000 --count 500 --calls "$calls" --rate 50 --hold 1)
+    local one hash node during
+    tandem_up
+    stop "$tandem"
+    for _ in $(seq $((calls / 4))); do
+        head -c 8M /dev/urandom >"$work/file"
+        hash=$(sha256sum "$work/file" | cut -d' ' -f1)
+        for node in n1 n2 n3; do ln "$work/file" "$work/cluster/$node/data/files/$hash"; done
+        rm "$work/file"
+    done
+    sync -f "$work"
+    tandem_start
+    "$phones" calls "${common[@]}" --target 127.0.40.1:5060 >/dev/null
+    for round in $(seq "$rounds"); do
+        say "calls during a scrub and after it, round $round"
+        await_scrub 1 || break
+        during=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060)
+        [ "$(scrubbing)" = 3 ] || { say "the scrub ended before the calls did, so the round does not count"; during=; }
+        await_scrub 0 || break
+        one=$("$phones" calls "${common[@]}" --target 127.0.40.1:5060)
+        rm "$work"/cluster/n?/data/scrub.json
+        [ -n "$during" ] || continue
+        sound Tandem "$during"
+        sound Tandem "$one"
+        take "$during" scrub/during .setup_ms.p99
+        take "$one" scrub/without .setup_ms.p99
+        take "$during" scrub/percent ".setup_ms.p99 / $(jq .setup_ms.p99 <<<"$one") * 100"
+    done
+    stop "$tandem"
+}
+
+list_pages() { # list_pages TOKEN QUERY COUNT: requests the page on one connection, and prints each status and time
+    curl -s -o /dev/null -w '%{http_code} %{time_total}\n' -H "Authorization: Bearer $1" \
+        "http://127.0.40.1:8080/v1/tenants/big/extensions?$2&nth=[1-$3]"
+}
+
+# A sorted or searched page of a large tenant, and what ten clients that request such pages do to another tenant's calls.
+bench_lists() {
+    local common=(--local 127.0.0.41:5099 --domain "$domain" --first 1000 --count 500 --calls "$calls" --rate 50 --hold 1
+        --target 127.0.40.1:5060) size token query alone beside clients client round
+    local -A queries=([sort]='sort=-name' [search]='q=person+12' [both]='q=person&sort=name&cursor=at2500')
+    for size in 5000 50000; do
+        tandem_up
+        jq -n --argjson size "$size" '{tenants: [{name: "big", domain: "big.example", extensions: [range($size) |
+            {number: "\(100000 + .)", name: "Person \(. * 7919 % $size)", password: env.PHONES_PASSWORD}]}]}' | configure
+        token=$(curl -sf --json '{"tenant": "big"}' http://127.0.40.1:8080/v1/tokens \
+            -H "Authorization: Bearer $(jq -r .admin_token "$work/cluster/credentials.json")" | jq -r .token)
+        "$phones" calls "${common[@]}" >/dev/null
+        for round in $(seq "$rounds"); do
+            say "lists of $size extensions, round $round"
+            for query in "${!queries[@]}"; do
+                note "lists/$size/$query" "$(list_pages "$token" "${queries[$query]}" 21 | sort -gk2 |
+                    awk '$1 != 200 { failed = 1 } NR == 11 { ms = $2 * 1000 } END { print failed ? "-" : ms }')"
+            done
+            alone=$("$phones" calls "${common[@]}")
+            clients=()
+            for client in $(seq 10); do
+                if ((client % 2)); then query=${queries[sort]}; else query=${queries[search]}; fi
+                start "lists.$client" curl -s -o /dev/null -w '%{stderr}%{http_code}\n' -H "Authorization: Bearer $token" \
+                    "http://127.0.40.1:8080/v1/tenants/big/extensions?$query&nth=[1-10000000]"
+                clients+=("$pid")
+            done
+            beside=$("$phones" calls "${common[@]}")
+            for client in "${clients[@]}"; do stop "$client"; done
+            sound Tandem "$alone"
+            sound Tandem "$beside"
+            take "$alone" "lists/$size/alone" .setup_ms.p99
+            take "$beside" "lists/$size/beside" .setup_ms.p99
+            take "$beside" "lists/$size/percent" ".setup_ms.p99 / $(jq .setup_ms.p99 <<<"$alone") * 100"
+            note "lists/$size/pages" "$(cat "$work"/lists.* | grep -cx 200)"
+        done
+        stop "$tandem"
+    done
+}
+
+bench_reports() {
+    local size own peer query
+    for size in $((commands / 10)) $commands; do
+        say "searches and reports over $size CDRs"
+        own=$("$bin/examples/reports" "$size" "$work/cdrs.csv") || { say "reports failed"; return; }
+        peer=$(tests/bench/reports-sqlite.sh "$work/cdrs.csv") || say "SQLite failed"
+        rm -f "$work/cdrs.csv"
+        for query in number extension by_trunk by_tenant by_day by_destination one_tenant; do
+            take "$own" "reports/$size/$query" ".$query.median_ms"
+            take "$peer" "reports/$size/$query/sqlite" ".$query"
+        done
+        take "$own" "reports/$size/max" '[.[] | objects | .max_ms] | max'
+        for query in page extension not_called_back no_match report; do
+            take "$own" "reports/$size/history/$query" ".history.$query.median_ms"
+        done
+        take "$own" "reports/$size/history/max" '[.history | del(.report) | .[].max_ms] | max'
+        take "$own" "reports/$size/idle" .commit_idle_p99_ms
+        take "$own" "reports/$size/busy" .commit_busy_p99_ms
+        take "$own" "reports/$size/catalog" .catalog_s
+        say "a carrier's bill of $size calls"
+        own=$("$bin/examples/reports" "$size" --reconcile) || { say "reconcile failed"; continue; }
+        take "$own" "reports/$size/reconcile/time" .seconds
+        take "$own" "reports/$size/reconcile/memory" .memory_mb
+    done
+}
+
+bench_import() {
+    local domains seconds kilobytes
+    for domains in 100 1000; do
+        say "converting a FusionPBX of $domains domains"
+        tests/bench/fusionpbx_dump.py $domains >"$work/fusionpbx.sql" || { say "the generator failed"; return; }
+        for _ in $(seq $rounds); do
+            /usr/bin/time -f '%e %M' -o "$work/import.time" "$bin/tandem" import fusionpbx "$work/fusionpbx.sql" \
+                --timezone UTC --out "$work/import" >"$work/import.log" || { say "the import failed"; return; }
+            read -r seconds kilobytes <"$work/import.time"
+            note "import/$domains/time" "$seconds"
+            note "import/$domains/memory" $((kilobytes * 1024 / 1000000))
+        done
+        rm -rf "$work/fusionpbx.sql" "$work/import"
+    done
+}
+
+. tests/bench/provider/part.sh
+
+began=$(date +%s)
+for part in $only; do "bench_$part"; done
+
+number() { # number ROW: the median with a sensible count of places
+    median "$1" | awk '{ if ($1 == "-") print "-"; else if ($1 >= 100) printf "%.0f\n", $1; else if ($1 >= 10) printf "%.1f\n", $1; else printf "%.3f\n", $1 }'
+}
+row() { printf '| %s | %s | %s | %s |\n' "$1" "$(number "$2")" "$([ "$3" = - ] && echo - || number "$3")" "$4"; }
+table() { # table PART
+    case $1 in
+    register)
+        row 'REGISTER refresh, CPU-s per 1,000' register/refresh/tandem register/refresh/kamailio 'Kamailio, memory only'
+        row 'REGISTER of a new binding, CPU-s per 1,000' register/new/tandem register/new/kamailio 'Kamailio, memory only'
+        row 'REGISTER refresh, p99, ms' register/p99/tandem - ''
+        row 'Idle node with registrations, % of one core' idle - ''
+        row 'Memory per registration, KB' memory/registration - ''
+        ;;
+    calls)
+        row 'Call on one node, CPU-s per 1,000 (that node)' calls/one/tandem calls/kamailio 'Kamailio, no dialog state'
+        row 'Call across two nodes, CPU-s per 1,000 (all three nodes)' calls/cluster/tandem - ''
+        row 'INVITE with credentials to 200, p99, ms' calls/p99/tandem calls/p99/kamailio 'Kamailio'
+        ;;
+    ladder)
+        for rate in $rates; do
+            rung() { row "$1" "ladder/$rate/$2/tandem" "ladder/$rate/$2/kamailio" "${3:-}"; }
+            rung "$rate calls per second offered: carried per second" carried 'Kamailio, no dialog state'
+            rung '... failed, %' failed
+            rung '... set-up p99 of the answered calls, ms' p99
+            rung '... CPU-s per 1,000 carried, on one node' cpu
+        done
+        ;;
+    sustained)
+        for rate in 400 800; do
+            steady() { row "$1" "sustained/$rate/$2/tandem" "sustained/$rate/$2/kamailio" "${3:-}"; }
+            steady "$rate calls per second: failed, %" failed 'Kamailio, no dialog state'
+            steady '... set-up p99 of the answered calls, ms' p99
+            steady '... CPU-s per 1,000 offered, on one node' cpu
+        done
+        ;;
+    tenants)
+        row 'Set-up p99 at 100 calls per second, beside a tenant at its limit of 20, ms' tenants/noisy/20 - ''
+        row '... beside that tenant offering 200, ms' tenants/noisy/200 - ''
+        for count in 1000 4000 7000 10000; do
+            row "$count more tenants of five extensions: memory of a node, MB" tenants/$count/memory - ''
+            row '... idle, % of one core' tenants/$count/idle - ''
+            row '... CPU-s per 1,000 calls at 200 per second' tenants/$count/call - ''
+        done
+        ;;
+    relay)
+        for count in 100 400; do
+            row "Relay of $count G.711 calls, CPU-s per call-minute" relay/$count/tandem relay/$count/kamailio 'Kamailio and rtpengine, userspace'
+            row "... lost packets, %" loss/$count/tandem loss/$count/kamailio ''
+            row "... delay p50, ms" p50/$count/tandem p50/$count/kamailio ''
+            row "... delay p99, ms" p99/$count/tandem p99/$count/kamailio ''
+            row "... memory per call, KB" memory/$count/tandem memory/$count/kamailio ''
+            row "... memory not released, KB" back/$count/tandem back/$count/kamailio ''
+        done
+        row 'Delay of 400 calls without a relay, p50, ms' p50/400/direct - ''
+        row 'Delay of 400 calls without a relay, p99, ms' p99/400/direct - ''
+        ;;
+    browser)
+        row 'Relay of 100 WebRTC calls, CPU-s per call-minute' relay/100/browsers relay/100/plain 'Tandem, plain RTP'
+        row 'Idle WebSocket, KB' browser/socket - ''
+        row 'First page of the console, ms' browser/paint_ms - ''
+        row 'Silence when the page reloads in a call, median, ms' browser/silence_ms - ''
+        row '... maximum, ms' browser/silence_ms_max - ''
+        ;;
+    media)
+        row '100 relayed calls, CPU-s per minute' media/relay_100 - ''
+        row '100 callers in an IVR menu, CPU-s per minute' media/menu_100 - ''
+        row '100 voicemail recordings, CPU-s per minute' media/recording_100 - ''
+        row '100 calls between G.711 and G.722, CPU-s per minute' media/g722_100 - ''
+        row '100 calls between G.711 and Opus, CPU-s per minute' media/opus_100 - ''
+        for size in 10 50 100; do
+            row "Conference of $size with three speakers, G.711, CPU-s per minute" media/room_$size - ''
+            row '... in G.722' media/room_g722_$size - ''
+            row '... in Opus' media/room_opus_$size - ''
+        done
+        ;;
+    commits)
+        for writers in 1 16 256; do
+            row "Commits per second, writers: $writers" commits/$writers/tandem commits/$writers/etcd 'etcd, three members, same disk'
+        done
+        ;;
+    streams)
+        row '200 streams to a bot, % of one core' streams/cpu - ''
+        row '... frames per second that reach the bot, of 50' streams/frames - ''
+        for figure in p50 p99 max; do row "... delay from caller to bot, $figure, ms" streams/upstream/$figure - ''; done
+        for figure in p50 p99 max; do row "... delay from bot to caller, $figure, ms" streams/downstream/$figure - ''; done
+        ;;
+    failover)
+        for delay in 0 10 80; do
+            [ $delay = 0 ] && links='no link delay' || links="$delay ms each way"
+            for figure in median p99 max; do row "Leader killed to next commit, $links, $figure, ms" failover/$delay/$figure - ''; done
+        done
+        ;;
+    binary)
+        row 'Binary, MB' binary/mb - ''
+        row 'Idle node, resident MB' binary/rss - ''
+        row '... without the pages of the program file' binary/heap - ''
+        row 'Restart until the API answers, ms' binary/healthz - ''
+        row 'Restart until the node takes calls, ms' binary/readyz - ''
+        ;;
+    avalanche)
+        row "$town phones at once: all registered after, s" avalanche/seconds - ''
+        row '... wait p50, ms' avalanche/p50 - ''
+        row '... wait p99, ms' avalanche/p99 - ''
+        row '... deferred with 503' avalanche/deferred - ''
+        ;;
+    storage)
+        row "Restart after $commands commands, s" storage/start - ''
+        row 'Snapshot of 100,000 registrations and 10,000 tenants: write, s' storage/write - ''
+        row '... extra memory, KB' storage/extra - ''
+        row '... read, s' storage/read - ''
+        row '1,000 CDRs with their events on disk, KB' storage/cdrs - ''
+        row '... their index, KB' storage/index - ''
+        ;;
+    scrub)
+        row 'Set-up p99 at 50 calls per second, without a scrub, ms' scrub/without - ''
+        row '... while all three nodes scrub, ms' scrub/during - ''
+        row '... in % of that without (goal: at most 110)' scrub/percent - ''
+        ;;
+    lists)
+        for size in 5000 50000; do
+            row "$size extensions: a page sorted by name, ms (goal: at most 25)" "lists/$size/sort" - ''
+            row '... a searched page, ms' "lists/$size/search" - ''
+            row '... a later page of a search that matches all, sorted, ms' "lists/$size/both" - ''
+            row '... set-up p99 at 50 calls per second, alone, ms' "lists/$size/alone" - ''
+            row '... beside ten clients that request such pages, ms' "lists/$size/beside" - ''
+            row '... in % of that alone (goal: at most 120)' "lists/$size/percent" - ''
+            row '... pages that those clients got meanwhile' "lists/$size/pages" - ''
+        done
+        ;;
+    provider) provider_table ;;
+    import)
+        for size in 100 1000; do
+            row "Converting a FusionPBX of $size domains with $((size * 20)) extensions, s" "import/$size/time" - ''
+            row '... peak memory, MB' "import/$size/memory" - ''
+        done
+        ;;
+    reports)
+        for size in $((commands / 10)) $commands; do
+            beside() { row "$1" "reports/$size/$2" "reports/$size/$2/sqlite" 'SQLite with indexes'; }
+            beside "$size CDRs: search by phone number, ms" number
+            beside "... one extension of one tenant, ms" extension
+            for by in trunk tenant day destination; do beside "... a month by $by, ms" "by_$by"; done
+            beside "... one tenant's month by destination, ms" one_tenant
+            row '... the slowest of all these requests, ms' "reports/$size/max" - ''
+            row '... Raft commit p99 without queries, ms' "reports/$size/idle" - ''
+            row '... Raft commit p99 during continuous queries, ms' "reports/$size/busy" - ''
+            row '... call history: a page of 100 calls, ms' "reports/$size/history/page" - ''
+            row '... call history of one extension, ms' "reports/$size/history/extension" - ''
+            row '... call history: calls that nobody has called back, ms' "reports/$size/history/not_called_back" - ''
+            row '... call history: a text that no call has, ms' "reports/$size/history/no_match" - ''
+            row '... the slowest of these pages, ms' "reports/$size/history/max" - ''
+            row "... one tenant's month of missed calls by number and hour, ms" "reports/$size/history/report" - ''
+            row '... building the catalogue from the CDRs, s' "reports/$size/catalog" - ''
+            row "... reconciling a carrier's file of as many calls, s" "reports/$size/reconcile/time" - ''
+            row '... the memory that this adds, MB' "reports/$size/reconcile/memory" - ''
+        done
+        ;;
+    esac
+}
+
+# The page has one table for each part between its two markers. A part that measured nothing keeps its table.
+page=docs/internals/benchmarks.md begin='<!-- make bench: begin -->' end='<!-- make bench: end -->'
+section() { # section PART
+    local measured
+    measured=$(table "$1" | grep -vE '^\| .* \| - \| - \|')
+    if [ -z "$measured" ]; then
+        sed -n "/^$begin\$/,/^$end\$/p" "$page" | sed '$d' | awk -v head="### \`$1\`" '/^### / { keep = $0 == head } keep'
+        return
+    fi
+    {
+        printf '### `%s`\n\n`%sBENCH_ONLY=%s make bench`: ' "$1" "${BENCH_QUICK:+BENCH_QUICK=1 }" "$1"
+        if [ "$rounds" = 1 ]; then echo "one short run."; else echo "full run."; fi
+        echo "$(nproc) cores ($(sed -n 's/^model name\s*: //p' /proc/cpuinfo | head -1)), $(uname -sr)."
+        echo "Kamailio $(kamailio -v | awk 'NR==1 {print $3}'), rtpengine $(rtpengine --version 2>&1 | awk 'NR==1 {print $2}')," \
+            "etcd $(etcd --version | awk 'NR==1 {print $3}')."
+        printf '\n| Measurement | Tandem | Peer | Peer is |\n|---|---|---|---|\n%s\n\n' "$measured"
+    } | tee -a "$work/table"
+}
+: >"$work/table"
+for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import provider; do section $part; done >"$work/section"
+cat "$work/table"
+[ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
+    { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
+{ sed "/^$begin\$/q" "$page" && echo && cat "$work/section" && sed -n "/^$end\$/,\$p" "$page"; } >"$work/page" &&
+    cp "$work/page" "$page" || exit 1
+say "done in $(($(date +%s) - began)) s; $page has the tables; logs in $work"
