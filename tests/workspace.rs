@@ -31,8 +31,8 @@ const EDGES: [(&str, &[&str]); 22] = [
     ("tandem-media", &[]),
     ("tandem-state", &["tandem-callflow", "tandem-fair-slots", "tandem-encoding"]),
     ("tandem-billing", &["tandem-state"]),
-    ("tandem-import", &["tandem-state"]),
-    ("tandem-migrate", &["tandem-state"]),
+    ("tandem-sheets", &["tandem-state"]),
+    ("tandem-pbx-import", &["tandem-state"]),
     ("tandem-reports", &["tandem-fair-slots", "tandem-encoding", "tandem-state"]),
     (
         "tandem-switching",
@@ -74,7 +74,7 @@ const EDGES: [(&str, &[&str]); 22] = [
             "tandem-media",
             "tandem-state",
             "tandem-billing",
-            "tandem-import",
+            "tandem-sheets",
             "tandem-cluster",
             "tandem-callflow",
             "tandem-integrations",
@@ -93,9 +93,9 @@ const EDGES: [(&str, &[&str]); 22] = [
         ],
     ),
     // The WebRTC test phones use the media crate's encryption.
-    ("tandem-phones", &["tandem-media"]),
+    ("tandem-test-phones", &["tandem-media"]),
     // The process-level chaos tests treat Tandem as a black box, as phones and operators do.
-    ("tandem-chaos-process", &["tandem-phones"]),
+    ("tandem-chaos-process", &["tandem-test-phones"]),
     (
         "tandem-chaos",
         &[
@@ -130,7 +130,7 @@ const PURE: [&str; 9] = [
     "tandem-media",
     "tandem-state",
     "tandem-billing",
-    "tandem-import",
+    "tandem-sheets",
     "tandem-switching",
 ];
 const IMPURE: [&str; 9] = [

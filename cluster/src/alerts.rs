@@ -16,8 +16,8 @@ pub(crate) use self::board::PeerAlert;
 pub(crate) use self::from_state::StateAlerts;
 pub(crate) use self::own::check_own;
 pub use self::sent::SentAlerts;
+use crate::diagnostics::status::Status;
 use crate::node::Node;
-use crate::reports::status::Status;
 
 /// All alerts. `reported` are those that the nodes have raised themselves.
 pub(crate) async fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> Vec<Alert> {

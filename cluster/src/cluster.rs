@@ -17,6 +17,8 @@ use tandem_state::{
 };
 
 use crate::config::NodeConfig;
+use crate::diagnostics::doctor::Finding;
+use crate::diagnostics::status::{HashReport, Status};
 use crate::feed::Feed;
 use crate::files::StoreFileError;
 use crate::leadership::clock::{boot_us, wall_s};
@@ -27,8 +29,6 @@ use crate::membership::invitation::JoinToken;
 use crate::membership::member::MemberRequest;
 use crate::node::Node;
 use crate::recovery::backup::{BackupError, BackupHead};
-use crate::reports::doctor::Finding;
-use crate::reports::status::{HashReport, Status};
 use crate::rpc::Method;
 use crate::rpc::peer::{PeerError, PeerHandler};
 use crate::storage::archive::Archive;

@@ -9,6 +9,7 @@
 mod alerts;
 mod cluster;
 mod config;
+mod diagnostics;
 mod emergency_outbox;
 mod feed;
 mod files;
@@ -19,7 +20,6 @@ mod proposals;
 mod raft;
 mod recovery;
 mod repair;
-mod reports;
 mod rpc;
 mod scrub;
 mod security;
@@ -34,6 +34,11 @@ pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,
 };
 pub use config::{NodeConfig, Timing};
+pub use diagnostics::doctor::{AUDIO_CHECK, Finding, Level, OVERLOAD_CHECK};
+pub use diagnostics::status::{
+    HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
+    Survives,
+};
 pub use emergency_outbox::EmergencyOutbox;
 pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::{RemoteFiles, StoreFileError};
@@ -54,11 +59,6 @@ pub use recovery::force_quorum::{
 pub use recovery::relocate::{MoveError, move_data};
 pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
 pub use repair::{DAMAGE_CHECK, HAS_DAMAGE};
-pub use reports::doctor::{AUDIO_CHECK, Finding, Level, OVERLOAD_CHECK};
-pub use reports::status::{
-    HashReport, JoinStep, Joining, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState,
-    Survives,
-};
 #[cfg(any(test, feature = "faults"))]
 pub use rpc::faults::{LinkFault, heal_links, set_link_fault};
 pub use rpc::net::bind_with_retry;

@@ -9,13 +9,13 @@ use tandem_state::nodes::lease::LeaseTiming;
 use tandem_state::{Batch, ClusterTime, Command, Event, Incarnation, NodeId, Outcome, Proposal, State};
 use tokio::sync::{broadcast, watch};
 
+use crate::diagnostics::status::Joining;
 use crate::feed::FeedItem;
 use crate::leadership::clock::{Clock, IN_STEP_MS, boot_us, wall_ms};
 use crate::leadership::lease::Leases;
 use crate::membership::names::Names;
 use crate::proposals::pending::Pending;
 use crate::raft::StoredMembership;
-use crate::reports::status::Joining;
 
 /// Written by the state machine and read by the rest of the node.
 pub(crate) struct Shared {

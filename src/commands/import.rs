@@ -3,10 +3,10 @@
 use std::path::Path;
 
 use anyhow::Context;
-use tandem_migrate::folder::{APPLY, Folder, Manifest, REPORT};
-use tandem_migrate::load::{Exchange, Loaded};
-use tandem_migrate::tree::Limits;
-use tandem_migrate::{Options, System, Tree};
+use tandem_pbx_import::folder::{APPLY, Folder, Manifest, REPORT};
+use tandem_pbx_import::load::{Exchange, Loaded};
+use tandem_pbx_import::tree::Limits;
+use tandem_pbx_import::{Options, System, Tree};
 
 use crate::cli::Remote;
 use crate::cli::import::{ConvertArgs, ImportCommand, SingleArgs};
@@ -60,7 +60,7 @@ fn convert(system: System, source: &Path, options: Options, args: ConvertArgs) -
         seed: folder.seed.clone(),
         ..options
     };
-    let conversion = tandem_migrate::convert(system, &tree, &options)?;
+    let conversion = tandem_pbx_import::convert(system, &tree, &options)?;
     folder.write(&conversion, &tree)?;
     let (manifest, out) = (&conversion.manifest, args.out.display());
     let warnings = lines("warning: ", manifest.warnings.get(..WARNINGS_SHOWN).unwrap_or(&manifest.warnings));
@@ -95,7 +95,7 @@ pub(crate) fn load(
     exchange: &mut Exchange<'_>,
 ) -> anyhow::Result<Loaded> {
     let apply = serde_json::to_value(super::config_file::read(&folder.join(APPLY))?)?;
-    Ok(tandem_migrate::load::load(folder, manifest, apply, dry_run, exchange))
+    Ok(tandem_pbx_import::load::load(folder, manifest, apply, dry_run, exchange))
 }
 
 fn load_remotely(folder: &Path, dry_run: bool, remote: &Remote) -> anyhow::Result<()> {

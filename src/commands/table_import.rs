@@ -7,7 +7,7 @@ use std::path::Path;
 use anyhow::Context;
 use serde::de::DeserializeOwned;
 use tandem_api::views::ImportColumnView;
-use tandem_import::{BYTES_MAX, too_large};
+use tandem_sheets::{BYTES_MAX, too_large};
 
 use crate::client::Client;
 use crate::failure::refused;

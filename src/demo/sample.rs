@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use anyhow::Context;
 use serde_json::Value;
-use tandem_phones::carrier::Carrier;
+use tandem_test_phones::carrier::Carrier;
 use tokio::process::Command;
 
 pub(super) use self::live::keep_calling;

@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tandem_api::List;
 use tandem_api::views::{AccountView, FraudBlockView};
-use tandem_phones::calls::{self, HangupSide, Options};
-use tandem_phones::digest::Algorithm;
-use tandem_phones::register::Phones;
 use tandem_state::billing::money::Money;
 use tandem_state::config::Callflow;
+use tandem_test_phones::calls::{self, HangupSide, Options};
+use tandem_test_phones::digest::Algorithm;
+use tandem_test_phones::register::Phones;
 
 use crate::client::Client;
 

@@ -9,7 +9,7 @@ use tandem_api::List;
 use tandem_api::views::{NewTokenView, RegistrationView};
 use tandem_media::audio;
 use tandem_media::g711::Law;
-use tandem_phones::voice_phone::{VoicePhone, VoicePhoneHandle};
+use tandem_test_phones::voice_phone::{VoicePhone, VoicePhoneHandle};
 
 use super::credentials::{Credentials, Login};
 use super::layout::Layout;

@@ -11,7 +11,7 @@ use anyhow::Context;
 use rustix::process::{Pid, setpriority_process};
 use serde_json::json;
 use tandem_api::{Exchange, ImportError, ImportOptions, ImportView, Importer};
-use tandem_migrate::folder::Manifest;
+use tandem_pbx_import::folder::Manifest;
 
 use crate::commands::import::{load, random_text};
 

@@ -123,7 +123,7 @@ fn blf_is_busy_during_a_calendar_event_and_idle_after_it() {
     demo.apply(&serde_json::json!({"inner_networks": [{"network": format!("{host}/32")}],
         "tenants": [{"name": "acme", "extensions": [{"number": owner.number, "calendar": calendar}]}]}));
     for state in [IN_CALL, IDLE] {
-        let is_wanted = |message: &tandem_phones::message::Message| message.body.contains(state);
+        let is_wanted = |message: &tandem_test_phones::message::Message| message.body.contains(state);
         let notify = subscriber.next(Duration::from_secs(40), is_wanted).expect(state);
         subscriber.reply(&notify, 200, "OK");
     }

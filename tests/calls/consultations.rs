@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use tandem_phones::message::{Message, tag_of};
+use tandem_test_phones::message::{Message, tag_of};
 
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};

@@ -9,8 +9,8 @@ use crate::support::proxy::kamailio;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4, TcpStream, UdpSocket};
-use tandem_phones::leg::Leg;
-use tandem_phones::message::{uri_of, user_of};
+use tandem_test_phones::leg::Leg;
+use tandem_test_phones::message::{uri_of, user_of};
 
 /// The account name is the main number, which is the DID of extension 101.
 const ACCOUNT: &str = "02079460100";

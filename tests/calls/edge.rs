@@ -9,7 +9,7 @@ use std::net::{SocketAddrV4, UdpSocket};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
-use tandem_phones::digest::{Algorithm, Challenge, Credentials};
+use tandem_test_phones::digest::{Algorithm, Challenge, Credentials};
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 

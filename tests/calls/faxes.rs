@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use tandem_phones::message::Message;
+use tandem_test_phones::message::Message;
 
 /// Two pages, with a black box at the top left of the first and at the bottom right of the second.
 const LETTER: &str = include_str!("../data/letter.pdf");

@@ -47,7 +47,7 @@ fn a_new_secret_triggers_check_sync_and_the_old_one_works_until_it_is_fetched() 
     assert_eq!(other.register().status(), Some(200));
 
     api_request(&demo, "PUT", &path, &device(&two));
-    let is_check_sync = |m: &tandem_phones::message::Message| {
+    let is_check_sync = |m: &tandem_test_phones::message::Message| {
         m.method() == Some("NOTIFY") && m.get("Event").is_some_and(|event| event.starts_with("check-sync"))
     };
     assert!(phone.next(SOON, is_check_sync).is_some(), "the phone gets check-sync");

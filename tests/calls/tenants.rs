@@ -6,7 +6,7 @@ use crate::support::{SOON, eventually};
 use serde_json::Value;
 use std::sync::LazyLock;
 use std::time::Duration;
-use tandem_phones::message::Message;
+use tandem_test_phones::message::Message;
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 

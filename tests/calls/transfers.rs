@@ -9,7 +9,7 @@ use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
-use tandem_phones::message::tag_of;
+use tandem_test_phones::message::tag_of;
 
 /// The caller, callee and status of each CDR, sorted.
 fn observed(demo: &Demo, count: usize) -> Vec<String> {

@@ -6,7 +6,7 @@ use crate::support::talk::ConnectedCall;
 use crate::support::{SOON, eventually};
 use std::net::{SocketAddrV4, UdpSocket};
 use std::time::Duration;
-use tandem_phones::message::tag_of;
+use tandem_test_phones::message::tag_of;
 
 const VIDEO: &str = "m=video 40002 RTP/AVP 96\r\na=rtpmap:96 H264/90000\r\n";
 

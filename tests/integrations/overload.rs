@@ -9,10 +9,10 @@ use crate::support::{SOON, eventually};
 use serde_json::json;
 use std::net::SocketAddrV4;
 use std::time::Duration;
-use tandem_phones::calls::{self, HangupSide, Options};
-use tandem_phones::digest::Algorithm;
-use tandem_phones::register::Phones;
 use tandem_state::alerts::AlertKind;
+use tandem_test_phones::calls::{self, HangupSide, Options};
+use tandem_test_phones::digest::Algorithm;
+use tandem_test_phones::register::Phones;
 
 const PAIRS: usize = 1_500;
 const CALLS: usize = 3_000;

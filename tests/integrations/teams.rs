@@ -64,7 +64,7 @@ fn request(method: &str, from: &str, to: &str) -> Message {
 
 /// The ACK or BYE in the dialog of this 200.
 fn in_dialog(method: &str, cseq: u32, answer: &Message) -> Message {
-    let target = tandem_phones::message::uri_of(answer.get("Contact").expect("a Contact"));
+    let target = tandem_test_phones::message::uri_of(answer.get("Contact").expect("a Contact"));
     let via = format!("SIP/2.0/TLS 127.0.0.1:5061;branch={}{method}", answer.branch().expect("a branch"));
     let request =
         Message::request(method, target).with("Via", &via).with("CSeq", &format!("{cseq} {method}"));

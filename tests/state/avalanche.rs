@@ -14,8 +14,8 @@ use serde_json::Value;
 use std::fmt::Write as _;
 use std::net::SocketAddrV4;
 use std::time::Duration;
-use tandem_phones::digest::Algorithm;
-use tandem_phones::register::{self, Options, Phones};
+use tandem_test_phones::digest::Algorithm;
+use tandem_test_phones::register::{self, Options, Phones};
 
 const PHONES: usize = 3_000;
 const FIRST: u64 = 1_000;

@@ -18,9 +18,9 @@ use std::net::{SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
-use tandem_phones::digest::{Algorithm, Challenge, Credentials};
-pub use tandem_phones::message::Message;
-use tandem_phones::message::{audio_sdp, tag_of};
+use tandem_test_phones::digest::{Algorithm, Challenge, Credentials};
+pub use tandem_test_phones::message::Message;
+use tandem_test_phones::message::{audio_sdp, tag_of};
 
 pub struct Phone {
     pub account: Account,

@@ -8,9 +8,9 @@ use std::fmt::Write as _;
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
-use tandem_phones::calls::{self, HangupSide, Options};
-use tandem_phones::digest::Algorithm;
-use tandem_phones::register::Phones;
+use tandem_test_phones::calls::{self, HangupSide, Options};
+use tandem_test_phones::digest::Algorithm;
+use tandem_test_phones::register::Phones;
 
 use super::demo::Demo;
 use super::{SOON, eventually};

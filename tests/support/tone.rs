@@ -135,7 +135,7 @@ impl Recording {
         for (at, window) in self.samples.windows(length).enumerate() {
             // Skip silence.
             if window_energy > reference_energy / 10.0 {
-                let correlation = tandem_phones::signal::correlation(window, reference);
+                let correlation = tandem_test_phones::signal::correlation(window, reference);
                 best = best.max(correlation / (window_energy * reference_energy).sqrt());
             }
             let next = self.samples.get(at + length).copied().unwrap_or(0);

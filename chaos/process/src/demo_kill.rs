@@ -9,7 +9,7 @@ use crate::run::{self, RunResult, remove_data};
 use crate::script::Script;
 use serde_json::Value;
 use std::path::Path;
-use tandem_phones::monitor::{Call, Kind, Silence};
+use tandem_test_phones::monitor::{Call, Kind, Silence};
 
 const SCRIPT: &str = include_str!("demo_kill/script.yaml");
 

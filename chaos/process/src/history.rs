@@ -5,7 +5,7 @@ use crate::script::{Bounds, RouteBy};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use tandem_phones::monitor::{Call, Observations, Silence};
+use tandem_test_phones::monitor::{Call, Observations, Silence};
 
 /// The observations of one run.
 #[derive(Debug, Clone, Default)]

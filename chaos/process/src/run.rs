@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::thread::Scope;
 use std::time::{Duration, Instant};
-use tandem_phones::measure;
+use tandem_test_phones::measure;
 
 /// The result of one script.
 pub(crate) struct RunResult {

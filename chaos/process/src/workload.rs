@@ -18,7 +18,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{Scope, ScopedJoinHandle};
 use std::time::{Duration, Instant};
-use tandem_phones::monitor::{Monitor, Sample};
+use tandem_test_phones::monitor::{Monitor, Sample};
 
 /// A running group of phones.
 pub(crate) struct RunningPhones<'scope> {

@@ -1,7 +1,7 @@
 //! A simulated cluster of three nodes. It stands in for the crates `actors`, `cluster` and `transport`: it carries out
 //! what the production machines decide, and decides nothing.
 //!
-//! All nodes read one replica, and no message is lost while its node runs. [`crate::moves`] covers lagging replicas,
+//! All nodes read one replica, and no message is lost while its node runs. [`crate::takeovers`] covers lagging replicas,
 //! partitions and leases. A scenario's transcript therefore determines its run.
 
 mod api;

@@ -4,7 +4,7 @@ use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::nodes::clock::span;
 use tandem_state::{Role, State};
 
-use crate::reports::status::{MemberState, NodeStatus, Status};
+use crate::diagnostics::status::{MemberState, NodeStatus, Status};
 
 /// A clock or cluster time that is further off raises an alert.
 const SKEW_MAX_MS: u64 = 3_000;

@@ -6,10 +6,10 @@ use tandem_state::archive::Stream;
 use tandem_state::config::{CdrFeed, Kind};
 use tandem_state::nodes::clock::span;
 
+use crate::diagnostics::doctor::{self, Finding, Level};
+use crate::diagnostics::reconciliation::ReconciliationResult;
 use crate::leadership::clock::wall_s;
 use crate::node::Node;
-use crate::reports::doctor::{self, Finding, Level};
-use crate::reports::reconciliation::ReconciliationResult;
 use crate::storage::files::{DiskSpace, RESERVE};
 
 /// A feed is behind if its next CDR is older than this.

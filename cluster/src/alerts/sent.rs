@@ -11,8 +11,8 @@ use tandem_state::alerts::{Alert, AlertKey};
 
 use super::PeerAlert;
 use crate::cluster::Cluster;
+use crate::diagnostics::status::Status;
 use crate::leadership::clock::wall_ms;
-use crate::reports::status::Status;
 use crate::rpc::Method;
 use crate::version::read_message;
 

@@ -13,6 +13,7 @@ use tokio::time::Instant;
 
 use super::{StartError, tasks};
 use crate::config::{NodeConfig, Timing};
+use crate::diagnostics::reconciliation::{self, ReconciliationResult};
 use crate::files;
 use crate::leadership::election::{self, SharedLossReports};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
@@ -32,7 +33,6 @@ use crate::raft::machine::Machine;
 use crate::raft::network::Network;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::recovery::directory;
-use crate::reports::reconciliation::{self, ReconciliationResult};
 use crate::rpc::client::{Connector, Peers};
 use crate::rpc::handshake::{Client, ProcessStart, random_number};
 use crate::rpc::net::{Listener, PREVIOUS_PROCESS_WAIT, bind_with_retry};

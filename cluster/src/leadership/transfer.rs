@@ -10,9 +10,9 @@ use std::time::Duration;
 use tandem_state::NodeId;
 use tokio::time::Instant;
 
+use crate::diagnostics::status::{RaftRole, StorageState};
 use crate::leadership::clock::median_of_quorum;
 use crate::node::{Node, PeerProbe};
-use crate::reports::status::{RaftRole, StorageState};
 
 /// How often the leader queries the peers' clocks.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(5);

@@ -10,8 +10,8 @@ use tokio::time::{sleep, timeout};
 
 use super::LogId;
 use crate::cluster::Cluster;
+use crate::diagnostics::doctor::{Finding, Level};
 use crate::node::Node;
-use crate::reports::doctor::{Finding, Level};
 use crate::security::encryption::{CHECK, ENCRYPTED_SINCE};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

@@ -12,6 +12,7 @@ use tandem_encoding::Record;
 use tandem_state::archive::Stream;
 use tandem_state::{ClusterId, NodeId, NodeRecord, Proposal, Role};
 
+use crate::diagnostics::status::{JoinStep, Joining, RaftRole, StorageState};
 use crate::leadership::clock::wall_ms;
 use crate::leadership::leader::NotLeader;
 use crate::membership::identity::Fork;
@@ -21,7 +22,6 @@ use crate::raft::messages::{Append, Appended, RequestVote, Transfer, Transferred
 use crate::raft::network::{PartResponse, SnapshotPart};
 use crate::raft::snapshot::{IncomingSnapshot, SnapshotFile};
 use crate::raft::{Snapshot, SnapshotMeta};
-use crate::reports::status::{JoinStep, Joining, RaftRole, StorageState};
 use crate::rpc::Method;
 use crate::rpc::handshake::{Admission, Grant, Hello, Key, ProcessStart, Purpose, Refused};
 use crate::rpc::server::{ResponseFuture, Service};

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::storage_key::{KeyLocation, STORAGE_KEY_FILE, StorageKey, create_storage_key, new_key_text};
 use crate::cluster::StartError;
-use crate::reports::doctor::{Finding, Level};
+use crate::diagnostics::doctor::{Finding, Level};
 use crate::storage::segment::{SegmentError, replace_file};
 
 /// Older releases cannot read encrypted data, so a node encrypts only once it cannot be downgraded anyway.

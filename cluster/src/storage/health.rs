@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use crate::reports::status::StorageState;
+use crate::diagnostics::status::StorageState;
 use crate::storage::segment::SegmentError;
 use pace::FlushLatency;
 

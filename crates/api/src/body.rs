@@ -57,7 +57,7 @@ impl BodyLimit {
             BodyLimit::Text(bytes) | BodyLimit::File(bytes) => bytes,
             BodyLimit::Bulk => api.limits.operator_body_bytes_max,
             BodyLimit::Media => usize::try_from(UPLOAD_MAX).unwrap_or(usize::MAX),
-            BodyLimit::Table if client == Client::Operator => tandem_import::BYTES_MAX,
+            BodyLimit::Table if client == Client::Operator => tandem_sheets::BYTES_MAX,
             BodyLimit::Table => TENANT_TABLE_MAX,
         }
     }
@@ -80,7 +80,7 @@ impl BodyLimit {
     fn refusal(self, bytes_max: usize) -> Problem {
         Problem::too_large(match self {
             BodyLimit::Media => FileError::TooLarge.to_string(),
-            BodyLimit::Table if bytes_max == tandem_import::BYTES_MAX => tandem_import::too_large(),
+            BodyLimit::Table if bytes_max == tandem_sheets::BYTES_MAX => tandem_sheets::too_large(),
             _ => format!("the request body exceeds the limit of {}", with_unit(bytes_max)),
         })
     }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use tandem_callflow::{Reason, ReasonCode};
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{ProposeError, ReadError, StoreFileError};
-use tandem_import::ImportError;
+use tandem_sheets::ImportError;
 use tandem_state::Refusal;
 use tandem_state::config::ValidationError;
 use utoipa::ToSchema;

@@ -1,4 +1,4 @@
-//! Tests the form and the import that add people. The crate `tandem-import` tests the file formats.
+//! Tests the form and the import that add people. The crate `tandem-sheets` tests the file formats.
 
 use crate::node::{Node, Reply};
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! Tests the imports of rate sheets and of lists of phones. The crate `tandem-import` tests the file formats.
+//! Tests the imports of rate sheets and of lists of phones. The crate `tandem-sheets` tests the file formats.
 
 use crate::node::{Node, Reply};
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! Tests the comparison of a carrier's CDR file with the archive. The crate `tandem-import` tests the file formats.
+//! Tests the comparison of a carrier's CDR file with the archive. The crate `tandem-sheets` tests the file formats.
 
 use crate::node::Node;
 use crate::node::bill::{HEADER, line};

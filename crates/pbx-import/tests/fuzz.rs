@@ -7,7 +7,7 @@ mod importers;
 #[path = "../../../tests/fuzz/checks/mutations.rs"]
 mod mutations;
 
-use tandem_migrate::System;
+use tandem_pbx_import::System;
 
 #[test]
 fn mutated_archives_are_unpacked_or_refused() {

@@ -4,8 +4,8 @@
 use std::error::Error;
 use std::time::Instant;
 
-use tandem_import::Mapping;
-use tandem_import::rates::{self, Target};
+use tandem_sheets::Mapping;
+use tandem_sheets::rates::{self, Target};
 use tandem_state::ClusterTime;
 use tandem_state::billing::rates::Rates;
 

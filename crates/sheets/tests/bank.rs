@@ -1,7 +1,7 @@
 //! Bank statements in the layouts that banks export.
 
-use tandem_import::Mapping;
-use tandem_import::bank::{self, Statement};
+use tandem_sheets::Mapping;
+use tandem_sheets::bank::{self, Statement};
 
 fn try_read(file: &str, map: &str) -> Result<Statement, String> {
     bank::read(file.as_bytes(), &Mapping::parse(map)?, "USD").map_err(|error| error.to_string())

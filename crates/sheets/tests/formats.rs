@@ -7,8 +7,8 @@ use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use proptest::test_runner::{Config, RngSeed};
-use tandem_import::rates::{self, RateSheet, Target};
-use tandem_import::{Mapping, phones};
+use tandem_sheets::rates::{self, RateSheet, Target};
+use tandem_sheets::{Mapping, phones};
 use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::rates::Rates;
@@ -145,7 +145,7 @@ proptest! {
         let mut bytes = file(&table, format, b';', "\n");
         damage.iter().for_each(|(at, byte)| *at.get_mut(&mut bytes) = *byte);
         prop_assert!(read(&bytes, "").map_or_else(|why| !why.is_empty(), |sheet| !sheet.report.columns.is_empty()));
-        let list = phones::read(&bytes, &Mapping::default(), tandem_import::Limits::OPERATOR);
+        let list = phones::read(&bytes, &Mapping::default(), tandem_sheets::Limits::OPERATOR);
         let has_macs = |list: phones::PhoneList| list.phones.iter().all(|phone| phone.mac.len() == 12);
         prop_assert!(list.map_or_else(|why| !why.0.is_empty(), has_macs));
     }

@@ -1,10 +1,10 @@
 //! Tests lists of phones.
 #![allow(clippy::unwrap_used, reason = "tests")]
 
-use tandem_import::{Mapping, phones};
+use tandem_sheets::{Mapping, phones};
 
 fn read(text: &str, map: &str) -> Result<String, String> {
-    let list = phones::read(text.as_bytes(), &Mapping::parse(map)?, tandem_import::Limits::OPERATOR)
+    let list = phones::read(text.as_bytes(), &Mapping::parse(map)?, tandem_sheets::Limits::OPERATOR)
         .map_err(|error| error.to_string())?;
     list.errors.check().map_err(|error| error.to_string())?;
     let rows = list.phones.iter().map(|phone| format!("{}/{}/{}", phone.mac, phone.model, phone.extension));

@@ -1,8 +1,8 @@
 //! Tests rate sheets: each case is a file, a mapping, and the rates or the refusal that result.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
-use tandem_import::Mapping;
-use tandem_import::rates::{self, RateSheet, Target};
+use tandem_sheets::Mapping;
+use tandem_sheets::rates::{self, RateSheet, Target};
 use tandem_state::ClusterTime;
 use tandem_state::billing::money::{Increments, Money};
 use tandem_state::billing::rates::Rates;

@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
-use tandem_phones::message::{audio_address, audio_sdp};
+use tandem_test_phones::message::{audio_address, audio_sdp};
 use tungstenite::Message;
 
 const HOST: &str = "127.0.0.41";

@@ -5,12 +5,16 @@ use std::io::Write as _;
 use std::net::SocketAddrV4;
 use std::num::{NonZeroU32, NonZeroUsize};
 use std::time::{Duration, Instant};
-use tandem_phones::digest::Algorithm;
-use tandem_phones::register::Phones;
-use tandem_phones::{calls, measure, provider, register};
+use tandem_test_phones::digest::Algorithm;
+use tandem_test_phones::register::Phones;
+use tandem_test_phones::{calls, measure, provider, register};
 
 #[derive(Parser)]
-#[command(version, about = "SIP load generator: registers, places calls, and measures the server's load")]
+#[command(
+    name = "tandem-phones",
+    version,
+    about = "SIP load generator: registers, places calls, and measures the server's load"
+)]
 struct Cli {
     #[command(subcommand)]
     command: Command,

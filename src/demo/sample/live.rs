@@ -4,7 +4,7 @@ use std::net::SocketAddrV4;
 use std::time::Duration;
 
 use anyhow::Context;
-use tandem_phones::voice_phone::{VoicePhone, VoicePhoneHandle};
+use tandem_test_phones::voice_phone::{VoicePhone, VoicePhoneHandle};
 
 use crate::demo::credentials::Credentials;
 use crate::demo::layout::Layout;

@@ -1,6 +1,6 @@
 //! Unpacks the input as a ZIP, tar or tar.gz archive. All its files must be below its own path.
 
-use tandem_migrate::Tree;
+use tandem_pbx_import::Tree;
 
 /// Returns whether the input is accepted as an archive.
 pub(crate) fn check(input: &[u8]) -> bool {

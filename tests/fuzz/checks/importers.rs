@@ -1,7 +1,7 @@
 //! Converts the input as another PBX's files. A line `=== PATH` begins a file; without one, the input is one file.
 
-use tandem_migrate::folder::Outcome;
-use tandem_migrate::{Options, System, Tree};
+use tandem_pbx_import::folder::Outcome;
+use tandem_pbx_import::{Options, System, Tree};
 
 /// Returns whether the input is accepted. An accepted input must give a tenant that applies.
 pub(crate) fn check(system: System, input: &[u8]) -> bool {
@@ -21,7 +21,7 @@ pub(crate) fn check(system: System, input: &[u8]) -> bool {
         country: "44".into(),
         ..Options::default()
     };
-    let conversion = match tandem_migrate::convert(system, &Tree::of(&files), &options) {
+    let conversion = match tandem_pbx_import::convert(system, &Tree::of(&files), &options) {
         Ok(conversion) => conversion,
         Err(error) => {
             assert!(error.file != "tenant acme", "{error}");

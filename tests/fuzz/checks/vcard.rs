@@ -1,6 +1,6 @@
 //! Reads the input as a phone book. Its contacts must be usable, and none may be lost when they are exported again.
 
-use tandem_import::contacts;
+use tandem_sheets::contacts;
 use tandem_state::crm::{ContactNumber, NUMBERS_PER_CONTACT_MAX};
 
 /// Returns whether the file is accepted.

@@ -3,8 +3,8 @@
 
 use std::io::{Cursor, Write};
 
-use tandem_import::rates::{self, Target};
-use tandem_import::{Mapping, contacts, phones};
+use tandem_sheets::rates::{self, Target};
+use tandem_sheets::{Mapping, contacts, phones};
 use tandem_state::ClusterTime;
 use tandem_state::billing::rates::Rates;
 use zip::write::SimpleFileOptions;
@@ -25,7 +25,7 @@ pub(crate) fn check(input: &[u8]) -> bool {
     let target = Target { currency: "EUR", since: ClusterTime(1_000), previous: &Rates::default() };
     let refusals = [
         rates::read(&bytes, &mapping, target).err(),
-        phones::read(&bytes, &mapping, tandem_import::Limits::OPERATOR).err(),
+        phones::read(&bytes, &mapping, tandem_sheets::Limits::OPERATOR).err(),
         contacts::read(&bytes).err(),
     ];
     assert!(refusals.iter().flatten().all(|why| !why.0.is_empty()));

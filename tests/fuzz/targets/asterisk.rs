@@ -5,5 +5,5 @@
 mod importers;
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
-    importers::check(tandem_migrate::System::Asterisk, input);
+    importers::check(tandem_pbx_import::System::Asterisk, input);
 });

@@ -5,5 +5,5 @@
 mod importers;
 
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
-    importers::check(tandem_migrate::System::ThreeCx, input);
+    importers::check(tandem_pbx_import::System::ThreeCx, input);
 });

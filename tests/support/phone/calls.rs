@@ -3,9 +3,9 @@
 use std::net::SocketAddrV4;
 use std::time::Duration;
 
-use tandem_phones::digest::{Algorithm, Challenge};
-use tandem_phones::leg::{Leg, Phase, ack_of_failure};
-use tandem_phones::message::{Message, audio_address};
+use tandem_test_phones::digest::{Algorithm, Challenge};
+use tandem_test_phones::leg::{Leg, Phase, ack_of_failure};
+use tandem_test_phones::message::{Message, audio_address};
 
 use super::line::Transport;
 use super::{Phone, SOON, is_response_to, unique_id};

@@ -4,7 +4,7 @@ use std::io::{ErrorKind, Read, Write};
 use std::net::{Ipv4Addr, SocketAddr, SocketAddrV4, TcpStream, UdpSocket};
 use std::time::Duration;
 
-use tandem_phones::message::Message;
+use tandem_test_phones::message::Message;
 use tungstenite::client::IntoClientRequest as _;
 use tungstenite::{Error, WebSocket};
 

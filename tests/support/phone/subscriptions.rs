@@ -1,8 +1,8 @@
 //! The test phone's SUBSCRIBE/NOTIFY for BLF and MWI (RFC 6665), and SIP MESSAGE (RFC 3428).
 
-use tandem_phones::digest::{Algorithm, Challenge};
-use tandem_phones::leg::Leg;
-use tandem_phones::message::Message;
+use tandem_test_phones::digest::{Algorithm, Challenge};
+use tandem_test_phones::leg::Leg;
+use tandem_test_phones::message::Message;
 
 use super::line::Transport;
 use super::{Phone, SOON, is_response_to, unique_id};

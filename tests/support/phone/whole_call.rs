@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use tandem_phones::digest::{Algorithm, Challenge};
-use tandem_phones::leg::{Leg, Phase};
-use tandem_phones::message::Message;
+use tandem_test_phones::digest::{Algorithm, Challenge};
+use tandem_test_phones::leg::{Leg, Phase};
+use tandem_test_phones::message::Message;
 
 use super::calls::{Call, cancel_of};
 use super::{Phone, is_response_to, unique_id};

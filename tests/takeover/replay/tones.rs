@@ -8,7 +8,7 @@ use std::f64::consts::TAU;
 
 use tandem_chaos::calls::scenario::Party;
 use tandem_media::processor::FRAME;
-use tandem_phones::signal::correlation;
+use tandem_test_phones::signal::correlation;
 
 /// The parties send this between probes.
 pub(super) const HUM_HZ: u16 = 300;

@@ -5,7 +5,7 @@
 use super::{CheckResult, one_owner::epoch};
 use crate::history::{History, PhoneGroup};
 use std::net::Ipv4Addr;
-use tandem_phones::monitor::{Kind, ReceivedMessage};
+use tandem_test_phones::monitor::{Kind, ReceivedMessage};
 
 /// The node learns that it is up before the event arrives here, so messages this shortly before `node.up` are ignored.
 const EVENT_LAG_MS: u64 = 500;

@@ -9,7 +9,7 @@ use crate::history::{
 use crate::script::Bounds;
 use serde_json::json;
 use std::net::SocketAddrV4;
-use tandem_phones::monitor::{Call, Kind, Observations, ReceivedMessage, Sample, Silence};
+use tandem_test_phones::monitor::{Call, Kind, Observations, ReceivedMessage, Sample, Silence};
 
 fn invite(at_ms: u64, from: &str, epoch: u32, media: &str) -> ReceivedMessage {
     ReceivedMessage {

@@ -5,7 +5,7 @@ use super::CheckResult;
 use crate::history::History;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use tandem_phones::monitor::Call;
+use tandem_test_phones::monitor::Call;
 
 /// Tenant, from, to.
 type CallKey = (String, String, String);

@@ -7,7 +7,7 @@ use crate::history::{History, PhoneGroup};
 use crate::script::RouteBy;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
-use tandem_phones::monitor::{Call, Kind, ReceivedMessage};
+use tandem_test_phones::monitor::{Call, Kind, ReceivedMessage};
 
 /// The size of each epoch's CSeq range.
 pub(super) const CSEQ_PER_EPOCH: u32 = 65_536;

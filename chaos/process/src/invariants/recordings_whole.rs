@@ -3,7 +3,7 @@
 use super::CheckResult;
 use crate::history::History;
 use serde_json::Value;
-use tandem_phones::monitor::Call;
+use tandem_test_phones::monitor::Call;
 
 /// The allowance for a recording that starts late and ends early.
 const EDGE_MS: u64 = 2_000;

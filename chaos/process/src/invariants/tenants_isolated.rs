@@ -7,7 +7,7 @@ use crate::script::RouteBy;
 use crate::world::content::SHOP;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use tandem_phones::monitor::{Call, Kind, ReceivedMessage};
+use tandem_test_phones::monitor::{Call, Kind, ReceivedMessage};
 
 pub(super) fn check(history: &History) -> CheckResult {
     let mut result = CheckResult::default();

@@ -11,10 +11,10 @@ use crate::world::content::{
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::thread::Scope;
 use std::time::{Duration, Instant};
-use tandem_phones::calls::{self, HangupSide, Options};
-use tandem_phones::digest::Algorithm;
-use tandem_phones::monitor::Monitor;
-use tandem_phones::register::Phones;
+use tandem_test_phones::calls::{self, HangupSide, Options};
+use tandem_test_phones::digest::Algorithm;
+use tandem_test_phones::monitor::Monitor;
+use tandem_test_phones::register::Phones;
 
 /// How long a phone waits for a response. A phone that gave up on a BYE sooner would leave its call up.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(15);

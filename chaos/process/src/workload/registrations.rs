@@ -8,10 +8,10 @@ use crate::world::content::{PASSWORD, REGISTERING, REGISTERING_COUNT, TOWN};
 use serde_json::Value;
 use std::net::SocketAddrV4;
 use std::time::{Duration, Instant};
-use tandem_phones::digest::{Algorithm, Challenge, Credentials};
-use tandem_phones::endpoint::{Endpoint, Event};
-use tandem_phones::message::Message;
-use tandem_phones::monitor::Monitor;
+use tandem_test_phones::digest::{Algorithm, Challenge, Credentials};
+use tandem_test_phones::endpoint::{Endpoint, Event};
+use tandem_test_phones::message::Message;
+use tandem_test_phones::monitor::Monitor;
 
 /// How long a REGISTER waits for a response before the attempt is abandoned.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(3);

@@ -191,7 +191,7 @@ impl Machines {
     }
 }
 
-/// Ends calls that came from a lost node. [`crate::moves`] simulates their takeover.
+/// Ends calls that came from a lost node. [`crate::takeovers`] simulates their takeover.
 fn end_moved_calls(process: &mut Process, view: View<'_>) -> Vec<Command> {
     let mine = view
         .state

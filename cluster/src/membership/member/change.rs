@@ -8,9 +8,9 @@ use tandem_state::{Command, NodeId, Principal};
 use tokio::time::Instant;
 
 use super::{CHANGE_TIMEOUT, MemberRequest, MemberResponse};
+use crate::diagnostics::status::StorageState;
 use crate::node::Node;
 use crate::raft::Types;
-use crate::reports::status::StorageState;
 use crate::rpc::service::Pong;
 
 /// A learner may be promoted when it lags by at most this many log entries.

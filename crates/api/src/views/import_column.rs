@@ -1,7 +1,7 @@
 //! The JSON type that shows how an import understood a column.
 
 use serde::{Deserialize, Serialize};
-use tandem_import::ColumnReport;
+use tandem_sheets::ColumnReport;
 use utoipa::ToSchema;
 
 /// How an import understood one column of a file.

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_encoding::encode;
-use tandem_import::rates::{RateSheet, Target, Version};
-use tandem_import::{ImportError, Limits, Mapping};
+use tandem_sheets::rates::{RateSheet, Target, Version};
+use tandem_sheets::{ImportError, Limits, Mapping};
 use tandem_state::billing::rates::{PriceChange, Rates};
 use tandem_state::config::{ConfigChange, Kind, RateDeck, RateTable, Reference, Resource};
 use tandem_state::{ClusterTime, Command, FileHash, Refusal, State, TenantId};
@@ -215,7 +215,7 @@ async fn read_sheet(
     let currency = deck.currency.clone();
     let read = move || {
         let target = Target { currency: &currency, since, previous: &previous };
-        tandem_import::rates::read_within(&bytes, &mapping, target, limits)
+        tandem_sheets::rates::read_within(&bytes, &mapping, target, limits)
     };
     let mut sheet = match blocking(read).await? {
         Ok(sheet) => sheet,

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tandem_import::old_cdrs::{self, OldCall, Tally};
-use tandem_import::{ImportError, Mapping};
+use tandem_sheets::old_cdrs::{self, OldCall, Tally};
+use tandem_sheets::{ImportError, Mapping};
 use tandem_state::config::{Extension, Number, Tenant};
 use tandem_state::{State, TenantId};
 use utoipa::IntoParams;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tandem_import::phones::{self, Phone, PhoneList};
-use tandem_import::{ImportError, Limits, Mapping};
+use tandem_sheets::phones::{self, Phone, PhoneList};
+use tandem_sheets::{ImportError, Limits, Mapping};
 use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::{Device, Resource, ValidationError};
 use tandem_state::{State, TenantId};

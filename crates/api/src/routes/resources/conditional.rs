@@ -6,7 +6,7 @@
 use std::sync::Arc;
 use std::time::Instant;
 
-use tandem_import::ImportError;
+use tandem_sheets::ImportError;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{ConfigChange, ResourceTable};

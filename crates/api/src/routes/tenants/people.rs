@@ -5,7 +5,7 @@ mod plan;
 mod welcome;
 
 use serde::Deserialize;
-use tandem_import::{ImportError, Limits, Mapping, people};
+use tandem_sheets::{ImportError, Limits, Mapping, people};
 use tandem_state::TenantId;
 use tandem_state::command::IdempotencyKey;
 use utoipa::IntoParams;
@@ -117,7 +117,7 @@ fn plan_file(
     name: &str,
     bytes: &[u8],
     map: &str,
-) -> Result<(TenantId, Plan, tandem_import::Report), Problem> {
+) -> Result<(TenantId, Plan, tandem_sheets::Report), Problem> {
     let mut planner = Planner::new(session, name)?;
     let mapping = Mapping::parse(map).map_err(ImportError::from)?;
     let (rows, report) = people::read(bytes, &mapping, Limits::of_tenant(bytes.len()))?;

@@ -1,7 +1,7 @@
 //! The comparison of a carrier's CDRs with Tandem's.
 
 use serde::{Deserialize, Serialize};
-use tandem_import::carrier_cdrs::{Basis, Difference, Kind, Sums};
+use tandem_sheets::carrier_cdrs::{Basis, Difference, Kind, Sums};
 use tandem_state::billing::money::Money;
 use utoipa::ToSchema;
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Deserialize;
 use tandem_billing::accounting::bank::{Lookalikes, Matcher, Plan};
-use tandem_import::{ImportError, Mapping, bank};
+use tandem_sheets::{ImportError, Mapping, bank};
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::Action;

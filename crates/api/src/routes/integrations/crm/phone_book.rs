@@ -3,8 +3,8 @@
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
-use tandem_import::ImportError;
-use tandem_import::contacts::{self, Merged};
+use tandem_sheets::ImportError;
+use tandem_sheets::contacts::{self, Merged};
 use tandem_state::config::Contact;
 use tandem_state::crm::CONTACTS_PER_TENANT_MAX;
 use tandem_state::{State, TenantId};

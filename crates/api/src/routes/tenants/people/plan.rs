@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use tandem_import::{people, phones};
+use tandem_sheets::{people, phones};
 use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::config::{
     ConfigChange, Device, Extension, Forward, Location, Number, NumberTarget, PlainPassword, Resource,

@@ -17,7 +17,7 @@ fn ha1(number: &str) -> String {
 }
 
 /// A phone's extension. The password is the extension number.
-pub(in crate::moves) fn extension(number: String) -> Extension {
+pub(in crate::takeovers) fn extension(number: String) -> Extension {
     let secret = Digests { md5: ha1(&number), sha256: String::new() };
     Extension { number, secret, ..Extension::default() }
 }

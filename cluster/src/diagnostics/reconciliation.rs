@@ -14,8 +14,8 @@ use tandem_state::messaging::chat::ChatRecord;
 use tandem_state::{EntryKind, State, TenantId};
 use tokio::time::Instant;
 
+use crate::diagnostics::doctor::{Finding, Level};
 use crate::node::Node;
-use crate::reports::doctor::{Finding, Level};
 use crate::storage::archive::record::StoredRecord;
 use crate::storage::archive::{Archive, ArchiveError};
 use crate::storage::segment::Cursor;

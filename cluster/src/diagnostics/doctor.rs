@@ -14,11 +14,11 @@ use tandem_state::alerts::{Alert, AlertSeverity};
 use tandem_state::config::{MailRelay, User, UserRole, Webhook};
 use tandem_state::{Demotion, NodeRecord, State, TenantId};
 
+use crate::diagnostics::sites;
+use crate::diagnostics::status::{MemberState, NodeStatus};
 use crate::leadership::clock::{wall_ms, wall_s};
 use crate::membership::identity::Fork;
 use crate::node::{Node, PeerProbe};
-use crate::reports::sites;
-use crate::reports::status::{MemberState, NodeStatus};
 use crate::storage::files::{DiskSpace, RESERVE};
 use crate::version;
 

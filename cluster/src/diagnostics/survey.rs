@@ -8,11 +8,11 @@ use tokio::time::Instant;
 
 use crate::alerts::PeerAlert;
 use crate::cluster::HashError;
-use crate::membership::identity::{Fork, to_hex};
-use crate::node::Node;
-use crate::reports::status::{
+use crate::diagnostics::status::{
     HashReport, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState, Survives,
 };
+use crate::membership::identity::{Fork, to_hex};
+use crate::node::Node;
 use crate::rpc::Method;
 use crate::rpc::service::Pong;
 use crate::version::read_message;

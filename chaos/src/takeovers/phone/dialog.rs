@@ -13,7 +13,7 @@ use crate::world::Random;
 
 /// The state of a dialog.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::moves) enum Stage {
+pub(in crate::takeovers) enum Stage {
     /// The INVITE has no final response yet.
     Early,
     /// The caller has given up.
@@ -53,15 +53,15 @@ impl Retransmission {
 
 /// A dialog.
 #[derive(Debug)]
-pub(in crate::moves) struct Dialog {
+pub(in crate::takeovers) struct Dialog {
     call_id: String,
     local: String,
-    pub(in crate::moves) remote: String,
+    pub(in crate::takeovers) remote: String,
     /// The destination of the phone's requests.
-    pub(in crate::moves) node: NodeId,
+    pub(in crate::takeovers) node: NodeId,
     /// The destination of the phone's media.
-    pub(in crate::moves) media: Option<NodeId>,
-    pub(in crate::moves) stage: Stage,
+    pub(in crate::takeovers) media: Option<NodeId>,
+    pub(in crate::takeovers) stage: Stage,
     cseq: u32,
     branch: u32,
     remote_cseq: u32,

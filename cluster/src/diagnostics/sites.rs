@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use tandem_state::Role;
 
-use crate::reports::doctor::{Finding, Level};
-use crate::reports::status::{MemberState, NodeStatus, RaftRole, Status};
+use crate::diagnostics::doctor::{Finding, Level};
+use crate::diagnostics::status::{MemberState, NodeStatus, RaftRole, Status};
 
 const GUIDE: &str = "docs/guide/two-sites.md";
 
