@@ -1,5 +1,5 @@
 //! The type, labels and help text of every Prometheus metric. `/metrics` and docs/reference/metrics.md take them from
-//! here, and `tests/surface.rs` fails if the code has a metric or label that is missing.
+//! here, and `tests/e2e/upgrade/surface.rs` fails if the code has a metric or label that is missing.
 
 use metrics::{describe_counter, describe_gauge, describe_histogram};
 

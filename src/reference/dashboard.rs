@@ -1,4 +1,4 @@
-//! Tests the Grafana dashboard against the metric catalogue. `tests/integrations/metrics.rs` runs its queries.
+//! Tests the Grafana dashboard against the metric catalogue. `tests/e2e/integrations/metrics.rs` runs its queries.
 
 use crate::metric_catalogue::{GROUPS, Kind};
 

@@ -1,4 +1,4 @@
-//! The reference of the event stream. `tests/surface.rs` fails if the code has an event that is missing here.
+//! The reference of the event stream. `tests/e2e/upgrade/surface.rs` fails if the code has an event that is missing here.
 
 use tandem_api::views::event_catalogue::{Event, GROUPS, schema_name};
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from client import Api, eventually
 from resources import TENANT
 
-SERVER = Path(__file__).parents[1] / "integrations/speech_server/server.py"
+SERVER = Path(__file__).parents[1] / "e2e/integrations/speech_server/server.py"
 
 
 def speech(api: Api) -> None:

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from client import Api
 
-PKI_SCRIPT = Path(__file__).parent / "../integrations/stir/pki.sh"
+PKI_SCRIPT = Path(__file__).parent / "../e2e/integrations/stir/pki.sh"
 
 
 def profile(api: Api) -> None:

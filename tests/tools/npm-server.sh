@@ -1,9 +1,9 @@
 #!/bin/sh
-# Installs a test server from tests/integrations/NAME with its npm packages. Does nothing if it is up to date.
+# Installs a test server from tests/e2e/integrations/NAME with its npm packages. Does nothing if it is up to date.
 #
 # Usage: tests/tools/npm-server.sh NAME FOLDER
 set -eu
-source=$(realpath "$(dirname "$0")/../../tests/integrations/$1") folder=$2
+source=$(realpath "$(dirname "$0")/../e2e/integrations/$1") folder=$2
 
 mkdir -p "$folder"
 exec 9>"$folder.lock"

@@ -10,7 +10,7 @@ python=/usr/bin/python3
 inputs() {
     echo "$venv"
     readlink -f "$python"
-    cat "$root/tests/lint/requirements.txt" "$root/tests/requirements.txt"
+    cat "$root/tests/lint/requirements.txt" "$root/tests/e2e/requirements.txt"
 }
 
 # Checkouts that share a target folder must not install at the same time.
@@ -30,7 +30,7 @@ echo "install: Python environment in $venv"
 echo '*' >"$venv/.gitignore"
 # localstripe has no wheel. It is pure Python, so it needs no compiler.
 "$venv/bin/python" -m pip install --quiet --disable-pip-version-check --only-binary :all: --no-binary localstripe \
-    -r "$root/tests/lint/requirements.txt" -r "$root/tests/requirements.txt"
+    -r "$root/tests/lint/requirements.txt" -r "$root/tests/e2e/requirements.txt"
 "$venv/bin/python" -c 'import pjsua2'
 # Written last, so that an interrupted installation is repeated.
 inputs >"$venv/installed"

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use tandem_state::alerts::AlertKind;
 
-/// The functions of `tests/support/alerts.rs`, and their like in unit tests.
+/// The functions of `tests/e2e/support/alerts.rs`, and their like in unit tests.
 const RAISED: [&str; 2] = ["await_raised(", "assert_raised("];
 const CLEARED: [&str; 2] = ["await_cleared(", "assert_cleared("];
 

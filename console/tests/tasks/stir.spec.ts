@@ -5,7 +5,7 @@ import { mkdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { type Schemas, choose, expect, test, unique } from "../fixtures";
 
-const PKI_SCRIPT = fileURLToPath(new URL("../../../tests/integrations/stir/pki.sh", import.meta.url));
+const PKI_SCRIPT = fileURLToPath(new URL("../../../tests/e2e/integrations/stir/pki.sh", import.meta.url));
 
 test("adds a profile, is told of a wrong key, and renews the certificate", async ({ page, api, logIn }, info) => {
   const [folder, name, trunk] = [info.outputPath("pki"), unique("us"), unique("trunk")];

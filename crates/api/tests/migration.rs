@@ -1,4 +1,4 @@
-//! Tests the routes of a cut-over. The node has no switch, so `tests/calls/cutover.rs` covers the dry run of old CDRs.
+//! Tests the routes of a cut-over. The node has no switch, so `tests/e2e/tenants/cutover.rs` covers the dry run of old CDRs.
 
 use serde_json::{Value, json};
 use tandem_state::config::{ConfigChange, VoicemailMessage};

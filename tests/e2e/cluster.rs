@@ -1,0 +1,23 @@
+//! Cluster operations: membership changes, leases, quorum loss, overload, and the operator's commands for them.
+
+mod addresses;
+mod alerts;
+mod clock;
+mod cloud_scripts;
+mod doctor;
+mod force_quorum;
+mod install;
+mod leases;
+mod manual;
+mod members;
+mod new_ca;
+mod node_names;
+mod overload;
+mod panics;
+mod quorum;
+mod replace;
+mod request_memory;
+mod sample_data;
+mod service;
+mod setup;
+mod witness;

@@ -1,0 +1,16 @@
+//! Commerce: orders, porting, payments, dunning, invoices and sign-up, against suppliers and gateways that fail.
+
+mod accounting;
+mod carrier_costs;
+mod credit;
+mod dunning;
+mod e_invoices;
+mod inbound;
+pub(crate) mod invoices;
+mod order_faults;
+mod orders;
+mod payers;
+mod payments;
+mod porting;
+mod shares;
+mod signup;

@@ -1,0 +1,36 @@
+//! Integrations: webhooks, voice agents, call control, speech, CRMs, chat, SMS, single sign-on and push.
+
+mod acme;
+mod audio_alarm;
+mod call_control;
+mod call_control_faults;
+mod chat;
+mod chat_faults;
+mod crm;
+mod crm_faults;
+mod crm_templates;
+mod erasure;
+mod event_webhooks;
+mod feeds;
+mod hep;
+mod line_test;
+mod media_faults;
+mod metrics;
+mod object_stores;
+mod outlook;
+mod postgres_feed;
+mod push;
+mod push_faults;
+mod quality_reports;
+mod single_sign_on;
+mod site_phones;
+mod sms;
+mod sms_faults;
+mod speech;
+mod speech_faults;
+mod stir;
+mod storage_key;
+mod streams;
+mod streams_faults;
+mod teams;
+mod webhook_faults;

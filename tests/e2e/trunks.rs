@@ -1,0 +1,11 @@
+//! Carriers, PBXs, outbound routing and emergency calls.
+
+mod carriers;
+mod dial_rules;
+mod dialects;
+mod emergency;
+mod faulty_carriers;
+mod lcr;
+mod locations;
+mod outage;
+mod pbx;
