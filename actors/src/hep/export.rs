@@ -57,16 +57,16 @@ impl Export {
     fn follow_configuration(&mut self) {
         let view = self.calls.node.cluster.view();
         let collectors = &view.config().hep_collectors;
-        if self.links.iter().map(Link::collector).eq(collectors.values()) {
+        if self.links.iter().map(|link| &**link.collector()).eq(collectors.values()) {
             return;
         }
         self.node =
             view.nodes.records().get(&self.calls.node.id).map(|own| own.name.clone()).unwrap_or_default();
         let mut former = std::mem::take(&mut self.links);
         for collector in collectors.values() {
-            self.links.push(match former.iter().position(|link| link.collector() == collector) {
+            self.links.push(match former.iter().position(|link| **link.collector() == *collector) {
                 Some(index) => former.swap_remove(index),
-                None => Link::open(self.calls.egress.clone(), self.node.clone(), Arc::clone(collector)),
+                None => Link::open(self.calls.egress.clone(), self.node.clone(), Arc::new(collector.clone())),
             });
         }
         self.calls.media.engine.rtcp_tap().set_open(collectors.values().any(|one| !one.skip_rtcp));

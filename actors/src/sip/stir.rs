@@ -74,7 +74,7 @@ impl Unverified {
         let line = new.trunk_line.as_ref().filter(|line| line.stir.verification.is_none())?;
         let received = line.stir.received.clone()?;
         let key = (TenantId::PROVIDER, verifying_profile(view, &line.trunk)?.name.clone());
-        Some(Unverified { profile: Arc::clone(view.config().stir_shaken.get(&key)?), received })
+        Some(Unverified { profile: view.config().stir_shaken.get_shared(&key)?, received })
     }
 
     pub(crate) async fn verify(&self, calls: &Calls) -> Verification {

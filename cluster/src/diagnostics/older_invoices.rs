@@ -12,7 +12,7 @@ const LISTED_MAX: usize = 10;
 
 /// `None` before version 5, and if there is no such invoice.
 pub(super) fn finding(view: &State) -> Option<Finding> {
-    let all = view.config().invoices.values().map(|invoice| &**invoice);
+    let all = view.config().invoices.values();
     let older: Vec<&Invoice> = all.filter(|invoice| invoice.coverage.is_none()).collect();
     (view.apply_version >= BOOKS_SINCE && !older.is_empty()).then(|| describe(view, &older))
 }

@@ -5,7 +5,7 @@ use std::fmt;
 use axum::http::request::Parts;
 use axum::http::{HeaderName, Method, header};
 use sha2::{Digest, Sha256};
-use tandem_state::config::Resource;
+use tandem_state::config::DynResource;
 
 use crate::problem::Problem;
 use crate::token::hex;
@@ -47,8 +47,8 @@ impl Preconditions {
     }
 
     /// The tag of a resource. It covers the fields that a client can write, and no statistics or status.
-    pub(crate) fn etag<T: Resource>(&self, tenant: &str, one: &T) -> String {
-        self.tag_of(&serde_json::to_vec(&(tenant, one)).unwrap_or_default())
+    pub(crate) fn etag(&self, tenant: &str, one: &DynResource) -> String {
+        self.tag_of(&serde_json::to_vec(&(tenant, one.fields())).unwrap_or_default())
     }
 
     fn tag_of(&self, json: &[u8]) -> String {

@@ -22,14 +22,15 @@ pub(crate) use crate::lists::ListKind;
 use crate::lists::routes::PARAMETERS;
 use crate::problem::Problem;
 
-type Schemas = Vec<(String, RefOr<Schema>)>;
+pub(crate) type Schemas = Vec<(String, RefOr<Schema>)>;
+type Describe = dyn Fn(&mut Schemas) -> utoipa::openapi::path::Operation + Send + Sync;
 
 /// An operation that `#[utoipa::path]` describes, and the function that serves it.
 pub(crate) struct Handler {
     pub(crate) path: String,
     method: HttpMethod,
     service: MethodRouter<Api>,
-    describe: fn(&mut Schemas) -> utoipa::openapi::path::Operation,
+    pub(crate) describe: Box<Describe>,
     pub(crate) further_media_types: &'static [&'static str],
     is_strict: bool,
 }
@@ -38,7 +39,7 @@ impl Handler {
     pub(crate) fn of<P: utoipa::Path + SchemaReferences + Tags<'static>>(
         service: impl FnOnce(MethodFilter) -> MethodRouter<Api>,
     ) -> Handler {
-        let describe = |schemas: &mut Schemas| {
+        let describe: fn(&mut Schemas) -> _ = |schemas| {
             let mut operation = P::operation();
             operation.tags.get_or_insert_default().extend(P::tags().into_iter().map(str::to_owned));
             P::schemas(schemas);
@@ -46,7 +47,14 @@ impl Handler {
         };
         let method = P::methods().pop().unwrap_or(HttpMethod::Get);
         let service = service(method.to_method_filter());
-        Handler { path: P::path(), method, service, describe, further_media_types: &[], is_strict: false }
+        Handler {
+            path: P::path(),
+            method,
+            service,
+            describe: Box::new(describe),
+            further_media_types: &[],
+            is_strict: false,
+        }
     }
 
     /// Documents media types of the response after those of the description, because client generators parse only the

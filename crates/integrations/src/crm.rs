@@ -52,7 +52,9 @@ pub fn built_in_templates() -> &'static [Arc<CrmTemplate>] {
 /// A built-in template, or one of the provider's.
 pub fn template(view: &State, name: &str) -> Option<Arc<CrmTemplate>> {
     let built_in = built_in_templates().iter().find(|template| template.name == name);
-    built_in.or_else(|| view.config().crm_templates.get(&(TenantId::PROVIDER, name.to_owned()))).cloned()
+    built_in
+        .cloned()
+        .or_else(|| view.config().crm_templates.get_shared(&(TenantId::PROVIDER, name.to_owned())))
 }
 
 /// A tenant's CRM with its template.

@@ -318,7 +318,7 @@ pub(super) fn format_body(
         CdrFormat::Csv => Ok(("text/csv", csv::layout(&cdrs).map_err(|error| error.to_string())?)),
         CdrFormat::Classic => {
             let zone = |tenant: &Tenant| Some((tenant.name.clone(), TimeZone::get(&tenant.timezone).ok()?));
-            let zones = view.config().tenants.values().filter_map(|tenant| zone(tenant)).collect();
+            let zones = view.config().tenants.values().filter_map(zone).collect();
             Ok(("text/tab-separated-values", classic::layout(&cdrs, &zones)))
         }
     }

@@ -46,7 +46,7 @@ use imbl::OrdMap;
 
 use crate::billing::money::Money;
 use crate::calls::{Call, Initiator};
-use crate::config::{Common, Kind, Plan, Product, RateTable, Resource};
+use crate::config::{Common, DynResource, Kind, Plan, Product, RateTable};
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
@@ -170,12 +170,12 @@ impl Common {
     pub fn rate_tables(&self, deck: &str) -> impl Iterator<Item = &RateTable> {
         let id = |since| (TenantId::PROVIDER, RateTable::id_of(deck, ClusterTime(since)));
         let rows = self.config().rate_tables.range(id(0)..id(SINCE_MAX)).rev();
-        rows.map(|(_, table)| &**table)
+        rows.map(|(_, table)| table)
     }
 
     /// A paid feature that the resource needs and the tenant lacks: some plan or add-on includes it, but none of
     /// the tenant's does.
-    pub fn missing_paid_feature<T: Resource>(&self, tenant: TenantId, one: &T) -> Option<&'static str> {
+    pub fn missing_paid_feature(&self, tenant: TenantId, one: &DynResource) -> Option<&'static str> {
         if self.config().plans.is_empty() && self.config().products.is_empty() {
             return None;
         }

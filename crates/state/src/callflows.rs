@@ -30,8 +30,8 @@ impl Common {
     /// Returns a tenant's call flow without the paid steps that its plans lack. A call that would enter such a step
     /// ends.
     pub fn callflow(&self, tenant: TenantId, name: &str) -> Option<Arc<Callflow>> {
-        let flow = self.config().flows.get(&(tenant, name.to_owned()))?;
-        Some(self.without_unpaid_steps(tenant, Arc::clone(flow)))
+        let flow = self.config().flows.get_shared(&(tenant, name.to_owned()))?;
+        Some(self.without_unpaid_steps(tenant, flow))
     }
 
     /// Removes from `flow` the paid steps that the tenant's plans lack.

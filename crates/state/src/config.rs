@@ -6,6 +6,7 @@ mod changes;
 pub mod conditional;
 pub(crate) mod credentials;
 pub mod diff;
+mod erased;
 mod examples;
 mod holdings;
 mod index;
@@ -14,6 +15,7 @@ pub mod packed;
 mod reference_report;
 pub(crate) mod resource;
 pub(crate) mod restore;
+mod rows;
 mod shift;
 pub mod submitted;
 
@@ -23,12 +25,14 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::nodes::clock::ClockSteps;
 use crate::tables::{FIRST_APPLY_VERSION, NEWEST_APPLY_VERSION};
 
-pub(crate) use changes::{draft_change, remove_tenant_rows};
+pub(crate) use changes::{draft_change, remove_one, remove_tenant_rows};
+pub use erased::{DynResource, ResourceType};
 pub use examples::with_example;
 pub use index::ConfigIndex;
 pub(crate) use index::unmovable_files;
 pub use reference_report::ReferenceReport;
 pub use resource::*;
+pub use rows::{DynRows, Rows};
 
 /// The part of the state that every subject may read: the version, cluster time and the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]

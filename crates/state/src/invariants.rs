@@ -26,34 +26,26 @@ pub struct InvariantViolation {
 
 type Checked = Result<(), InvariantViolation>;
 
-macro_rules! resources {
-    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
-        impl State {
-            /// 3: every resource belongs to an existing tenant or to the provider, and its references resolve.
-            fn resources_have_an_owner(&self) -> Checked {
-                $(
-                    for ((owner, key), one) in &self.config().$list {
-                        let is_known = $type::IS_TENANT || self.tenant(*owner).is_some();
-                        let is_provider_role = $type::PROVIDER_OWNED && *owner == TenantId::PROVIDER;
-                        let refers = one.refers_to().iter().all(|to| self.resolves(*owner, &**one, to));
-                        let fine = (is_known || is_provider_role) && one.key() == key && refers;
-                        ensure(3, fine, || format!("{} {owner}/{key}", $type::NOUN))?;
-                    }
-                )*
-                Ok(())
-            }
+/// 3: every resource belongs to an existing tenant or to the provider, and its references resolve.
+fn resources_have_an_owner(common: &Common) -> Checked {
+    for &kind in Kind::ALL {
+        for ((owner, key), one) in common.config().table(kind) {
+            let is_known = kind == Kind::Tenant || common.tenant(*owner).is_some();
+            let is_provider_role = kind.info().provider_owned && *owner == TenantId::PROVIDER;
+            let refers = one.refers_to().iter().all(|to| common.resolves(*owner, &**one, to));
+            let fine = (is_known || is_provider_role) && one.key() == key && refers;
+            ensure(3, fine, || format!("{} {owner}/{key}", kind.noun()))?;
         }
-    };
+    }
+    Ok(())
 }
-
-crate::for_each_resource!(resources);
 
 impl State {
     /// Checks all invariants. Scans every table.
     pub fn check_invariants(&self) -> Checked {
         derived_tables_match_a_rebuild(self)?;
         names_are_unique(&self.common, &self.nodes)?;
-        self.resources_have_an_owner()?;
+        resources_have_an_owner(&self.common)?;
         bindings_have_an_extension_and_are_not_from_the_future(
             &self.common,
             &self.nodes,

@@ -76,7 +76,7 @@ impl Common {
     pub fn callbacks(&self, tenant: TenantId) -> impl Iterator<Item = &ScheduledCall> {
         let first = (tenant, ScheduledCall::CALLBACK_MARK.to_string());
         let rows = self.config().appointments.range(first..).take_while(move |((of, _), _)| *of == tenant);
-        rows.map(|(_, one)| &**one)
+        rows.map(|(_, one)| one)
     }
 }
 

@@ -12,7 +12,7 @@ use std::io::{BufWriter, Write};
 use sha2::{Digest, Sha256};
 use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
-use crate::config::Resources;
+use crate::config::{Kind, Resources};
 use crate::cursors::format4::SeparateCursors;
 use crate::ids::*;
 use crate::outbox::format4::SeparateTasks;
@@ -81,23 +81,30 @@ const FIRST_TABLES: [u64; 53] = [
 /// A resource table's number is this offset plus the number of its resource type.
 const RESOURCES: u64 = 100;
 
-macro_rules! resources {
-    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
-        fn write_resources(of: &Resources, to: &mut RowWriter<'_>) -> std::io::Result<()> {
-            $(of.$list.write_rows(RESOURCES + $number, to)?;)*
-            Ok(())
+fn write_resources(of: &Resources, to: &mut RowWriter<'_>) -> std::io::Result<()> {
+    for &kind in Kind::ALL {
+        for (key, one) in of.table(kind) {
+            to.write(|row| {
+                row.number(RESOURCES + kind.number());
+                key.put(row);
+                one.encode_to(row);
+            })?;
         }
-
-        fn read_resource(to: &mut Resources, table: u64, from: &mut Reader<'_>) -> Result<(), SnapshotError> {
-            match table.saturating_sub(RESOURCES) {
-                $($number => Ok(to.$list.read_row(from)?),)*
-                _ => Err(SnapshotError::UnknownTable(table)),
-            }
-        }
-    };
+    }
+    Ok(())
 }
 
-crate::for_each_resource!(resources);
+fn read_resource(to: &mut Resources, table: u64, from: &mut Reader<'_>) -> Result<(), SnapshotError> {
+    let kind =
+        Kind::with_number(table.saturating_sub(RESOURCES)).ok_or(SnapshotError::UnknownTable(table))?;
+    let (key, one) = (<(TenantId, String)>::take(from)?, (kind.info().decode)(from)?);
+    let rows = to.table_mut(kind);
+    if rows.get_max().is_some_and(|(last, _)| *last >= key) {
+        return Err(DecodeError::Malformed("rows are out of order").into());
+    }
+    rows.insert(key, one);
+    Ok(())
+}
 
 impl State {
     pub fn encode_snapshot(&self) -> Vec<u8> {
@@ -366,7 +373,7 @@ mod tests {
         body.push(127);
         assert_eq!(decode_body(&body, NEWEST), Err(SnapshotError::UnknownTable(127)));
         let mut broken = state;
-        broken.edit().0.tenants.clear();
+        broken.edit().0.tenants = Default::default();
         assert!(is_corrupt(&broken.encode_snapshot()));
     }
 

@@ -4,7 +4,7 @@ use std::any::Any;
 
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::ownership::owner_of;
-use tandem_state::config::{Issuer, Plan, RateDeck, ResourceTable, Tenant, UserRole};
+use tandem_state::config::{DynResource, Issuer, Plan, RateDeck, Tenant, UserRole};
 use tandem_state::{State, TenantId};
 
 use super::is_deck_offered;
@@ -19,17 +19,17 @@ pub(crate) fn seller(session: &Session) -> Result<&Tenant, Problem> {
 }
 
 /// Whether the session manages this issuer, plan or rate deck.
-pub(crate) fn manages<T: ResourceTable>(session: &Session, one: &T) -> bool {
+pub(crate) fn manages(session: &Session, one: &DynResource) -> bool {
     session.is_operator() || seller(session).is_ok_and(|seller| seller.name == owner_of(one))
 }
 
 /// Checks what a reseller submits, and adds the fields that it cannot choose.
 ///
 /// All names are unique in the cluster. A new one starts with the reseller's, so that it reveals and blocks no other.
-pub(crate) fn admit<T: ResourceTable>(
+pub(crate) fn admit(
     session: &Session,
-    one: &mut T,
-    former: Option<&T>,
+    one: &mut DynResource,
+    former: Option<&DynResource>,
 ) -> Result<(), Problem> {
     let (view, seller) = (&*session.view, seller(session)?);
     if seller.account.is_none() || !seller.reseller.is_empty() {
@@ -40,7 +40,7 @@ pub(crate) fn admit<T: ResourceTable>(
     if !former.is_some_and(|former| manages(session, former)) {
         let prefix = format!("{}.", seller.name);
         if !one.key().starts_with(&prefix) {
-            let why = format!("the name of your own {} must start with `{prefix}`", T::NOUN);
+            let why = format!("the name of your own {} must start with `{prefix}`", one.kind().noun());
             return Err(Problem::invalid("name", why));
         }
         if former.is_some() {

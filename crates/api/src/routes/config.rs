@@ -9,7 +9,7 @@ use tandem_state::bounds::CHANGES_MAX;
 use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::diff::{PlanError, plan_packed};
 use tandem_state::config::packed::PackedChange;
-use tandem_state::config::{AnyResource, ConfigChange, ReferenceReport};
+use tandem_state::config::{AnyResource, ConfigChange, ReferenceReport, Tenant};
 use tandem_state::emergency::setup;
 use tandem_state::{Command, Reply, State};
 use utoipa::{IntoParams, ToSchema};
@@ -240,7 +240,9 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
 /// The active tenants that the file calls staged, as a repeated import does.
 fn staging_warnings<'a>(file: &'a ApplyFile, view: &'a State) -> impl Iterator<Item = String> + 'a {
     let given = file.tenants.iter().flatten().map(|tenant| &tenant.own).filter(|own| own.has("staged"));
-    let staged = given.filter_map(|own| own.merge_over(None).ok()).filter(|wanted| wanted.is_staged());
+    let staged = given
+        .filter_map(|own| Some(own.merge_over(None).ok()?.typed::<Tenant>().clone()))
+        .filter(|wanted| wanted.is_staged());
     let active =
         staged.filter(|wanted| view.tenant_by_name(&wanted.name).is_some_and(|(_, one)| !one.is_staged()));
     active.map(|one| {

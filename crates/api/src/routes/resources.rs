@@ -6,6 +6,7 @@ mod patch;
 mod rights;
 mod row;
 mod table;
+mod typed;
 
 use std::ops::Bound;
 
@@ -24,7 +25,7 @@ use crate::config_edge::HostEnv;
 use crate::lists::Page;
 use crate::media_file::references;
 use crate::page::{List, PageQuery};
-use crate::problem::{Problem, field};
+use crate::problem::Problem;
 use crate::resale;
 use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
@@ -43,9 +44,9 @@ type Fields = Map<String, Value>;
 const PROVIDER: &str = "";
 
 /// Checks access to a tenant or the provider, and returns its ID and SIP domain.
-fn owner<'a, T: ResourceTable>(session: &'a Session, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
+fn owner<'a>(session: &'a Session, kind: Kind, tenant: &str) -> Result<(TenantId, &'a str), Problem> {
     if tenant == PROVIDER {
-        if !is_ownable(T::KIND) || resale::owned::seller(session).is_err() {
+        if !is_ownable(kind) || resale::owned::seller(session).is_err() {
             session.require_operator()?;
         }
         return Ok((TenantId::PROVIDER, ""));
@@ -53,15 +54,15 @@ fn owner<'a, T: ResourceTable>(session: &'a Session, tenant: &str) -> Result<(Te
     session.tenant(tenant).map(|(id, tenant)| (id, tenant.domain.as_str()))
 }
 
-pub(super) fn list<'a, T: ResourceTable>(
+pub(super) fn list<'a>(
     session: &'a Session,
+    kind: Kind,
     tenant: &str,
     page: &PageQuery,
 ) -> Result<Page<'a>, Problem> {
-    let (tenant, _) = owner::<T>(session, tenant)?;
-    let List { items, next_cursor } =
-        list_with(session, tenant, page, |one: &'a T| ResourceRow { session, tenant, one })?;
-    Ok(Page::new(items, next_cursor))
+    let (tenant, _) = owner(session, kind, tenant)?;
+    let List { items, next_cursor } = page_of(session, kind, tenant, page, &|_| true)?;
+    Ok(Page::new(items.into_iter().map(|one| ResourceRow { session, tenant, one }).collect(), next_cursor))
 }
 
 /// One page of the resources that the session may see, each as `view` shows it.
@@ -82,27 +83,38 @@ pub(super) fn list_where<'a, T: ResourceTable, V>(
     is_listed: fn(&T) -> bool,
     view: impl Fn(&'a T) -> V,
 ) -> Result<List<V>, Problem> {
+    let List { items, next_cursor } = page_of(session, T::KIND, tenant, page, &|one| is_listed(one.typed()))?;
+    Ok(List { items: items.into_iter().map(|one| view(one.typed())).collect(), next_cursor })
+}
+
+fn page_of<'a>(
+    session: &'a Session,
+    kind: Kind,
+    tenant: TenantId,
+    page: &PageQuery,
+    is_listed: &dyn Fn(&DynResource) -> bool,
+) -> Result<List<&'a DynResource>, Problem> {
     let from = match page.after::<String>()? {
         Some(key) => Bound::Excluded((tenant, key)),
         None => Bound::Included((tenant, String::new())),
     };
-    let following = T::rows(session.view.config()).range((from, Bound::Unbounded));
+    let following = session.view.config().table(kind).range((from, Bound::Unbounded));
     let following = following.take_while(|((of, _), _)| *of == tenant).map(|(_, one)| &**one);
-    let following = following.filter(|one| is_listed(one) && is_visible(session, *one));
-    let (found, next_cursor) = page.paginate(following, |one: &&T| one.key().to_owned())?;
-    Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
+    let following = following.filter(|one| is_listed(*one) && is_visible(session, *one));
+    let (items, next_cursor) = page.paginate(following, |one: &&DynResource| one.key().to_owned())?;
+    Ok(List { items, next_cursor })
 }
 
-pub(super) fn is_visible<T: ResourceTable>(session: &Session, one: &T) -> bool {
+pub(super) fn is_visible(session: &Session, one: &DynResource) -> bool {
     let is_for_member = |extension: &str| {
         let reads = |to: &Reference| session.view.reads_mailbox(session.identity.owner, extension, &to.key);
-        T::KIND == Kind::VoicemailMessage && one.refers_to().iter().any(reads)
+        one.kind() == Kind::VoicemailMessage && one.refers_to().iter().any(reads)
     };
     session
         .only_extension()
         .is_none_or(|extension| one.concerns_extension(extension) || is_for_member(extension))
         && one.queue().is_none_or(|queue| session.identity.can_see_queue(queue))
-        && (!is_ownable(T::KIND) || resale::owned::manages(session, one))
+        && (!is_ownable(one.kind()) || resale::owned::manages(session, one))
 }
 
 /// Finds a resource that the session may see. Any other gets 404.
@@ -111,23 +123,41 @@ pub(super) fn find<'a, T: ResourceTable>(
     tenant: &str,
     key: &str,
 ) -> Result<&'a T, Problem> {
-    let (tenant, _) = owner::<T>(session, tenant)?;
-    let one = session.view.find::<T>(tenant, &T::normalize_key(key)).filter(|one| is_visible(session, *one));
-    one.ok_or_else(|| Problem::not_found(format!("no {} {key}", T::NOUN)))
+    Ok(visible(session, T::KIND, tenant, key)?.typed())
 }
 
-pub(super) fn show<T: ResourceTable>(
+fn visible<'a>(
+    session: &'a Session,
+    kind: Kind,
+    tenant: &str,
+    key: &str,
+) -> Result<&'a DynResource, Problem> {
+    let (tenant, _) = owner(session, kind, tenant)?;
+    let one = session
+        .view
+        .config()
+        .get(kind, tenant, &(kind.info().normalize_key)(key))
+        .filter(|one| is_visible(session, *one));
+    one.ok_or_else(|| Problem::not_found(format!("no {} {key}", kind.noun())))
+}
+
+pub(super) fn show(
     session: &Session,
+    kind: Kind,
     tenant: &str,
     key: &str,
 ) -> Result<JsonResponse<Value>, Problem> {
-    let one = find::<T>(session, tenant, key)?;
+    let one = visible(session, kind, tenant, key)?;
     let etag = session.preconditions.etag(tenant, one);
-    let (tenant, _) = owner::<T>(session, tenant)?;
+    let (tenant, _) = owner(session, kind, tenant)?;
     let mut to_json = to_json_for(session, tenant, one);
     let now = |live: &LiveField| (live.name.to_owned(), (live.value)(&session.view, tenant, one.key()));
     let sees_private = session.only_extension().is_none_or(|own| own == one.key());
-    let visible = T::LIVE_FIELDS.iter().filter(|live| sees_private || !T::PRIVATE.contains(&live.name));
+    let visible = kind
+        .info()
+        .live_fields
+        .iter()
+        .filter(|live| sees_private || !kind.info().private.contains(&live.name));
     if let Some(fields) = to_json.as_object_mut() {
         fields.extend(visible.map(now));
     }
@@ -144,26 +174,25 @@ pub(super) struct Replacement {
 }
 
 /// Handles a PUT or a PATCH.
-pub(super) async fn put<T: ResourceTable>(
+pub(super) async fn put(
     api: &Api,
+    kind: Kind,
     place: (String, String),
     request: JsonRequest<Fields>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    put_with::<T, _>(api, place, request, |wanted| replace::<T>(api, wanted)).await
+    put_with(api, kind, place, request, |wanted| replace(api, kind, wanted)).await
 }
 
 /// Like [`put`], for a type with rules of its own. `replace` runs again if a concurrent write overtakes it.
-pub(super) async fn put_with<
-    T: ResourceTable,
-    F: Future<Output = Result<Warned<JsonResponse<Value>>, Problem>>,
->(
+pub(super) async fn put_with<F: Future<Output = Result<Warned<JsonResponse<Value>>, Problem>>>(
     api: &Api,
+    kind: Kind,
     (tenant, key): (String, String),
     JsonRequest { session, key: idempotency_key, body, .. }: JsonRequest<Fields>,
     replace: impl Fn(Replacement) -> F,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
     let attempt = |session: Session| {
-        let started = whole_body::<T>(&session, &tenant, &key, body.clone()).map(|body| {
+        let started = whole_body(&session, kind, &tenant, &key, body.clone()).map(|body| {
             let (idempotency_key, tenant, key) = (idempotency_key.clone(), tenant.clone(), key.clone());
             replace(Replacement { session, idempotency_key, tenant, key, body })
         });
@@ -172,8 +201,9 @@ pub(super) async fn put_with<
     until_settled(api, session, attempt).await
 }
 
-fn whole_body<T: ResourceTable>(
+fn whole_body(
     session: &Session,
+    kind: Kind,
     tenant: &str,
     key: &str,
     body: Fields,
@@ -181,54 +211,55 @@ fn whole_body<T: ResourceTable>(
     if !session.preconditions.is_patch() {
         return Ok(body);
     }
-    MergePatch(body).apply_to(find::<T>(session, tenant, key)?, owner::<T>(session, tenant)?.1)
+    MergePatch(body).apply_to(visible(session, kind, tenant, key)?, owner(session, kind, tenant)?.1)
 }
 
-pub(super) async fn replace<T: ResourceTable>(
+pub(super) async fn replace(
     api: &Api,
+    kind: Kind,
     Replacement { mut session, idempotency_key, tenant, key, mut body }: Replacement,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    if is_ownable(T::KIND) && !session.is_operator() && !session.preconditions.is_conditional() {
+    if is_ownable(kind) && !session.is_operator() && !session.preconditions.is_conditional() {
         // On a stale view, a name that somebody else has taken could look free. A conditional write has caught up.
         session.view = api.consistent_view().await?;
     }
-    let known = match owner::<T>(&session, &tenant) {
+    let known = match owner(&session, kind, &tenant) {
         // The tenant is being created.
-        Err(_) if T::IS_TENANT && session.require_operator().is_ok() => None,
+        Err(_) if kind == Kind::Tenant && session.require_operator().is_ok() => None,
         known => Some(known?),
     };
-    if T::KIND == Kind::User
+    if kind == Kind::User
         && User::SECRETS.iter().any(|secret| body.get(*secret).is_some_and(|given| !given.is_null()))
     {
         session.require_other_user(&key)?;
     }
-    if let Some((id, _)) = known.filter(|_| T::KIND == Kind::ResalePrice) {
+    if let Some((id, _)) = known.filter(|_| kind == Kind::ResalePrice) {
         resale::check_price_owner(&session, id)?;
     }
-    let stored_key = T::normalize_key(&key);
-    let existing = known.and_then(|(id, _)| session.view.find::<T>(id, &stored_key));
-    let is_granted = T::is_operator_managed(&stored_key) && existing.is_none();
-    let is_resold_did = is_granted && T::KIND == Kind::Number && session.identity.role == UserRole::Reseller;
+    let stored_key = (kind.info().normalize_key)(&key);
+    let existing = known.and_then(|(id, _)| session.view.config().get(kind, id, &stored_key));
+    let is_granted = (kind.info().is_operator_managed)(&stored_key) && existing.is_none();
+    let is_resold_did = is_granted && kind == Kind::Number && session.identity.role == UserRole::Reseller;
     let resold_to = known.filter(|_| is_resold_did);
     let released = resold_to.map(|(to, _)| resale::release_did(&session, to, &key, &mut body)).transpose()?;
-    let mut one: T = parse_body(body, key)?;
-    if is_ownable(T::KIND) && !session.is_operator() {
-        resale::owned::admit(&session, &mut one, existing)?;
+    let mut one = parse_body(kind, body, key)?;
+    if is_ownable(kind) && !session.is_operator() {
+        resale::owned::admit(&session, &mut *one, existing)?;
         return store(api, &session, idempotency_key, (tenant, one), None).await;
     }
-    if is_granted && T::KIND == Kind::Addon && !session.is_operator() {
+    if is_granted && kind == Kind::Addon && !session.is_operator() {
         return Err(Problem::forbidden(
             "only the provider can add an add-on directly; place an order for it",
         ));
     }
-    if T::IS_TENANT || (is_granted && released.is_none()) || one.needs_operator(existing) {
+    if kind == Kind::Tenant || (is_granted && released.is_none()) || one.needs_operator(existing) {
         session.require_operator()?;
     }
     if !existing.is_none_or(|existing| is_visible(&session, existing)) {
-        return Err(Problem::not_found(format!("no {} {}", T::NOUN, one.key())));
+        return Err(Problem::not_found(format!("no {} {}", kind.noun(), one.key())));
     }
     if let Some(feature) = known
-        .and_then(|(id, _)| session.view.missing_paid_feature(id, &one))
+        .and_then(|(id, _)| session.view.missing_paid_feature(id, &*one))
         .filter(|_| session.require_operator().is_err())
     {
         let currency = session.tenant(&tenant)?.1.currency.as_str();
@@ -248,25 +279,26 @@ fn missing_feature(state: &State, currency: &str, feature: &str) -> Problem {
 }
 
 /// Completes and commits a resource that the session may write. The change `before` is committed with it.
-pub(super) async fn store<T: ResourceTable>(
+pub(super) async fn store(
     api: &Api,
     session: &Session,
     idempotency_key: Option<IdempotencyKey>,
-    (tenant, mut one): (String, T),
+    (tenant, mut one): (String, Box<DynResource>),
     before: Option<ConfigChange>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    let known = owner::<T>(session, &tenant).ok();
-    let existing = known.and_then(|(id, _)| session.view.find::<T>(id, one.key()));
+    let kind = one.kind();
+    let known = owner(session, kind, &tenant).ok();
+    let existing = known.and_then(|(id, _)| session.view.config().get(kind, id, one.key()));
     let domain = known.map_or("", |(_, domain)| domain);
-    if let (Some((id, _)), Some(user)) = (known, (&mut one as &mut dyn std::any::Any).downcast_mut::<User>())
+    if let (Some((id, _)), Some(user)) = (known, (&mut *one as &mut dyn std::any::Any).downcast_mut::<User>())
     {
         crate::guards::users::set_confirmation(session, id, user);
     }
-    let expected = expected_version::<T>(session, idempotency_key.as_ref(), &tenant, one.key())?;
+    let expected = expected_version(session, kind, idempotency_key.as_ref(), &tenant, one.key())?;
     one.complete(existing, domain, &HostEnv)?;
     let mut changes = Vec::from_iter(before);
-    changes.push(ConfigChange::put(tenant.clone(), one.clone()));
-    if T::IS_TENANT
+    changes.push(ConfigChange::put(tenant.clone(), one.to_any()));
+    if kind == Kind::Tenant
         && let (Some((id, existing)), Some(domain)) = (known, one.claim())
         && existing != domain
     {
@@ -281,49 +313,51 @@ pub(super) async fn store<T: ResourceTable>(
     let done = configure_if(api, session, idempotency_key, expected, changes).await?;
     // The tag is that of this write. The view may already have a later one.
     let one = one.with_stored_defaults(&session.view).unwrap_or(one);
-    let mut stored = one.clone();
+    let mut stored = one.boxed();
     existing.into_iter().for_each(|former| stored.keep_runtime_fields(former));
-    let etag = session.preconditions.etag(&tenant, &stored);
+    let etag = session.preconditions.etag(&tenant, &*stored);
     let view = api.cluster.view();
     let id = if tenant == PROVIDER { Some(&TenantId::PROVIDER) } else { view.index().by_name.get(&tenant) };
     let id = id.ok_or_else(|| Problem::conflict("the tenant was deleted concurrently"))?;
-    Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &one)).with_etag(etag)))
+    Ok(done.map(|position| JsonResponse::ok(position, to_json(&view, *id, &*one)).with_etag(etag)))
 }
 
-pub(super) async fn remove<T: ResourceTable>(
+pub(super) async fn remove(
     api: &Api,
+    kind: Kind,
     place: (String, String),
     WriteRequest { session, key, .. }: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    until_settled(api, session, |session| try_remove::<T>(api, session, key.clone(), place.clone())).await
+    until_settled(api, session, |session| try_remove(api, kind, session, key.clone(), place.clone())).await
 }
 
-async fn try_remove<T: ResourceTable>(
+async fn try_remove(
     api: &Api,
+    kind: Kind,
     mut session: Session,
     idempotency_key: Option<IdempotencyKey>,
     (tenant, key): (String, String),
 ) -> Result<Warned<NoContent>, Problem> {
     // An earlier request with the same `Idempotency-Key` may already have deleted the tenant.
-    if !T::IS_TENANT || session.require_operator().is_err() {
-        let (id, _) = owner::<T>(&session, &tenant)?;
-        if T::KIND == Kind::ResalePrice {
+    if kind != Kind::Tenant || session.require_operator().is_err() {
+        let (id, _) = owner(&session, kind, &tenant)?;
+        if kind == Kind::ResalePrice {
             resale::check_price_owner(&session, id)?;
         }
     }
-    let is_own = is_ownable(T::KIND) && !session.is_operator();
+    let is_own = is_ownable(kind) && !session.is_operator();
     if is_own {
         session.view = api.consistent_view().await?;
         if !is_repeated(&session, idempotency_key.as_ref()) {
-            find::<T>(&session, &tenant, &key)?;
+            visible(&session, kind, &tenant, &key)?;
         }
     }
-    let is_sold = matches!(T::KIND, Kind::Number | Kind::Addon) && T::is_operator_managed(&key);
+    let is_sold = matches!(kind, Kind::Number | Kind::Addon) && (kind.info().is_operator_managed)(&key);
     if is_sold && !session.is_operator() {
         // On a stale view, a number that the provider has assigned since could still look ordered.
         session.view = api.consistent_view().await?;
         if !is_repeated(&session, idempotency_key.as_ref()) {
-            check_ordered::<T>(&session, &tenant, &key)?;
+            check_ordered(&session, kind, &tenant, &key)?;
         }
     }
     let known = session
@@ -331,54 +365,57 @@ async fn try_remove<T: ResourceTable>(
         .index()
         .by_name
         .get(&tenant)
-        .and_then(|id| session.view.find::<T>(*id, &T::normalize_key(&key)));
+        .and_then(|id| session.view.config().get(kind, *id, &(kind.info().normalize_key)(&key)));
     if known.is_some_and(|known| !is_visible(&session, known)) {
-        return Err(Problem::not_found(format!("no {} {key}", T::NOUN)));
+        return Err(Problem::not_found(format!("no {} {key}", kind.noun())));
     }
-    if (T::is_operator_managed(&T::normalize_key(&key)) && !is_sold && !is_own)
+    if ((kind.info().is_operator_managed)(&(kind.info().normalize_key)(&key)) && !is_sold && !is_own)
         || known.is_some_and(|known| known.needs_operator(None))
     {
         session.require_operator()?;
     }
-    if T::IS_TENANT {
+    if kind == Kind::Tenant {
         crate::routes::commerce::signup::abandon::cancel_unpaid(api, &session, &key).await?;
     }
-    let key = T::normalize_key(&key);
-    let expected = expected_version::<T>(&session, idempotency_key.as_ref(), &tenant, &key)?;
-    let changes = vec![ConfigChange::remove::<T>(tenant, key)];
+    let key = (kind.info().normalize_key)(&key);
+    let expected = expected_version(&session, kind, idempotency_key.as_ref(), &tenant, &key)?;
+    let changes = vec![ConfigChange::Remove { tenant, kind, key }];
     let done = configure_if(api, &session, idempotency_key, expected, changes).await?;
     Ok(done.map(|position| NoContent { position }))
 }
 
 /// Fails with 403 unless the tenant ordered the DID or add-on, and may therefore give it up.
-fn check_ordered<T: ResourceTable>(session: &Session, tenant: &str, key: &str) -> Result<(), Problem> {
-    if find::<T>(session, tenant, key)?.is_ordered(&session.view, session.tenant(tenant)?.0) {
+fn check_ordered(session: &Session, kind: Kind, tenant: &str, key: &str) -> Result<(), Problem> {
+    if visible(session, kind, tenant, key)?.is_ordered(&session.view, session.tenant(tenant)?.0) {
         return Ok(());
     }
     Err(Problem::forbidden(format!(
         "the provider has assigned this {}; ask your provider to remove it",
-        T::NOUN
+        kind.noun()
     )))
 }
 
 /// Parses a resource from a body. The key comes from the path. Read-only fields are dropped, so that a client can send
 /// back what it has read.
-pub(super) fn parse_body<T: ResourceTable>(mut body: Fields, key: String) -> Result<T, Problem> {
-    T::STATS.iter().for_each(|stat| drop(body.remove(stat.name)));
-    let own = serde_json::to_value(T::default()).unwrap_or_default();
-    T::LIVE_FIELDS
+pub(super) fn parse_body(kind: Kind, mut body: Fields, key: String) -> Result<Box<DynResource>, Problem> {
+    kind.info().stats.iter().for_each(|stat| drop(body.remove(stat.name)));
+    let own = (kind.info().default)().fields();
+    kind.info()
+        .live_fields
         .iter()
-        .filter(|live| own.get(live.name).is_none())
+        .filter(|live| !own.contains_key(live.name))
         .for_each(|live| drop(body.remove(live.name)));
-    if body
-        .get(T::KEY)
-        .is_some_and(|given| given.as_str().map(T::normalize_key) != Some(T::normalize_key(&key)))
-    {
-        return Err(Problem::invalid(T::KEY, format!("{} in the body differs from the path", T::KEY)));
+    if body.get(kind.info().key).is_some_and(|given| {
+        given.as_str().map(kind.info().normalize_key) != Some((kind.info().normalize_key)(&key))
+    }) {
+        return Err(Problem::invalid(
+            kind.info().key,
+            format!("{} in the body differs from the path", kind.info().key),
+        ));
     }
-    body.insert(T::KEY.to_owned(), Value::String(key));
+    body.insert(kind.info().key.to_owned(), Value::String(key));
     let json = serde_json::to_vec(&body).map_err(|_| Problem::internal())?;
-    field::parse(&json).map_err(|mut problem| {
+    typed::parse(kind, &json).map(|one| one.erased().boxed()).map_err(|mut problem| {
         // The position is not one in the request.
         if let Some((error, rest)) = problem.detail.rsplit_once(" at line 1 column ") {
             problem.detail = format!("{error}{}", rest.trim_start_matches(|c: char| c.is_ascii_digit()));
@@ -388,39 +425,32 @@ pub(super) fn parse_body<T: ResourceTable>(mut body: Fields, key: String) -> Res
 }
 
 /// Serialises a resource for this session. Users do not see the private fields of other extensions.
-fn to_json_for<T: ResourceTable>(session: &Session, tenant: TenantId, one: &T) -> Value {
+fn to_json_for(session: &Session, tenant: TenantId, one: &DynResource) -> Value {
     let mut to_json = to_json(&session.view, tenant, one);
     if let Some(fields) =
         to_json.as_object_mut().filter(|_| session.only_extension().is_some_and(|own| own != one.key()))
     {
-        fields.retain(|name, _| !T::PRIVATE.contains(&name.as_str()));
+        fields.retain(|name, _| !one.kind().info().private.contains(&name.as_str()));
     }
     to_json
 }
 
-fn fields_of<T: Resource>(one: &T) -> Fields {
-    match serde_json::to_value(one) {
-        Ok(Value::Object(fields)) => fields,
-        Ok(_) | Err(_) => Fields::new(),
-    }
-}
-
 /// A resource's fields without its secrets.
-fn public_fields<T: Resource>(one: &T) -> Fields {
-    let mut one = one.clone();
+fn public_fields(one: &DynResource) -> Fields {
+    let mut one = one.boxed();
     one.redact();
-    let mut fields = fields_of(&one);
-    fields.retain(|name, _| !T::SECRETS.contains(&name.as_str()));
+    let mut fields = one.fields();
+    fields.retain(|name, _| !one.kind().info().secrets.contains(&name.as_str()));
     fields
 }
 
 /// Serialises a resource without its secrets, and adds its counters.
-pub(super) fn to_json<T: ResourceTable>(state: &State, tenant: TenantId, one: &T) -> Value {
+pub(super) fn to_json(state: &State, tenant: TenantId, one: &DynResource) -> Value {
     let mut fields = public_fields(one);
-    for stat in T::STATS {
+    for stat in one.kind().info().stats {
         fields.insert(stat.name.to_owned(), (stat.count)(state, tenant, one.key()).into());
     }
-    for live in T::LIVE_FIELDS.iter().filter(|_| T::LISTS_LIVE_FIELDS) {
+    for live in one.kind().info().live_fields.iter().filter(|_| one.kind().info().lists_live_fields) {
         fields.insert(live.name.to_owned(), (live.value)(state, tenant, one.key()));
     }
     Value::Object(fields)

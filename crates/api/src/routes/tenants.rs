@@ -19,7 +19,7 @@ pub(crate) mod tokens;
 use std::ops::Bound;
 
 use serde_json::{Map, Value};
-use tandem_state::config::{Tenant, UserRole};
+use tandem_state::config::{Kind, Tenant, UserRole};
 
 use super::Shared;
 use super::resources::{self, MergePatch, Replacement, ResourceRow};
@@ -89,7 +89,7 @@ pub(crate) async fn show(
     session: Session,
     Path(tenant): Path<String>,
 ) -> Result<JsonResponse<Value>, Problem> {
-    resources::show::<Tenant>(&session, &tenant, &tenant)
+    resources::show(&session, Kind::Tenant, &tenant, &tenant)
 }
 
 /// Create or update a tenant
@@ -105,7 +105,7 @@ pub(crate) async fn put(
     Path(tenant): Path<String>,
     change: JsonRequest<Map<String, Value>>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    resources::put_with::<Tenant, _>(&api, (tenant.clone(), tenant), change, |wanted| replace(&api, wanted))
+    resources::put_with(&api, Kind::Tenant, (tenant.clone(), tenant), change, |wanted| replace(&api, wanted))
         .await
 }
 
@@ -125,7 +125,7 @@ pub(crate) async fn patch(
 
 async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<Value>>, Problem> {
     if wanted.session.is_operator() {
-        return resources::replace::<Tenant>(api, wanted).await;
+        return resources::replace(api, Kind::Tenant, wanted).await;
     }
     let Replacement { mut session, idempotency_key: key, tenant, mut body, .. } = wanted;
     // On a stale view, a tenant that another node has just created would look like an unused name. A conditional write
@@ -135,11 +135,12 @@ async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<V
     }
     let customer = Customer::of(&session, &tenant)?;
     customer.fill_defaults(&mut body);
-    let wanted = customer.admit(resources::parse_body(body, tenant.clone())?)?;
+    let submitted = resources::parse_body(Kind::Tenant, body, tenant.clone())?;
+    let wanted = customer.admit(submitted.typed::<Tenant>().clone())?;
     if wanted.speech.as_ref().is_some_and(|speech| !speech.service.is_empty()) {
         crate::routes::audio::speech::check_selection(&session, &wanted)?;
     }
-    resources::store(api, &session, key, (tenant, wanted), None).await
+    resources::store(api, &session, key, (tenant, Box::new(wanted)), None).await
 }
 
 /// Delete a tenant
@@ -153,5 +154,5 @@ pub(crate) async fn remove(
     Path(tenant): Path<String>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    resources::remove::<Tenant>(&api, (tenant.clone(), tenant), order).await
+    resources::remove(&api, Kind::Tenant, (tenant.clone(), tenant), order).await
 }

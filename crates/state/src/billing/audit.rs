@@ -2,13 +2,10 @@
 //! report each that does not hold.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
-
-use imbl::OrdMap;
 
 use super::money::Money;
 use super::{Account, EntryKind, LedgerEntry};
-use crate::config::Invoice;
+use crate::config::{Invoice, Rows};
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -59,7 +56,7 @@ struct DocumentSums {
 /// Checks the identities. It sums the invoices again only after they have changed.
 #[derive(Debug, Default)]
 pub struct Audit {
-    invoices: OrdMap<(TenantId, String), Arc<Invoice>>,
+    invoices: Rows<Invoice>,
     documents: BTreeMap<TenantId, DocumentSums>,
 }
 
@@ -72,7 +69,7 @@ impl Audit {
     ) -> Vec<(TenantId, String)> {
         if !self.invoices.ptr_eq(&state.config().invoices) {
             self.invoices = state.config().invoices.clone();
-            self.documents = sum_documents(self.invoices.values().map(|invoice| &**invoice));
+            self.documents = sum_documents(self.invoices.values());
         }
         let (mut found, none, written_off) =
             (Vec::new(), DocumentSums::default(), written_off_by_tenant(state));

@@ -42,7 +42,7 @@ fn extensions_after<'a>(
 ) -> impl Iterator<Item = &'a Extension> + use<'a> {
     // No extension sorts between a number and that number with a space.
     let rows = common.config().extensions.range((tenant, format!("{number} "))..);
-    rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
+    rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| one)
 }
 
 fn is_listed(extension: &Extension) -> bool {

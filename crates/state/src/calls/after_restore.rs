@@ -33,7 +33,7 @@ fn select(
     state: &State,
     is_wanted: impl Fn(TenantId, &ScheduledCall) -> bool,
 ) -> Vec<(TenantId, ScheduledCall)> {
-    let all = state.config().appointments.iter().map(|((tenant, _), one)| (*tenant, &**one));
+    let all = state.config().appointments.iter().map(|((tenant, _), one)| (*tenant, one));
     let wanted =
         all.filter(|(tenant, one)| one.call.is_none() && one.callback.is_none() && is_wanted(*tenant, one));
     wanted.map(|(tenant, one)| (tenant, one.clone())).collect()

@@ -78,7 +78,7 @@ impl State {
             super::after_restore::release_scheduled_calls(self, now);
         }
         let open = self.config().appointments.iter().filter(|(_, one)| one.is_due(now));
-        let open = open.map(|((tenant, _), one)| (*tenant, Arc::clone(one)));
+        let open = open.filter_map(|(row, _)| Some((row.0, self.config().appointments.get_shared(row)?)));
         let (waiting, mut due): (Vec<Due>, Vec<Due>) = open.partition(|(_, one)| one.callback.is_some());
         due.retain(|(tenant, _)| !self.is_staged(*tenant));
         for (tenant, one) in within_dispatch_limits(&self.common, now, due) {

@@ -55,7 +55,7 @@ macro_rules! file {
                     tenants.map(|(id, tenant)| TenantSpec::export(self, id, tenant, with_secrets));
                 ApplyFile {
                     tenants: Some(tenants.collect()),
-                    $($list: Some(exported::<$type>(self, TenantId::PROVIDER, with_secrets)),)*
+                    $($list: Some(Submitted::exported(self.config(), TenantId::PROVIDER, with_secrets)),)*
                 }
             }
         }
@@ -96,7 +96,7 @@ macro_rules! tenant_spec {
                 }
                 TenantSpec {
                     own: Submitted::all(&own),
-                    $($list: Some(exported::<$type>(state, id, with_secrets)),)*
+                    $($list: Some(Submitted::exported(state.config(), id, with_secrets)),)*
                 }
             }
 
@@ -156,18 +156,6 @@ fn with_current_balance(state: &State, id: TenantId, tenant: &Tenant) -> Tenant 
     tenant
 }
 
-fn exported<T: ResourceTable>(state: &State, owner: TenantId, with_secrets: bool) -> Vec<Submitted<T>> {
-    let shown = |one: &T| {
-        let mut one = one.clone();
-        if !with_secrets {
-            one.redact_for_export();
-        }
-        one.omit_switched_state(&|_| false);
-        Submitted::all(&one)
-    };
-    state.all_of(owner).map(shown).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -183,7 +171,10 @@ mod tests {
         assert_eq!(serde_json::to_string(&file).unwrap(), text);
         let acme = &file.tenants.unwrap()[0];
         assert_eq!((acme.extensions.as_deref(), acme.devices.as_deref()), (Some(&[][..]), None));
-        assert_eq!(acme.own.merge_over(None).unwrap().limits, Limits { calls: Some(2), ..Limits::default() });
+        assert_eq!(
+            acme.own.merge_over(None).unwrap().typed::<Tenant>().limits,
+            Limits { calls: Some(2), ..Limits::default() }
+        );
     }
 
     #[test]

@@ -22,8 +22,8 @@ use crate::tables::{Effect, ResourceChange, State};
 type Change = Option<(TenantId, &'static str, String)>;
 
 /// The owner whose event subscribers are notified of a change. A tenant is not notified of changes to tokens.
-fn notified<T: Resource>(owner: TenantId) -> TenantId {
-    if T::PROVIDER_OWNED { TenantId::PROVIDER } else { owner }
+fn notified(kind: Kind, owner: TenantId) -> TenantId {
+    if kind.info().provider_owned { TenantId::PROVIDER } else { owner }
 }
 
 /// How many referring resources a refused removal names.
@@ -33,47 +33,6 @@ const REFERRERS_SHOWN: usize = 5;
 const NAMES_REFERRER_SINCE: u16 = 2;
 /// An unknown extension of this length in a ring group is probably a PSTN number in national form.
 const PSTN_DIGITS_MIN: usize = 7;
-
-macro_rules! by_kind {
-    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
-        impl State {
-            fn put_any(
-                &mut self,
-                step: &mut ApplyStep<'_>,
-                tenant: &str,
-                requested: &AnyResource,
-            ) -> Result<Change, Refusal> {
-                match requested {
-                    $(AnyResource::$type(requested) => put_one(self, step, tenant, requested),)*
-                }
-            }
-
-            pub(crate) fn remove_any(
-                &mut self,
-                step: &mut ApplyStep<'_>,
-                tenant: &str,
-                kind: Kind,
-                key: &str,
-            ) -> Result<Change, Refusal> {
-                match kind {
-                    $(Kind::$type => remove_one::<$type>(self, step, tenant, key),)*
-                }
-            }
-        }
-
-        impl Common {
-            fn remove_all_of(&mut self, tenant: TenantId) {
-                $(
-                    let keys: Vec<String> =
-                        self.all_of::<$type>(tenant).map(|one| one.key().to_owned()).collect();
-                    keys.iter().for_each(|key| drop(self.take_resource::<$type>(tenant, key)));
-                )*
-            }
-        }
-    };
-}
-
-crate::for_each_resource!(by_kind);
 
 impl State {
     pub(crate) fn configure(&mut self, step: &mut ApplyStep<'_>, changes: &[ConfigChange]) -> Outcome {
@@ -140,6 +99,13 @@ impl Common {
         known.copied().ok_or_else(|| Refusal::NoTenant(excerpt(tenant)))
     }
 
+    fn remove_all_of(&mut self, tenant: TenantId) {
+        for &kind in Kind::ALL {
+            let all: Vec<_> = self.config.owned_by(kind, tenant).cloned().collect();
+            all.iter().for_each(|one| drop(self.remove_row(kind, tenant, one.key())));
+        }
+    }
+
     /// A tenant that returns from the trash has its ID before its settings.
     fn is_being_restored(&self, tenant: &str) -> bool {
         self.index.by_name.get(tenant).is_some_and(|id| self.tenant(*id).is_none())
@@ -171,9 +137,9 @@ fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange
             {
                 return put_one(state, step, tenant, &completed);
             }
-            state.put_any(step, tenant, resource)
+            put_one(state, step, tenant, resource.erased())
         }
-        ConfigChange::Remove { tenant, kind, key } => state.remove_any(step, tenant, *kind, key),
+        ConfigChange::Remove { tenant, kind, key } => remove_one(state, step, tenant, *kind, key),
     }
 }
 
@@ -187,28 +153,29 @@ fn new_tenant(common: &mut Common) -> Result<TenantId, Refusal> {
     Ok(common.last_tenant)
 }
 
-fn put_one<T: ResourceTable>(
+fn put_one(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     tenant: &str,
-    submitted: &T,
+    submitted: &DynResource,
 ) -> Result<Change, Refusal> {
-    let name = display_name::<T>(tenant, submitted.key());
+    let kind = submitted.kind();
+    let name = kind.display_name(tenant, submitted.key());
     submitted
         .check_at(state.apply_version)
         .map_err(|ValidationError { field, why }| invalid(format!("{name} {field}"), why))?;
-    let known = state.owner(if T::IS_TENANT { submitted.key() } else { tenant });
+    let known = state.owner(if kind == Kind::Tenant { submitted.key() } else { tenant });
     if let Some(claim) = submitted.claim()
-        && let Some((owner, key)) = state.index.claims.get(&(T::KIND, claim.to_owned()))
+        && let Some((owner, key)) = state.index.claims.get(&(kind, claim.to_owned()))
         && (known.as_ref() != Ok(owner) || key != submitted.key())
     {
         return Err(Refusal::Taken {
-            what: format!("{} {claim}", T::CLAIM),
+            what: format!("{} {claim}", kind.info().claim),
             owner: name_of(&state.common, *owner),
         });
     }
-    let id = if T::IS_TENANT && known.is_err() { new_tenant(&mut state.common)? } else { known? };
-    if id == TenantId::PROVIDER && !T::PROVIDER_OWNED {
+    let id = if kind == Kind::Tenant && known.is_err() { new_tenant(&mut state.common)? } else { known? };
+    if id == TenantId::PROVIDER && !kind.info().provider_owned {
         return Err(Refusal::NoTenant(String::new()));
     }
     let fits = submitted.check_owner(id == TenantId::PROVIDER);
@@ -219,12 +186,12 @@ fn put_one<T: ResourceTable>(
         let is_own = kind.owner(id) == id && !tenant.is_empty();
         let of = if is_own { format!("{tenant}/") } else { String::new() };
         let is_mailbox = kind == Kind::Extension
-            && matches!(T::KIND, Kind::RingGroup | Kind::Number)
+            && matches!(submitted.kind(), Kind::RingGroup | Kind::Number)
             && state.apply_version >= MAILBOXES_SINCE
             && submitted.takes_mailbox(&key);
         let noun = if is_mailbox { Kind::SharedMailbox.noun() } else { kind.noun() };
         let missing = format!("{noun} {of}{}", excerpt(&key));
-        let is_pstn = T::KIND == Kind::RingGroup
+        let is_pstn = submitted.kind() == Kind::RingGroup
             && kind == Kind::Extension
             && !is_mailbox
             && key.len() >= PSTN_DIGITS_MIN;
@@ -238,7 +205,7 @@ fn put_one<T: ResourceTable>(
     }
     let conflict = submitted.conflicts_with().filter(|other| state.has(id, other));
     if let Some(Reference { kind, key }) =
-        conflict.or_else(|| state.mailbox_conflict(id, T::KIND, submitted.key()))
+        conflict.or_else(|| state.mailbox_conflict(id, kind, submitted.key()))
     {
         return Err(Refusal::Exists(format!("{} {tenant}/{}", kind.noun(), excerpt(&key))));
     }
@@ -248,43 +215,43 @@ fn put_one<T: ResourceTable>(
     let has_room = crate::commerce::ownership::admit(state, step, &name, submitted)?;
     let has_room = has_room || state.index().trunks.has_room_for(submitted);
     let has_share = crate::shares::admit(state, step, id, submitted)? || has_room;
-    let former = state.find::<T>(id, submitted.key());
+    let former = state.config().get(kind, id, submitted.key());
     let kept = former.map(|former| {
-        let mut kept = submitted.clone();
+        let mut kept = submitted.boxed();
         kept.keep_runtime_fields(former);
         kept
     });
-    let submitted = kept.as_ref().unwrap_or(submitted);
+    let submitted = kept.as_deref().unwrap_or(submitted);
     match former {
         Some(former) if former == submitted => return Ok(None),
-        Some(_) if T::IS_IMMUTABLE => return Err(Refusal::Exists(name)),
+        Some(_) if kind.info().is_immutable => return Err(Refusal::Exists(name)),
         None if submitted.is_update_only() => return Err(Refusal::NoSuch(name)),
-        None if !has_share && T::rows(&state.config).len() >= T::MAX => {
-            let limit = u32::try_from(T::MAX).unwrap_or(u32::MAX);
-            return Err(Refusal::LimitReached { name: format!("{}s", T::NOUN), limit });
+        None if !has_share && state.config.table(kind).len() >= kind.info().max => {
+            let limit = u32::try_from(kind.info().max).unwrap_or(u32::MAX);
+            return Err(Refusal::LimitReached { name: format!("{}s", kind.noun()), limit });
         }
         Some(_) | None => {}
     }
     if former.is_some_and(|former| former.ends_sessions(submitted)) {
-        state.push.forget_browsers(&state.common, id, T::KIND, submitted.key());
+        state.push.forget_browsers(&state.common, id, kind, submitted.key());
     }
-    if T::IS_TENANT {
+    if kind == Kind::Tenant {
         state.billing.start_books(&state.common, id);
     }
-    let registrant = Registrant::of(&state.common, step, id, T::KIND, submitted.key());
-    let former = state.put_resource(id, submitted.clone());
+    let registrant = Registrant::of(&state.common, step, id, kind, submitted.key());
+    let former = state.common.put_row(id, submitted.boxed().into());
     if let Some(registrant) = registrant {
         registrant.unbind_revoked(state, step);
     }
-    if T::IS_TENANT {
+    if kind == Kind::Tenant {
         state.billing.open_account(&state.common, step, id);
         state.billing.follow_invoice_settings(&state.common, id);
         state.billing.follow_receivables(&state.common, step, id);
         state.billing.sync_plan_subscriptions(&state.common, step, id);
     }
     let effect = if former.is_some() { Effect::Changed } else { Effect::Created };
-    follow_resource(state, step, ResourceChange { owner: id, kind: T::KIND, key: submitted.key(), effect });
-    if T::KIND == Kind::VoicemailMessage && former.is_none() {
+    follow_resource(state, step, ResourceChange { owner: id, kind, key: submitted.key(), effect });
+    if kind == Kind::VoicemailMessage && former.is_none() {
         state.announce_voicemail(step, id, submitted.key());
     }
     if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
@@ -294,49 +261,50 @@ fn put_one<T: ResourceTable>(
             &mut state.registrations,
             step,
             id,
-            (!T::IS_TENANT).then_some(submitted.key()),
+            (kind != Kind::Tenant).then_some(submitted.key()),
         );
     }
     if former.is_some_and(|former| former.ends_sessions(submitted)) {
-        let own = Reference { kind: T::KIND, key: submitted.key().to_owned() };
+        let own = Reference { kind, key: submitted.key().to_owned() };
         remove_dependents(state, step, id, tenant, &own, |kind| kind == Kind::Token)?;
     }
-    Ok(Some((notified::<T>(id), "put", name)))
+    Ok(Some((notified(kind, id), "put", name)))
 }
 
-fn remove_one<T: ResourceTable>(
+pub(crate) fn remove_one(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     tenant: &str,
+    kind: Kind,
     key: &str,
 ) -> Result<Change, Refusal> {
-    if T::IS_TENANT {
+    if kind == Kind::Tenant {
         return remove_tenant(state, step, key);
     }
-    let (id, name) = (state.owner(tenant)?, display_name::<T>(tenant, key));
-    if state.find::<T>(id, key).is_none() {
+    let (id, name) = (state.owner(tenant)?, kind.display_name(tenant, key));
+    if state.config().get(kind, id, key).is_none() {
         return Err(Refusal::NoSuch(name));
     }
-    if let Some(why) = state.subjects().find_map(|subject| subject.removal_blocker(state, id, T::KIND, key)) {
+    if let Some(why) = state.subjects().find_map(|subject| subject.removal_blocker(state, id, kind, key)) {
         return Err(invalid(name, reason!(InUse, "{why}")));
     }
-    let own = Reference { kind: T::KIND, key: key.to_owned() };
+    let own = Reference { kind, key: key.to_owned() };
     let by = state.referring_to(id, &own).filter(|by| !by.kind.cascades()).take(REFERRERS_SHOWN);
     let by: Vec<String> = by.map(|by| format!("{} {}", by.kind.noun(), by.key)).collect();
     if !by.is_empty() {
         return Err(invalid(name, reason!(InUse, "is referred to by {}", by.join(", "))));
     }
     remove_dependents(state, step, id, tenant, &own, |_| true)?;
-    state.push.forget_browsers(&state.common, id, T::KIND, key);
-    let registrant = Registrant::of(&state.common, step, id, T::KIND, key);
-    if state.take_resource::<T>(id, key).is_some_and(|former| former.ends_registrations(None)) {
+    state.push.forget_browsers(&state.common, id, kind, key);
+    let registrant = Registrant::of(&state.common, step, id, kind, key);
+    if state.common.remove_row(kind, id, key).is_some_and(|former| former.ends_registrations(None)) {
         drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, Some(key));
     }
     if let Some(registrant) = registrant {
         registrant.unbind_revoked(state, step);
     }
-    follow_resource(state, step, ResourceChange { owner: id, kind: T::KIND, key, effect: Effect::Removed });
-    Ok(Some((notified::<T>(id), "remove", name)))
+    follow_resource(state, step, ResourceChange { owner: id, kind, key, effect: Effect::Removed });
+    Ok(Some((notified(kind, id), "remove", name)))
 }
 
 /// Removes the resources that refer to `of` and whose kind passes the filter.
@@ -352,7 +320,7 @@ fn remove_dependents(
         state.referring_to(id, of).filter(|by| filter(by.kind)).cloned().collect();
     dependents
         .into_iter()
-        .try_for_each(|Reference { kind, key }| state.remove_any(step, tenant, kind, &key).map(drop))
+        .try_for_each(|Reference { kind, key }| remove_one(state, step, tenant, kind, &key).map(drop))
 }
 
 /// Removes a tenant with all its resources.
@@ -390,7 +358,7 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
     }
     remove_tenant_rows(state, step, id, name);
     let trunks: Vec<String> = state.own_trunks(name).map(|trunk| trunk.name.clone()).collect();
-    trunks.iter().try_for_each(|trunk| remove_one::<Trunk>(state, step, "", trunk).map(drop))?;
+    trunks.iter().try_for_each(|trunk| remove_one(state, step, "", Kind::Trunk, trunk).map(drop))?;
     Ok(Some((id, "remove", format!("tenant {name}"))))
 }
 

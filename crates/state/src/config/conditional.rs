@@ -1,7 +1,7 @@
 //! Compare-and-set for the configuration: changes that apply only if a resource is still as their proposer read it.
 
 use sha2::{Digest, Sha256};
-use tandem_encoding::{Record, encode};
+use tandem_encoding::{Record, Writer, encode};
 
 use crate::apply::ApplyStep;
 use crate::command::Command;
@@ -56,33 +56,26 @@ pub struct StoredVersion {
     digest: Option<[u8; 32]>,
 }
 
-macro_rules! by_kind {
-    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
-        impl StoredVersion {
-            fn replaced_by(state: &State, change: &ConfigChange) -> Option<StoredVersion> {
-                let ConfigChange::Put { tenant, resource } = change else { return None };
-                Some(match resource {
-                    $(AnyResource::$type(one) => StoredVersion::of::<$type>(state, tenant, one.key()),)*
-                })
-            }
-
-            fn is_current(&self, state: &State) -> bool {
-                *self == match self.kind {
-                    $(Kind::$type => StoredVersion::of::<$type>(state, &self.tenant, &self.key),)*
-                }
-            }
-        }
-    };
-}
-
-crate::for_each_resource!(by_kind);
-
 impl StoredVersion {
     /// The version that `state` has. `key` is in its stored form.
-    pub fn of<T: ResourceTable>(state: &State, tenant: &str, key: &str) -> StoredVersion {
-        let stored = state.owner(tenant).ok().and_then(|owner| state.find::<T>(owner, key));
-        let digest = stored.map(|one| Sha256::digest(encode(one)).into());
-        StoredVersion { tenant: tenant.to_owned(), kind: T::KIND, key: key.to_owned(), digest }
+    pub fn of(state: &State, kind: Kind, tenant: &str, key: &str) -> StoredVersion {
+        let stored = state.owner(tenant).ok().and_then(|owner| state.config().get(kind, owner, key));
+        let digest = stored.map(|one| {
+            let mut record = Writer::appending_to(Vec::new());
+            one.encode_to(&mut record);
+            Sha256::digest(record.into_bytes()).into()
+        });
+        StoredVersion { tenant: tenant.to_owned(), kind, key: key.to_owned(), digest }
+    }
+
+    fn replaced_by(state: &State, change: &ConfigChange) -> Option<StoredVersion> {
+        let ConfigChange::Put { tenant, resource } = change else { return None };
+        let one = resource.erased();
+        Some(StoredVersion::of(state, one.kind(), tenant, one.key()))
+    }
+
+    fn is_current(&self, state: &State) -> bool {
+        *self == StoredVersion::of(state, self.kind, &self.tenant, &self.key)
     }
 }
 
@@ -114,7 +107,7 @@ mod tests {
 
     /// Names an extension on the condition that it is still as in `seen`.
     fn rename(seen: &State, number: &str, name: &str) -> Command {
-        let expected = StoredVersion::of::<Extension>(seen, "acme", number);
+        let expected = StoredVersion::of(seen, Kind::Extension, "acme", number);
         let changes = vec![ConfigChange::put("acme", Extension { name: name.into(), ..extension(number) })];
         Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
     }

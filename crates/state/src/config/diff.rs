@@ -7,15 +7,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use serde::Serialize;
 use tandem_callflow::{Reason, reason};
 
 use super::apply_file::*;
 use super::packed::PackedChange;
-use super::submitted::Submitted;
+use super::submitted::SubmittedFields;
 use super::*;
 use crate::calls::Call;
-use crate::config::display_name;
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -99,7 +97,7 @@ macro_rules! each {
             fn tenant_resources(&mut self, of: &PlanOwner<'_>, tenant: &TenantSpec) -> Result<(), PlanError> {
                 $(
                     if let Some(wanted) = &tenant.$list {
-                        self.list::<$type>(of, stringify!($list), wanted)?;
+                        self.list(of, Kind::$type, stringify!($list), &mut wanted.iter().map(|one| &**one))?;
                     }
                 )*
                 Ok(())
@@ -108,7 +106,7 @@ macro_rules! each {
             /// Summarises the resources that are removed with a tenant: ` (2 extensions, 1 number)`.
             fn contents(&self, id: TenantId) -> String {
                 summary(&[
-                    $((self.state.all_of::<$type>(id).count(), $type::NOUN, stringify!($list)),)*
+                    $((self.state.config.owned_by(Kind::$type, id).count(), $type::NOUN, stringify!($list)),)*
                     (self.state.own_trunks(&self.state.tenant_name(id)).count(), "trunk", "trunks"),
                     (self.state.all_of::<Object>(id).count(), "uploaded file", "uploaded files"),
                     (self.state.all_of::<VoicemailMessage>(id).count(), MESSAGE, MESSAGES),
@@ -128,7 +126,7 @@ macro_rules! each_of_provider {
                 let of = PlanOwner { id: Some(TenantId::PROVIDER), name: "", domain: "" };
                 $(
                     if let Some(wanted) = &file.$list {
-                        self.list::<$type>(&of, stringify!($list), wanted)?;
+                        self.list(&of, Kind::$type, stringify!($list), &mut wanted.iter().map(|one| &**one))?;
                     }
                 )*
                 Ok(())
@@ -159,6 +157,7 @@ impl Planner<'_> {
         let known = self.state.tenant_by_name(&name);
         let of = PlanOwner { id: known.map(|(id, _)| id), name: &name, domain: "" };
         let tenant = self.put(&of, &wanted.own, || format!("tenants.{name}"))?;
+        let tenant: &Tenant = tenant.typed();
         if let Some((id, former)) = known
             && former.domain != tenant.domain
         {
@@ -170,7 +169,7 @@ impl Planner<'_> {
             for device in self.state.devices_for_domain(id, &tenant.domain, self.edge) {
                 let line = format!(
                     "~ {} (new SIP password for the new domain)",
-                    display_name::<Device>(&name, device.key())
+                    Kind::Device.display_name(&name, device.key())
                 );
                 let change = PackedChange::of(&ConfigChange::put(name.as_str(), device));
                 self.steps.entry(Stage::Put(Kind::Device)).or_default().push((change, line));
@@ -184,7 +183,7 @@ impl Planner<'_> {
     fn invalidated_passwords(&self, id: TenantId, wanted: &TenantSpec) -> usize {
         let given =
             wanted.extensions.iter().flatten().filter(|extension| extension.text("password").is_some());
-        let given: BTreeSet<String> = given.map(Submitted::key).collect();
+        let given: BTreeSet<String> = given.map(|one| one.key()).collect();
         let with_password =
             self.state.all_of::<Extension>(id).filter(|extension| !extension.secret.is_none());
         with_password.filter(|extension| !given.contains(extension.key())).count()
@@ -199,7 +198,7 @@ impl Planner<'_> {
         for ((id, name), tenant) in state.config.tenants.iter().filter(|((_, name), _)| !kept.contains(name))
         {
             let busy = state.calls.count_of(*id) > 0;
-            self.remove((*id, name), &**tenant, busy, &self.contents(*id));
+            self.remove((*id, name), tenant, busy, &self.contents(*id));
             if !tenant.is_ordered(state, *id) {
                 state.own_trunks(name).for_each(|trunk| self.omit_removal_of(trunk));
             }
@@ -208,44 +207,47 @@ impl Planner<'_> {
 
     /// A tenant's own trunk goes with its tenant, which is removed first.
     fn omit_removal_of(&mut self, trunk: &Trunk) {
-        let line = format!("- {}", display_name::<Trunk>("", &trunk.name));
+        let line = format!("- {}", Kind::Trunk.display_name("", &trunk.name));
         self.steps.entry(Stage::Remove(Reverse(Kind::Trunk))).or_default().retain(|(_, one)| *one != line);
     }
 
     /// Plans one resource list of a tenant or of the provider.
-    fn list<T: ResourceTable>(
+    fn list(
         &mut self,
         of: &PlanOwner<'_>,
+        kind: Kind,
         list: &str,
-        wanted: &[Submitted<T>],
+        wanted: &mut dyn Iterator<Item = &SubmittedFields>,
     ) -> Result<(), PlanError> {
+        let wanted: Vec<&SubmittedFields> = wanted.collect();
         let path = if of.name.is_empty() { list.to_owned() } else { format!("tenants.{}.{list}", of.name) };
-        let kept = unique_names(&path, wanted.iter().map(Submitted::key))?;
+        let kept = unique_names(&path, wanted.iter().map(|one| one.key()))?;
         for one in wanted {
             self.put(of, one, || format!("{path}.{}", one.key()))?;
         }
         let (state, Some(id)) = (self.state, of.id.filter(|_| self.prune)) else { return Ok(()) };
-        for one in state.all_of::<T>(id).filter(|one| !kept.contains(one.key())) {
-            let busy = T::HAS_CALLS && has_calls(state, id, one.key());
-            let own = Reference { kind: T::KIND, key: one.key().to_owned() };
+        for one in state.config.owned_by(kind, id).filter(|one| !kept.contains(one.key())) {
+            let busy = kind.info().has_calls && has_calls(state, id, one.key());
+            let own = Reference { kind, key: one.key().to_owned() };
             let messages =
                 state.referring_to(id, &own).filter(|by| by.kind == Kind::VoicemailMessage).count();
-            self.remove((id, of.name), one, busy, &summary(&[(messages, MESSAGE, MESSAGES)]));
+            self.remove((id, of.name), &**one, busy, &summary(&[(messages, MESSAGE, MESSAGES)]));
         }
         Ok(())
     }
 
     /// Plans to create or update a resource, unless it already matches. Returns the resource as it will be.
-    fn put<T: ResourceTable>(
+    fn put(
         &mut self,
         of: &PlanOwner<'_>,
-        wanted: &Submitted<T>,
+        wanted: &SubmittedFields,
         path: impl Fn() -> String,
-    ) -> Result<T, PlanError> {
-        let former = of.id.and_then(|id| self.state.find::<T>(id, &wanted.key()));
-        let mut redacted = former.filter(|_| T::COMPLETES_SECRETS).cloned();
-        redacted.iter_mut().for_each(T::redact);
-        let merged = wanted.merge_over(redacted.as_ref().or(former));
+    ) -> Result<Box<DynResource>, PlanError> {
+        let kind = wanted.kind();
+        let former = of.id.and_then(|id| self.state.config().get(kind, id, &wanted.key()));
+        let mut redacted = former.filter(|_| kind.info().completes_secrets).map(DynResource::boxed);
+        redacted.iter_mut().for_each(|one| one.redact());
+        let merged = wanted.merge_over(redacted.as_deref().or(former));
         let mut now =
             merged.map_err(|error| PlanError { what: path(), why: reason!(BadFormat, "{error}") })?;
         let completed = now.complete(former, of.domain, self.edge);
@@ -254,45 +256,41 @@ impl Planner<'_> {
             why,
         })?;
         former.into_iter().for_each(|former| now.keep_runtime_fields(former));
-        let name = display_name::<T>(of.name, now.key());
+        let name = kind.display_name(of.name, now.key());
         let line = match former {
             None => format!("+ {name}"),
-            Some(former) if now != *former => format!("~ {name} {}", changed(former, &now)),
+            Some(former) if *now != *former => format!("~ {name} {}", changed(former, &*now)),
             Some(_) => return Ok(now),
         };
-        let mut proposed = now.clone();
+        let mut proposed = now.boxed();
         proposed.omit_switched_state(&|field| former.is_none() || wanted.has(field));
-        let change = PackedChange::of(&ConfigChange::put(of.name, proposed));
+        let change = PackedChange::of(&ConfigChange::put(of.name, proposed.to_any()));
         if change.unpack().is_none() {
             return Err(PlanError {
                 what: path(),
                 why: reason!(BadFormat, "has a value that cannot be stored"),
             });
         }
-        let stage = if T::SERVES_TENANTS { Stage::PutForTenants(T::KIND) } else { Stage::Put(T::KIND) };
+        let stage = if kind.info().serves_tenants { Stage::PutForTenants(kind) } else { Stage::Put(kind) };
         self.steps.entry(stage).or_default().push((change, line));
         Ok(now)
     }
 
     /// Plans to remove a resource that the file omits, unless a customer has ordered it.
-    fn remove<T: ResourceTable>(
-        &mut self,
-        (id, tenant): (TenantId, &str),
-        one: &T,
-        busy: bool,
-        contents: &str,
-    ) {
+    fn remove(&mut self, (id, tenant): (TenantId, &str), one: &DynResource, busy: bool, contents: &str) {
         if one.is_ordered(self.state, id) {
             return;
         }
-        let name = display_name::<T>(tenant, one.key());
-        let order = Reverse(T::KIND);
+        let kind = one.kind();
+        let name = kind.display_name(tenant, one.key());
+        let order = Reverse(kind);
         let stage = match one.claim() {
             Some(_) => Stage::Free(order),
-            None if T::SERVES_TENANTS => Stage::RemoveForTenants(order),
+            None if kind.info().serves_tenants => Stage::RemoveForTenants(order),
             None => Stage::Remove(order),
         };
-        let change = PackedChange::of(&ConfigChange::remove::<T>(tenant, one.key()));
+        let change =
+            PackedChange::of(&ConfigChange::Remove { tenant: tenant.into(), kind, key: one.key().into() });
         self.steps.entry(stage).or_default().push((change, format!("- {name}{contents}")));
         self.busy.extend(busy.then_some(name));
     }
@@ -320,8 +318,8 @@ fn has_calls(state: &State, tenant: TenantId, number: &str) -> bool {
 }
 
 /// Lists the fields in which two versions of a resource differ.
-fn changed<T: Serialize>(former: &T, now: &T) -> String {
-    let [former, now] = [former, now].map(|one| serde_json::to_value(one).unwrap_or_default());
+fn changed(former: &DynResource, now: &DynResource) -> String {
+    let [former, now] = [former, now].map(|one| one.to_json().unwrap_or_default());
     let fields =
         [&former, &now].into_iter().filter_map(serde_json::Value::as_object).flat_map(|one| one.keys());
     let fields: BTreeSet<&str> =

@@ -57,44 +57,31 @@ pub(crate) fn unmovable_files(state: &State) -> impl Iterator<Item = FileHash> {
         .chain(state.imports.files())
 }
 
-macro_rules! all_resources {
-    ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
-        impl Common {
-            pub(crate) fn rebuild_references(&mut self) {
-                self.index = ConfigIndex::default();
-                self.index.by_name = self.config.tenants.keys().map(|(id, name)| (name.clone(), *id)).collect();
-                $(
-                    for ((tenant, _), one) in &self.config.$list.clone() {
-                        self.index_references(*tenant, &**one);
-                        self.index_logins::<$type>(*tenant, None, Some(&**one));
-                    }
-                )*
-            }
-
-            /// Whether a reference resolves to a resource that the tenant owns or can use.
-            pub(crate) fn has(&self, tenant: TenantId, reference: &Reference) -> bool {
-                match reference.kind {
-                    $(Kind::$type => self.find::<$type>(reference.kind.owner(tenant), &reference.key).is_some(),)*
-                }
+impl Common {
+    pub(crate) fn rebuild_references(&mut self) {
+        self.index = ConfigIndex::default();
+        self.index.by_name = self.config.tenants.keys().map(|(id, name)| (name.clone(), *id)).collect();
+        for &kind in Kind::ALL {
+            for ((tenant, _), one) in &self.config.table(kind).clone() {
+                self.index_references(*tenant, &**one);
+                self.index_logins(*tenant, None, Some(&**one));
             }
         }
-    };
-}
+    }
 
-crate::for_each_resource!(all_resources);
+    /// Whether a reference resolves to a resource that the tenant owns or can use.
+    pub(crate) fn has(&self, tenant: TenantId, Reference { kind, key }: &Reference) -> bool {
+        self.config.get(*kind, kind.owner(tenant), key).is_some()
+    }
 
-impl Common {
     /// Looks up a tenant's resource by its key.
     pub fn find<T: ResourceTable>(&self, tenant: TenantId, key: &str) -> Option<&T> {
-        // Most tables are empty in most clusters, and a lookup allocates its key.
-        let rows = Some(T::rows(&self.config)).filter(|rows| !rows.is_empty())?;
-        rows.get(&(tenant, key.to_owned())).map(|one| &**one)
+        Some(self.config.get(T::KIND, tenant, key)?.typed())
     }
 
     /// A tenant's resources of one type, in key order.
     pub fn all_of<T: ResourceTable>(&self, tenant: TenantId) -> impl Iterator<Item = &T> {
-        let rows = T::rows(&self.config).range((tenant, String::new())..);
-        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
+        self.config.owned_by(T::KIND, tenant).map(|one| one.typed())
     }
 
     /// The tenant's resources that refer to `to`.
@@ -112,40 +99,54 @@ impl Common {
         rows.take_while(move |(of, other, _)| *of == tenant && *other == to).map(|(_, _, by)| by)
     }
 
-    /// Stores and indexes a resource. Returns the version that it replaces.
-    pub(crate) fn put_resource<T: ResourceTable>(&mut self, tenant: TenantId, now: T) -> Option<Arc<T>> {
-        let former = self.take_row::<T>(tenant, now.key());
-        self.index_logins(tenant, former.as_deref(), Some(&now));
-        if T::IS_TENANT {
-            self.index.by_name.insert(now.key().to_owned(), tenant);
+    /// Stores and indexes a resource.
+    pub(crate) fn put_resource<T: ResourceTable>(&mut self, tenant: TenantId, now: T) {
+        self.put_row(tenant, Arc::new(now));
+    }
+
+    pub(crate) fn take_resource<T: ResourceTable>(
+        &mut self,
+        tenant: TenantId,
+        key: &str,
+    ) -> Option<Arc<DynResource>> {
+        self.remove_row(T::KIND, tenant, key)
+    }
+
+    /// Returns the version that it replaces.
+    pub(crate) fn put_row(&mut self, tenant: TenantId, now: Arc<DynResource>) -> Option<Arc<DynResource>> {
+        let (kind, key) = (now.kind(), now.key().to_owned());
+        let former = self.take_row(kind, tenant, &key);
+        self.index_logins(tenant, former.as_deref(), Some(&*now));
+        if kind == Kind::Tenant {
+            self.index.by_name.insert(key.clone(), tenant);
         }
-        self.index_references(tenant, &now);
-        T::rows_mut(&mut self.config).insert((tenant, now.key().to_owned()), Arc::new(now));
+        self.index_references(tenant, &*now);
+        self.config.table_mut(kind).insert((tenant, key), now);
         former
     }
 
-    pub(crate) fn take_resource<T: ResourceTable>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
-        let former = self.take_row::<T>(tenant, key)?;
-        self.index_logins::<T>(tenant, Some(&*former), None);
+    pub(super) fn remove_row(&mut self, kind: Kind, tenant: TenantId, key: &str) -> Option<Arc<DynResource>> {
+        let former = self.take_row(kind, tenant, key)?;
+        self.index_logins(tenant, Some(&*former), None);
         Some(former)
     }
 
     /// This index compares the two versions, because a shared host has all user names of its tenant.
-    fn index_logins<T: ResourceTable>(&mut self, tenant: TenantId, former: Option<&T>, now: Option<&T>) {
+    fn index_logins(&mut self, tenant: TenantId, former: Option<&DynResource>, now: Option<&DynResource>) {
         let versions = [former.map(|one| one as &dyn Any), now.map(|one| one as &dyn Any)];
         self.index.logins.follow(&self.config, tenant, versions);
     }
 
-    fn take_row<T: ResourceTable>(&mut self, tenant: TenantId, key: &str) -> Option<Arc<T>> {
-        let former = T::rows_mut(&mut self.config).remove(&(tenant, key.to_owned()))?;
-        self.index.usage.remove::<T>(tenant, &former);
+    fn take_row(&mut self, kind: Kind, tenant: TenantId, key: &str) -> Option<Arc<DynResource>> {
+        let former = self.config.table_mut(kind).remove(&(tenant, key.to_owned()))?;
+        self.index.usage.remove(tenant, &*former);
         self.index.pbx_networks.remove(former.source_networks());
         self.index.trunks.remove(&*former);
-        if T::IS_TENANT {
+        if kind == Kind::Tenant {
             self.index.by_name.remove(key);
         }
         if let Some(claim) = former.claim() {
-            self.index.claims.remove(&(T::KIND, claim.to_owned()));
+            self.index.claims.remove(&(kind, claim.to_owned()));
         }
         if let Some(reseller) = former.reseller() {
             self.index.customers.remove(&(reseller.to_owned(), tenant));
@@ -157,18 +158,18 @@ impl Common {
             self.index.tokens.remove(&(hash, tenant, key.to_owned()));
         }
         for to in former.refers_to() {
-            let by = Reference { kind: T::KIND, key: key.to_owned() };
+            let by = Reference { kind, key: key.to_owned() };
             self.index.references.remove(&(to.kind.owner(tenant), to, by));
         }
         Some(former)
     }
 
-    pub(crate) fn index_references<T: ResourceTable>(&mut self, tenant: TenantId, one: &T) {
+    fn index_references(&mut self, tenant: TenantId, one: &DynResource) {
         self.index.usage.add(tenant, one);
         self.index.pbx_networks.add(tenant, one.key(), one.source_networks());
         self.index.trunks.add(one);
         if let Some(claim) = one.claim() {
-            self.index.claims.insert((T::KIND, claim.to_owned()), (tenant, one.key().to_owned()));
+            self.index.claims.insert((one.kind(), claim.to_owned()), (tenant, one.key().to_owned()));
         }
         if let Some(reseller) = one.reseller() {
             self.index.customers.insert((reseller.to_owned(), tenant), ());
@@ -180,7 +181,7 @@ impl Common {
             self.index.tokens.insert((hash, tenant, one.key().to_owned()), ());
         }
         for to in one.refers_to() {
-            let by = Reference { kind: T::KIND, key: one.key().to_owned() };
+            let by = Reference { kind: one.kind(), key: one.key().to_owned() };
             self.index.references.insert((to.kind.owner(tenant), to, by), ());
         }
     }

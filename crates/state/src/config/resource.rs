@@ -7,15 +7,14 @@
 //! `shares/bound.rs`. Its page in the console is written by hand.
 
 use std::fmt::Debug;
-use std::sync::Arc;
 
-use imbl::OrdMap;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
+use super::{DynResource, DynRows, ResourceType, Rows};
 use crate::bounds::{NAME_MAX, excerpt};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
@@ -511,16 +510,9 @@ impl Reference {
     }
 }
 
-/// A resource table, keyed by tenant and resource key.
-pub type Rows<T> = OrdMap<(TenantId, String), Arc<T>>;
-
 /// The items that are generated for each resource type from its row in `for_each_resource`.
 pub trait ResourceTable: Resource + Into<AnyResource> {
     const KIND: Kind;
-
-    /// The table of this type.
-    fn rows(of: &Resources) -> &Rows<Self>;
-    fn rows_mut(of: &mut Resources) -> &mut Rows<Self>;
 }
 
 macro_rules! list {
@@ -556,51 +548,58 @@ macro_rules! list {
             /// The smallest value, for range scans.
             pub(crate) const FIRST: Kind = [$(Kind::$type),*][0];
 
-            /// The type's name in messages.
-            pub fn noun(self) -> &'static str {
+            /// All types, in the order of their tables in a snapshot.
+            pub(crate) const ALL: &[Kind] = &[$(Kind::$type),*];
+
+            pub fn info(self) -> &'static ResourceType {
                 match self {
-                    $(Kind::$type => $type::NOUN,)*
+                    $(Kind::$type => {
+                        static INFO: ResourceType = ResourceType::of::<$type>();
+                        &INFO
+                    })*
                 }
             }
 
-            /// The owner of a resource of this type to which a resource of `tenant` refers.
-            pub(crate) fn owner(self, tenant: TenantId) -> TenantId {
-                let serves_tenants = match self {
-                    $(Kind::$type => $type::SERVES_TENANTS,)*
-                };
-                if serves_tenants { TenantId::PROVIDER } else { tenant }
+            pub(crate) fn number(self) -> u64 {
+                match self {
+                    $(Kind::$type => $number,)*
+                }
             }
 
-            /// Whether a resource of this type is removed with the one it refers to.
-            pub(crate) fn cascades(self) -> bool {
+            pub(crate) fn with_number(number: u64) -> Option<Kind> {
+                match number {
+                    $($number => Some(Kind::$type),)*
+                    _ => None,
+                }
+            }
+        }
+
+        impl AnyResource {
+            pub fn erased(&self) -> &DynResource {
                 match self {
-                    $(Kind::$type => $type::CASCADES,)*
+                    $(AnyResource::$type(one) => one,)*
                 }
             }
         }
 
         impl Resources {
-            /// The total number of resources.
-            pub fn len(&self) -> usize {
-                0 $(+ self.$list.len())*
+            pub fn table(&self, kind: Kind) -> &DynRows {
+                match kind {
+                    $(Kind::$type => &self.$list.0,)*
+                }
             }
 
-            pub fn is_empty(&self) -> bool {
-                self.len() == 0
+            /// The caller may insert only resources of this kind.
+            pub(crate) fn table_mut(&mut self, kind: Kind) -> &mut DynRows {
+                match kind {
+                    $(Kind::$type => &mut self.$list.0,)*
+                }
             }
         }
 
         $(
             impl ResourceTable for $type {
                 const KIND: Kind = Kind::$type;
-
-                fn rows(of: &Resources) -> &Rows<Self> {
-                    &of.$list
-                }
-
-                fn rows_mut(of: &mut Resources) -> &mut Rows<Self> {
-                    &mut of.$list
-                }
             }
 
             impl From<$type> for AnyResource {
@@ -613,16 +612,6 @@ macro_rules! list {
 }
 
 for_each_resource!(list);
-
-/// A resource's name in messages: `tenant acme`, `token ci`, `extension acme/101`.
-pub(crate) fn display_name<T: Resource>(tenant: &str, key: &str) -> String {
-    let (tenant, key) = (excerpt(tenant), excerpt(key));
-    if T::IS_TENANT || (T::PROVIDER_OWNED && (tenant.is_empty() || !T::IS_NAMED_WITH_TENANT)) {
-        format!("{} {key}", T::NOUN)
-    } else {
-        format!("{} {tenant}/{key}", T::NOUN)
-    }
-}
 
 /// Validates an E.164 number: `+` and 1 to 15 digits.
 pub fn check_e164(field: &'static str, number: &str) -> Result<(), ValidationError> {

@@ -1,16 +1,16 @@
 //! Moves the deadlines in resources with a step of cluster time that an operator has made.
 
-use tandem_encoding::Record;
+use std::sync::Arc;
 
-use super::{Common, Resource, Rows};
+use super::{Common, ResourceTable, Rows};
 use crate::tenants::PinFailures;
 
 impl Common {
     /// `self.time` is the time after the step.
     pub(crate) fn shift_resources(&mut self, by_ms: i64) {
         let (now, config) = (self.time, &mut self.config);
-        config.watches.shift_times(by_ms);
-        config.appointments.shift_times(by_ms);
+        shift_if(&mut config.watches, by_ms, |_| true);
+        shift_if(&mut config.appointments, by_ms, |_| true);
         if by_ms >= 0 {
             return;
         }
@@ -29,9 +29,10 @@ impl Common {
     }
 }
 
-fn shift_if<T: Resource>(rows: &mut Rows<T>, by_ms: i64, is_shifted: impl Fn(&T) -> bool) {
-    for (key, mut row) in rows.clone().into_iter().filter(|(_, row)| is_shifted(row)) {
+fn shift_if<T: ResourceTable>(rows: &mut Rows<T>, by_ms: i64, is_shifted: impl Fn(&T) -> bool) {
+    for (key, row) in rows.clone().iter().filter(|(_, row)| is_shifted(row)) {
+        let mut row = row.clone();
         row.shift_times(by_ms);
-        rows.insert(key, row);
+        rows.insert(key.clone(), Arc::new(row));
     }
 }

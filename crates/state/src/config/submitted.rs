@@ -6,36 +6,56 @@
 use std::collections::BTreeSet;
 use std::fmt;
 use std::marker::PhantomData;
+use std::ops::Deref;
 
 use serde::de::value::MapAccessDeserializer;
 use serde::de::{DeserializeSeed, Error, IntoDeserializer, MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::{Map, Value};
 
-use super::Resource;
 use super::packed::PackedFields;
+use super::{AnyResource, DynResource, Kind, ResourceTable, Resources};
+use crate::ids::TenantId;
 
 /// Some or all fields of a resource.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Submitted<T> {
+pub struct Submitted<T>(SubmittedFields, PhantomData<T>);
+
+/// A [`Submitted`] without its type.
+#[derive(Debug, Clone, PartialEq)]
+pub struct SubmittedFields {
+    kind: Kind,
     fields: PackedFields,
     /// Fields to reset to their default: those given as `null`, or with a value that the type does not serialise.
     cleared: BTreeSet<String>,
-    of: PhantomData<T>,
 }
 
-impl<T: Resource> Submitted<T> {
-    /// Submits every field of `of`.
-    pub fn all(of: &T) -> Submitted<T> {
+impl SubmittedFields {
+    fn all(of: &DynResource) -> SubmittedFields {
         let (cleared, fields): (Map<_, _>, Map<_, _>) =
-            fields(of).into_iter().partition(|(_, value)| value.is_null());
-        let fields = PackedFields::of(&fields);
-        Submitted { fields, cleared: cleared.into_iter().map(|(name, _)| name).collect(), of: PhantomData }
+            of.fields().into_iter().partition(|(_, value)| value.is_null());
+        let cleared = cleared.into_iter().map(|(name, _)| name).collect();
+        SubmittedFields { kind: of.kind(), fields: PackedFields::of(&fields), cleared }
+    }
+
+    /// Every field that an export has.
+    fn exported(one: &DynResource, with_secrets: bool) -> SubmittedFields {
+        let mut one = one.boxed();
+        if !with_secrets {
+            one.redact_for_export();
+        }
+        one.omit_switched_state(&|_| false);
+        SubmittedFields::all(&*one)
+    }
+
+    pub fn kind(&self) -> Kind {
+        self.kind
     }
 
     /// The resource's normalised key.
     pub fn key(&self) -> String {
-        T::normalize_key(self.text(T::KEY).unwrap_or_default())
+        let info = self.kind.info();
+        (info.normalize_key)(self.text(info.key).unwrap_or_default())
     }
 
     /// Whether the field was submitted, with a value or as `null`.
@@ -49,11 +69,43 @@ impl<T: Resource> Submitted<T> {
     }
 
     /// Merges the submitted fields over the stored version. Omitted fields keep their values.
-    pub fn merge_over(&self, former: Option<&T>) -> Result<T, serde_json::Error> {
-        let mut all = former.map(fields).unwrap_or_default();
+    pub fn merge_over(&self, former: Option<&DynResource>) -> serde_json::Result<Box<DynResource>> {
+        let mut all = former.map(DynResource::fields).unwrap_or_default();
         all.retain(|field, _| !self.cleared.contains(field));
         all.extend(self.fields.unpack());
-        serde_json::from_value(Value::Object(all))
+        (self.kind.info().from_fields)(all)
+    }
+
+    /// Takes a field from a resource that has only this one. `None` stands for `null`.
+    fn add(&mut self, name: String, alone: Option<AnyResource>) -> Result<(), String> {
+        if alone.is_none() {
+            is_known(self.kind, &name)?;
+        }
+        match alone.and_then(|alone| alone.erased().fields().remove(&name)) {
+            Some(value) => self.fields.push(&name, &value),
+            None => drop(self.cleared.insert(name)),
+        }
+        Ok(())
+    }
+
+    fn entries(&self) -> impl Iterator<Item = (String, Value)> {
+        self.fields.unpack().into_iter().chain(self.cleared.iter().map(|name| (name.clone(), Value::Null)))
+    }
+}
+
+impl<T: ResourceTable> Submitted<T> {
+    /// Submits every field of `of`.
+    pub fn all(of: &T) -> Submitted<T> {
+        Submitted(SubmittedFields::all(of), PhantomData)
+    }
+
+    /// An owner's resources, as an export has them.
+    pub(super) fn exported(config: &Resources, owner: TenantId, with_secrets: bool) -> Vec<Submitted<T>> {
+        let mut all = Vec::new();
+        for one in config.owned_by(T::KIND, owner) {
+            all.push(Submitted(SubmittedFields::exported(&**one, with_secrets), PhantomData));
+        }
+        all
     }
 
     /// Deserialises the value of one field.
@@ -65,15 +117,8 @@ impl<T: Resource> Submitted<T> {
         if self.has(&name) {
             return Err(A::Error::custom(format!("{name} is given twice")));
         }
-        let alone: Option<T> = from.next_value_seed(Field { name: &name, of: PhantomData })?;
-        if alone.is_none() {
-            is_known::<T>(&name).map_err(A::Error::custom)?;
-        }
-        match alone.and_then(|alone| fields(&alone).remove(&name)) {
-            Some(value) => self.fields.push(&name, &value),
-            None => drop(self.cleared.insert(name)),
-        }
-        Ok(())
+        let alone = from.next_value_seed(Field::<T> { name: &name, of: PhantomData })?;
+        self.0.add(name, alone).map_err(A::Error::custom)
     }
 
     pub(super) fn check<E: Error>(self) -> Result<Self, E> {
@@ -81,34 +126,37 @@ impl<T: Resource> Submitted<T> {
     }
 }
 
-impl<T> Default for Submitted<T> {
+impl<T: ResourceTable> Default for Submitted<T> {
     fn default() -> Self {
-        Submitted { fields: PackedFields::default(), cleared: BTreeSet::new(), of: PhantomData }
+        Submitted(
+            SubmittedFields { kind: T::KIND, fields: PackedFields::default(), cleared: BTreeSet::new() },
+            PhantomData,
+        )
     }
 }
 
-/// Checks that `T` has a field of this name. Errors about the `null` used as a probe are ignored.
-fn is_known<T: Resource>(name: &str) -> Result<(), String> {
-    let alone = Value::Object(Map::from_iter([(name.to_owned(), Value::Null)]));
-    let why = serde_json::from_value::<T>(alone).err().map(|error| error.to_string());
+impl<T> Deref for Submitted<T> {
+    type Target = SubmittedFields;
+
+    fn deref(&self) -> &SubmittedFields {
+        &self.0
+    }
+}
+
+/// Checks that the type has a field of this name. Errors about the `null` used as a probe are ignored.
+fn is_known(kind: Kind, name: &str) -> Result<(), String> {
+    let alone = Map::from_iter([(name.to_owned(), Value::Null)]);
+    let why = (kind.info().from_fields)(alone).err().map(|error| error.to_string());
     why.filter(|why| why.starts_with("unknown field")).map_or(Ok(()), Err)
-}
-
-fn fields<T: Resource>(of: &T) -> Map<String, Value> {
-    match serde_json::to_value(of) {
-        Ok(Value::Object(fields)) => fields,
-        Ok(_) | Err(_) => Map::new(),
-    }
 }
 
 impl<T> Serialize for Submitted<T> {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let cleared = self.cleared.iter().map(|name| (name.clone(), Value::Null));
-        serializer.collect_map(self.fields.unpack().into_iter().chain(cleared))
+        serializer.collect_map(self.entries())
     }
 }
 
-impl<'de, T: Resource> Deserialize<'de> for Submitted<T> {
+impl<'de, T: ResourceTable> Deserialize<'de> for Submitted<T> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         deserializer.deserialize_map(Fields(PhantomData))
     }
@@ -116,7 +164,7 @@ impl<'de, T: Resource> Deserialize<'de> for Submitted<T> {
 
 struct Fields<T>(PhantomData<T>);
 
-impl<'de, T: Resource> Visitor<'de> for Fields<T> {
+impl<'de, T: ResourceTable> Visitor<'de> for Fields<T> {
     type Value = Submitted<T>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -138,32 +186,32 @@ struct Field<'a, T> {
     of: PhantomData<T>,
 }
 
-impl<'de, T: Resource> DeserializeSeed<'de> for Field<'_, T> {
-    type Value = Option<T>;
+impl<'de, T: ResourceTable> DeserializeSeed<'de> for Field<'_, T> {
+    type Value = Option<AnyResource>;
 
-    fn deserialize<D: Deserializer<'de>>(self, value: D) -> Result<Option<T>, D::Error> {
+    fn deserialize<D: Deserializer<'de>>(self, value: D) -> Result<Option<AnyResource>, D::Error> {
         value.deserialize_option(self)
     }
 }
 
-impl<'de, T: Resource> Visitor<'de> for Field<'_, T> {
-    type Value = Option<T>;
+impl<'de, T: ResourceTable> Visitor<'de> for Field<'_, T> {
+    type Value = Option<AnyResource>;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "a value of {}", self.name)
     }
 
-    fn visit_none<E: Error>(self) -> Result<Option<T>, E> {
+    fn visit_none<E: Error>(self) -> Result<Option<AnyResource>, E> {
         Ok(None)
     }
 
-    fn visit_unit<E: Error>(self) -> Result<Option<T>, E> {
+    fn visit_unit<E: Error>(self) -> Result<Option<AnyResource>, E> {
         Ok(None)
     }
 
-    fn visit_some<D: Deserializer<'de>>(self, value: D) -> Result<Option<T>, D::Error> {
+    fn visit_some<D: Deserializer<'de>>(self, value: D) -> Result<Option<AnyResource>, D::Error> {
         let alone = SingleEntry { name: Some(self.name), value: Some(value) };
-        T::deserialize(MapAccessDeserializer::new(alone)).map(Some)
+        Ok(Some(T::deserialize(MapAccessDeserializer::new(alone))?.into()))
     }
 }
 
@@ -198,7 +246,7 @@ mod tests {
         let given: Submitted<Extension> =
             serde_json::from_str(r#"{"number": "101", "caller_id": ""}"#).unwrap();
         let now = given.merge_over(Some(&former)).unwrap();
-        assert_eq!(now, Extension { caller_id: String::new(), ..former });
+        assert_eq!(*now.typed::<Extension>(), Extension { caller_id: String::new(), ..former });
         assert_eq!(serde_json::to_string(&given).unwrap(), r#"{"number":"101","caller_id":""}"#);
     }
 
@@ -210,6 +258,7 @@ mod tests {
         let text = r#"{"name":"a","channels":null,"codecs":null,"srtp":false}"#;
         let given: Submitted<Trunk> = serde_json::from_str(text).unwrap();
         let now = given.merge_over(Some(&former)).unwrap();
+        let now: &Trunk = now.typed();
         assert_eq!(
             (now.srtp, now.codecs.len(), now.channels, &*now.proxy),
             (false, 0, None, "sips:a.example")

@@ -115,7 +115,7 @@ impl NightMode {
     /// The command that stores this night mode, unless somebody has changed or deleted it since `state`.
     pub fn into_command(self, state: &State, tenant: TenantId) -> Command {
         let tenant = state.tenant_name(tenant);
-        let expected = StoredVersion::of::<NightMode>(state, &tenant, &self.name);
+        let expected = StoredVersion::of(state, Kind::NightMode, &tenant, &self.name);
         let changes = vec![ConfigChange::put(tenant, self)];
         Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
     }

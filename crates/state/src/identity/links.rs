@@ -10,7 +10,7 @@ use super::IdentityProvider;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{check_non_blank_len, invalid};
 use crate::commerce::recipients::{CONFIRMATION_SINCE, needs_confirmation};
-use crate::config::{Common, ConfigChange, Kind, User, display_name};
+use crate::config::{Common, ConfigChange, Kind, User};
 use crate::identity::Identities;
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -64,7 +64,7 @@ impl State {
     pub(crate) fn identity_action(&mut self, step: &mut ApplyStep<'_>, action: &IdentityAction) -> Outcome {
         let IdentityAction { owner, email, .. } = action;
         let tenant = self.tenant(*owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
-        let shown = display_name::<IdentityProvider>(&tenant, &action.provider);
+        let shown = Kind::IdentityProvider.display_name(&tenant, &action.provider);
         let provider = self.find::<IdentityProvider>(*owner, &action.provider).cloned();
         let provider = provider.ok_or_else(|| Refusal::NoSuch(shown.clone()))?;
         let record = match &action.subject {

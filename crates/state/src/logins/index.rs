@@ -9,7 +9,7 @@ use imbl::OrdMap;
 use sha2::{Digest, Sha256};
 
 use super::hosts::normalized;
-use crate::config::{Common, Device, Extension, Resources, Rows, Tenant};
+use crate::config::{Common, Device, Extension, ResourceTable, Resources, Rows, Tenant};
 use crate::ids::TenantId;
 use crate::shares::Share;
 use crate::tables::Counts;
@@ -93,8 +93,8 @@ pub(super) fn names_in(config: &Resources, tenant: TenantId) -> Vec<OwnName<'_>>
     extensions.chain(rows_of(&config.devices, tenant).flat_map(|one| names_of(one))).collect()
 }
 
-fn rows_of<T>(rows: &Rows<T>, tenant: TenantId) -> impl Iterator<Item = &T> {
-    rows.range((tenant, String::new())..).take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| &**one)
+fn rows_of<T: ResourceTable>(rows: &Rows<T>, tenant: TenantId) -> impl Iterator<Item = &T> {
+    rows.range((tenant, String::new())..).take_while(move |((of, _), _)| *of == tenant).map(|(_, one)| one)
 }
 
 /// Whether a challenge for the extension can differ from one with the tenant's domain and both algorithms.

@@ -14,8 +14,8 @@ use utoipa::ToSchema;
 
 use crate::bounds::DISPLAY_NAME_MAX;
 use crate::config::{
-    Common, ConfigChange, Extension, Kind, LiveField, Mail, Object, Reference, Resource, ResourceEnv, Secret,
-    ValidationError, VoicemailMessage, check_email, is_number,
+    Common, ConfigChange, DynResource, Extension, Kind, LiveField, Mail, Object, Reference, Resource,
+    ResourceEnv, Secret, ValidationError, VoicemailMessage, check_email, is_number,
 };
 use crate::emergency::numbers::check_not_emergency;
 use crate::ids::TenantId;
@@ -308,7 +308,7 @@ impl Common {
     }
 
     /// Whether the resource `by` may have the reference `to`.
-    pub(crate) fn resolves<T: Resource>(&self, tenant: TenantId, by: &T, to: &Reference) -> bool {
+    pub(crate) fn resolves(&self, tenant: TenantId, by: &DynResource, to: &Reference) -> bool {
         let is_shared = || by.takes_mailbox(&to.key) && self.find::<SharedMailbox>(tenant, &to.key).is_some();
         match to.kind {
             Kind::Extension => self.has(tenant, to) || is_shared(),

@@ -349,9 +349,9 @@ fn store_audio(common: &mut Common, change: &ConfigChange) {
     let ConfigChange::Put { tenant, resource } = change else { return };
     let Some((id, _)) = common.tenant_by_name(tenant) else { return };
     match resource {
-        AnyResource::VoicemailMessage(one) => drop(common.put_resource(id, one.clone())),
-        AnyResource::Recording(one) => drop(common.put_resource(id, one.clone())),
-        AnyResource::Object(one) => drop(common.put_resource(id, one.clone())),
+        AnyResource::VoicemailMessage(one) => common.put_resource(id, one.clone()),
+        AnyResource::Recording(one) => common.put_resource(id, one.clone()),
+        AnyResource::Object(one) => common.put_resource(id, one.clone()),
         _ => {}
     }
 }

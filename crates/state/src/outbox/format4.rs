@@ -75,7 +75,7 @@ impl SeparateTasks {
                 .insert(Task::Transcript(audio), TaskStatus { since, is_requested, ..TaskStatus::default() });
         }
         if common.apply_version < OUTBOX_SINCE {
-            for ((tenant, _), mail) in &common.config().mails {
+            for ((tenant, _), mail) in common.config().mails.iter() {
                 outbox.insert_mail(*tenant, Mail::clone(mail), UNKNOWN_TIME);
             }
         }
@@ -90,7 +90,7 @@ pub(super) fn queue_mail(state: &mut State, tenant: TenantId, mail: Mail) {
 /// Replaces the mail resources with their tasks, once version 5 is active.
 pub(crate) fn migrate_mails(state: &mut State) {
     if state.apply_version >= OUTBOX_SINCE {
-        for ((tenant, _), mail) in &state.config().mails.clone() {
+        for ((tenant, _), mail) in state.config().mails.clone().iter() {
             super::queue_mail(state, *tenant, Mail::clone(mail));
         }
     }

@@ -1,11 +1,11 @@
 //! Admits new resources within their owner's share, and removes the tokens that have expired.
 
 use super::bound::{Bound, of_resource};
-use super::usage::{as_type, expiring};
+use super::usage::expiring;
 use super::{SHARES_SINCE, TenantShares, resale};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::EXPIRED_PER_TICK_MAX;
-use crate::config::{Common, Kind, ResourceTable, Tenant};
+use crate::config::{Common, DynResource, Kind, Tenant, remove_one};
 use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
@@ -14,22 +14,22 @@ use crate::tables::State;
 /// Refuses a new resource for which its owner has no room. Returns whether a share limits the resource's table.
 ///
 /// A new session or one-time link takes the place of its owner's oldest session, so that nobody is locked out.
-pub(crate) fn admit<T: ResourceTable>(
+pub(crate) fn admit(
     state: &mut State,
     step: &mut ApplyStep<'_>,
     owner: TenantId,
-    one: &T,
+    one: &DynResource,
 ) -> Result<bool, Refusal> {
     if state.apply_version < SHARES_SINCE {
         return Ok(false);
     }
-    if let Some(tenant) = as_type::<Tenant>(one) {
+    if let Some(tenant) = one.downcast::<Tenant>() {
         resale::check(state, tenant).map_err(|shortage| shortage.refuse(step))?;
     }
-    let Bound::Share(share) = of_resource(T::KIND) else { return Ok(false) };
+    let Bound::Share(share) = of_resource(one.kind()) else { return Ok(false) };
     let room = TenantShares::of(&state.common, &state.commerce, owner).check_resources(share);
     let Err(shortage) = room else { return Ok(true) };
-    if one.is_update_only() || state.find::<T>(owner, one.key()).is_some() {
+    if one.is_update_only() || state.config().get(one.kind(), owner, one.key()).is_some() {
         return Ok(true);
     }
     match expiring(one).and_then(|_| state.index().usage.oldest_session(owner)) {
@@ -64,5 +64,5 @@ fn remove_token(
     id: &str,
 ) -> Result<(), Refusal> {
     let name = state.tenant(owner).map(|tenant| tenant.name.clone()).unwrap_or_default();
-    state.remove_any(step, &name, Kind::Token, id).map(drop)
+    remove_one(state, step, &name, Kind::Token, id).map(drop)
 }

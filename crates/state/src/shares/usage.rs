@@ -1,12 +1,10 @@
 //! Counts the resources of each share, so that admitting one scans no table.
 
-use std::any::Any;
-
 use imbl::OrdMap;
 
 use super::Share;
 use super::bound::{Bound, of_resource};
-use crate::config::{ResourceTable, Token};
+use crate::config::{DynResource, Token};
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::Counts;
 
@@ -21,20 +19,15 @@ pub struct Usage {
     sessions: OrdMap<(TenantId, ClusterTime, String), ()>,
 }
 
-/// The resource as a `U`, if it is one.
-pub(super) fn as_type<U: ResourceTable>(one: &dyn Any) -> Option<&U> {
-    one.downcast_ref()
-}
-
 /// The token and its expiry, if the resource is a token that expires.
-pub(super) fn expiring(one: &dyn Any) -> Option<(&Token, ClusterTime)> {
-    let token = as_type::<Token>(one)?;
+pub(super) fn expiring(one: &DynResource) -> Option<(&Token, ClusterTime)> {
+    let token = one.downcast::<Token>()?;
     Some((token, token.until?))
 }
 
 impl Usage {
-    pub(crate) fn add<T: ResourceTable>(&mut self, owner: TenantId, one: &T) {
-        let Bound::Share(share) = of_resource(T::KIND) else { return };
+    pub(crate) fn add(&mut self, owner: TenantId, one: &DynResource) {
+        let Bound::Share(share) = of_resource(one.kind()) else { return };
         self.per_owner.increment((owner, share));
         self.totals.increment(share);
         if let Some((token, until)) = expiring(one) {
@@ -45,8 +38,8 @@ impl Usage {
         }
     }
 
-    pub(crate) fn remove<T: ResourceTable>(&mut self, owner: TenantId, one: &T) {
-        let Bound::Share(share) = of_resource(T::KIND) else { return };
+    pub(crate) fn remove(&mut self, owner: TenantId, one: &DynResource) {
+        let Bound::Share(share) = of_resource(one.kind()) else { return };
         self.per_owner.decrement((owner, share));
         self.totals.decrement(share);
         if let Some((token, until)) = expiring(one) {

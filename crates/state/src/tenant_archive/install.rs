@@ -376,7 +376,7 @@ impl Installer<'_> {
         let kept: BTreeSet<(Kind, &str)> = shared.map(|(_, one)| (one.kind(), one.key())).collect();
         for one in held_by(self.before, &names).iter().rev() {
             if !kept.contains(&(one.kind(), one.key())) {
-                let _ = state.remove_any(step, "", one.kind(), one.key());
+                let _ = crate::config::remove_one(state, step, "", one.kind(), one.key());
             }
         }
     }

@@ -9,7 +9,7 @@ use super::translation::insert_row;
 use super::{ArchiveHead, ArchiveId, ArchivedTenant, RECORDINGS, RESOURCES, Row};
 use crate::archive::{ArchivePayload, ArchiveRecord};
 use crate::commerce::{HeldNumber, NumberState, OrderState};
-use crate::config::{Common, Kind, Number, RateDeck, Rows, User, UserRole};
+use crate::config::{Common, Kind, Number, RateDeck, User, UserRole};
 use crate::ids::{ClusterId, FileHash, TenantId};
 use crate::messaging::chat::ChatRecord;
 use crate::sms::Stage;
@@ -105,25 +105,21 @@ pub(crate) fn holder<'a>(common: &'a Common, resource: &'a Any) -> &'a str {
 
 /// The resources whose [`holder`] is one of these tenants. Each type precedes those that refer to it.
 pub(super) fn held_by(common: &Common, names: &BTreeSet<&str>) -> Vec<Any> {
-    fn of<T>(rows: &Rows<T>, wrap: fn(Arc<T>) -> Any) -> Vec<Any> {
-        rows.iter()
-            .take_while(|((owner, _), _)| *owner == PROVIDER)
-            .map(|(_, one)| wrap(Arc::clone(one)))
-            .collect()
-    }
-    let config = common.config();
-    let all = [
-        of(&config.rate_decks, Any::RateDeck),
-        of(&config.rate_tables, Any::RateTable),
-        of(&config.trunks, Any::Trunk),
-        of(&config.issuers, Any::Issuer),
-        of(&config.plans, Any::Plan),
-        of(&config.payment_gateways, Any::PaymentGateway),
-        of(&config.signup_pages, Any::SignupPage),
-        of(&config.users, Any::User),
-        of(&config.tokens, Any::Token),
+    let kinds = [
+        Kind::RateDeck,
+        Kind::RateTable,
+        Kind::Trunk,
+        Kind::Issuer,
+        Kind::Plan,
+        Kind::PaymentGateway,
+        Kind::SignupPage,
+        Kind::User,
+        Kind::Token,
     ];
-    all.into_iter().flatten().filter(|one| names.contains(holder(common, one))).collect()
+    Any::of_kinds(common, PROVIDER, &kinds)
+        .into_iter()
+        .filter(|one| names.contains(holder(common, one)))
+        .collect()
 }
 
 /// SIP dialogs, e-mails on their way and calls that depend on a queue or conference belong to this cluster's nodes.

@@ -41,69 +41,13 @@ macro_rules! by_kind {
             pub(crate) fn find(common: &Common, owner: TenantId, kind: Kind, key: &str) -> Option<Self> {
                 let row = (owner, key.to_owned());
                 match kind {
-                    $(Kind::$type => common.config().$list.get(&row).cloned().map(Self::$type),)*
+                    $(Kind::$type => common.config().$list.get_shared(&row).map(Self::$type),)*
                 }
             }
 
-            /// A tenant, and then its resources.
-            pub(crate) fn all_of(common: &Common, tenant: TenantId) -> Vec<Self> {
-                let mut all = Vec::new();
-                $(
-                    let rows = common.config().$list.range((tenant, String::new())..);
-                    all.extend(rows.take_while(|(row, _)| row.0 == tenant).map(|(_, one)| Self::$type(one.clone())));
-                )*
-                all
-            }
-
-            pub fn kind(&self) -> Kind {
+            fn erased(&self) -> &DynResource {
                 match self {
-                    $(Self::$type(_) => Kind::$type,)*
-                }
-            }
-
-            pub fn key(&self) -> &str {
-                match self {
-                    $(Self::$type(one) => <$type as Resource>::key(one),)*
-                }
-            }
-
-            /// Whether only an operator may create the resource.
-            pub fn needs_operator(&self) -> bool {
-                match self {
-                    $(Self::$type(one) => {
-                        $type::is_operator_managed(self.key()) || <$type as Resource>::needs_operator(one, None)
-                    })*
-                }
-            }
-
-            /// A feature that the resource uses, and that the tenant does not pay for.
-            pub fn missing_paid_feature(&self, state: &State, tenant: TenantId) -> Option<&'static str> {
-                match self {
-                    $(Self::$type(one) => state.missing_paid_feature::<$type>(tenant, one),)*
-                }
-            }
-
-            /// The resources that it refers to, and that do not exist.
-            pub(crate) fn unresolved(&self, common: &Common, owner: TenantId) -> Vec<Reference> {
-                match self {
-                    $(Self::$type(one) => {
-                        let mut all = <$type as Resource>::refers_to(one);
-                        all.retain(|to| !common.resolves::<$type>(owner, one, to));
-                        all
-                    })*
-                }
-            }
-
-            pub fn to_any(&self) -> AnyResource {
-                match self {
-                    $(Self::$type(one) => AnyResource::$type($type::clone(one)),)*
-                }
-            }
-
-            /// Stores the resource without any check.
-            pub(crate) fn force_into(&self, draft: &mut Common, owner: TenantId) {
-                match self {
-                    $(Self::$type(one) => drop(draft.put_resource(owner, $type::clone(one))),)*
+                    $(Self::$type(one) => &**one,)*
                 }
             }
         }
@@ -113,6 +57,50 @@ macro_rules! by_kind {
 crate::for_each_resource!(by_kind);
 
 impl DeletedResource {
+    /// A tenant, and then its resources.
+    pub(crate) fn all_of(common: &Common, tenant: TenantId) -> Vec<Self> {
+        Self::of_kinds(common, tenant, Kind::ALL)
+    }
+
+    /// An owner's resources of these types, in their order.
+    pub(crate) fn of_kinds(common: &Common, owner: TenantId, kinds: &[Kind]) -> Vec<Self> {
+        let all = kinds.iter().flat_map(|kind| common.config().owned_by(*kind, owner));
+        all.filter_map(|one| Self::find(common, owner, one.kind(), one.key())).collect()
+    }
+
+    pub fn kind(&self) -> Kind {
+        self.erased().kind()
+    }
+
+    pub fn key(&self) -> &str {
+        self.erased().key()
+    }
+
+    /// Whether only an operator may create the resource.
+    pub fn needs_operator(&self) -> bool {
+        (self.kind().info().is_operator_managed)(self.key()) || self.erased().needs_operator(None)
+    }
+
+    /// A feature that the resource uses, and that the tenant does not pay for.
+    pub fn missing_paid_feature(&self, state: &State, tenant: TenantId) -> Option<&'static str> {
+        state.missing_paid_feature(tenant, self.erased())
+    }
+
+    /// The resources that it refers to, and that do not exist.
+    pub(crate) fn unresolved(&self, common: &Common, owner: TenantId) -> Vec<Reference> {
+        let one = self.erased();
+        one.refers_to().into_iter().filter(|to| !common.resolves(owner, one, to)).collect()
+    }
+
+    pub fn to_any(&self) -> AnyResource {
+        self.erased().to_any()
+    }
+
+    /// Stores the resource without any check.
+    pub(crate) fn force_into(&self, draft: &mut Common, owner: TenantId) {
+        draft.put_row(owner, self.erased().boxed().into());
+    }
+
     /// The file and the start of a voicemail message, fax or recording.
     pub fn audio(&self) -> Option<(FileHash, ClusterTime)> {
         match self {

@@ -7,7 +7,7 @@ use super::{Delivery, DeliveryState, Webhook};
 use crate::Counterpart;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
-use crate::config::{Common, display_name};
+use crate::config::{Common, Kind};
 use crate::cursors::{Backlog, Cursors, Progress};
 use crate::event::{Event, EventId};
 use crate::ids::{ClusterTime, TenantId};
@@ -74,7 +74,7 @@ impl Webhooks {
     ) -> Outcome {
         let WebhookAction { owner, name, change } = action;
         let (owner, tenant) = (*owner, common.tenant(*owner).map_or("", |tenant| tenant.name.as_str()));
-        let shown = display_name::<Webhook>(tenant, name);
+        let shown = Kind::Webhook.display_name(tenant, name);
         if common.find::<Webhook>(owner, name).is_none() {
             return Err(Refusal::NoSuch(shown));
         }

@@ -5,8 +5,8 @@ use tandem_state::IntegrationAction;
 use tandem_state::calls::{CallChange, Decision, DecisionKind, Timeline};
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
 use tandem_state::config::{
-    Callflow, CdrFeed, ConfigChange, Crm, DefaultShare, Extension, Location, MailRelay, Number, NumberTarget,
-    RateDeck, Tenant, Token, Trunk, Webhook,
+    Callflow, CdrFeed, ConfigChange, Crm, DefaultShare, Extension, Kind, Location, MailRelay, Number,
+    NumberTarget, RateDeck, Tenant, Token, Trunk, Webhook,
 };
 use tandem_state::cursors::{Advance, Progress, Reached};
 use tandem_state::emergency::EmergencyCall;
@@ -42,7 +42,7 @@ fn callback() -> Number {
 
 /// Refused if the location exists.
 fn create_location(name: &str) -> Command {
-    let expected = StoredVersion::of::<Location>(&State::default(), "acme", name);
+    let expected = StoredVersion::of(&State::default(), Kind::Location, "acme", name);
     let location = Location { name: name.into(), networks: Vec::new(), ..location() };
     let changes = vec![ConfigChange::put("acme", location)];
     Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))

@@ -8,7 +8,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::config::{
-    Device, Extension, KeyProfile, KeyType, NightMode, PhoneKey, PhoneOverride, Rows, Tenant,
+    Device, Extension, KeyProfile, KeyType, NightMode, PhoneKey, PhoneOverride, ResourceTable, Rows, Tenant,
 };
 use tandem_state::{Binding, BindingKey, State, TenantId};
 
@@ -111,7 +111,7 @@ impl PhoneSettings {
                 DiffItem::Add(row, one) | DiffItem::Remove(row, one) => (row.0, one, one),
                 DiffItem::Update { old: (row, old), new: (_, new) } => (row.0, old, new),
             };
-            all.entry(tenant).or_default().overrides.extend([&**old, &**new]);
+            all.entry(tenant).or_default().overrides.extend([old, new]);
         }
         all
     }
@@ -139,19 +139,19 @@ impl PhoneSettings {
 
     fn devices_of(&self, tenant: TenantId) -> impl Iterator<Item = &Device> {
         let rows = self.devices.range((tenant, String::new())..);
-        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, device)| &**device)
+        rows.take_while(move |((of, _), _)| *of == tenant).map(|(_, device)| device)
     }
 }
 
 /// The former values of the rows that exist in both tables and differ.
-fn updated<'a, T: PartialEq>(
+fn updated<'a, T: ResourceTable>(
     before: &'a Rows<T>,
     now: &'a Rows<T>,
     is_same: fn(&T, &T) -> bool,
 ) -> Vec<(TenantId, &'a T)> {
     let items = before.diff(now).filter_map(|item| {
         let DiffItem::Update { old: ((tenant, _), old), new: (_, new) } = item else { return None };
-        (!is_same(old, new)).then_some((*tenant, &**old))
+        (!is_same(old, new)).then_some((*tenant, old))
     });
     items.collect()
 }
@@ -236,8 +236,11 @@ mod tests {
         settings
     }
 
-    fn edit<T: Clone>(rows: &mut Rows<T>, tenant: u32, key: &str, change: fn(&mut T)) {
-        change(Arc::make_mut(rows.get_mut(&(TenantId(tenant), key.to_owned())).unwrap()));
+    fn edit<T: ResourceTable>(rows: &mut Rows<T>, tenant: u32, key: &str, change: fn(&mut T)) {
+        let row = (TenantId(tenant), key.to_owned());
+        let mut one = rows.get(&row).unwrap().clone();
+        change(&mut one);
+        rows.insert(row, Arc::new(one));
     }
 
     fn binding(instance: &str, user_agent: &str, device: &str) -> Binding {

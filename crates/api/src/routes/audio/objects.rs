@@ -6,7 +6,7 @@ use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_state::command::IdempotencyKey;
-use tandem_state::config::{ConfigChange, Object};
+use tandem_state::config::{ConfigChange, Kind, Object};
 use tandem_state::{Command, FileHash};
 
 use crate::api::Api;
@@ -133,7 +133,7 @@ pub(crate) async fn remove(
     Path(path): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    resources::remove::<Object>(&api, path, order).await
+    resources::remove(&api, Kind::Object, path, order).await
 }
 
 /// Streams a WAV or PDF file in chunks, so that a slow client holds only one chunk in memory.

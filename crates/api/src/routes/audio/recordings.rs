@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use tandem_state::Command;
-use tandem_state::config::Recording;
+use tandem_state::config::{Kind, Recording};
 use utoipa::ToSchema;
 
 use super::objects;
@@ -92,7 +92,7 @@ pub(crate) async fn remove(
     Path(path): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    resources::remove::<Recording>(&api, path, order).await
+    resources::remove(&api, Kind::Recording, path, order).await
 }
 
 /// Start or pause call recording

@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value};
 use tandem_callflow::reason;
-use tandem_state::config::{Number, ScheduledCall, UserRole};
+use tandem_state::config::{Kind, Number, ScheduledCall, UserRole};
 use tandem_state::numbers::dial_plan::leads_out;
 
 use crate::api::Api;
@@ -36,7 +36,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<ScheduledCall>)))]
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.rows(move |session, page| resources::list::<ScheduledCall>(session, &tenant, page)).await
+    list.rows(move |session, page| resources::list(session, Kind::ScheduledCall, &tenant, page)).await
 }
 
 /// Get a scheduled call
@@ -47,7 +47,7 @@ pub(crate) async fn show(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<Value>, Problem> {
-    resources::show::<ScheduledCall>(&session, &tenant, &id)
+    resources::show(&session, Kind::ScheduledCall, &tenant, &id)
 }
 
 /// Originate or schedule a call
@@ -63,7 +63,7 @@ pub(crate) async fn put(
     Path(path): Path<(String, String)>,
     change: JsonRequest<Map<String, Value>>,
 ) -> Result<Warned<JsonResponse<Value>>, Problem> {
-    resources::put_with::<ScheduledCall, _>(&api, path, change, |wanted| replace(&api, wanted)).await
+    resources::put_with(&api, Kind::ScheduledCall, path, change, |wanted| replace(&api, wanted)).await
 }
 
 /// Change fields of a scheduled call
@@ -93,7 +93,7 @@ async fn replace(api: &Api, wanted: Replacement) -> Result<Warned<JsonResponse<V
     {
         check_invited(&wanted.session, &wanted.tenant, calls)?;
     }
-    resources::replace::<ScheduledCall>(api, wanted).await
+    resources::replace(api, Kind::ScheduledCall, wanted).await
 }
 
 /// An invitation to a conference starts at once, so a number that leads nowhere is an error, and not only a warning.
@@ -123,7 +123,7 @@ pub(crate) async fn remove(
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
     may_change(&order.session, &path.0, &path.1)?;
-    resources::remove::<ScheduledCall>(&api, path, order).await
+    resources::remove(&api, Kind::ScheduledCall, path, order).await
 }
 
 /// A supervisor can see other users' scheduled calls, but cannot change them. Queue callbacks are exempt.

@@ -52,7 +52,7 @@ impl Search<'_> {
             Some((name, path)) => (format!("tenants.{name}."), format!("{name}/"), format!("{path}.")),
             None => Default::default(),
         };
-        for (at, key) in entries.into_iter().flatten().map(Submitted::key).enumerate() {
+        for (at, key) in entries.into_iter().flatten().map(|one| one.key()).enumerate() {
             let place = || format!("{path}{list}[{at}]");
             let owner = if T::PROVIDER_OWNED && !T::IS_NAMED_WITH_TENANT { "" } else { owner.as_str() };
             self.offer(&format!("{keyed}{list}.{key}"), place);

@@ -1,6 +1,6 @@
 //! A tenant's SMS opt-out list.
 
-use tandem_state::config::{ConfigChange, Resource, SmsOptOut};
+use tandem_state::config::{ConfigChange, Kind, Resource, SmsOptOut};
 use tandem_state::crm::ContactNumber;
 use tandem_state::{Command, e164};
 
@@ -96,5 +96,5 @@ async fn remove(
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
     let number = normalised(&order.session, &tenant, &number)?;
-    resources::remove::<SmsOptOut>(&api, (tenant, number), order).await
+    resources::remove(&api, Kind::SmsOptOut, (tenant, number), order).await
 }

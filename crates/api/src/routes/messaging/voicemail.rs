@@ -3,7 +3,7 @@
 use axum::response::Response;
 use serde::Deserialize;
 use tandem_state::Command;
-use tandem_state::config::{ConfigChange, VoicemailMessage};
+use tandem_state::config::{ConfigChange, Kind, VoicemailMessage};
 use tandem_state::shares::has_mailbox_room;
 use utoipa::ToSchema;
 
@@ -152,5 +152,5 @@ pub(crate) async fn remove(
     Path(path): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    resources::remove::<VoicemailMessage>(&api, path, order).await
+    resources::remove(&api, Kind::VoicemailMessage, path, order).await
 }

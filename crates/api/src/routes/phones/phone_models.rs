@@ -50,7 +50,7 @@ pub(crate) async fn list(api: Shared, session: Session, list: Listing) -> Listed
 fn totals_by_model(archive: &Archive, view: &State) -> Result<BTreeMap<Model, QualityTotals>, ArchiveError> {
     let mut sums: BTreeMap<Model, QualityTotals> = BTreeMap::new();
     let mut models: BTreeMap<(TenantId, &str), Option<Model>> = BTreeMap::new();
-    for ((tenant, _), device) in &view.config().devices {
+    for ((tenant, _), device) in view.config().devices.iter() {
         let model = model_of(device);
         sums.entry(model.clone()).or_default().phones += 1;
         let Some(extension) = &device.extension else { continue };

@@ -9,7 +9,7 @@ use std::time::Instant;
 use tandem_sheets::ImportError;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
-use tandem_state::config::{ConfigChange, ResourceTable};
+use tandem_state::config::{ConfigChange, Kind, ResourceTable};
 use tandem_state::{Command, State};
 
 use super::owner;
@@ -48,8 +48,9 @@ pub(super) async fn until_settled<R, F: Future<Output = Result<R, Problem>>>(
 }
 
 /// Checks the request's conditions, and returns the version that `apply` must find.
-pub(super) fn expected_version<T: ResourceTable>(
+pub(super) fn expected_version(
     session: &Session,
+    kind: Kind,
     idempotency_key: Option<&IdempotencyKey>,
     tenant: &str,
     key: &str,
@@ -59,12 +60,13 @@ pub(super) fn expected_version<T: ResourceTable>(
     if !conditions.is_conditional() || is_repeated(session, idempotency_key) {
         return Ok(None);
     }
-    let stored = owner::<T>(session, tenant).ok().and_then(|(id, _)| session.view.find::<T>(id, key));
+    let stored =
+        owner(session, kind, tenant).ok().and_then(|(id, _)| session.view.config().get(kind, id, key));
     let current = stored.map(|one| conditions.etag(tenant, one));
-    conditions.check(&format!("{} {key}", T::NOUN), current.as_deref())?;
+    conditions.check(&format!("{} {key}", kind.noun()), current.as_deref())?;
     // The console must be able to save during an upgrade, so the check above has to do until then. A patch is refused.
     let is_checked_again = session.view.apply_version >= ATOMIC_SINCE || conditions.is_patch();
-    Ok(is_checked_again.then(|| StoredVersion::of::<T>(&session.view, tenant, key)))
+    Ok(is_checked_again.then(|| StoredVersion::of(&session.view, kind, tenant, key)))
 }
 
 /// Changes a part of a resource of `tenant`, and returns the log position and the result. `change` reads the resource
@@ -82,7 +84,7 @@ pub(crate) async fn edit<T: ResourceTable>(
         let (edited, key) = (change(&session), key.clone());
         async move {
             let one = edited?;
-            let expected = version_seen::<T>(&session.view, tenant, one.key());
+            let expected = version_seen(&session.view, T::KIND, tenant, one.key());
             let changes = vec![ConfigChange::put(tenant, one.clone())];
             let done = configure_if(api, &session, key, expected, changes).await?;
             Ok::<_, Problem>(done.map(|position| (position, one)))
@@ -136,7 +138,7 @@ pub(crate) fn if_unchanged<T: ResourceTable>(
     key: &str,
     changes: Vec<ConfigChange>,
 ) -> Command {
-    match version_seen::<T>(view, tenant, key) {
+    match version_seen(view, T::KIND, tenant, key) {
         Some(expected) => {
             Command::ConfigureIf(Box::new(ConditionalChanges { expected, changes, all_puts: None }))
         }
@@ -144,6 +146,6 @@ pub(crate) fn if_unchanged<T: ResourceTable>(
     }
 }
 
-fn version_seen<T: ResourceTable>(view: &State, tenant: &str, key: &str) -> Option<StoredVersion> {
-    (view.apply_version >= ATOMIC_SINCE).then(|| StoredVersion::of::<T>(view, tenant, key))
+fn version_seen(view: &State, kind: Kind, tenant: &str, key: &str) -> Option<StoredVersion> {
+    (view.apply_version >= ATOMIC_SINCE).then(|| StoredVersion::of(view, kind, tenant, key))
 }

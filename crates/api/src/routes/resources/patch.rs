@@ -1,10 +1,10 @@
 //! JSON merge patches (RFC 7396). A patch becomes the body of a PUT, so that the same rights and checks apply.
 
 use serde_json::{Value, json};
-use tandem_state::config::Resource;
+use tandem_state::config::DynResource;
 use utoipa::ToSchema;
 
-use super::{Fields, fields_of, public_fields};
+use super::{Fields, public_fields};
 use crate::config_edge::HostEnv;
 use crate::problem::Problem;
 
@@ -15,9 +15,9 @@ use crate::problem::Problem;
 pub(crate) struct MergePatch(pub(super) Fields);
 
 impl MergePatch {
-    /// The body that results from patching `stored`. It has none of the stored secrets: [`Resource::complete`] keeps
+    /// The body that results from patching `stored`. It has none of the stored secrets: `Resource::complete` keeps
     /// them, unless they would go to another server.
-    pub(super) fn apply_to<T: Resource>(self, stored: &T, domain: &str) -> Result<Fields, Problem> {
+    pub(super) fn apply_to(self, stored: &DynResource, domain: &str) -> Result<Fields, Problem> {
         let removed = self.0.iter().filter(|(_, value)| value.is_null());
         let blanks = removed.filter_map(|(name, _)| blank_of(stored, domain, name).transpose());
         let blanks = blanks.collect::<Result<Fields, Problem>>()?;
@@ -44,18 +44,21 @@ fn merge(target: &mut Fields, patch: Fields) {
 
 /// Some fields keep their value when a PUT omits them, and only an empty value resets them. Returns that value with
 /// its name, if `name` is such a field.
-fn blank_of<T: Resource>(stored: &T, domain: &str, name: &str) -> Result<Option<(String, Value)>, Problem> {
-    let value_in = |one: &T| fields_of(one).remove(name);
+fn blank_of(stored: &DynResource, domain: &str, name: &str) -> Result<Option<(String, Value)>, Problem> {
+    let value_in = |one: &DynResource| one.fields().remove(name);
     let after_put = |given: Option<&Value>| {
         let mut body = public_fields(stored);
         body.remove(name);
         body.extend(given.map(|value| (name.to_owned(), value.clone())));
-        let mut one: T = serde_json::from_value(Value::Object(body)).ok()?;
+        let mut one = (stored.kind().info().from_fields)(body).ok()?;
         one.complete(Some(stored), domain, &HostEnv).ok()?;
-        Some(value_in(&one))
+        Some(value_in(&*one))
     };
     let current = value_in(stored);
-    if current.is_none() || current == value_in(&T::default()) || after_put(None).as_ref() != Some(&current) {
+    if current.is_none()
+        || current == value_in(&*(stored.kind().info().default)())
+        || after_put(None).as_ref() != Some(&current)
+    {
         return Ok(None);
     }
     let blanks = [json!(""), json!([]), json!({}), json!(false), json!("none")];

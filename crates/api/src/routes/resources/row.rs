@@ -1,23 +1,24 @@
 //! A stored resource as an item of a list.
 
 use tandem_state::TenantId;
-use tandem_state::config::{LiveField, ResourceTable};
+use tandem_state::config::{DynResource, LiveField};
 
-use crate::lists::{Found, Needle, Row, find_text, write_field};
+use super::typed::{self, find_text};
+use crate::lists::{Found, Needle, Row, write_field};
 use crate::session::Session;
 
 /// Shows what [`super::to_json_for`] shows, but looks at the stored resource in place. Only a nested object can hold a
-/// secret that `T::SECRETS` does not name, so whatever is found in one is read again from a redacted copy.
-pub(crate) struct ResourceRow<'a, T> {
+/// secret that `Resource::SECRETS` does not name, so whatever is found in one is read again from a redacted copy.
+pub(crate) struct ResourceRow<'a> {
     pub(crate) session: &'a Session,
     pub(crate) tenant: TenantId,
-    pub(crate) one: &'a T,
+    pub(crate) one: &'a DynResource,
 }
 
-impl<T: ResourceTable> ResourceRow<'_, T> {
+impl ResourceRow<'_> {
     fn hidden(&self) -> [&'static [&'static str]; 2] {
         let is_colleague = self.session.only_extension().is_some_and(|own| own != self.one.key());
-        [T::SECRETS, if is_colleague { T::PRIVATE } else { &[] }]
+        [self.one.kind().info().secrets, if is_colleague { self.one.kind().info().private } else { &[] }]
     }
 
     fn is_hidden(&self, name: &str) -> bool {
@@ -25,26 +26,31 @@ impl<T: ResourceTable> ResourceRow<'_, T> {
     }
 
     fn live_fields(&self) -> impl Iterator<Item = &'static LiveField> {
-        T::LIVE_FIELDS.iter().filter(move |live| T::LISTS_LIVE_FIELDS && !self.is_hidden(live.name))
+        self.one
+            .kind()
+            .info()
+            .live_fields
+            .iter()
+            .filter(move |live| self.one.kind().info().lists_live_fields && !self.is_hidden(live.name))
     }
 
     fn live_value(&self, live: &LiveField) -> serde_json::Value {
         (live.value)(&self.session.view, self.tenant, self.one.key())
     }
 
-    fn redacted(&self) -> T {
-        let mut one = self.one.clone();
+    fn redacted(&self) -> Box<DynResource> {
+        let mut one = self.one.boxed();
         one.redact();
         one
     }
 }
 
-impl<T: ResourceTable> Row for ResourceRow<'_, T> {
+impl Row for ResourceRow<'_> {
     fn has_text(&self, needle: &mut Needle) -> bool {
         let is_stored = match find_text(self.one, needle, self.hidden()) {
             Found::Nowhere => false,
             Found::InField => true,
-            Found::Nested => find_text(&self.redacted(), needle, self.hidden()) != Found::Nowhere,
+            Found::Nested => find_text(&*self.redacted(), needle, self.hidden()) != Found::Nowhere,
         };
         is_stored || self.live_fields().any(|live| self.live_value(live).has_text(needle))
     }
@@ -53,16 +59,16 @@ impl<T: ResourceTable> Row for ResourceRow<'_, T> {
         let Some((name, rest)) = path.split_first() else {
             return super::to_json_for(self.session, self.tenant, self.one).write_at(path, json);
         };
-        if let Some(stat) = T::STATS.iter().find(|stat| stat.name == name) {
+        if let Some(stat) = self.one.kind().info().stats.iter().find(|stat| stat.name == name) {
             write_field(&(stat.count)(&self.session.view, self.tenant, self.one.key()), rest, json);
         } else if let Some(live) = self.live_fields().find(|live| live.name == name) {
             write_field(&self.live_value(live), rest, json);
         } else if !self.is_hidden(name) {
             let start = json.len();
-            write_field(self.one, path, json);
+            typed::write_field(self.one, path, json);
             if json.get(start).is_some_and(|first| !rest.is_empty() || matches!(first, b'{' | b'[')) {
                 json.truncate(start);
-                write_field(&self.redacted(), path, json);
+                typed::write_field(&*self.redacted(), path, json);
             }
         }
     }

@@ -7,7 +7,9 @@ use tandem_callflow::reason;
 
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
-use crate::config::{Common, Issuer, Kind, Plan, RateDeck, Reference, ResourceTable, SignupPage, Tenant};
+use crate::config::{
+    Common, DynResource, Issuer, Kind, Plan, RateDeck, Reference, ResourceTable, SignupPage, Tenant,
+};
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::shares::{SHARES_SINCE, Share, TenantShares};
@@ -84,33 +86,36 @@ pub(crate) fn removal_blocker(common: &Common, reseller: &str) -> Option<String>
 
 /// Refuses a resource that uses what another reseller owns, or for which its own reseller has no room. Returns whether
 /// the limit of its table is dealt with: resellers' rows do not count towards the provider's.
-pub(crate) fn admit<T: ResourceTable>(
+pub(crate) fn admit(
     state: &State,
     step: &mut ApplyStep<'_>,
     name: &str,
-    one: &T,
+    one: &DynResource,
 ) -> Result<bool, Refusal> {
-    if state.apply_version < SHARES_SINCE || !(T::IS_TENANT || T::PROVIDER_OWNED) {
+    if state.apply_version < SHARES_SINCE || !(one.kind() == Kind::Tenant || one.kind().info().provider_owned)
+    {
         return Ok(false);
     }
-    let former = state.find::<T>(TenantId::PROVIDER, one.key()).map(|former| owner_of(former));
+    let former = state.config().get(one.kind(), TenantId::PROVIDER, one.key()).map(|former| owner_of(former));
     let seller = Some(seller_of(one)).filter(|seller| !seller.is_empty()).or(former).unwrap_or_default();
     let is_foreign =
         |to: &Reference| is_ownable(to.kind) && ![seller, ""].contains(&stored_seller(state, to));
     let foreign = one.refers_to().into_iter().find(is_foreign);
-    if let Some(Reference { kind, key }) = foreign.filter(|_| !is_history(T::KIND)) {
+    if let Some(Reference { kind, key }) = foreign.filter(|_| !is_history(one.kind())) {
         let why =
             reason!(NotAllowed, "names {} {key}, which is only for its reseller's customers", kind.noun());
         return Err(invalid(name, why));
     }
-    let Some((_, share)) = OWNABLE.into_iter().find(|(kind, _)| *kind == T::KIND) else { return Ok(false) };
+    let Some((_, share)) = OWNABLE.into_iter().find(|(kind, _)| *kind == one.kind()) else {
+        return Ok(false);
+    };
     if former == Some(seller) {
         return Ok(true);
     }
     if seller.is_empty() {
-        return Ok(count(state, share, "") < T::MAX);
+        return Ok(count(state, share, "") < one.kind().info().max);
     }
-    let own = Reference { kind: T::KIND, key: one.key().to_owned() };
+    let own = Reference { kind: one.kind(), key: one.key().to_owned() };
     let mut users = state.referring_to(TenantId::PROVIDER, &own);
     if former.is_some_and(|former| !former.is_empty())
         || users.any(|by| !is_history(by.kind) && stored_seller(state, by) != seller)
