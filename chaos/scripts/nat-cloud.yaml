@@ -14,4 +14,4 @@ steps:
   - {at_s: 4, fault: kill-worker, node: n1, for_s: 8}
 invariants: [all]
 # Of a re-INVITE or a BYE that is sent as the move begins, the retransmission after 3.5 s is the first that arrives.
-bounds: {audio_gap_ms: 5000, billed_off_s: 4}
+bounds: {audio_gap_ms: 5000, billed_short_s: 4}

@@ -1,6 +1,6 @@
 # n1 hears no other node and is heard by none for six seconds; its phones still reach it. Its calls go on at the others, and
 # it answers nothing but what a fenced node may. A call whose phone hangs up while n1 is cut off and not yet fenced is billed
-# until the next owner hears from the phones that it is over.
+# up to the last evidence that it was up.
 workload:
   for_s: 22
   calls:
@@ -12,4 +12,4 @@ workload:
 steps:
   - {at_s: 4, fault: partition, node: n1, for_s: 6}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_off_s: 4}
+bounds: {audio_gap_ms: 3000, billed_short_s: 4}

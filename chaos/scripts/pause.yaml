@@ -1,6 +1,6 @@
 # The process that owns twelve calls stands still for four seconds, as a machine does that swaps or is migrated. Its calls go
 # on elsewhere, and when it goes on itself it says nothing for what is no longer its own. A call whose phone hangs up while it
-# stands still is billed until the next owner hears from the phones that it is over.
+# stands still is billed up to the last evidence that it was up.
 workload:
   for_s: 18
   calls:
@@ -12,4 +12,4 @@ workload:
 steps:
   - {at_s: 4, fault: pause, node: n1, for_s: 4}
 invariants: [all]
-bounds: {audio_gap_ms: 3000, billed_off_s: 4}
+bounds: {audio_gap_ms: 3000, billed_short_s: 4}

@@ -12,4 +12,4 @@ steps:
   - {at_s: 4, fault: kill-guard, node: n2, for_s: 2}
   - {at_s: 4, fault: kill-guard, node: n3, for_s: 2}
 invariants: [all]
-bounds: {audio_gap_ms: 8000, service_gap_ms: 10000, billed_off_s: 8}
+bounds: {audio_gap_ms: 8000, service_gap_ms: 10000, billed_short_s: 8}

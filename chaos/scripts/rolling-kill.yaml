@@ -11,4 +11,4 @@ steps:
   - {at_s: 18, fault: kill-worker, node: n2, for_s: 4}
   - {at_s: 32, fault: kill-worker, node: n3, for_s: 4}
 invariants: [all]
-bounds: {audio_gap_ms: 1500, billed_off_s: 2}
+bounds: {audio_gap_ms: 1500}

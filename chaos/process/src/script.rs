@@ -269,8 +269,8 @@ pub(crate) struct Bounds {
     pub(crate) service_gap_ms: u64,
     /// The longest time from the end of a fault until its node is up.
     pub(crate) back_s: u64,
-    /// The largest error in a call's billed duration.
-    pub(crate) billed_off_s: u64,
+    /// How much shorter than its talk time a bill may be. No script can allow a longer bill.
+    pub(crate) billed_short_s: u64,
     /// The largest growth of a node's memory from before the first fault to the end.
     pub(crate) memory_growth_mb: u64,
 }
@@ -284,7 +284,7 @@ impl Default for Bounds {
             short_calls_lost: None,
             service_gap_ms: 5_000,
             back_s: 10,
-            billed_off_s: 1,
+            billed_short_s: 1,
             memory_growth_mb: 64,
         }
     }
@@ -420,7 +420,7 @@ fn check_bounds(bounds: &Bounds, script: &Script) -> Result<(), String> {
         ("audio_gap_p99_ms", bounds.audio_gap_p99_ms.unwrap_or(0), gap_max_ms),
         ("service_gap_ms", bounds.service_gap_ms, gap_max_ms),
         ("back_s", bounds.back_s, LATE_MAX_S),
-        ("billed_off_s", bounds.billed_off_s, LATE_MAX_S),
+        ("billed_short_s", bounds.billed_short_s, LATE_MAX_S),
         ("memory_growth_mb", bounds.memory_growth_mb, GROWTH_MAX_MB),
     ];
     if let Some((name, value, limit)) = limits.into_iter().find(|(_, value, limit)| value > limit) {

@@ -101,6 +101,8 @@ pub struct Call {
     pub caller_id: String,
     /// The Call-ID of the callee's dialog, once the callee has received the INVITE.
     pub callee_id: Option<String>,
+    /// When the callee last answered an initial INVITE.
+    pub callee_answered_ms: Option<u64>,
     /// When the caller received the 200 OK.
     pub answered_ms: Option<u64>,
     /// When a phone hung up.

@@ -10,6 +10,11 @@ use tandem_test_phones::monitor::Call;
 /// Tenant, from, to.
 type CallKey = (String, String, String);
 
+/// How much longer a bill may be than the time from the callee's answer to the hang-up, whatever the fault.
+const BILLED_LONG_MS: u64 = 1_000;
+/// `billed_s` is rounded to the nearest second.
+const ROUNDING_MS: u64 = 500;
+
 pub(super) fn check(history: &History) -> CheckResult {
     let mut result = CheckResult::default();
     let Some(first) = history.final_states.first() else { return result };
@@ -80,9 +85,11 @@ fn check_billed_duration(
     };
     let talked_ms = hung_up.saturating_sub(answered);
     let billed_ms = cdr.get("billed_s")?.as_u64()? * 1_000;
-    // `billed_s` is rounded to the nearest second.
-    let off_ms = billed_ms.abs_diff(talked_ms).saturating_sub(500);
-    (off_ms > history.bounds.billed_off_s * 1_000)
+    let least_ms = talked_ms.saturating_sub(history.bounds.billed_short_s * 1_000 + ROUNDING_MS);
+    // The callee's answer reaches the caller only after a commit. In a queue or a room, Tandem answers first.
+    let first_answer = call.callee_answered_ms.map_or(answered, |callee| callee.min(answered));
+    let most_ms = hung_up.saturating_sub(first_answer) + BILLED_LONG_MS + ROUNDING_MS;
+    (!(least_ms..=most_ms).contains(&billed_ms))
         .then(|| format!("{tenant}, {from} to {to}: billed {billed_ms} ms, talked {talked_ms} ms"))
 }
 
@@ -117,6 +124,33 @@ mod tests {
     fn nodes_with_different_cdrs_are_found() {
         let found = violations(|history| history.final_states[2].cdrs[0]["billed_s"] = 11.into());
         assert!(found.contains("n3: 2 CDRs differ from the first node's"), "{found}");
+    }
+
+    /// The bills that pass for a call whose callee answers at 1 s, and which ends at 11 s.
+    fn accepted_bills(billed_short_s: u64, caller_answered_ms: u64) -> Vec<u64> {
+        let is_accepted = |billed_s: &u64| {
+            let found = violations(|history| {
+                history.bounds.billed_short_s = billed_short_s;
+                history.phones[0].observed.calls[0].answered_ms = Some(caller_answered_ms);
+                history
+                    .final_states
+                    .iter_mut()
+                    .for_each(|node| node.cdrs[0]["billed_s"] = (*billed_s).into());
+            });
+            found.is_empty()
+        };
+        (0..20).filter(is_accepted).collect()
+    }
+
+    #[test]
+    fn a_script_can_allow_a_shorter_bill_but_no_longer_one() {
+        assert_eq!(accepted_bills(1, 1_000), [9, 10, 11]);
+        assert_eq!(accepted_bills(4, 1_000), [6, 7, 8, 9, 10, 11]);
+    }
+
+    #[test]
+    fn a_bill_may_run_from_the_callees_answer() {
+        assert_eq!(accepted_bills(1, 3_000), [7, 8, 9, 10, 11]);
     }
 
     #[test]

@@ -93,7 +93,7 @@ fn bounds_that_nothing_exceeds_are_refused() {
     let bound = |to: &str| refused("audio_gap_ms: 1500", to);
     let (line, why) = bound("audio_gap_ms: 20001");
     assert_eq!((line, why.as_str()), (8, "audio_gap_ms must be at most 20000: no run could exceed 20001"));
-    for odd in ["audio_gap_p99_ms", "service_gap_ms", "back_s", "billed_off_s", "memory_growth_mb"] {
+    for odd in ["audio_gap_p99_ms", "service_gap_ms", "back_s", "billed_short_s", "memory_growth_mb"] {
         let (line, why) = bound(&format!("{odd}: 700000"));
         assert!(line == 8 && why.starts_with(odd), "{line} {why}");
     }

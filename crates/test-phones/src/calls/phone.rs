@@ -272,6 +272,7 @@ impl Run<'_> {
             .with("Contact", &contact)
             .with_sdp(&self.sdp(pair, false, true));
         self.endpoint.respond(&invite, &ok, to);
+        self.update_monitor(pair, |call, now| call.callee_answered_ms = Some(now));
         if let Some(leg) = self.legs.get_mut(index) {
             leg.unacknowledged = Some((ok.to_bytes(), to, 0));
             leg.phase = Phase::Up;
