@@ -42,6 +42,26 @@ pub fn random_id() -> Result<String, NoRandomness> {
     Ok(format!("tok-{}", hex(&bits)))
 }
 
+/// How a session was opened. Its ID says so, because format 5 has no field for it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LoginMethod {
+    Password,
+    /// A login link or single sign-on.
+    Other,
+}
+
+impl LoginMethod {
+    const PASSWORD_SUFFIX: &str = "-pw";
+
+    pub(crate) fn of(session: &Token) -> LoginMethod {
+        if session.id.ends_with(Self::PASSWORD_SUFFIX) { LoginMethod::Password } else { LoginMethod::Other }
+    }
+
+    pub(crate) fn session_id(self) -> Result<String, NoRandomness> {
+        Ok(random_id()? + if self == LoginMethod::Password { Self::PASSWORD_SUFFIX } else { "" })
+    }
+}
+
 /// The stored hash of a token's secret.
 pub fn hash(secret: &str) -> [u8; 32] {
     Sha256::digest(secret.as_bytes()).into()

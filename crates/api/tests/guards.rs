@@ -69,6 +69,10 @@ async fn with_ann() -> (Node, String) {
     (node, session)
 }
 
+async fn let_minutes_pass(node: &Node, minutes: u64) {
+    commit(node, Command::StepTime { to: node.cluster.view().time.plus_ms(minutes * 60_000) }).await;
+}
+
 async fn commit(node: &Node, command: Command) {
     node.cluster
         .propose(Principal::Node(node.cluster.node_id()), None, command)
@@ -225,6 +229,7 @@ async fn a_frozen_or_terminated_tenant_only_reads_and_pays() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_session_needs_the_password_to_grant_access_and_an_api_token_does_not() {
     let (node, ann) = with_ann().await;
+    let_minutes_pass(&node, 11).await;
     assert_eq!(node.send("PUT", BEN, &ann, json!({"password": PASSWORD})).await.status, 200);
     assert_eq!(node.send("POST", TOKENS, &ann, json!({"provisioning": true})).await.status, 201);
     let (invitation, reset) =
@@ -252,6 +257,23 @@ async fn a_session_needs_the_password_to_grant_access_and_an_api_token_does_not(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_password_login_counts_for_ten_minutes_and_a_login_link_does_not() {
+    let (node, ann) = with_ann().await;
+    let_minutes_pass(&node, 9).await;
+    assert_eq!(node.send("POST", TOKENS, &ann, json!({})).await.status, 201);
+    node.send_with_password("POST", TOKENS, (&ann, "wrong"), json!({})).await.assert_problem(403, "is wrong");
+    let link =
+        node.send("POST", TOKENS, &node.operator, json!({"user": "ann@acme.example", "once": true})).await;
+    let by_link =
+        node.send("POST", "/v1/session", "", json!({"token": link.field("token")})).await.field("token");
+    let_minutes_pass(&node, 2).await;
+    for session in [ann, by_link] {
+        node.send("POST", TOKENS, &session, json!({})).await.assert_problem(403, "X-Tandem-Password");
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_user_without_a_password_needs_a_recent_login() {
     let node = Node::with_tenants().await;
     node.send("PUT", BEN, &node.operator, json!({"role": "tenant_admin"})).await;
@@ -260,7 +282,7 @@ async fn a_user_without_a_password_needs_a_recent_login() {
     let ben =
         node.send("POST", "/v1/session", "", json!({"token": link.field("token")})).await.field("token");
     assert_eq!(node.send("POST", TOKENS, &ben, json!({})).await.status, 201);
-    commit(&node, Command::StepTime { to: node.cluster.view().time.plus_ms(11 * 60_000) }).await;
+    let_minutes_pass(&node, 11).await;
     node.send("POST", TOKENS, &ben, json!({})).await.assert_problem(403, "log in again");
     node.stop().await;
 }
@@ -332,6 +354,7 @@ async fn the_refusal_of_a_long_url_names_the_limit() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_patch_and_a_restore_meet_the_guards_of_a_put() {
     let (node, ann) = with_ann().await;
+    let_minutes_pass(&node, 11).await;
     node.send("PATCH", ANN, &ann, json!({"role": "user"})).await.assert_problem(409, "last administrator");
     node.send("PUT", BEN, &node.operator, json!({})).await;
     let promotion = json!({"role": "tenant_admin"});

@@ -15,10 +15,11 @@ use crate::login::{self, ThrottleKey};
 use crate::problem::{ErrorCode, Problem};
 use crate::routes::tenants::session::check_backoff;
 use crate::session::{Session, TokenIdentity};
+use crate::token::LoginMethod;
 
 /// The header with the user's password, in base 64 because a header is ASCII.
 pub(crate) const PASSWORD: HeaderName = HeaderName::from_static("x-tandem-password");
-/// For this long, the login itself counts for a user who cannot log in with a password.
+/// For this long, the login itself counts: one with the password, or any of a user who cannot use a password.
 const RECENT_LOGIN_MS: u64 = 10 * 60_000;
 
 /// The password in a request's headers. One that cannot be decoded counts as wrong.
@@ -41,9 +42,12 @@ pub(super) async fn check(api: &Api, session: &Session, changes: &[ConfigChange]
     let has_password = |user: &&User| {
         !user.password_hash.is_none() && view.required_identity_provider(owner, &user.email).is_none()
     };
+    let is_recent = view.time.since_ms(token.created) < RECENT_LOGIN_MS;
+    let has_just_given_it = is_recent && LoginMethod::of(token) == LoginMethod::Password;
     match view.find::<User>(owner, &token.user).filter(has_password) {
+        Some(_) if has_just_given_it && session.password.0.is_none() => Ok(()),
         Some(user) => verify(api, user, session.password.0.clone()).await,
-        None if view.time.since_ms(token.created) < RECENT_LOGIN_MS => Ok(()),
+        None if is_recent => Ok(()),
         None => Err(Problem::new(
             ErrorCode::RecentLoginRequired,
             "this change grants access, so it needs a login within the last 10 minutes; log in again",

@@ -36,6 +36,7 @@ use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::tenants::session::{NO_STORE, create_session};
 use crate::server::OverTls;
+use crate::token::LoginMethod;
 use crate::views::commerce::signup::{SignupOfferView, SignupQuoteView, SignupRequest, SignupResultView};
 
 pub(super) fn add_to(table: &mut RouteTable) {
@@ -209,7 +210,7 @@ async fn confirm(
     let view = api.cluster.view();
     let (id, _) = view.tenant_by_name(&tenant).ok_or_else(Problem::internal)?;
     let like = Token { user: email, extension: FIRST_EXTENSION.to_owned(), ..Token::default() };
-    let (cookies, session) = create_session(&api, &view, id, &like, None, tls).await?;
+    let (cookies, session) = create_session(&api, &view, id, &like, LoginMethod::Password, None, tls).await?;
     let checkout_url = match payment {
         Some(payment) => await_gateway(&api, id, payment)
             .await

@@ -29,6 +29,7 @@ use crate::routes::resources::if_unchanged;
 use crate::server::OverTls;
 use crate::session::{TokenIdentity, bearer};
 use crate::time::rfc3339;
+use crate::token::LoginMethod;
 use crate::token::{self, owner_name};
 use crate::views::phones::ice_server::IceServerView;
 use crate::views::{PhoneView, SessionView};
@@ -203,12 +204,12 @@ pub(crate) async fn log_in(
             let (owner, link) = link.ok_or_else(link_used)?;
             let removal = ConfigChange::remove::<Token>(owner_name(&view, owner), link.id.clone());
             // A concurrent request may consume the link first.
-            open_session(&api, &view, owner, link, Some(removal), tls).await.map_err(|problem| match problem
-                .status
-            {
-                404 => link_used(),
-                _ => problem,
-            })
+            open_session(&api, &view, owner, link, LoginMethod::Other, Some(removal), tls).await.map_err(
+                |problem| match problem.status {
+                    404 => link_used(),
+                    _ => problem,
+                },
+            )
         }
         LoginBody { token: None, email: Some(email), password: Some(password), code } => {
             let email = User::normalize_key(&email);
@@ -225,7 +226,7 @@ pub(crate) async fn log_in(
             let extension = user.extension.clone().unwrap_or_default();
             let like = Token { user: email, extension, ..Token::default() };
             let used = spent.map(|user| ConfigChange::put(owner_name(&view, owner), user));
-            open_session(&api, &view, owner, &like, used, tls).await
+            open_session(&api, &view, owner, &like, LoginMethod::Password, used, tls).await
         }
         _ => Err(Problem::invalid("token", "send either a login link's token alone, or email and password")),
     }
@@ -296,10 +297,11 @@ pub(crate) async fn open_session(
     view: &State,
     owner: TenantId,
     like: &Token,
+    method: LoginMethod,
     with: Option<ConfigChange>,
     tls: Option<Extension<OverTls>>,
 ) -> Result<Response, Problem> {
-    let (cookies, session) = create_session(api, view, owner, like, with, tls).await?;
+    let (cookies, session) = create_session(api, view, owner, like, method, with, tls).await?;
     Ok((StatusCode::CREATED, [NO_STORE], AppendHeaders(cookies), Json(session)).into_response())
 }
 
@@ -310,10 +312,11 @@ pub(crate) async fn create_session(
     view: &State,
     owner: TenantId,
     like: &Token,
+    method: LoginMethod,
     with: Option<ConfigChange>,
     tls: Option<Extension<OverTls>>,
 ) -> Result<(Vec<(HeaderName, String)>, SessionView), Problem> {
-    let id = token::random_id().map_err(|_| Problem::internal())?;
+    let id = method.session_id().map_err(|_| Problem::internal())?;
     let (secret, token) = token::generate(id, view.time).map_err(|_| Problem::internal())?;
     let token = Token {
         user: like.user.clone(),

@@ -13,6 +13,7 @@ use crate::api::Api;
 use crate::problem::Problem;
 use crate::routes::tenants::session::open_session;
 use crate::server::OverTls;
+use crate::token::LoginMethod;
 
 pub(super) async fn log_in(
     api: &Api,
@@ -39,7 +40,7 @@ pub(super) async fn log_in(
     api.cluster.propose(Principal::Token(email.clone()), None, Command::Audit { action }).await?.outcome?;
     let like =
         Token { user: email, extension: user.extension.clone().unwrap_or_default(), ..Token::default() };
-    open_session(api, &view, owner, &like, None, tls).await
+    open_session(api, &view, owner, &like, LoginMethod::Other, None, tls).await
 }
 
 /// Links the person to the user with the same verified address, and returns that address.
