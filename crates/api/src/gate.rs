@@ -14,10 +14,11 @@ use tandem_state::config::UserRole;
 use crate::api::Api;
 use crate::connections::ConnectionSlot;
 use crate::problem::{Problem, field};
-use crate::route_table::{Access, BodyLimit, ListKind, Route};
+use crate::route_table::{Access, BodyLimit, Route};
 use crate::routes::tenants::session::ConsoleSession;
 use crate::session::Session;
 use crate::shares::Client;
+use crate::warnings::with_warnings;
 use crate::workers::Priority;
 use crate::{body, lists, workers};
 
@@ -31,10 +32,8 @@ pub(crate) async fn admit(
 ) -> Result<Response, Problem> {
     let (mut parts, body) = request.into_parts();
     let client = authorize(&api, route, &mut parts).await?;
-    if route.list == ListKind::Indexed {
-        lists::routes::refuse_conditions(parts.uri.query().unwrap_or_default())?;
-    }
     route.check_parameters(parts.uri.query().unwrap_or_default())?;
+    let warnings = lists::routes::ignored_conditions(route, parts.uri.query().unwrap_or_default()).await;
     parts.extensions.insert(route);
     let (bytes, memory) = body::read(&api, route.body, client, &parts.headers, body).await?;
     let is_text = matches!(route.body, BodyLimit::Text(_));
@@ -43,6 +42,7 @@ pub(crate) async fn admit(
         workers::on_behalf_of(client, memory, next.run(Request::from_parts(parts, Body::from(bytes))));
     let handled =
         handled.map(move |response| if is_text { field::without_resource(response) } else { response });
+    let handled = handled.map(move |response| with_warnings(response, &warnings));
     if !is_large {
         return Ok(handled.await);
     }

@@ -40,12 +40,15 @@ impl<T> Warned<T> {
 
 impl<T: IntoResponse> IntoResponse for Warned<T> {
     fn into_response(self) -> Response {
-        let mut response = self.value.into_response();
-        for value in header_values(&self.warnings).into_iter().flat_map(HeaderValue::try_from) {
-            response.headers_mut().append(WARNING, value);
-        }
-        response
+        with_warnings(self.value.into_response(), &self.warnings)
     }
+}
+
+pub(crate) fn with_warnings(mut response: Response, warnings: &[String]) -> Response {
+    for value in header_values(warnings).into_iter().flat_map(HeaderValue::try_from) {
+        response.headers_mut().append(WARNING, value);
+    }
+    response
 }
 
 /// The warnings that fit, in ASCII, followed by the number of the others.

@@ -72,7 +72,7 @@ async fn every_list_takes_the_parameters_and_names_a_wrong_one() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn no_list_ignores_a_time_a_trunk_or_a_direction() {
+async fn a_list_applies_a_time_a_trunk_or_a_direction_or_warns_that_it_cannot() {
     let node = Node::with_tenants().await;
     let document = node.get("/v1/openapi.json").await.body;
     for (path, item) in document["paths"].as_object().unwrap() {
@@ -87,8 +87,14 @@ async fn no_list_ignores_a_time_a_trunk_or_a_direction() {
         for (name, value) in [("since", future), ("trunk", "nobody"), ("direction", "outbound")] {
             let reply = node.get(&format!("{base}{name}={value}")).await;
             let is_applied = has(name) && reply.status == 200 && reply.body["items"] == json!([]);
-            let is_refused = reply.status == 400 && reply.body["field"] == name;
-            assert!(is_applied || is_refused, "{path}?{name}: {} {}", reply.status, reply.text);
+            let is_ignored = !has(name)
+                && reply.status == 200
+                && reply.header("x-tandem-warning").is_some_and(|text| text.starts_with(name));
+            // These routes have refused unknown parameters since their first release.
+            let is_refused = reply.status == 400
+                && reply.body["field"] == name
+                && reply.text.contains("is not a parameter");
+            assert!(is_applied || is_ignored || is_refused, "{path}?{name}: {} {}", reply.status, reply.text);
         }
     }
     let all = node.get("/v1/audit").await.body["items"].clone();

@@ -19,7 +19,7 @@ pub(crate) const PARAMETERS: [(&str, &str); 5] = [
     ("columns", "The fields of a CSV file, separated by commas. A dot selects a nested field."),
 ];
 
-/// The parameters of the lists that have such a field, and their descriptions. Other lists refuse them.
+/// The parameters of the lists that have such a field, and their descriptions. Other lists ignore them.
 const CONDITIONS: [(&str, &str); 4] = [
     ("since", "Only items whose `FIELD` is at or after this time (RFC 3339)."),
     ("until", "Only items whose `FIELD` is before this time (RFC 3339)."),
@@ -67,20 +67,26 @@ pub(super) async fn searched(route: &Route, query: &str) -> Option<&'static List
     all.get(&route.handler.path).filter(|list| names.iter().any(|name| list.adds(name)))
 }
 
-/// Refuses the conditions of other lists on a [`ListKind::Indexed`] route, which would ignore them.
-pub(crate) fn refuse_conditions(query: &str) -> Result<(), Problem> {
-    let mut given =
-        query.split('&').filter_map(|pair| pair.split_once('=')).filter(|(_, value)| !value.is_empty());
-    let found = given.find(|(name, _)| CONDITIONS.iter().any(|(condition, _)| condition == name));
-    found.map_or(Ok(()), |(name, _)| Err(no_condition(name)))
-}
-
-fn no_condition(name: &str) -> Problem {
-    let what = if matches!(name, "since" | "until") { "time" } else { name };
-    Problem::bad_parameter(
-        name,
-        format!("this list cannot be filtered by {name}, because its items have no {what}"),
-    )
+/// A warning for each condition that the list has no field for. Released programs send these, so they are no error.
+pub(crate) async fn ignored_conditions(route: &Route, query: &str) -> Vec<String> {
+    if route.list == ListKind::No {
+        return Vec::new();
+    }
+    let list = if route.list == ListKind::Indexed { None } else { searched(route, query).await };
+    let is_given = |name: &str| {
+        query
+            .split('&')
+            .filter_map(|pair| pair.split_once('='))
+            .any(|(given, value)| given == name && !value.is_empty())
+    };
+    let lacks = |name: &str| {
+        route.list == ListKind::Indexed
+            || list.is_some_and(|list| list.adds(name) && list.condition_field(name).is_none())
+    };
+    let ignored = CONDITIONS.iter().filter(|(name, _)| is_given(name) && lacks(name));
+    ignored
+        .map(|(name, _)| format!("{name} was ignored, because the items of this list have no such field"))
+        .collect()
 }
 
 impl ListRoute {
@@ -103,15 +109,15 @@ impl ListRoute {
     }
 
     /// The field that one of [`CONDITIONS`] applies to.
-    pub(super) fn condition_field(&self, name: &str) -> Result<FieldPath, Problem> {
+    pub(super) fn condition_field(&self, name: &str) -> Option<FieldPath> {
         let field = if matches!(name, "since" | "until") { self.time_field } else { Some(name) };
-        field.and_then(|field| self.field(name, field).ok()).ok_or_else(|| no_condition(name))
+        field.and_then(|field| self.field(name, field).ok())
     }
 
     /// The OpenAPI descriptions of the common parameters that apply.
     fn added_parameters(&self) -> Vec<Value> {
         let conditions = CONDITIONS.iter().filter_map(|(name, description)| {
-            Some((*name, description.replace("FIELD", &self.condition_field(name).ok()?.concat())))
+            Some((*name, description.replace("FIELD", &self.condition_field(name)?.concat())))
         });
         let all =
             PARAMETERS.iter().map(|(name, description)| (*name, (*description).to_owned())).chain(conditions);

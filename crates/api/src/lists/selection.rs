@@ -100,7 +100,7 @@ impl Parameters {
         }
         for (name, value) in [("trunk", &self.trunk), ("direction", &self.direction)] {
             if route.adds(name) && !value.is_empty() {
-                filters.push((route.condition_field(name)?, lowercase(value)));
+                filters.extend(route.condition_field(name).map(|field| (field, lowercase(value))));
             }
         }
         Ok(filters)
@@ -112,8 +112,8 @@ impl Parameters {
             if !route.adds(name) || text.is_empty() {
                 return Ok(None);
             }
-            field = Some(route.condition_field(name)?);
-            parse_time(name, Some(text))
+            field = route.condition_field(name);
+            parse_time(name, field.is_some().then_some(text))
         };
         let since = bound("since", &self.since)?.unwrap_or_default();
         let until = bound("until", &self.until)?.unwrap_or(ClusterTime(u64::MAX));
