@@ -113,9 +113,13 @@ impl Client {
         Ok(Client { key_suffix: format!("-{number}"), ..self.once()? })
     }
 
-    /// Whether a request may go to any of several URLs.
-    pub(crate) fn has_several_urls(&self) -> bool {
-        self.bases.iter().any(|url| Some(url) != self.bases.first())
+    /// A client that tries no further URL.
+    pub(crate) fn at_first_url(&self) -> Client {
+        Client {
+            bases: self.bases.iter().take(1).cloned().collect(),
+            last_responder: Arc::default(),
+            ..self.clone()
+        }
     }
 
     /// A client of another node, with the same token.

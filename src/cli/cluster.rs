@@ -28,7 +28,7 @@ pub(crate) enum NodeCommand {
         after_help = "Example:\n  tandem node drain n1 --reason 'new kernel'    # then, on n1: systemctl restart tandem"
     )]
     Drain {
-        /// The node's name or ID. If omitted, the node that --api reaches, which must then be a single URL
+        /// The node's name or ID. If omitted, the node at the first URL of --api
         node: Option<String>,
         /// A short note, which `cluster status` shows
         #[arg(long, value_name = "TEXT", default_value = "")]

@@ -6,7 +6,7 @@ use tandem_api::views::{DrainView, MemberView, StatusView};
 
 use crate::cli::Format;
 use crate::client::{Client, segment};
-use crate::failure::{refused, usage};
+use crate::failure::refused;
 use crate::output::{progress, show};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(300);
@@ -23,10 +23,9 @@ pub(super) async fn drain(
     wait: Duration,
     format: Format,
 ) -> anyhow::Result<()> {
-    if node.is_none() && client.has_several_urls() {
-        refuse_to_guess(&client).await?;
-    }
-    let drained = post_node_action(&client, node, &format!("drain?reason={}", segment(reason))).await?;
+    // Without a name, trying the next URL would drain a second node while the first is down.
+    let target = if node.is_none() { client.at_first_url() } else { client.clone() };
+    let drained = post_node_action(&target, node, &format!("drain?reason={}", segment(reason))).await?;
     let deadline = Instant::now() + wait;
     let mut reported = None;
     loop {
@@ -56,17 +55,6 @@ pub(super) async fn drain(
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-/// Without a name, the drain would hit whichever node responds first. That is safe only in a cluster of one.
-async fn refuse_to_guess(client: &Client) -> anyhow::Result<()> {
-    let status: StatusView = client.get("/v1/cluster", &[]).await?;
-    let names: Vec<&str> = status.nodes.iter().map(|node| node.name.as_str()).collect();
-    if names.len() <= 1 {
-        return Ok(());
-    }
-    let hint = format!("name the node to drain: {}", names.join(", "));
-    Err(usage("--api has several URLs, so it does not say which node to drain".to_owned(), &hint))
 }
 
 /// Returns a drained node to service.

@@ -135,19 +135,17 @@ fn a_rolling_restart_drops_no_call() {
 }
 
 #[test]
-fn a_drain_needs_a_name_with_several_urls_and_its_reason_outlasts_the_stop() {
+fn a_drain_without_a_name_takes_only_the_first_url_and_its_reason_outlasts_the_stop() {
     let demo = Demo::start();
     let urls = [1, 2].map(|node| format!("http://{}:8080", demo.sip(node).ip())).join(",");
-    let (code, _, errors) = demo.cli(1, &["node", "drain", "--api", &urls]);
-    assert!(code == 2 && errors.contains("n1, n2, n3"), "{code}: {errors}");
-    assert_eq!(demo.member(2, 1).expect("n1 is known")["state"], "up");
-
-    assert_eq!(demo.cli(1, &["node", "drain", "n1", "--api", &urls, "--reason", "new kernel"]).0, 0);
+    assert_eq!(demo.cli(1, &["node", "drain", "--api", &urls, "--reason", "new kernel"]).0, 0);
     let worker = demo.pid(1);
     demo.signal(1, "-TERM");
     demo.await_exit(worker);
     let n1 = eventually(SOON, "n1 is down", || demo.member(2, 1).filter(|node| node["state"] == "down"));
     assert_eq!(n1["drain_reason"], "new kernel");
+    assert_ne!(demo.cli(1, &["node", "drain", "--api", &urls]).0, 0);
+    assert_eq!(demo.member(2, 2).expect("n2 is known")["state"], "up");
 }
 
 #[test]
