@@ -14,8 +14,11 @@ fn main() -> io::Result<()> {
     let folder = |name| env::var_os(name).map(PathBuf::from).ok_or_else(|| io::Error::other(name));
     let (api, out) = (folder("CARGO_MANIFEST_DIR")?, folder("OUT_DIR")?);
     println!("cargo:rerun-if-changed=phones");
-    println!("cargo:rerun-if-changed=../../console/dist");
     embed(&api.join("phones"), &out.join("phones.rs"))?;
+    if env::var_os("CARGO_FEATURE_CONSOLE_FROM_DISK").is_some() {
+        return fs::write(out.join("console.rs"), "&[]");
+    }
+    println!("cargo:rerun-if-changed=../../console/dist");
     let mut console = api.join("../../console");
     if !console.join(LAST_BUILD_OUTPUT).exists() {
         console = build_console(&console, &out.join("console"))?;

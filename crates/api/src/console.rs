@@ -1,6 +1,7 @@
 //! The web console's static files. `build.rs` embeds them, and every node serves them.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::LazyLock;
 
 use axum::http::{HeaderMap, HeaderName, Method, StatusCode, Uri, header};
@@ -13,6 +14,12 @@ use crate::token::hex;
 
 /// Name and content of each file. Empty if the build machine had no Node.js.
 const EMBEDDED: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
+/// The folder that a development build reads instead, at the first request.
+const ON_DISK: Option<&str> = if cfg!(feature = "console-from-disk") {
+    Some(concat!(env!("CARGO_MANIFEST_DIR"), "/../../console/dist"))
+} else {
+    None
+};
 
 pub(crate) fn add_to(table: &mut RouteTable) {
     table.route(handler!(api_reference), Access::Public, BodyLimit::None, ListKind::No);
@@ -23,14 +30,29 @@ struct File {
     etag: String,
 }
 
-static FILES: LazyLock<BTreeMap<&str, File>> = LazyLock::new(|| {
+static FILES: LazyLock<BTreeMap<String, File>> = LazyLock::new(|| {
     let etag = |content| format!("\"{}\"", hex(Sha256::digest(content).get(..16).unwrap_or_default()));
-    EMBEDDED.iter().map(|&(name, content)| (name, File { content, etag: etag(content) })).collect()
+    let mut files: Vec<_> = EMBEDDED.iter().map(|&(name, content)| (name.to_owned(), content)).collect();
+    if let Some(folder) = ON_DISK {
+        read_folder(Path::new(folder), "", &mut files);
+    }
+    files.into_iter().map(|(name, content)| (name, File { content, etag: etag(content) })).collect()
 });
+
+fn read_folder(folder: &Path, prefix: &str, files: &mut Vec<(String, &'static [u8])>) {
+    for entry in std::fs::read_dir(folder).into_iter().flatten().flatten() {
+        let name = format!("{prefix}{}", entry.file_name().display());
+        match std::fs::read(entry.path()) {
+            Ok(_) if name.starts_with('.') => {}
+            Ok(content) => files.push((name, content.leak())),
+            Err(_) => read_folder(&entry.path(), &format!("{name}/"), files),
+        }
+    }
+}
 
 /// Whether this binary was built with the console.
 pub fn has_console() -> bool {
-    !EMBEDDED.is_empty()
+    !EMBEDDED.is_empty() || ON_DISK.is_some_and(|folder| Path::new(folder).join(INDEX_PAGE).exists())
 }
 
 const INDEX_PAGE: &str = "index.html";
