@@ -1,16 +1,11 @@
 //! Real nodes in one process, over 127.0.0.1 and real files: the cluster's guarantees while nodes stop and start.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
-
-#[allow(dead_code, reason = "each test binary uses a part of it")]
-mod world;
-
 use std::time::Duration;
 
+use crate::world::{BreakingProxy, World, create_call, end_call, extensions, tenant};
 use tandem_cluster::archive::{CdrQuery, EventsRead};
 use tandem_cluster::{FeedItem, MemberError, MemberState, ProposeError, RaftRole};
 use tandem_state::Principal;
-use world::{BreakingProxy, World, create_call, end_call, extensions, tenant};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_command_proposed_on_any_node_is_applied_on_all() {

@@ -1,19 +1,14 @@
 //! Damaged files and archive segments on real nodes: reads repair them from peers, and the rest is reported.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
-
-#[allow(dead_code, reason = "each test binary uses a part of it")]
-mod world;
-
 use std::fs;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use crate::world::{World, tenant};
 use tandem_cluster::archive::ArchiveError;
 use tandem_cluster::{Cluster, DAMAGE_CHECK, HAS_DAMAGE};
 use tandem_state::config::{ConfigChange, Object};
 use tandem_state::{Command, FileHash};
-use world::{World, tenant};
 
 /// Three parts of a download.
 fn content(octet: u8) -> Vec<u8> {

@@ -1,19 +1,14 @@
 //! Node identity, tested with real nodes, TLS and files: copied and restored directories, tokens, removed nodes and
 //! keys.
 
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "a test")]
-
-#[allow(dead_code, reason = "each test binary uses a part of it")]
-mod world;
-
 use std::net::SocketAddr;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::world::{World, tenant};
 use tandem_cluster::{Cluster, JoinError, Level, PeerError, ReplaceCaError, RotateError, StartError};
 use tandem_state::{Principal, Role};
 use tokio::net::TcpSocket;
-use world::{World, tenant};
 
 const MINUTE: Duration = Duration::from_secs(60);
 

@@ -73,19 +73,21 @@ fn no_resource_type_of_a_tenant_refers_to_a_later_one() {
 /// A file that no `mod` names is not compiled, so its tests would never run.
 #[test]
 fn each_file_of_tests_is_a_module_of_its_binary() {
-    let groups =
-        std::fs::read_dir(root().join("tests")).expect("the folder").flatten().map(|entry| entry.path());
-    let others = ["crates/api/tests", "crates/state/tests/raft_log"].map(|folder| root().join(folder));
-    for folder in groups.chain(others).filter(|folder| folder.join("main.rs").exists()) {
-        let main = text_of(&folder.join("main.rs"));
+    let folders_in = |folder: &str| {
+        std::fs::read_dir(root().join(folder)).expect("the folder").flatten().map(|entry| entry.path())
+    };
+    let others = ["cluster/tests", "chaos/tests/nodes", "crates/state/tests/raft_log"]
+        .map(|folder| root().join(folder));
+    let of_crates = folders_in("crates").map(|folder| folder.join("tests"));
+    let all = folders_in("tests").chain(folders_in("tests/e2e")).chain(of_crates).chain(others);
+    for folder in all.filter(|folder| folder.is_dir()) {
+        let parents = [folder.join("main.rs"), folder.with_extension("rs")];
+        let Some(parent) = parents.iter().find(|file| file.exists()) else { continue };
+        let main = text_of(parent);
         for file in std::fs::read_dir(&folder).expect("the folder").flatten() {
             let name = file.file_name().into_string().expect("a plain name");
             let Some(module) = name.strip_suffix(".rs").filter(|module| *module != "main") else { continue };
-            assert!(
-                main.contains(&format!("mod {module};")),
-                "add `mod {module};` to {}/main.rs",
-                folder.display()
-            );
+            assert!(main.contains(&format!("mod {module};")), "add `mod {module};` to {}", parent.display());
         }
     }
 }

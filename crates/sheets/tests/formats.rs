@@ -1,5 +1,4 @@
 //! Tests the table reader: the same table gives the same rates in every format, and no input makes it panic.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
 use std::io::{Cursor, Write};
 

@@ -1,5 +1,4 @@
 //! Tests lists of phones.
-#![allow(clippy::unwrap_used, reason = "tests")]
 
 use tandem_sheets::{Mapping, phones};
 

@@ -1,5 +1,4 @@
 //! Tests rate sheets: each case is a file, a mapping, and the rates or the refusal that result.
-#![allow(clippy::unwrap_used, clippy::indexing_slicing, reason = "tests")]
 
 use tandem_sheets::Mapping;
 use tandem_sheets::rates::{self, RateSheet, Target};

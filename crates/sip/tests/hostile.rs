@@ -1,5 +1,4 @@
 //! Fuzz tests with mutated and random input: nothing panics, memory stays bounded, and accepted input is usable.
-#![cfg(test)]
 
 use bytes::Bytes;
 use proptest::prelude::*;

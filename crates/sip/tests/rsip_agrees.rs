@@ -1,5 +1,4 @@
 //! Differential tests against rsip: each side must parse the other's messages to the same values.
-#![cfg(test)]
 
 use proptest::prelude::*;
 use rsip::headers::{ToTypedHeader, UntypedHeader};

@@ -1,5 +1,4 @@
 //! Torture tests modelled on RFC 4475 and RFC 5118. The messages in `tests/data/sip` were written for this project.
-#![cfg(test)]
 
 use std::collections::BTreeMap;
 use std::path::Path;

@@ -1,7 +1,5 @@
 //! Outgoing SIP connections to a carrier that requires a client certificate.
 
-#![allow(clippy::unwrap_used, reason = "helpers of tests fail like tests")]
-
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;

@@ -1,7 +1,5 @@
 //! Media over real sockets on the loopback network.
 
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of tests fail like tests")]
-
 use std::net::{IpAddr, Ipv6Addr, SocketAddr, UdpSocket};
 use std::ops::RangeInclusive;
 use std::sync::{Arc, Mutex, mpsc};

@@ -1,7 +1,5 @@
 //! SIP messages over real sockets on the loopback network.
 
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "helpers of tests fail like tests")]
-
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

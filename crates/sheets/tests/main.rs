@@ -1,0 +1,8 @@
+//! The readers of tables, with files as users have them.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
+
+mod bank;
+mod formats;
+mod fuzz;
+mod phones;
+mod rates;

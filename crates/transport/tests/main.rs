@@ -1,0 +1,6 @@
+//! The transports, on real sockets.
+#![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
+
+mod mutual_tls;
+mod rtp;
+mod sip;
