@@ -102,12 +102,12 @@ pub fn run(seed: u64, options: Options) -> Result<Report, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::seeds::seeds;
+    use crate::seeds::{scaled, seeds};
 
     #[test]
     fn callers_are_served_in_order_and_no_agent_is_offered_two() {
         let mut all = Report::default();
-        for seed in seeds(60) {
+        for seed in seeds(scaled(60)) {
             let report = run(seed, Options::default()).unwrap_or_else(|what| panic!("SEED={seed}: {what}"));
             (all.joined, all.answered) = (all.joined + report.joined, all.answered + report.answered);
             (all.offers, all.peak_waiting) =
@@ -115,7 +115,10 @@ mod tests {
             all.returned += report.returned;
         }
         println!("queues: {all:?}");
-        assert!(all.answered > 100 && all.offers > all.answered && all.returned > 100, "{all:?}");
+        assert!(
+            all.answered > scaled(100) && all.offers > all.answered && all.returned > scaled(100),
+            "{all:?}"
+        );
     }
 
     #[test]

@@ -1,12 +1,12 @@
 use super::*;
-use crate::seeds::{seed_from_env, seeds};
+use crate::seeds::{scaled, seed_from_env, seeds};
 
-/// The number of seeds in a normal test run.
+/// The number of seeds in the suite `sim`.
 const SEEDS: u64 = 300;
 
 fn run_all_seeds(options: Options) -> Report {
     let mut sum = Report::default();
-    for seed in seeds(SEEDS) {
+    for seed in seeds(scaled(SEEDS)) {
         let report = run(seed, options).unwrap_or_else(|failure| {
             panic!("seed {}: {}; repeat it: make sim SEED={}", failure.seed, failure.message, failure.seed)
         });
@@ -24,7 +24,7 @@ fn run_all_seeds(options: Options) -> Report {
 #[test]
 fn no_lease_overlaps_its_successor_under_any_fault() {
     let sum = run_all_seeds(Options::default());
-    let too_mild = sum.expired < 500 || sum.lapses < 500 || sum.renewals < 10_000;
+    let too_mild = sum.expired < scaled(500) || sum.lapses < scaled(500) || sum.renewals < scaled(10_000);
     assert!(seed_from_env().is_some() || !too_mild, "the faults are too mild to prove anything: {sum:?}");
 }
 
@@ -32,13 +32,13 @@ fn no_lease_overlaps_its_successor_under_any_fault() {
 fn elections_and_a_slow_log_fence_no_healthy_node() {
     let sum = run_all_seeds(Options { faults: Faults::Elections, ..Options::default() });
     assert_eq!((sum.expired, sum.lapses), (0, 0));
-    assert!(seed_from_env().is_some() || sum.elections > 1_000, "{sum:?}");
+    assert!(seed_from_env().is_some() || sum.elections > scaled(1_000), "{sum:?}");
 }
 
 #[test]
 fn only_the_node_with_a_full_disk_is_declared_down() {
     let sum = run_all_seeds(Options { faults: Faults::FullDisk, ..Options::default() });
-    let runs = seeds(SEEDS).count();
+    let runs = seeds(scaled(SEEDS)).count();
     assert_eq!((sum.expired, sum.lapses), (runs, runs));
 }
 

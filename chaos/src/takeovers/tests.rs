@@ -1,13 +1,13 @@
 use super::*;
-use crate::seeds::{seed_from_env, seeds};
+use crate::seeds::{scaled, seed_from_env, seeds};
 
-/// The number of seeds in a normal test run.
+/// The number of seeds in the suite `sim`.
 const SEEDS: u64 = 200;
 
 #[test]
 fn a_call_has_one_owner_and_survives_until_a_phone_hangs_up() {
     let mut sum = Report::default();
-    for seed in seeds(SEEDS) {
+    for seed in seeds(scaled(SEEDS)) {
         let report = run(seed, Options::default()).unwrap_or_else(|failure| {
             panic!("seed {}: {}; repeat it: make sim SEED={}", failure.seed, failure.message, failure.seed)
         });
@@ -22,9 +22,12 @@ fn a_call_has_one_owner_and_survives_until_a_phone_hangs_up() {
         sum.unknown += report.unknown;
     }
     println!("{sum:?}");
-    let too_mild =
-        sum.answered < 1_000 || sum.handed_over < 300 || sum.taken_over < 1_000 || sum.fenced < 1_000;
-    let too_mild = too_mild || sum.waited < 10;
+    let too_mild = sum.answered < scaled(1_000)
+        || sum.handed_over < scaled(300)
+        || sum.taken_over < scaled(1_000)
+        || sum.fenced < scaled(1_000);
+    // A call waits for a node too rarely to expect that of a tenth of the seeds.
+    let too_mild = too_mild || (scaled(SEEDS) == SEEDS && sum.waited < 10);
     assert!(seed_from_env().is_some() || !too_mild, "the faults are too mild to prove anything: {sum:?}");
 }
 

@@ -2,11 +2,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::thread;
 
 use super::*;
-use crate::seeds::seed_from_env;
+use crate::seeds::{scaled, seed_from_env};
 
 mod machines;
 
-/// The number of seeds in a normal test run.
+/// The number of seeds in the suite `sim`.
 const SEEDS: u64 = 200;
 
 type RunOne = fn(u64, Options) -> Result<Report, Box<Failure>>;
@@ -42,7 +42,7 @@ fn run_seeds(seeds: u64, options: Options, run: RunOne) -> (Vec<Failure>, Vec<Re
 }
 
 #[test]
-fn everything_holds_for_hundreds_of_seeds() {
+fn all_invariants_hold_under_random_faults() {
     if let Some(seed) = seed_from_env() {
         let result = run(seed, Options { trace: true, ..Options::default() });
         let trace = result.as_ref().map_or_else(|failure| &failure.trace, |report| &report.trace);
@@ -50,11 +50,11 @@ fn everything_holds_for_hundreds_of_seeds() {
         assert!(result.is_ok(), "{}", result.unwrap_err());
         return;
     }
-    let (failed, passed) = run_seeds(SEEDS, Options::default(), run);
+    let (failed, passed) = run_seeds(scaled(SEEDS), Options::default(), run);
     for failure in &failed {
         println!("{failure}");
     }
-    assert!(failed.is_empty(), "{} of {SEEDS} seeds failed", failed.len());
+    assert!(failed.is_empty(), "{} seeds failed", failed.len());
     let sum = |of: fn(&Report) -> usize| passed.iter().map(of).sum::<usize>();
     println!(
         "{} seeds: {} entries, {} proposals acknowledged, {} duplicates, {} CDRs, {} crashes, {} elections",
@@ -67,7 +67,7 @@ fn everything_holds_for_hundreds_of_seeds() {
         sum(|r| r.elections as usize),
     );
     assert!(
-        sum(|r| r.repeated) > 1000 && sum(|r| r.cdrs) > 1000,
+        sum(|r| r.repeated) > scaled(1000) && sum(|r| r.cdrs) > scaled(1000),
         "the faults are too mild to prove anything"
     );
 }

@@ -66,6 +66,11 @@ proptest! {
         prop_assert_eq!(late.hash(), state.hash());
         prop_assert_eq!(late, state);
     }
+}
+
+proptest! {
+    // The suite `sim` runs all cases.
+    #![proptest_config(cases(if std::env::var_os("TANDEM_ALL_CASES").is_some() { 200 } else { 20 }))]
 
     #[test]
     fn no_account_is_overdrawn_and_its_ledger_and_cdrs_match_its_balance(log in log()) {
