@@ -8,11 +8,10 @@ PREFIX ?= /usr/local
 RELEASE = $(CARGO_TARGET_DIR)/release
 DEBUG = $(CARGO_TARGET_DIR)/debug
 WITH_MANUAL = MANUAL='$(CARGO_TARGET_DIR)/docs'
-FAST_CARGO = CARGO_INCREMENTAL=0 $$(command -v mold >/dev/null && echo mold -run) $(CARGO)
 # For `tandem --version`. A source archive has no .git, and carries its commit in src/version.rs.
 TANDEM_COMMIT ?= $(if $(wildcard .git),$(shell git describe --always --dirty --exclude='*'))
 
-.PHONY: help demo demo-kill demo-build build install deb image release test test-fast sim chaos fuzz bench docs screenshots fmt lint
+.PHONY: help demo demo-kill demo-build build install deb image release check test test-fast sim chaos fuzz bench docs screenshots fmt lint
 .DEFAULT_GOAL := help
 
 help: ## this list
@@ -23,16 +22,12 @@ demo: demo-build ## three nodes with sample data, in the foreground (DIR=./demo-
 	@exec $(DEBUG)/tandem demo $(if $(DIR),--dir '$(DIR)') $(if $(FILE),--file '$(FILE)',--sample-data)
 
 demo-kill: demo-build ## kill a node during ten calls, and report what happened to each
-	@$(FAST_CARGO) build --quiet --features tandem/dev -p tandem -p tandem-chaos-process --bins
+	@tests/run build tandem-chaos
 	@exec $(DEBUG)/tandem-chaos demo-kill --program $(DEBUG)/tandem
 
-# Lightly optimised, and with the same compiled dependencies as `make test`.
+# The development build, which `make test` and `tests/run` share.
 demo-build:
-	@tests/tools/build.sh
-	@tests/tools/linker.sh
-	@console/build.sh
-	@$(FAST_CARGO) build --features dev --bin tandem
-	@crates/fax/build.sh $(DEBUG)
+	@tests/run build tandem
 
 build: ## the release binary, with the console in it
 	@tests/tools/build.sh
@@ -64,47 +59,20 @@ release: ## package, apt repository, OCI image, SBOM and checksums, into target/
 	@$(MAKE) --no-print-directory docs build
 	@$(WITH_MANUAL) deploy/release/build.sh $(RELEASE)/tandem $(CARGO_TARGET_DIR)/dist
 
-test: ## format, lints, unit, simulation, the core end-to-end tests with SIPp and baresip; the seconds of each
-	@tests/tools/build.sh
-	@tests/tools/linker.sh
+check: fmt ## format and type-check everything, without generating code
+	@tests/run check
+
+test: ## lints, unit tests, simulations, the core end-to-end tests and five fault scripts
 	@tests/run all
 
-test-fast: ## the tests that need no external programs
-	@tests/tools/build.sh
-	@tests/tools/linker.sh
-	@tests/tools/lint.sh
-	@tests/tools/deny.sh
-	@console/build.sh
-	@tests/run fast
+test-fast: ## the unit tests and simulations, which need no external programs
+	@tests/run unit
 
-sim: ## the simulations, with 400 seeds of real nodes (NODES_SEEDS=n), 50,000 call scenarios (CALL_SEEDS=n) and 20,000 years of billing (BOOKS_SEEDS=n); SEED=n runs that one alone
-	@tests/tools/build.sh
-	@tests/tools/linker.sh
-	@tests/run sim
+sim: ## the suite `sim`; SEED=n runs that seed alone, with its trace
+	@tests/run suite sim $(SHARD)
 
-chaos: ## every test, all of chaos/scripts into chaos-report/index.html (SEED=n), 200 leader kills, the package under systemd
-	@tests/tools/build.sh
-	@tests/tools/linker.sh
-	@tests/tools/phones.sh
-	@tests/tools/browser.sh
-	@tests/tools/lint.sh
-	@tests/tools/chaos.sh
-	@tests/tools/coturn.sh
-	@tests/tools/firefox.sh
-	@tests/tools/linphone.sh
-	@tests/tools/sngrep.sh
-	@tests/tools/tools.sh
-	@tests/tools/secsipid.sh
-	@tests/tools/postgres.sh
-	@tests/tools/pebble.sh
-	@tests/tools/openapi.sh
-	@tests/tools/docs.sh
-	@tests/tools/deb.sh
-	@tests/tools/release.sh
-	@tests/tools/podman.sh
-	@tests/tools/machine.sh
-	@console/build.sh
-	@tests/run chaos
+chaos: ## all suites, or SUITE=e2e, console, faults, sim, interop, upgrade or package; SHARD=K/N runs a part
+	@tests/run suite $(or $(SUITE),all) $(SHARD)
 
 fuzz: ## fuzz the SIP, SDP, RTCP, UDPTL, SMPP, vCard and XLSX parsers (FUZZ_SECONDS=60 for each)
 	@tests/tools/build.sh
@@ -132,6 +100,4 @@ fmt: ## format the code
 	$(CARGO) fmt --manifest-path tests/fuzz/Cargo.toml
 
 lint: ## format, Clippy for every feature set, cargo-deny, and the linters of the other languages
-	@tests/tools/lint.sh
-	@tests/tools/deny.sh
 	@tests/run lint

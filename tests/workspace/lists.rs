@@ -124,3 +124,16 @@ fn no_two_schemas_have_one_name() {
     let twice: Vec<&str> = names.windows(2).filter(|pair| pair[0] == pair[1]).map(|pair| pair[0]).collect();
     assert!(twice.is_empty(), "give one of each of {twice:?} another name with `#[schema(as = …)]`");
 }
+
+/// A filter that matches nothing is no error to nextest, so a renamed test would silently leave `make test`.
+#[test]
+fn each_test_that_the_nextest_configuration_names_exists() {
+    let config = text_of(&root().join(".config/nextest.toml"));
+    let names = config.lines().filter_map(|line| line.get(2..)?.strip_prefix("test(")?.strip_suffix(')'));
+    let (found, missing): (Vec<&str>, Vec<&str>) = names.partition(|name| {
+        let (module, test) = name.rsplit_once("::").expect("a module");
+        let file = root().join(format!("tests/e2e/{}.rs", module.replace("::", "/")));
+        std::fs::read_to_string(file).is_ok_and(|source| source.contains(&format!(" {test}")))
+    });
+    assert!(missing.is_empty() && !found.is_empty(), "no such tests: {missing:?}");
+}

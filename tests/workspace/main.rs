@@ -215,7 +215,7 @@ fn compiled(selection: &str) -> BTreeSet<String> {
 
 #[test]
 fn the_demo_and_the_tests_compile_their_shared_dependencies_with_the_same_features() {
-    let demo = compiled("-p tandem -e normal,no-proc-macro --features dev");
+    let demo = compiled("--workspace -e normal,no-proc-macro --features tandem/faults,tandem/dev");
     let tests = compiled("--workspace -e normal,dev,no-proc-macro --features tandem/faults,tandem/dev");
     let built_twice: Vec<&String> = demo.difference(&tests).collect();
     assert!(

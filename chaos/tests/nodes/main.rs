@@ -32,7 +32,7 @@ use std::time::Instant;
 use run::{Failure, Mutant, Options, Report, run};
 use world::World;
 
-/// The seeds of `make test`. `NODES_SEEDS` overrides it: `make sim` and `make chaos` run 400.
+/// The seeds of `make test`. `NODES_SEEDS` sets another number, or a range such as `201-400`.
 const SEEDS: u64 = 5;
 /// A mutant must be caught within this number of seeds.
 const MUTANT_SEEDS: u64 = 80;
@@ -77,7 +77,10 @@ fn run_seeds(seeds: std::ops::RangeInclusive<u64>) -> (Vec<Failure>, Vec<Report>
 fn all_invariants_hold_on_real_nodes_under_random_faults() {
     let seeds = match number("SEED") {
         Some(seed) => seed..=seed,
-        None => 1..=number("NODES_SEEDS").unwrap_or(SEEDS),
+        None => match std::env::var("NODES_SEEDS").unwrap_or_default().split_once('-') {
+            Some((first, last)) => first.parse().unwrap()..=last.parse().unwrap(),
+            None => 1..=number("NODES_SEEDS").unwrap_or(SEEDS),
+        },
     };
     let begun = Instant::now();
     let (failed, passed) = run_seeds(seeds);

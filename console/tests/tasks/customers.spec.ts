@@ -222,7 +222,7 @@ test("an administrator creates, uses and revokes an API token", async ({ page, m
 
 test("an operator downloads an invoice", async ({ page, logIn }) => {
   const [invoice] = (await api.get<Schemas["List_InvoiceView"]>("/v1/invoices?limit=1")).items;
-  test.skip(!invoice, "An invoice needs a month that has ended, which only a cluster with the sample data has.");
+  expect(invoice, "the sample data has an invoice").toBeDefined();
   await logIn("operator", { path: `/t/${invoice?.tenant}` });
   await page.getByRole("tab", { name: "Invoices" }).click();
   const download = page.waitForEvent("download");

@@ -1,6 +1,6 @@
 //! The API's tests over HTTP. They are one binary, because each binary takes seconds to compile and link.
 //!
-//! Some of the API's limits apply to the whole process, so `tests/run` gives each module a process of its own.
+//! Some of the API's limits apply to the whole process, so each test needs a process of its own, as nextest gives it.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
 mod accounting;

@@ -1,6 +1,5 @@
 //! Conferences with participants on three nodes. Each participant hears only the others, also after the mixing node
 //! fails.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

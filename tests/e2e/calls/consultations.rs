@@ -1,5 +1,4 @@
 //! Attended and semi-attended transfers towards each kind of target, with what phones, BLF and the API then show.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::time::Duration;
 

@@ -1,5 +1,4 @@
 //! Fax over G.711 and T.38. Tandem plays both machines, because Debian has no other SIP fax machine.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::mails::{MailServer, header};
@@ -147,7 +146,6 @@ fn a_fax_that_cannot_be_stored_is_not_confirmed_to_its_sender() {
     assert!(demo.items(1, "/v1/tenants/globex/messages").is_empty());
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_fax_that_a_full_disk_loses_raises_an_alert() {
     use crate::support::alerts::await_raised;

@@ -1,5 +1,4 @@
 //! A tenant's own feature codes, the options of an outbound call, and the tenant's blocklist.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use serde_json::json;
 

@@ -1,6 +1,5 @@
 //! Flows to a phone: several flows of one phone (RFC 5626), a failed flow node, an unresponsive phone, and Path (RFC
 //! 3327).
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Message, Phone};

@@ -1,5 +1,4 @@
 //! An IPv6-only node: phones register over UDP, TCP, TLS and WebSocket, and have two-way audio.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, ChildGuard, tandem};

@@ -1,5 +1,4 @@
 //! Shared mailboxes, greetings and the login by PIN, with real calls.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{add_carrier, answer_next_call};
 use crate::support::demo::Demo;

@@ -1,5 +1,4 @@
 //! Voicemail to email and password links, through a real SMTP server that sometimes rejects mail.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;

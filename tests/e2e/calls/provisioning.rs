@@ -224,7 +224,6 @@ fn linphone_sets_itself_up_from_the_url_of_its_qr_code() {
     });
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_new_token_works_at_once_on_a_lagging_node() {
     let demo = Demo::start();

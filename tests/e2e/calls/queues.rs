@@ -1,5 +1,4 @@
 //! Call queues: callers reach agents in arrival order, whichever nodes they and the agents use.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

@@ -1,5 +1,4 @@
 //! A phone is reachable from every node as soon as it has the 200 to its REGISTER.
-#![cfg(feature = "faults")]
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;

@@ -1,5 +1,4 @@
 //! Call recording: one channel for each party, continuity across a takeover, and playback in the audit log.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

@@ -1,5 +1,4 @@
 //! A supervisor monitors an agent's call, whispers, barges in, and takes the call over.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;

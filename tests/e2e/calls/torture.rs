@@ -1,6 +1,5 @@
 //! The torture messages in `tests/data/sip`, modelled on RFC 4475 and RFC 5118. Each is sent in one datagram, and over
 //! TCP one octet at a time.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::SOON;
 use crate::support::demo::Demo;

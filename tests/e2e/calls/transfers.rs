@@ -1,5 +1,4 @@
 //! Blind and attended transfers (REFER, DTMF), and redirects by phones (3xx).
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

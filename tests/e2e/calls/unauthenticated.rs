@@ -1,6 +1,5 @@
 //! Unauthenticated sources: they get one short response, cannot brute-force passwords, and cannot crowd out other
 //! clients.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Account, Demo};
 use crate::support::phone::{Message, Phone};

@@ -1,5 +1,4 @@
 //! Voicemail with real audio: baresip sends a tone after the beep, and the stored message must contain it.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

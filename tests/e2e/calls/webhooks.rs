@@ -1,6 +1,5 @@
 //! Webhooks in a call flow: a student enters a number and a PIN, the school's server is queried, and the result is read
 //! out.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::Demo;

@@ -1,6 +1,5 @@
 //! A 6 kHz tone passes through prompts, music on hold, conferences, voicemail and transcoding. The phones prefer G.722
 //! or Opus, but also have G.711, which cannot carry that tone.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

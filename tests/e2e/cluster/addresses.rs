@@ -1,6 +1,5 @@
 //! Service addresses (floating IPs) without a quorum: the last node still takes emergency calls, and never shares an
 //! address with another machine.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{ChildGuard, Demo};
 use crate::support::namespace::{ip, isolated};

@@ -1,6 +1,4 @@
 //! Alerts reach operators, and the alerts whose conditions no other test provokes begin and end.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU16, Ordering};

@@ -1,5 +1,4 @@
 //! Clock skew and cluster downtime: cluster time steps over a downtime, and otherwise only for an operator.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use std::time::Duration;
 use tandem_state::alerts::AlertKind;
@@ -43,7 +42,6 @@ fn cluster_time_catches_up_and_registrations_expire_after_two_hours_of_downtime(
     await_cleared(&demo, 2, AlertKind::ClockSkew);
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_running_cluster_steps_only_for_an_operator_and_no_step_is_billed() {
     let (demo, days) = (Demo::start(), Duration::from_secs(4 * 86_400));

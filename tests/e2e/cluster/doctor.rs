@@ -1,5 +1,4 @@
 //! `tandem doctor` against real nodes: a healthy cluster, then one with a dead node.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::{SOON, eventually};

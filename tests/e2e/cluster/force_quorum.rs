@@ -1,6 +1,5 @@
 //! Disaster recovery with `cluster force-quorum`: two of three nodes are lost permanently, and the runbook's commands
 //! turn the third into a single-node cluster. A lost node that returns stops itself.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::{Demo, tandem};

@@ -1,5 +1,4 @@
 //! Membership changes: the operator removes a permanently lost node and adds a new one with the runbook's commands.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::eventually;

@@ -1,5 +1,4 @@
 //! The cluster's CA is replaced while calls are active.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::fs;
 use std::time::Duration;

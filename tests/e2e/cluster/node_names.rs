@@ -1,5 +1,4 @@
 //! CDRs and events show the name of their node, even after the node is removed.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;

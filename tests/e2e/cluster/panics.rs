@@ -1,5 +1,4 @@
 //! Panics in a call's actor and in background services. Calls continue, with no audible gap.
-#![cfg(feature = "faults")]
 #![allow(
     clippy::indexing_slicing,
     clippy::panic,

@@ -119,7 +119,6 @@ fn a_node_without_quorum_relays_a_bye_while_its_lease_counts_down() {
     assert_eq!(cdr["status"], "answered", "{cdr}");
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_node_partitioned_from_the_leader_does_not_report_healthy_nodes_as_down() {
     let demo = Demo::start();

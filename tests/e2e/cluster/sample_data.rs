@@ -1,5 +1,4 @@
 //! The demo's sample data: its history is consistent, and its carriers work.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use serde_json::Value;
 use tandem_state::billing::money::Money;

@@ -1,5 +1,4 @@
 //! Runs one node as its systemd unit does: as an unprivileged user, with a config directory that root owns.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt, chown};

@@ -1,5 +1,4 @@
 //! Two full sites and a witness: leadership, `doctor`, and calls and voicemail while a site is lost.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::calls::voicemail::{TONE, audio, message, start_message};
 use crate::support::demo::Demo;
@@ -85,7 +84,6 @@ fn voicemail_works_while_a_site_is_lost_and_never_reaches_the_witness() {
     assert_eq!(stored_files(&demo, 3), 0);
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_site_without_disk_space_holds_up_no_voicemail_of_the_other_and_plays_it() {
     let demo = Demo::start_with_layout("witness");

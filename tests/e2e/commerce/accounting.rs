@@ -1,6 +1,4 @@
 //! An accountant closes a month: bank statements pay its invoices once, and hledger gets Tandem's balances and tax.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

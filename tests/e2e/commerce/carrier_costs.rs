@@ -1,5 +1,4 @@
 //! Carrier costs: inbound calls have one, and a backdated rate sheet corrects those of past calls.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{add_carrier, answer_next_call, deck};
 use crate::support::demo::Demo;

@@ -1,5 +1,4 @@
 //! Prepaid outbound calls: the balance can be spent to the last unit but not exceeded, on any node.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
@@ -292,7 +291,6 @@ fn rerating_after_a_wrong_rate_deck_refunds_the_difference_once() {
     assert_eq!(demo.json(2, &["balance"])[0]["balance"], "9.96");
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_call_that_a_spend_limit_or_the_providers_cap_refuses_raises_an_alert() {
     let (demo, _) = prepaid_demo("10.00");

@@ -1,6 +1,4 @@
 //! An overdue invoice suspends its tenant, and paying it restores the service without staff.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::time::Duration;
 

@@ -1,7 +1,5 @@
 //! A month's invoices in several currencies and tax regimes: rounding, payment status, credit notes, and UBL that
 //! passes the official EN 16931 rules.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;

@@ -1,5 +1,4 @@
 //! Inbound rating: DIDs whose owners pay for the calls that they receive.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{add_carrier, answer_next_call, deck};
 use crate::support::demo::Demo;

@@ -1,6 +1,4 @@
 //! At the end of a month exactly one invoice is issued and emailed, even if the leader fails at that moment.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{self, Demo};
 use crate::support::mails::{MailServer, header};

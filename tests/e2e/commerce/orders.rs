@@ -1,5 +1,4 @@
 //! Orders for numbers from the provider's own range and from suppliers, and for handsets.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 use std::sync::{Barrier, LazyLock};
 

@@ -1,6 +1,5 @@
 //! Every outbound leg has a payer whose limits apply to it, whether it comes from a call flow, a conference, a forward
 //! or a transfer.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{add_carrier, answer_next_call, deck};
 use crate::support::demo::Demo;

@@ -1,5 +1,4 @@
 //! Card payments against the sandbox's Stripe. The tests share a cluster, and each has its own currency and gateway.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 
 mod failover;
 pub(crate) mod gateway;

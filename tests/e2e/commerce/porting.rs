@@ -1,5 +1,4 @@
 //! Ports at Telnyx, at Twilio and by e-mail, and a port-out.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::sync::LazyLock;
 

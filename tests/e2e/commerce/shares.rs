@@ -1,5 +1,4 @@
 //! A tenant on probation fills every share, while another tenant and an operator work without a refusal.
-#![allow(clippy::indexing_slicing, reason = "tests")]
 
 mod node;
 mod traffic;

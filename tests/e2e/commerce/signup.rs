@@ -1,5 +1,4 @@
 //! Sign-up across nodes with a real SMTP server: the link, the probation, and the notices that follow.
-#![allow(clippy::indexing_slicing, reason = "tests")]
 
 use serde_json::{Value, json};
 

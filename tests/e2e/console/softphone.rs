@@ -1,5 +1,4 @@
 //! The console and its WebRTC softphone, tested with Chromium and baresip.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::browser::Browser;
@@ -177,19 +176,16 @@ fn a_page_that_is_reloaded_after_its_node_was_killed_resumes_its_call() {
     assert_eq!((cdrs.len(), &cdrs[0]["status"]), (1, &"answered".into()), "{cdrs:#?}");
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_browser_call_survives_the_loss_of_its_owner_before_its_keys_are_replicated() {
     lose_owner_before_keys_are_replicated(true);
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_browser_call_survives_an_owner_that_is_cut_off_before_its_keys_are_replicated() {
     lose_owner_before_keys_are_replicated(false);
 }
 
-#[cfg(feature = "faults")]
 fn lose_owner_before_keys_are_replicated(is_killed: bool) {
     crate::support::namespace::isolated(move || {
         let nft = |rules: &str| {

@@ -1,6 +1,7 @@
 //! Runs the console's Playwright tests, `console/tests/tasks/*.spec.ts`. Each file gets a cluster of its own.
 
 use crate::support::demo::Demo;
+use crate::support::timing;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -72,7 +73,6 @@ specs! {
     privacy: "privacy" in start,
     quality_reports: "quality-reports" in start_with_sample_data,
     shop: "shop" in start,
-    signup: "signup" in start_with_sample_data,
     sms: "sms" in start,
     speech: "speech" in start,
     stir: "stir" in start,
@@ -80,6 +80,12 @@ specs! {
     system: "system" in start,
     trash: "trash" in start,
     webhooks: "webhooks" in start,
+}
+
+#[test]
+fn signup() {
+    let is_exact = if timing::is_exact() { "1" } else { "" };
+    run_spec(&Demo::start_with_sample_data(), "signup", &[("TANDEM_EXACT_TIMING", is_exact)]);
 }
 
 #[test]
@@ -103,7 +109,7 @@ fn every_spec_file_is_run() {
     let names = files.filter_map(|file| file.ok()?.file_name().into_string().ok());
     let mut found: Vec<String> =
         names.filter_map(|name| Some(name.strip_suffix(".spec.ts")?.to_owned())).collect();
-    found.retain(|name| name != "pages");
+    found.retain(|name| name != "pages" && name != "signup");
     found.sort();
     assert_eq!(found, SPECS);
 }

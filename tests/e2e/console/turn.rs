@@ -1,5 +1,4 @@
 //! Chromium on a network that blocks UDP, with Debian's coturn and the configuration in `deploy/coturn`.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::calls::tls::certificate;
 use crate::support::alerts::{await_cleared, await_raised};

@@ -1,5 +1,4 @@
 //! The REST API of call control and the fixed-mobile handover, on one call that a program originates.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 #![allow(clippy::print_stdout, reason = "the test prints the silence that it measured")]
 
 use std::time::Duration;

@@ -1,5 +1,4 @@
 //! Call control and the fixed-mobile handover with baresip as desk phone, other party and mobile, while nodes die.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::time::{Duration, Instant};
 

@@ -1,6 +1,5 @@
 //! CDR feeds: the provider's server gets every CDR, including those written while the server or the sending node was
 //! down.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;

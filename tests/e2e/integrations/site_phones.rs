@@ -1,6 +1,5 @@
 //! Real phones behind a symmetric NAT lose a site of the witness layout, with 30 ms between the sites. The tests print
 //! the times that docs/guide/two-sites.md gives.
-#![cfg(feature = "faults")]
 #![allow(clippy::print_stdout, reason = "the measured times")]
 
 use std::io::Write as _;

@@ -1,6 +1,5 @@
 //! Text-to-speech in a call flow, and the transcript of a voicemail. The server is a stand-in; `speech_faults` has
 //! real models.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use serde_json::json;
 

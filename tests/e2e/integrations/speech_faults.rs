@@ -1,5 +1,4 @@
 //! Speech with real models, with a server that hangs or sends garbage, and across the loss of the leader.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::time::Duration;
 

@@ -128,7 +128,6 @@ fn a_new_cluster_stores_no_readable_secret_and_a_node_without_its_key_changes_no
     assert_has_the_secrets(&demo, 3);
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn an_upgrade_can_be_undone_until_its_end_and_then_encrypts_the_stored_secrets() {
     let older = crate::support::demo::release_with_apply_version(3);

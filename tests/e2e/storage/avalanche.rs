@@ -1,6 +1,5 @@
 //! Registration avalanche: after a power cut, all phones of a town register in the same second. Tandem admits them at
 //! the Raft commit rate and defers the rest with Retry-After, and no node is declared down meanwhile.
-#![cfg(feature = "faults")]
 #![allow(
     clippy::indexing_slicing,
     clippy::print_stdout,

@@ -1,5 +1,4 @@
 //! Backup and restore: takes a backup of a running cluster, and restores it as a new cluster next to the old one.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::fs;
 use std::path::Path;

@@ -1,5 +1,4 @@
 //! Damaged data as an operator meets it: downloads, backups, alerts and `cluster hash`.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::fs;
 use std::path::PathBuf;

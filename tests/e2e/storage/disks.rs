@@ -1,6 +1,5 @@
 //! Full, slow, failing and corrupted disks, following deploy/runbooks/disk-full.md and disk-rot.md. The full disk is a
 //! small tmpfs if the user may mount one. Otherwise, and for slow and failing disks, the test build injects the fault.
-#![cfg(feature = "faults")]
 #![allow(
     clippy::indexing_slicing,
     clippy::print_stdout,

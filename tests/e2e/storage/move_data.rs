@@ -1,5 +1,4 @@
 //! `tandem node move-data` moves a stopped node's data directory.
-#![allow(clippy::print_stdout, reason = "a skipped test says so")]
 
 use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, chown};
@@ -80,9 +79,7 @@ fn a_node_runs_from_its_new_directory_and_never_again_from_the_old_one() {
 fn a_full_target_disk_is_an_error_and_the_node_stays_where_it_is() {
     let folder = scratch("move-to-full-disk");
     let mount = "unshare --map-root-user --mount sh -c 'mount -t tmpfs -o size=64k tmpfs small";
-    if !shell(&folder, &format!("mkdir small && {mount}'")).0 {
-        return println!("skipped: moving to a full disk: it needs a mount namespace");
-    }
+    assert!(shell(&folder, &format!("mkdir small && {mount}'")).0, "this test needs a mount namespace");
     fs::write(folder.join("tandem.toml"), "[node]\nname = \"n1\"\n").expect("a config");
     assert!(shell(&folder, "$TANDEM cluster init --config tandem.toml").0);
     fs::write(folder.join("data/notes"), vec![7; 100_000]).expect("a file");

@@ -31,7 +31,6 @@ pub fn await_cleared(demo: &Demo, node: u8, kind: AlertKind) {
 }
 
 /// Moves cluster time past the time for which any incident is held.
-#[cfg(feature = "faults")]
 pub fn skip_hold_time(demo: &Demo) {
     let minutes = AlertKind::ALL.iter().map(|kind| kind.declaration().hold_minutes).max().unwrap_or(0);
     demo.set_clocks_ahead(&[1, 2, 3], std::time::Duration::from_secs(60 * (minutes + 1)));

@@ -15,7 +15,6 @@ use std::sync::atomic::{AtomicU8, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-#[allow(unused_imports, reason = "each test binary uses a part of it")]
 pub use process::{ChildGuard, EnvVars, clock_offset, other_binary, release_with_apply_version, tandem};
 use process::{is_stopped, parent_pid, spawn_tandem};
 
@@ -437,7 +436,6 @@ impl Demo {
     }
 
     /// Sends a fault injection command to a node's test build, and returns the reply.
-    #[cfg(feature = "faults")]
     pub fn fault(&self, node: u8, command: &str) -> String {
         use std::io::{BufRead, BufReader, Write};
         let socket = self.dir.join(format!("n{node}/data/faults.sock"));
@@ -452,7 +450,6 @@ impl Demo {
 
     /// Sets the wall clocks of these test builds ahead of their initial setting, and cluster time to them. The
     /// test so controls when a point in time is reached, however slow the machine is.
-    #[cfg(feature = "faults")]
     pub fn set_clocks_ahead(&self, nodes: &[u8], by: Duration) {
         self.set_wall_clocks(nodes, by);
         let node = nodes[0];
@@ -462,7 +459,6 @@ impl Demo {
     }
 
     /// Sets only the wall clocks, as a bad time source would.
-    #[cfg(feature = "faults")]
     pub fn set_wall_clocks(&self, nodes: &[u8], by: Duration) {
         for node in nodes {
             assert_eq!(self.fault(*node, &format!("clock {}", by.as_millis())), "done");
@@ -470,7 +466,6 @@ impl Demo {
     }
 
     /// Simulates a power cut in a node's test build: the process exits and unsynced data is lost.
-    #[cfg(feature = "faults")]
     pub fn power_cut(&self, node: u8) {
         use std::io::{Read, Write};
         let socket = self.dir.join(format!("n{node}/data/faults.sock"));

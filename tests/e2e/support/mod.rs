@@ -1,7 +1,6 @@
 //! Support code for the end-to-end tests: a three-node demo cluster on its own subnet, test phones in Rust, SIPp and
 //! real softphones, lossy links, and polling with a deadline.
-#![allow(dead_code, missing_docs, unreachable_pub, reason = "each test binary uses a part of it")]
-#![allow(clippy::panic, clippy::indexing_slicing, reason = "a test must panic on unexpected input")]
+#![allow(unreachable_pub, reason = "support code of a test binary")]
 
 pub mod alerts;
 pub mod baresip;
@@ -71,9 +70,9 @@ pub fn is_root() -> bool {
     std::os::unix::fs::MetadataExt::uid(&std::fs::metadata("/proc/self").expect("procfs")) == 0
 }
 
-/// Creates an empty directory. It is not removed afterwards, so that failures can be inspected.
+/// Creates an empty directory that no other test has. It is not removed afterwards, so that failures can be inspected.
 pub fn scratch(name: &str) -> PathBuf {
-    let dir = scratch_root().join(name);
+    let dir = scratch_root().join(format!("{name}-{}", std::process::id()));
     let _ = std::fs::remove_dir_all(&dir);
     std::fs::create_dir_all(&dir).expect("a directory for the test");
     dir

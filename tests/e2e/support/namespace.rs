@@ -4,9 +4,8 @@ use std::process::Command;
 
 const IN_NAMESPACE_VAR: &str = "TANDEM_TEST_NAMESPACE";
 
-/// Runs the calling test again in a new network namespace, and calls `test` there. If the system allows no namespaces,
-/// the test prints a `skipped:` line, which `tests/run` lists.
-#[allow(clippy::print_stdout, reason = "a skipped test prints the reason")]
+/// Runs the calling test again in a new network namespace, and calls `test` there.
+#[allow(clippy::print_stdout, reason = "the output of the inner run")]
 pub fn isolated(test: impl FnOnce()) {
     if std::env::var_os(IN_NAMESPACE_VAR).is_some() {
         ip("link set lo up");
@@ -18,9 +17,10 @@ pub fn isolated(test: impl FnOnce()) {
         command.arg("--net").args((!super::is_root()).then_some("--map-root-user"));
         command
     };
-    if !unshare().arg("true").status().is_ok_and(|status| status.success()) {
-        return println!("skipped: {name}: it needs root or unprivileged user namespaces");
-    }
+    assert!(
+        unshare().arg("true").status().is_ok_and(|status| status.success()),
+        "this test needs root or unprivileged user namespaces"
+    );
     let test_binary = std::env::current_exe().expect("the test binary");
     let run = unshare()
         .arg(test_binary)
@@ -28,8 +28,7 @@ pub fn isolated(test: impl FnOnce()) {
         .env(IN_NAMESPACE_VAR, "1")
         .output()
         .expect("unshare");
-    let output =
-        String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).replace("test result:", "inside:");
+    let output = String::from_utf8_lossy(&[run.stdout, run.stderr].concat()).into_owned();
     assert!(run.status.success() && output.contains(" 1 passed"), "{output}");
     println!("{output}");
 }

@@ -1,20 +1,19 @@
 //! Time limits. Where many clusters share the cores, a process can stall for a second, so a limit gets slack and catches
-//! only gross violations. `make chaos` then runs each test that got slack once more, alone and with the exact limits.
+//! only gross violations. In a suite of `make chaos`, a test with a limit runs alone, and the limit is exact.
 
-use std::sync::Once;
 use std::time::Duration;
 
 const SLACK: Duration = Duration::from_secs(3);
 
-/// Whether exact limits apply: `TANDEM_EXACT_TIMING=1`.
+/// Whether exact limits apply.
 pub fn is_exact() -> bool {
-    static SAID: Once = Once::new();
-    let is_exact = std::env::var_os("TANDEM_EXACT_TIMING").is_some_and(|value| value == "1");
-    if !is_exact {
-        // `tests/end-to-end` looks for this line.
-        SAID.call_once(|| eprintln!("the time limits have slack"));
-    }
-    is_exact
+    let is = |name: &str, wanted: &str| std::env::var(name).is_ok_and(|value| value == wanted);
+    let is_alone = is("NEXTEST_TEST_GROUP", "alone");
+    assert!(
+        is_alone || !is("NEXTEST_PROFILE", "suite"),
+        "add this test to the group `alone` in .config/nextest.toml"
+    );
+    is_alone
 }
 
 /// The limit that applies in this run.

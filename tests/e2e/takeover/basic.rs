@@ -211,7 +211,6 @@ fn a_tcp_phone_that_lost_its_node_gets_a_reinvite_when_it_registers_again() {
 }
 
 #[test]
-#[cfg(feature = "faults")]
 fn a_bye_to_a_fenced_node_gets_200_and_reaches_the_new_owner() {
     let demo = Demo::start();
     let mut talk = ConnectedCall::begin(&demo, (1, 1));
@@ -231,7 +230,6 @@ fn a_bye_to_a_fenced_node_gets_200_and_reaches_the_new_owner() {
 }
 
 /// Sets up a ringing call from n1 to a phone on n2, then partitions n1. The new owner calls the callee again.
-#[cfg(feature = "faults")]
 fn ringing_on_partitioned_node(demo: &Demo) -> RingingCall {
     let mut call = RingingCall::begin(demo, Phone::registered(demo, &demo.account(), 1), 2);
     for node in ["n2", "n3"] {
@@ -242,7 +240,6 @@ fn ringing_on_partitioned_node(demo: &Demo) -> RingingCall {
 }
 
 #[test]
-#[cfg(feature = "faults")]
 fn a_cancel_to_the_previous_owner_reaches_the_new_owner() {
     let demo = Demo::start();
     let cancel_and_check = |call: RingingCall, cdrs: usize| {

@@ -1,5 +1,4 @@
 //! A call keeps its position in a call flow across takeovers: in a menu, and while a transfer rings.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;

@@ -141,7 +141,6 @@ fn pjsip_follows_the_offer_of_a_new_port() {
     });
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn parties_that_never_send_are_offered_three_more_ports_and_raise_an_alert() {
     use crate::support::alerts::{await_cleared, await_raised, skip_hold_time};

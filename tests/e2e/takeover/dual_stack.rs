@@ -1,5 +1,4 @@
 //! A phone that has only IPv4 and one that has only IPv6 hear each other, also after their call has moved.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::net::IpAddr;
 use std::time::Duration;

@@ -120,7 +120,6 @@ fn a_node_that_joins_under_load_can_take_over_all_calls() {
 
 /// The follower actor panics and reconciles. That must not end any answered, held or ringing call.
 #[test]
-#[cfg(feature = "faults")]
 fn reconciler_never_ends_a_live_call() {
     use crate::support::phone::Phone;
     use crate::support::talk::ConnectedCall;

@@ -1,5 +1,4 @@
 //! A cluster of three voters and two non-voting nodes, which carry calls and do not count towards the quorum.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::standing_calls::{

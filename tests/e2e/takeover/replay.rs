@@ -1,7 +1,6 @@
 //! Replays generated call scenarios on real nodes, with real SIP and RTP.
 //!
 //! `REPLAY=n tests/run e2e replay::scenario_01` replays the seed `n` instead, or the transcript in the file `n`.
-#![allow(clippy::indexing_slicing, clippy::panic, reason = "a test may panic")]
 #![allow(clippy::print_stdout, reason = "the scenario and its late observations")]
 
 mod api;
@@ -19,9 +18,8 @@ use self::cluster::Cluster;
 
 fn replay_nth(nth: usize) {
     match std::env::var("REPLAY") {
-        Ok(_) if nth > 1 => println!("skipped: REPLAY selects one scenario"),
-        Ok(name) => check(&name, &scenario_named(&name)),
-        Err(_) => {
+        Ok(name) if nth == 1 => check(&name, &scenario_named(&name)),
+        _ => {
             let seed = seeds::chosen()[nth - 1];
             check(&seed.to_string(), &seeds::scenario_of(seed));
         }

@@ -1,6 +1,5 @@
 //! Takeover with different transports and offer/answer patterns: a record-routing proxy, forked calls, TLS, and late
 //! offers (INVITE without SDP).
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};

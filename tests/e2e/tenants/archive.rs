@@ -1,6 +1,4 @@
 //! The tenant archive: a tenant with its history goes to a second cluster, and returns from a backup.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;

@@ -1,6 +1,5 @@
 //! A customer moves from an old system to Tandem and back. Kamailio stands in for the old system, and dnsmasq serves
 //! the customer's SIP domain.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::io::Write as _;
 use std::net::Ipv4Addr;

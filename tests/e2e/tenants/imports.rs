@@ -1,5 +1,4 @@
 //! From a dump of FusionPBX to a ringing phone.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::path::Path;
 

@@ -1,5 +1,4 @@
 //! A deleted tenant returns with its voicemail and its CDRs, also after a failover.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::thread::sleep;
 use std::time::Duration;

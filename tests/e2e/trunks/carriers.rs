@@ -1,6 +1,5 @@
 //! Inbound and outbound PSTN calls, with Kamailio as the carrier. dnsmasq serves the carrier's NAPTR and SRV records
 //! (RFC 3263), and the first SRV target is dead.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::{ChildGuard, Demo};

@@ -1,5 +1,4 @@
 //! Outbound rules, a tenant's own trunk, PBX networks, and the fallback trunk to a B2BUA.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{answer_next_call, deck};
 use crate::support::demo::Demo;

@@ -1,6 +1,5 @@
 //! A carrier with a dialect of its own, played by Kamailio: national numbers, the account name in `From`, the dialled
 //! number in `To`, a minimum registration time, and no INFO. A test phone behind it is the PSTN subscriber.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::answer_next_call;
 use crate::support::demo::{ChildGuard, Demo};

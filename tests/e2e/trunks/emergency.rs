@@ -1,5 +1,4 @@
 //! Emergency calls that are still ringing when their node's lease expires.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
@@ -58,7 +57,6 @@ fn a_ringing_emergency_call_connects_after_the_quorum_and_the_lease_are_lost() {
     await_cleared(&demo, 3, AlertKind::NoQuorum);
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn an_emergency_call_that_an_isolated_node_connected_continues_when_the_partition_heals() {
     let demo = Demo::start();

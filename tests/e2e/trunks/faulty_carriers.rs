@@ -1,6 +1,5 @@
 //! Misbehaving carriers, each played by SIPp. The caller promptly gets an accurate response, and no call is left
 //! behind.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::baresip::Baresip;
 use crate::support::carrier::deck;

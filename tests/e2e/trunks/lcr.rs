@@ -1,6 +1,4 @@
 //! LCR: imported rate decks take effect on all nodes, and the cheapest carrier gets the call.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;

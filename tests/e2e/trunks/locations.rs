@@ -1,5 +1,4 @@
 //! An emergency call presents the number and address of the place where the phone is, and somebody is told.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::net::{Ipv4Addr, SocketAddrV4};
 
@@ -191,7 +190,6 @@ fn an_emergency_call_has_failed_if_its_caller_gives_up_on_silent_carriers() {
     assert_eq!(await_raised(&office.demo, 1, AlertKind::EmergencyCallFailed)["subject"], "101");
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn a_flood_of_failing_emergency_calls_raises_two_alerts_that_end() {
     use crate::support::alerts::await_cleared;

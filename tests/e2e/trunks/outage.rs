@@ -1,5 +1,4 @@
 //! Billing without a quorum: a call is never billed for longer than it lasted, and the carrier gets a BYE.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::carrier::{add_carrier, answer_next_call, deck};
 use crate::support::demo::Demo;

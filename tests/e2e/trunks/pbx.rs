@@ -1,5 +1,4 @@
 //! A customer's PBX on a SIP trunk: it gets the dialled DID, may present any of its DIDs, and has a failover number.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::SOON;
 use crate::support::demo::Demo;

@@ -1,6 +1,5 @@
 //! Compatibility with backups and data directories of released binaries. `tests/tools/released/make_fixture.py` generates the
 //! fixtures.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -292,7 +291,6 @@ fn the_demo_exits_with_the_error_of_a_node_that_does_not_start() {
     assert!(!succeeded && error.contains("n1 did not start") && error.contains("format 0"), "{error}");
 }
 
-#[cfg(feature = "faults")]
 #[test]
 fn data_of_a_newer_release_is_reported_as_newer_and_not_as_corrupt() {
     let mut fixture = Fixture::unpack(2);

@@ -1,8 +1,4 @@
-//! Rolling upgrades from released binaries while calls are active.
-//!
-//! `make chaos` builds those with `tests/tools/released/build`, into `released/COMMIT` in the target folder.
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
-#![allow(clippy::print_stdout, reason = "a skipped test says so")]
+//! The rolling upgrade from the previous release while calls are active. The suite `upgrade` builds that release.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -40,22 +36,10 @@ fn upgrade(demo: &Demo, node: u8) {
 }
 
 #[test]
-fn a_rolling_upgrade_from_format_2_drops_no_call() {
-    upgrade_from("c9971cd");
-}
-
-#[test]
-fn a_rolling_upgrade_from_format_4_drops_no_call() {
-    upgrade_from("ea98c74e");
-}
-
-fn upgrade_from(commit: &str) {
-    let path = format!("{}/../../tools/released/{commit}/tandem", env!("CARGO_TARGET_TMPDIR"));
-    let Ok(released) = std::fs::canonicalize(path) else {
-        return println!(
-            "skipped: the rolling upgrade from {commit}: run `tests/tools/released/build {commit}`"
-        );
-    };
+fn a_rolling_upgrade_from_the_previous_release_drops_no_call() {
+    let released = std::env::var_os("TANDEM_PREVIOUS").and_then(|path| std::fs::canonicalize(path).ok());
+    let released =
+        released.expect("TANDEM_PREVIOUS names the released binary; run `make chaos SUITE=upgrade`");
     let net = subnet();
     let dir = scratch(&format!("demo-{net}"));
     std::fs::write(dir.join("apply.yaml"), town_apply_file()).expect("the apply file");

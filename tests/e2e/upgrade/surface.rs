@@ -1,7 +1,7 @@
 //! Released routes, fields, commands, flags, keys, events and metrics are never renamed or removed.
 //!
 //! `tests/data/released/surface.txt` lists them, and `tests/tools/released/surface.py` lists those of this build. At a
-//! release, run `TANDEM_RELEASE=1 tests/run unit` and commit the list. That only adds entries.
+//! release, run `TANDEM_RELEASE=1 tests/run e2e surface` and commit the list. That only adds entries.
 
 use std::collections::BTreeSet;
 use std::path::Path;

@@ -1,7 +1,5 @@
 //! Mixed releases in one cluster: the state machine version stays at the highest that all nodes support, and advances
 //! automatically once the last node is upgraded. A test build imitates the older release.
-#![cfg(feature = "faults")]
-#![allow(clippy::indexing_slicing, reason = "a test may panic")]
 
 use crate::support::demo::{Demo, release_with_apply_version};
 use crate::support::subnet;

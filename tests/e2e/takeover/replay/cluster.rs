@@ -14,7 +14,7 @@ use super::history::{Moment, Playback};
 use super::phones::{PROBE_MS, Phones};
 use super::tones::MUSIC_HZ;
 use crate::support::demo::Demo;
-use crate::support::{SOON, eventually, timing, tone};
+use crate::support::{SOON, eventually, tone};
 
 /// The time for a step's result beyond the step's own. Unlike in the simulation, a prompt takes seconds.
 const LATE_MAX: Duration = Duration::from_secs(5);
@@ -251,7 +251,7 @@ impl System for Cluster {
         let Moment { step, now_ms, seen, .. } = self.moments.pop().expect("time has passed");
         println!("at {now_ms} ms, after `{step}`: {}: {}", violation.check, violation.detail);
         (self.step, self.refused) = (Some(step), Some(seen));
-        self.late_since.get_or_insert_with(Instant::now).elapsed() < timing::limit(LATE_MAX)
+        self.late_since.get_or_insert_with(Instant::now).elapsed() < LATE_MAX
     }
 
     fn reaction_ms(&self) -> u64 {
