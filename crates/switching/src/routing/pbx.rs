@@ -262,7 +262,8 @@ mod tests {
         let mut pbx = at_an_address();
         pbx.when_down = "+447700900123".into();
         let route = route(&state(pbx), &fixture::Node::default().here, ACME, "", "+442075866660").unwrap();
-        assert!(route.position.is_some() && route.targets.is_empty(), "{route:?}");
+        assert!(route.targets.is_empty(), "{route:?}");
+        assert_eq!(route.position.unwrap().pbx(), Some(("102", "+447700900123")));
         assert_eq!(route.to.number, "+442075866660");
     }
 }
