@@ -1,5 +1,5 @@
-//! Compatibility with backups and data directories of released binaries. `tests/tools/released/make_fixture.py` generates the
-//! fixtures.
+//! Compatibility with backups and data directories of released binaries. `tests/tools/released/make_fixture.py`
+//! generates the fixtures.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -87,11 +87,22 @@ impl Fixture {
         demo
     }
 
-    /// Checks that the node returns all the data that the released binary returned.
-    fn assert_data_intact(&self, demo: &Demo) {
-        for (path, old) in self.expected["lists"].as_object().expect("lists") {
+    /// Checks the lists below this path, and all downloads.
+    fn assert_lists_and_files(&self, demo: &Demo, below: &str) {
+        let lists = self.expected["lists"].as_object().expect("lists");
+        for (path, old) in lists.iter().filter(|(path, _)| path.starts_with(below)) {
             assert_has_all(path, &demo.items(1, &format!("{path}?limit=200")), old);
         }
+        for (path, hash) in self.expected["downloads"].as_object().expect("downloads") {
+            let digest = ring::digest::digest(&ring::digest::SHA256, &demo.download(1, path));
+            let digest: String = digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
+            assert_eq!(*hash, digest, "{path}");
+        }
+    }
+
+    /// Checks that the node returns all the data that the released binary returned.
+    fn assert_data_intact(&self, demo: &Demo) {
+        self.assert_lists_and_files(demo, "/");
         let config: Value =
             serde_json::from_str(&demo.get(1, "/v1/config").expect("an answer").1).expect("JSON");
         assert!(
@@ -99,11 +110,6 @@ impl Fixture {
             "{config}\nlacks part of\n{}",
             self.expected["config"]
         );
-        for (path, hash) in self.expected["downloads"].as_object().expect("downloads") {
-            let digest = ring::digest::digest(&ring::digest::SHA256, &demo.download(1, path));
-            let digest: String = digest.as_ref().iter().map(|byte| format!("{byte:02x}")).collect();
-            assert_eq!(*hash, digest, "{path}");
-        }
         let (events, old) = (demo.all_events(1), &self.expected["events"]);
         let count = old.as_array().expect("events").len();
         eventually(SOON, "all old events", || (events.received().len() >= count).then_some(()));
@@ -204,6 +210,11 @@ fn a_backup_of_format_4_restores_all_data() {
     assert_backup_restores(&Fixture::unpack(4));
 }
 
+#[test]
+fn a_backup_of_format_5_restores_all_data() {
+    assert_backup_restores(&Fixture::unpack(5));
+}
+
 fn assert_backup_restores(fixture: &Fixture) {
     let (succeeded, stderr) = fixture.restore();
     assert!(succeeded && !stderr.contains("migrated"), "{stderr}");
@@ -215,20 +226,56 @@ fn assert_backup_restores(fixture: &Fixture) {
 
 #[test]
 fn a_data_directory_of_format_2_opens_with_all_data() {
-    assert_directory_opens(&Fixture::unpack(2));
+    assert_directory_opens(&Fixture::unpack(2), assert_invoice_is_backfilled);
 }
 
 #[test]
 fn a_data_directory_of_format_4_opens_with_all_data() {
-    assert_directory_opens(&Fixture::unpack(4));
+    assert_directory_opens(&Fixture::unpack(4), assert_invoice_is_backfilled);
 }
 
-fn assert_directory_opens(fixture: &Fixture) {
+#[test]
+fn a_data_directory_of_format_5_opens_with_all_data() {
+    assert_directory_opens(&Fixture::unpack(5), |_| ());
+}
+
+#[test]
+fn a_tenant_archive_of_format_5_is_imported_with_all_data() {
+    let mut fixture = Fixture::unpack(5);
+    // The tenant gets another ID, and this cluster knows the other's nodes only by theirs.
+    for entry in fixture.expected["lists"]["/v1/tenants/acme/ledger"].as_array_mut().unwrap() {
+        entry.as_object_mut().unwrap().retain(|field, _| field != "id" && field != "author");
+    }
+    let mut provider = fixture.expected["config"].clone();
+    provider
+        .as_object_mut()
+        .unwrap()
+        .retain(|list, _| ["rate_decks", "plans", "issuers"].contains(&list.as_str()));
+    let net = subnet();
+    let dir = scratch(&format!("demo-{net}"));
+    fs::write(dir.join("apply.yaml"), provider.to_string()).expect("the apply file");
+    let demo = Demo::start_with_env(net, dir, &fixture.settings);
+    let settings = [
+        format!("TANDEM_API=http://127.0.{net}.1:8080"),
+        format!("TANDEM_PASSPHRASE={}", fixture.text("passphrase")),
+    ];
+    let file = fixture.dir.join("n1/acme.tandem");
+    let (code, out, error) = demo.cli_with_env(&settings, &["tenant", "import", &file.to_string_lossy()]);
+    assert_eq!(code, 0, "{out}{error}");
+    fixture.assert_lists_and_files(&demo, "/v1/tenants/acme/");
+    assert_eq!(
+        demo.items(1, "/v1/tenants/acme/cdrs").len(),
+        fixture.expected["lists"]["/v1/cdrs"].as_array().unwrap().len()
+    );
+    register(&demo, "101");
+}
+
+fn assert_directory_opens(fixture: &Fixture, await_migration: fn(&Demo)) {
     let demo = fixture.open();
     let contacts = |list: &[Value]| list.iter().map(|binding| binding["contact"].clone()).collect::<Vec<_>>();
     let old = fixture.expected["registrations"].as_array().expect("registrations");
     assert_eq!(contacts(&demo.items(1, "/v1/registrations")), contacts(old));
-    assert_invoice_is_backfilled(&demo);
+    await_migration(&demo);
     fixture.assert_data_intact(&demo);
 }
 

@@ -1,11 +1,12 @@
 """Makes a fixture for tests/e2e/upgrade/released.rs with a released binary. Needs Debian's faketime.
 
 Usage: make_fixture.py BINARY FORMAT SUBNET OUTPUT.tar.gz
-Example: make_fixture.py target/released/c9971cd/tandem 2 127.0.42 tests/data/released/format-2.tar.gz
+Example: make_fixture.py "$(tests/tools/released/build d2c99e23)" 5 127.0.42 tests/data/released/format-5.tar.gz
 
 The archive holds a backup, a data directory, and expected.json with the answers of the released binary. The cluster
 starts five weeks in the past and is then restored once. That gives it an invoice, a snapshot that log entries follow,
-and records of a node that no longer exists. All secrets in it are made for the fixture.
+and records of a node that no longer exists. All secrets in it are made for the fixture. From format 5 on, it also
+holds the tenant archive of acme.
 """
 
 import contextlib
@@ -42,6 +43,12 @@ LISTS_4 = [
     *LISTS_2,
     *(f"/v1/{name}" for name in PROVIDER_LISTS_4.split()),
     *(f"{ACME}/{name}" for name in ("chat-groups", "contacts")),
+]
+TENANT_LISTS_5 = "holiday-lists key-profiles locations mailboxes night-modes phone-overrides ring-groups"
+LISTS_5 = [
+    *LISTS_4,
+    *(f"/v1/{name}" for name in ("area-codes", "default-shares", "phone-overrides", "trash")),
+    *(f"{ACME}/{name}" for name in TENANT_LISTS_5.split()),
 ]
 
 
@@ -124,6 +131,26 @@ def configuration_4(phones: str) -> Any:
     }
 
 
+def configuration_5() -> Any:
+    address = {"name": "Acme Ltd", "street": "4 Park Row", "postcode": "LS1 5HD", "city": "Leeds", "country": "GB"}
+    acme = {
+        "name": "acme",
+        "locations": [{"name": "leeds", "callback": "+442075866660", "address": address}],
+        "mailboxes": [{"number": "290", "name": "Reception", "pin": "258046", "members": ["101", "102"]}],
+        "ring_groups": [{"name": "front", "members": [{"to": "101"}, {"to": "102"}], "overflow": {"mailbox": "290"}}],
+        "night_modes": [{"name": "main", "code": "*281"}],
+        "holiday_lists": [{"name": "winter", "days": [{"name": "Break", "date": "12-24", "until": "01-02"}]}],
+        "key_profiles": [{"name": "reception", "keys": [{"type": "night_mode", "value": "main", "label": "Closed"}]}],
+        "phone_overrides": [{"name": "dim", "vendor": "yealink", "settings": {"phone_setting.backlight_time": "30"}}],
+    }
+    return {
+        "tenants": [acme],
+        "area_codes": [{"npa": "465", "state": "NY"}],
+        "default_shares": [{"name": "voicemail", "standard": 8000, "probation": 200}],
+        "phone_overrides": [{"name": "ntp", "vendor": "yealink", "settings": {"local_time.ntp_server1": "localhost"}}],
+    }
+
+
 def configure_2(node: Node, phones: str) -> None:
     prompt, rates = node.folder / "hello.wav", node.folder / "rates.csv"
     with wave.open(str(prompt), "wb") as file:
@@ -191,6 +218,11 @@ def stored_items(node: Node, path: str) -> list[Any]:
 def record(node: Node, phones: str, version: int) -> Any:
     """Adds records that only the log has, takes a backup during a call, and returns what the API answers."""
     is_format_2 = version >= 2
+    if version >= 5:
+        # Cluster time does not follow the five weeks by itself.
+        node.cli("cluster", "time", "--set")
+        node.json(f"{ACME}/extensions/199", "PUT", {"name": "For the trash", "password": "secret-of-199"})
+        node.json(f"{ACME}/extensions/199", "DELETE")
     caller, callee = make_calls(node, phones, is_format_2)
     tenant_token = node.json("/v1/tokens", "POST", {"tenant": "acme"}, **{"Idempotency-Key": "fixture"})
     if is_format_2:
@@ -205,11 +237,13 @@ def record(node: Node, phones: str, version: int) -> Any:
         with contextlib.suppress(OSError):
             node.json("/v1/tenants/other", "PUT", {"domain": DOMAIN}, **{"Idempotency-Key": "refused"})
     expected = {"token": node.token, "tenant_token": tenant_token["token"], "events": events(node)}
-    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4}[version]
+    lists = {0: LISTS_0, 2: LISTS_2, 4: LISTS_4, 5: LISTS_5}[version]
     expected["lists"] = {path: stored_items(node, path) for path in lists}
     expected["config"] = node.json("/v1/config")
     expected["registrations"] = node.json("/v1/registrations")["items"]
     expected["downloads"] = downloads(node) if is_format_2 else {}
+    if version >= 5:
+        node.cli("tenant", "export", "acme", node.folder / "acme.tandem")
     expect(callee.call("101", caller), 200)
     expected["active_call"] = node.json("/v1/calls")["items"][0]["id"]
     node.cli("backup", node.folder / "backup")
@@ -231,6 +265,8 @@ def main() -> None:
                 configure_2(first, phones)
             if version >= 4:
                 first.json("/v1/config", "POST", configuration_4(phones))
+            if version >= 5:
+                first.json("/v1/config", "POST", configuration_5())
             make_calls(first, phones, is_format_2)
             if is_format_2:
                 wait_for("the recording", lambda: first.json(f"{ACME}/recordings")["items"])
@@ -245,8 +281,9 @@ def main() -> None:
         identity = second.folder / "data/identity.json"
         identity.write_text(json.dumps(json.loads(identity.read_text()) | {"birth": None}))
         with tarfile.open(output, "w:gz") as archive:
-            for name in ("backup", "data", "expected.json", "tandem.toml", *(["storage.key"] if version >= 4 else [])):
-                archive.add(second.folder / name, name)
+            for name in ("backup", "data", "expected.json", "tandem.toml", "storage.key", "acme.tandem"):
+                if (second.folder / name).exists():
+                    archive.add(second.folder / name, name)
 
 
 if __name__ == "__main__":

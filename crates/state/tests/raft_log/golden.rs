@@ -1,8 +1,8 @@
 //! Golden tests. Released encodings and state machine versions are frozen: the same log must always encode to the same
 //! bytes, and give the same outcomes, hash, snapshot and archive.
 //!
-//! The files are in `tests/data/state`, and `TANDEM_REWRITE=1 tests/run unit state` rewrites those of the newest
-//! version.
+//! The files are in `tests/data/state`, and `TANDEM_REWRITE=1 tests/run unit state` rewrites those of a version
+//! that is not released yet.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -20,10 +20,11 @@ use tandem_state::{Batch, Command, EventKind, State};
 const FIRST: ApplyVersion = ApplyVersion(FIRST_APPLY_VERSION);
 const NEWEST: ApplyVersion = ApplyVersion(NEWEST_APPLY_VERSION);
 
-/// Compares `bytes` with a golden file, after rewriting it if `TANDEM_REWRITE` is set and its version is the newest.
+/// Compares `bytes` with a golden file, after rewriting it if `TANDEM_REWRITE` is set and its version is open.
 fn matches_golden(name: &str, bytes: &[u8]) {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../../tests/data/state").join(name);
-    let is_open = name.contains(&format!("-v{NEWEST_APPLY_VERSION}."));
+    let is_closed = path.with_file_name(format!("fields-v{NEWEST_APPLY_VERSION}.txt")).exists();
+    let is_open = !is_closed && name.contains(&format!("-v{NEWEST_APPLY_VERSION}."));
     if is_open && std::env::var_os("TANDEM_REWRITE").is_some() {
         fs::write(&path, bytes).unwrap();
     }
@@ -136,8 +137,8 @@ fn a_closed_version_gains_no_resource_type_and_no_step() {
     let types =
         |version| (1..128).filter(|n| decode::<Kind>(&tag(*n), ApplyVersion(version)).is_ok()).count();
     let steps = |version| Step::KINDS.iter().filter(|kind| Step::kind_since(kind) <= version).count();
-    assert_eq!([1, 2, 3, 4].map(types), [26, 26, 37, 54]);
-    assert_eq!([1, 2, 3, 4].map(steps), [18, 18, 18, 19]);
+    assert_eq!([1, 2, 3, 4, 5].map(types), [26, 26, 37, 54, 64]);
+    assert_eq!([1, 2, 3, 4, 5].map(steps), [18, 18, 18, 19, 22]);
 }
 
 /// The variant number in a value's encoding.
