@@ -25,6 +25,7 @@ use crate::leadership::clock::{boot_us, wall_s};
 use crate::leadership::death_notice::ExitNotice;
 use crate::leadership::lease::Lease;
 use crate::leadership::time_steps::TimeReport;
+use crate::legacy;
 use crate::membership::invitation::JoinToken;
 use crate::membership::member::MemberRequest;
 use crate::node::Node;
@@ -165,9 +166,6 @@ pub enum HashError {
     NoQuorum,
 }
 
-/// From this state machine version on, every member knows non-voting nodes.
-const NON_VOTING_SINCE: u16 = 4;
-
 /// Why a join token could not be created.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum InviteError {
@@ -181,7 +179,10 @@ pub enum InviteError {
     #[error("this node is a witness and cannot issue certificates: use a full node")]
     NoAuthority,
     /// A leader of an older release would promote a non-voting node.
-    #[error("a non-voting node needs state machine version {}: upgrade every node first", NON_VOTING_SINCE)]
+    #[error(
+        "a non-voting node needs state machine version {}: upgrade every node first",
+        legacy::NON_VOTING_SINCE
+    )]
     UpgradeFirst,
     /// The CA's certificate can't be read.
     #[error("{0}")]
@@ -444,7 +445,7 @@ impl Cluster {
         non_voting: bool,
         ttl: Duration,
     ) -> Result<String, InviteError> {
-        if non_voting && self.node().shared.view.load().apply_version < NON_VOTING_SINCE {
+        if non_voting && legacy::predates_non_voters(&self.node().shared.view.load()) {
             return Err(InviteError::UpgradeFirst);
         }
         let authority = self.node().secrets.current().authority;

@@ -14,6 +14,7 @@ mod emergency_outbox;
 mod feed;
 mod files;
 mod leadership;
+mod legacy;
 mod membership;
 mod node;
 mod proposals;

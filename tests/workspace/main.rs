@@ -10,6 +10,7 @@ mod links;
 mod lists;
 mod sizes;
 mod stored_fields;
+mod versions;
 
 use serde_json::Value;
 use std::collections::BTreeSet;

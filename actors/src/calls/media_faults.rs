@@ -5,14 +5,11 @@ use tandem_state::Command;
 use tandem_switching::call::Input;
 use tandem_transport::rtp::SessionCounters;
 
-/// The state machine version from which a CDR can name an RTP source that was refused.
-const REFUSED_SOURCE_SINCE: u16 = 5;
-
 /// The input for a call whose media session has closed. A call that is too short for any evidence needs none.
-pub(super) fn evidence(counters: &SessionCounters, apply_version: u16) -> Option<Input> {
-    let storable = |evidence: Evidence| match apply_version {
-        REFUSED_SOURCE_SINCE.. => evidence,
-        _ => Evidence { refused_ms: 0, ..evidence },
+pub(super) fn evidence(counters: &SessionCounters, stores_refused: bool) -> Option<Input> {
+    let storable = |evidence: Evidence| match stores_refused {
+        true => evidence,
+        false => Evidence { refused_ms: 0, ..evidence },
     };
     let ends = || counters.ends.iter().map(|end| storable(end.evidence));
     let has_any = ends().any(|end| end.expected_ms >= 2_000 || end.unconfirmed.packets >= 100);

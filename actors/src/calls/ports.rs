@@ -5,6 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use tandem_callflow::{Event, WebhookRequest};
 use tandem_media::plan::{EndId, MediaPlan};
+use tandem_state::calls::legacy;
 use tandem_state::config::StoredAudio;
 use tandem_state::{CallId, Cause, Command, NodeEpoch, NodeId, TenantId};
 use tandem_switching::call::{self, Effect, ResolveRequest};
@@ -312,13 +313,13 @@ impl CallPorts {
     fn close_media(&self, slot: &Arc<Slot<Call>>) {
         let (closing, slot) = (self.media.close(), Arc::clone(slot));
         let view = self.calls.node.cluster.view();
-        let version = view.apply_version;
+        let stores_refused = !legacy::predates_refused_sources(&view);
         let has_lost_party =
             view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
             if let Some(input) =
-                counters.as_ref().and_then(|counters| super::media_faults::evidence(counters, version))
+                counters.as_ref().and_then(|counters| super::media_faults::evidence(counters, stores_refused))
             {
                 slot.answer(input);
             }

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 
 use tandem_media::plan::MediaPlan;
 use tandem_media::track::Track;
+use tandem_state::conferences::legacy;
 use tandem_state::config::StoredAudio;
 use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
 use tandem_switching::call::CALLER_NAME_SOURCE;
@@ -72,9 +73,6 @@ const IDLE_TIME: Duration = Duration::from_secs(6);
 /// A recording with missing pieces is committed as it is after this many checks.
 const CHECKS_MAX: u32 = 10;
 
-/// The state machine version from which all nodes take copies of recorded names.
-const NAME_COPIES_SINCE: u16 = 5;
-
 /// Limits the recordings that are assembled at once, because each is in memory until it is stored. The others wait on
 /// disk.
 static ASSEMBLIES: Semaphore = Semaphore::const_new(2);
@@ -122,7 +120,7 @@ impl Recordings {
     }
 
     fn send_name(&self, recording: u128, name: Track) {
-        if self.node.cluster.view().apply_version >= NAME_COPIES_SINCE {
+        if !legacy::predates_name_copies(&self.node.cluster.view()) {
             let message =
                 encode(&CallPeerMessage::RecordedName { recording, audio: name.narrow, wideband: name.wide });
             replica_nodes(&self.node)

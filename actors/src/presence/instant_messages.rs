@@ -7,6 +7,7 @@ use std::time::Duration;
 use tandem_sip::message::Message;
 use tandem_state::config::{InstantMessage, Rows};
 use tandem_state::messaging::chat::ChatAction;
+use tandem_state::messaging::legacy;
 use tandem_state::{State, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::presence::instant_message;
@@ -60,7 +61,7 @@ pub(crate) fn on_response(client: &Client, response: &Message) {
     let Some((tenant, id)) = instant_message::answered(&view, response).filter(|_| result != "failed") else {
         return;
     };
-    if view.apply_version < instant_message::CHAT_SINCE {
+    if legacy::predates_chat(&view) {
         return client.node.remove::<InstantMessage>(vec![(tenant, id)]);
     }
     let node = Arc::clone(&client.node);

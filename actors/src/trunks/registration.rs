@@ -7,6 +7,7 @@ use std::time::{Duration, Instant};
 
 use tandem_sip::message::Message;
 use tandem_state::config::Trunk;
+use tandem_state::trunks::legacy;
 use tandem_state::{Command, State, TenantId};
 use tandem_switching::context::NodeContext;
 use tandem_switching::endpoint::Input;
@@ -139,7 +140,7 @@ impl Held {
 
     /// The command for a result that the replicated state does not have yet. All nodes route by that state.
     fn unreplicated_status(&self, view: &State) -> Option<Command> {
-        self.current.iter().filter(|_| view.replicates_trunk_registration()).find_map(
+        self.current.iter().filter(|_| !legacy::keeps_registration_local(view)).find_map(
             |(trunk, (_, status))| {
                 let failure = match *status {
                     RegistrationStatus::Pending => return None,

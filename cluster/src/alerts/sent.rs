@@ -13,11 +13,10 @@ use super::PeerAlert;
 use crate::cluster::Cluster;
 use crate::diagnostics::status::Status;
 use crate::leadership::clock::wall_ms;
+use crate::legacy;
 use crate::rpc::Method;
 use crate::version::read_message;
 
-/// The state machine version from which every node answers [`Method::SentAlerts`].
-const SHARED_SINCE: u16 = 5;
 /// The most rows in one response. The next request gets the rest.
 const PAGE_MAX: usize = 1_000;
 /// How long a cleared alert is remembered, so that it overrides the row of a node that was cut off.
@@ -144,7 +143,7 @@ impl Cluster {
     pub async fn fetch_sent_alerts(&self, status: &Status) -> bool {
         let (node, sent) = (self.node(), self.alert_board().sent());
         sent.expire(wall_ms());
-        if self.view().apply_version < SHARED_SINCE {
+        if legacy::keeps_sent_alerts_local(&self.view()) {
             return false;
         }
         let peers = status.nodes.iter().filter(|peer| peer.rtt_ms.is_some() && peer.id != node.id());

@@ -1,7 +1,7 @@
 //! `doctor`'s check of the invoices from before version 5. Their faults are history, so they raise no alert.
 
 use tandem_state::State;
-use tandem_state::billing::BOOKS_SINCE;
+use tandem_state::billing::legacy;
 use tandem_state::config::Invoice;
 
 use super::doctor::{Finding, Level};
@@ -14,7 +14,7 @@ const LISTED_MAX: usize = 10;
 pub(super) fn finding(view: &State) -> Option<Finding> {
     let all = view.config().invoices.values();
     let older: Vec<&Invoice> = all.filter(|invoice| invoice.coverage.is_none()).collect();
-    (view.apply_version >= BOOKS_SINCE && !older.is_empty()).then(|| describe(view, &older))
+    (!legacy::predates_books(view) && !older.is_empty()).then(|| describe(view, &older))
 }
 
 fn describe(view: &State, older: &[&Invoice]) -> Finding {

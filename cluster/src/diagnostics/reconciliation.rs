@@ -256,7 +256,7 @@ impl StreamTally {
 mod tests {
     use tandem_state::alerts::AlertKind;
     use tandem_state::archive::{ArchiveRecord, StreamHead};
-    use tandem_state::billing::{BOOKS_SINCE, Receivable};
+    use tandem_state::billing::Receivable;
     use tandem_state::config::{AccountSettings, ConfigChange, RateDeck, Tenant};
     use tandem_state::{
         Account, Batch, ClusterTime, Command, Incarnation, LedgerEntry, NewEntry, NodeId, Origin, Principal,
@@ -344,7 +344,7 @@ mod tests {
             Command::Configure { changes: vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)] };
         let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
         let proposal = Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command };
-        let mut intact = State::default().at_version(BOOKS_SINCE);
+        let mut intact = State::default().at_version(5);
         let applied = intact.apply(1, &Batch { stamp: ClusterTime(1), proposals: vec![proposal] });
         let mut wrong = intact.clone();
         let unpaid = Receivable { open: Money(10_000), due: ClusterTime(1), attempts: 0 };

@@ -5,10 +5,9 @@ use tandem_state::nodes::clock::TimeStep;
 use tandem_state::{ClusterTime, Command, NodeId, Principal, Proposal};
 
 use crate::leadership::clock::{IN_STEP_MS, boot_us, median_of_quorum};
+use crate::legacy;
 use crate::node::{Node, PeerProbe};
 
-/// The state machine version that records steps.
-const STEPS_SINCE: u16 = 5;
 /// A shorter downtime moves the timestamps themselves.
 const RECORDED_MIN_MS: u64 = 5_000;
 
@@ -57,7 +56,7 @@ fn step_to_clocks(node: &Node, report: &TimeReport) -> Option<Command> {
         return None;
     }
     tracing::info!(from = report.cluster_time.0, to = to.0, "stepping cluster time over the downtime");
-    Some(match view.apply_version >= STEPS_SINCE && lag_ms > RECORDED_MIN_MS {
+    Some(match !legacy::predates_time_steps(&view) && lag_ms > RECORDED_MIN_MS {
         true => Command::Time(TimeStep::Downtime(to)),
         false => advance(node, view.clock.stamp_at(to)),
     })

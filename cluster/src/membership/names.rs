@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
 use tandem_state::{EventKind, NodeId, State};
 
+use crate::legacy;
 use crate::node::Node;
 use crate::rpc::Method;
 use crate::storage::archive::ArchiveError;
@@ -24,9 +25,6 @@ use crate::storage::segment::{Cursor, SegmentError, replace_file};
 use crate::version::read_message;
 
 pub(crate) type Names = OrdMap<NodeId, String>;
-
-/// From this state machine version on, nodes give each other the names, and backups have them.
-pub(crate) const SHARED_SINCE: u16 = 5;
 
 const FILE: &str = "node-names.json";
 /// The interval of scans. It limits how much a start has to scan.
@@ -83,7 +81,7 @@ pub(crate) async fn learn_from_peers(node: Arc<Node>) {
     let mut answered = BTreeSet::new();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
-        if node.shared.view.load().apply_version < SHARED_SINCE {
+        if legacy::keeps_names_local(&node.shared.view.load()) {
             continue;
         }
         let unasked: Vec<NodeId> = node.others().into_iter().filter(|id| !answered.contains(id)).collect();

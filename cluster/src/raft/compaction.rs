@@ -11,8 +11,9 @@ use tokio::time::{sleep, timeout};
 use super::LogId;
 use crate::cluster::Cluster;
 use crate::diagnostics::doctor::{Finding, Level};
+use crate::legacy;
 use crate::node::Node;
-use crate::security::encryption::{CHECK, ENCRYPTED_SINCE};
+use crate::security::encryption::CHECK;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const TIMEOUT: Duration = Duration::from_secs(60);
@@ -100,7 +101,7 @@ impl Node {
 
     /// The state of encryption at rest, for `tandem doctor`.
     pub(crate) fn encryption_finding(&self) -> Finding {
-        let todo = match self.shared.view.load().apply_version < ENCRYPTED_SINCE {
+        let todo = match legacy::stores_plain_data(&self.shared.view.load()) {
             true => "finish the upgrade: the node then encrypts them by itself",
             false => "the node encrypts them by itself; if this warning stays, see the node's log",
         };
@@ -114,7 +115,7 @@ impl Node {
 
 /// Migrates a node that stores plain data, as soon as it can no longer be downgraded. Ends when that is done.
 pub(crate) async fn encrypt_when_possible(node: Arc<Node>) {
-    while !node.encryption.is_active() && node.shared.view.load().apply_version < ENCRYPTED_SINCE {
+    while !node.encryption.is_active() && legacy::stores_plain_data(&node.shared.view.load()) {
         sleep(5 * POLL_INTERVAL).await;
     }
     while let Err(why) = node.encrypt_storage().await {

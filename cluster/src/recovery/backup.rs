@@ -29,6 +29,7 @@ use tandem_state::{
 
 use crate::config::Timing;
 use crate::leadership::clock::wall_ms;
+use crate::legacy;
 use crate::membership::identity::Identity;
 use crate::membership::names;
 use crate::membership::setup::{InitError, Initialised};
@@ -164,7 +165,7 @@ impl Node {
         for hash in state.local_files().collect::<BTreeSet<FileHash>>() {
             self.put_file(&mut encryptor, hash)?;
         }
-        if state.apply_version >= names::SHARED_SINCE {
+        if !legacy::keeps_names_local(&state) {
             put(&mut encryptor, &BackupPart::Names(names::listed(&state)))?;
         }
         put(&mut encryptor, &BackupPart::End(checksum))?;

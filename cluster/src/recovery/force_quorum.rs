@@ -20,6 +20,7 @@ use tokio::net::TcpStream;
 
 use crate::cluster::StartError;
 use crate::config::Timing;
+use crate::legacy;
 use crate::membership::identity::{DirectoryLock, Fork, Identity, LostVoter};
 use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
@@ -28,9 +29,6 @@ use crate::rpc::handshake::random_number;
 use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
 use crate::storage::segment::SegmentError;
-
-/// The state machine version from which a forced quorum is noted in the state.
-const RECOVERY_NOTED_SINCE: u16 = 5;
 
 /// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -275,7 +273,7 @@ impl OfflineNode {
             payload: EntryPayload::Membership(single_voter.map_err(|e| raft(&e))?),
         };
         let mut entries = vec![entry];
-        if self.state.apply_version >= RECOVERY_NOTED_SINCE {
+        if !legacy::omits_recovery_note(&self.state) {
             let log_id = LogId::new(RaftLeaderId::new(term, me), self.last.index + 2);
             entries.push(Entry { log_id, payload: EntryPayload::Normal(self.note_recovery().into()) });
         }

@@ -14,6 +14,7 @@ use tokio::sync::Mutex;
 
 use crate::cluster::{Cluster, ProposeError};
 use crate::leadership::clock::wall_s;
+use crate::legacy;
 use crate::membership::identity::to_hex;
 use crate::node::Node;
 use crate::rpc::Method;
@@ -22,8 +23,6 @@ use crate::security::secrets::{Secrets, SecretsError};
 use crate::security::tls::{Authority, NodeCertificate};
 use crate::version::read_message;
 
-/// From this state machine version on, every member knows the steps.
-const SINCE: u16 = 5;
 const RPC_TIMEOUT: Duration = Duration::from_secs(6);
 /// The last step closes connections, so its response can be lost. A repeated step changes nothing.
 const RPC_TRIES: u32 = 3;
@@ -36,7 +35,10 @@ pub enum ReplaceCaError {
     #[error("this node is a witness and cannot issue certificates: use a full node")]
     Witness,
     /// A member may run a release that cannot do it.
-    #[error("replacing the CA needs state machine version {}: upgrade every node first", SINCE)]
+    #[error(
+        "replacing the CA needs state machine version {}: upgrade every node first",
+        legacy::CA_REPLACEMENT_SINCE
+    )]
     UpgradeFirst,
     /// A member did not take a step.
     #[error(
@@ -117,7 +119,7 @@ impl<'a> Coordinator<'a> {
         }
         let position = node.propose(Principal::Node(node.id()), None, Command::Tick).await?.position;
         let view = node.shared.view.load_full();
-        if view.apply_version < SINCE {
+        if legacy::predates_ca_replacement(&view) {
             return Err(ReplaceCaError::UpgradeFirst);
         }
         let random = random_number().map_err(|error| ReplaceCaError::NotGenerated(error.to_string()))?;

@@ -16,8 +16,6 @@ use crate::cluster::StartError;
 use crate::diagnostics::doctor::{Finding, Level};
 use crate::storage::segment::{SegmentError, replace_file};
 
-/// Older releases cannot read encrypted data, so a node encrypts only once it cannot be downgraded anyway.
-pub(crate) const ENCRYPTED_SINCE: u16 = 4;
 /// The name of the check in `tandem doctor`.
 pub(crate) const CHECK: &str = "storage key";
 const MARKER: &str = "encryption.json";
@@ -69,7 +67,7 @@ impl Encryption {
             if let Err(error) = self.write_marker(key) {
                 tracing::warn!(%error, "cannot record the storage key's new place");
             }
-        } else if (is_new_cluster || self.marker.is_some()) && crate::version::newest() >= ENCRYPTED_SINCE {
+        } else if (is_new_cluster || self.marker.is_some()) && !crate::legacy::imitates_plain_release() {
             self.activate().map_err(StartError::StorageKey)?;
         }
         Ok(())

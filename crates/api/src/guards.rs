@@ -10,10 +10,8 @@ pub(crate) mod reauthentication;
 pub(crate) mod users;
 
 use tandem_state::TenantId;
-use tandem_state::billing::BOOKS_SINCE;
 use tandem_state::commerce::{NumberState, recipients};
 use tandem_state::config::{AnyResource, ConfigChange, Device, Extension, Handset, Kind, Tenant};
-use tandem_state::shares::SHARES_SINCE;
 
 use crate::api::Api;
 use crate::problem::Problem;
@@ -63,7 +61,7 @@ fn check_calls(session: &Session, tenant: TenantId, wanted: &Extension) -> Resul
     let own = view.tenant(tenant).and_then(|tenant| tenant.limits.calls);
     let most = own.unwrap_or(0).max(EXTENSION_CALLS_MAX);
     let former = view.extension(tenant, &wanted.number).and_then(|former| former.calls);
-    if view.apply_version < SHARES_SINCE || wanted.calls <= former.max(Some(most)) {
+    if tandem_state::shares::legacy::predates_shares(view) || wanted.calls <= former.max(Some(most)) {
         return Ok(());
     }
     Err(Problem::invalid(
@@ -105,8 +103,9 @@ fn ageing_warning(session: &Session, change: &ConfigChange, number: &str) -> Opt
 fn issuer_warning(session: &Session, wanted: &Tenant) -> Option<String> {
     let issuer = |one: &Tenant| Some(one.account.as_ref()?.invoices.as_ref()?.issuer.clone());
     let former = issuer(session.view.tenant_by_name(&wanted.name)?.1)?;
-    (session.view.apply_version >= BOOKS_SINCE && issuer(wanted).as_ref() != Some(&former))
-        .then(|| format!("issuer {former} invoices tenant {} for the month so far at once", wanted.name))
+    (!tandem_state::billing::legacy::predates_books(&session.view)
+        && issuer(wanted).as_ref() != Some(&former))
+    .then(|| format!("issuer {former} invoices tenant {} for the month so far at once", wanted.name))
 }
 
 fn warning(session: &Session, change: &ConfigChange) -> Option<String> {

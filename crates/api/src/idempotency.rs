@@ -25,7 +25,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use tandem_cluster::MessageKey;
 use tandem_state::command::IdempotencyKey;
-use tandem_state::nodes::CachedOutcome;
+use tandem_state::nodes::{CachedOutcome, legacy};
 use tandem_state::outcome::StoredResponse;
 use tandem_state::{Command, Principal, Refusal, Reply};
 use tokio::sync::watch;
@@ -38,8 +38,6 @@ use crate::problem::Problem;
 use crate::session::bearer;
 use crate::token;
 
-/// The state machine version that has `Command::StoreResponse` and `Command::LockKey`.
-const STORES_SINCE: u16 = 5;
 /// How often a request looks whether another node has released its key.
 const LOCK_POLL: Duration = Duration::from_millis(20);
 /// Without a quorum, the request goes on after this time, and its handler decides whether it needs one.
@@ -117,7 +115,7 @@ impl FromRequestParts<Api> for Exclusive {
     async fn from_request_parts(parts: &mut Parts, api: &Api) -> Result<Self, Problem> {
         let Some(attempt) = parts.extensions.get::<Arc<Attempt>>().cloned() else { return Ok(Exclusive) };
         // Without a quorum, the handler decides whether it can act.
-        if api.cluster.view().apply_version < STORES_SINCE || !api.cluster.has_quorum() {
+        if legacy::predates_stored_responses(&api.cluster.view()) || !api.cluster.has_quorum() {
             return Ok(Exclusive);
         }
         let (principal, key) = &attempt.row;
@@ -247,7 +245,10 @@ async fn respond(api: &Api, attempt: &Arc<Attempt>, mut request: Request, next: 
         return stored::replay(api, &attempt.cipher, &stored::no_content());
     }
     let leaves_no_trace = is_dry_run || attempt.is_repeatable.load(Ordering::Relaxed);
-    if leaves_no_trace || !response.status().is_success() || api.cluster.view().apply_version < STORES_SINCE {
+    if leaves_no_trace
+        || !response.status().is_success()
+        || legacy::predates_stored_responses(&api.cluster.view())
+    {
         return response;
     }
     store(api, attempt, key.clone(), response).await

@@ -3,6 +3,7 @@
 pub(crate) use base16ct::lower::encode_string as hex;
 use sha2::{Digest, Sha256};
 use tandem_state::config::{ConfigChange, Token};
+use tandem_state::shares::legacy;
 use tandem_state::{ClusterTime, Command, Principal, State, TenantId};
 
 use crate::api::Api;
@@ -80,7 +81,7 @@ pub(crate) fn owner_name(view: &State, owner: TenantId) -> &str {
 /// The changes that delete an owner's expired tokens. From version 5 the leader's tick does that, and a second removal
 /// would be refused.
 pub(crate) fn purge_expired(view: &State, owner: TenantId) -> impl Iterator<Item = ConfigChange> {
-    let purged = if view.apply_version >= tandem_state::shares::SHARES_SINCE { 0 } else { PURGED_MAX };
+    let purged = if legacy::keeps_expired_tokens(view) { PURGED_MAX } else { 0 };
     let expired = view.all_of::<Token>(owner).filter(|token| !token.is_unexpired(view.time)).take(purged);
     expired.map(move |token| ConfigChange::remove::<Token>(owner_name(view, owner), &token.id))
 }

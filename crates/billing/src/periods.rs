@@ -3,7 +3,7 @@
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Zoned};
-use tandem_state::billing::{BOOKS_SINCE, ZONE_SLACK_MS};
+use tandem_state::billing::{ZONE_SLACK_MS, legacy};
 use tandem_state::{Account, ClusterTime, PeriodBounds, State, TenantId};
 
 /// The most accounts whose periods one command opens.
@@ -30,7 +30,7 @@ fn next(view: &State, tenant: TenantId, now: ClusterTime) -> Option<PeriodBounds
     let account = view.billing.accounts().get(&tenant)?;
     let mut in_month = account.month_to_open(confirmed).unwrap_or(confirmed);
     // In a new time zone, the month that has just ended may last a few more hours. It must not be opened again.
-    if view.apply_version >= BOOKS_SINCE && account.month.ends <= confirmed {
+    if !legacy::ignores_zone_changes(view) && account.month.ends <= confirmed {
         in_month = in_month.max(account.month.ends.plus_ms(ZONE_SLACK_MS));
     }
     let (today, first) = (date(now)?, date(in_month)?.first_of_month());

@@ -12,14 +12,13 @@ use tandem_integrations::graph::{Graph, Mailbox};
 use tandem_integrations::{Egress, ErrorKind, RemoteError};
 use tandem_state::bounds::truncate;
 use tandem_state::config::{Calendar, ConfigChange, MicrosoftApp};
+use tandem_state::tenants::legacy;
 use tandem_state::{ClusterTime, Command, State, TenantId};
 use tandem_transport::http::{HttpClient, HttpClientError};
 
 use self::icalendar::{BusyInterval, Owner};
 use crate::runner::{Failure, Job};
 
-/// The state machine version from which a calendar stores its last error.
-const ERROR_SINCE: u16 = 3;
 /// The timeout of one HTTP request.
 const HTTP_TIMEOUT: Duration = Duration::from_secs(20);
 /// How far ahead events are read. They still apply while the calendar server is down.
@@ -89,7 +88,7 @@ impl Fetched {
         // A time that has passed is cleared too, because BLF follows only changes of the state.
         updated.busy_until = icalendar::until(&self.busy, now).unwrap_or_default();
         // An earlier state machine version would refuse the whole command.
-        if view.apply_version >= ERROR_SINCE {
+        if !legacy::omits_calendar_error(view) {
             updated.calendar.as_mut()?.error = self.error;
         }
         let name = view.tenant(source.tenant)?.name.clone();

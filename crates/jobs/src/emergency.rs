@@ -11,7 +11,7 @@ use tandem_integrations::Egress;
 use tandem_state::commerce::recipients;
 use tandem_state::config::{Location, User, UserRole};
 use tandem_state::emergency::calls::{KEPT_MS, alerts};
-use tandem_state::emergency::{EmergencyCall, SINCE};
+use tandem_state::emergency::{EmergencyCall, legacy};
 use tandem_state::{CallId, Command, State, TenantId};
 
 use crate::TextMail;
@@ -63,7 +63,7 @@ impl Reports {
         unsent.retain(|to| !self.sent().contains(&sent_mail(call, to)));
         call.is_notified |= unsent.is_empty();
         let is_news = stored.is_none_or(|stored| stored.clone().merge(call));
-        let commits = is_news && view.apply_version >= SINCE && view.tenant(call.tenant).is_some();
+        let commits = is_news && !legacy::predates_call_records(view) && view.tenant(call.tenant).is_some();
         let mails = unsent.into_iter().filter(|_| !is_over).map(Some);
         mails
             .chain(commits.then_some(None))
@@ -93,7 +93,7 @@ impl Job for Reports {
             let before = tasks.len();
             tasks.extend(self.tasks_of(&view, call));
             // Until the cluster can store a failure, this node keeps it for its alert.
-            let is_kept = view.apply_version < SINCE && now.since_ms(call.at) < KEPT_MS;
+            let is_kept = legacy::predates_call_records(&view) && now.since_ms(call.at) < KEPT_MS;
             tasks.len() > before || is_kept
         });
         self.sent().retain(|(id, ..)| pending.iter().any(|call| call.id == *id));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use tandem_billing::invoice::{Backfill, StoredDocument, faults_of};
 use tandem_cluster::Cluster;
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{BOOKS_SINCE, InvoiceBackfill, TaxSum};
+use tandem_state::billing::{InvoiceBackfill, TaxSum, legacy};
 use tandem_state::commerce::Action;
 use tandem_state::config::Invoice;
 use tandem_state::{Command, TenantId};
@@ -36,7 +36,7 @@ impl Job for Backfilling {
 
     fn keys(&self) -> Vec<()> {
         let view = self.cluster.view();
-        if view.apply_version < BOOKS_SINCE || self.is_done.load(Ordering::Relaxed) {
+        if legacy::predates_books(&view) || self.is_done.load(Ordering::Relaxed) {
             return Vec::new();
         }
         let is_done = !view.config().invoices.values().any(|invoice| invoice.awaits_backfill());

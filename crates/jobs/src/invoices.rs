@@ -2,13 +2,16 @@
 //!
 //! Months are invoiced in batches, one batch at a time, so a run of any size takes one thread.
 
+mod legacy;
+
 use std::time::Duration;
 
 use futures_util::future::{OptionFuture, try_join_all};
-use tandem_billing::invoice::{Charges, Closing, Document, Draft, Numbering, Printer, due_months};
+use tandem_billing::invoice::{Closing, Draft, Numbering, Printer, due_months};
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::Archive;
-use tandem_state::billing::{BOOKS_SINCE, MonthBill};
+use tandem_state::billing::MonthBill;
+use tandem_state::billing::legacy::{predates_books, predates_rounding};
 use tandem_state::commerce::Action;
 use tandem_state::{Command, FileHash, State, TenantId};
 use tokio::time::Instant;
@@ -19,8 +22,6 @@ use crate::runner::{Failure, Job};
 pub(crate) const BATCH: usize = 4;
 /// The least time for a batch while calls are up, which leaves the disks and cores to them: 10,000 months take 4 minutes.
 pub(crate) const BATCH_PACE: Duration = Duration::from_millis(96);
-/// The state machine version that has rounded invoices.
-const ROUNDING_VERSION: u16 = 3;
 
 pub(crate) struct Invoicing(pub(crate) Cluster);
 
@@ -68,12 +69,8 @@ struct Rendered {
 type Closed = (Closing, Option<Rendered>);
 
 async fn invoice_batch(cluster: &Cluster, tenants: Vec<TenantId>) -> Result<(), String> {
-    if cluster.view().apply_version < ROUNDING_VERSION {
-        let mut result = Ok(());
-        for tenant in tenants {
-            result = result.and(issue_unrounded(cluster, tenant).await);
-        }
-        return result;
+    if predates_rounding(&cluster.view()) {
+        return legacy::issue_unrounded(cluster, tenants).await;
     }
     let (archive, view) = (cluster.archive(), cluster.view());
     let (closed, waiting) =
@@ -110,7 +107,7 @@ fn render(printer: &mut Printer, view: &State, tenant: TenantId, draft: &Draft) 
     if !printed.is_faithful {
         tracing::warn!(%tenant, number, "an invoice has text or a logo that cannot be printed; change it");
     }
-    let ubl = (view.apply_version >= BOOKS_SINCE).then(|| statement.ubl(number).ok()).flatten();
+    let ubl = (!predates_books(view)).then(|| statement.ubl(number).ok()).flatten();
     Some(Rendered { document: statement.to_bytes(), pdf: printed.pdf, ubl: ubl.map(String::into_bytes) })
 }
 
@@ -118,20 +115,6 @@ async fn store_files(cluster: &Cluster, (closing, files): Closed) -> Result<Mont
     let Some(Rendered { document, pdf, ubl }) = files else { return Ok(closing.bill) };
     let (document, pdf) = (store(cluster, document).await?, store(cluster, pdf).await?);
     Ok(closing.into_bill(document, pdf, store_if_some(cluster, ubl).await?))
-}
-
-/// Issues an invoice that every node understands during an upgrade.
-async fn issue_unrounded(cluster: &Cluster, tenant: TenantId) -> Result<(), String> {
-    let (archive, view) = (cluster.archive(), cluster.view());
-    let Some(month) = view.billing.oldest_closed_month(&view.common, tenant) else { return Ok(()) };
-    let until = month.until;
-    let read = move || {
-        let charges = Charges::read(&view, &archive, tenant, &month)?;
-        Ok::<_, String>((Document::of(&view, tenant, &month, &charges), charges.cost()))
-    };
-    let (document, usage) = blocking(read).await??;
-    let document = store_if_some(cluster, document.map(|document| document.to_bytes())).await?;
-    crate::commit(cluster, Command::Invoice { tenant, until, document, usage }).await
 }
 
 pub(crate) async fn store_if_some(

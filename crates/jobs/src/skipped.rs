@@ -5,7 +5,7 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::config::Kind;
-use tandem_state::outbox::{OUTBOX_SINCE, Skipped, SkippedAction, SkippedItem, Task, TaskResult};
+use tandem_state::outbox::{Skipped, SkippedAction, SkippedItem, Task, TaskResult, legacy};
 use tandem_state::{Cdr, ClusterTime, Counterpart, State};
 
 use crate::outbox::{Handler, Key};
@@ -29,7 +29,7 @@ pub(crate) async fn list(
         at: ClusterTime(0),
         error: why.to_owned(),
     }));
-    let has_list = cluster.view().apply_version >= OUTBOX_SINCE;
+    let has_list = !legacy::predates_outbox(&cluster.view());
     if has_list && crate::propose(cluster, add.into()).await?.is_ok() {
         tracing::warn!(what, why, "an item is skipped, and listed for a retry");
     } else {

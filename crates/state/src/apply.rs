@@ -93,7 +93,7 @@ impl State {
             Command::RaiseApplyVersion { to } => {
                 let outcome = self.nodes.raise_apply_version(&mut self.common, *to);
                 self.queues.start_available_time(&self.common);
-                crate::outbox::format4::migrate_mails(self);
+                crate::outbox::legacy::migrate_mails(self);
                 self.billing.close_former_accounts(&self.common, step);
                 outcome
             }

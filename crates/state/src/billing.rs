@@ -23,6 +23,7 @@ pub(crate) mod invoice;
 pub(crate) mod issuer;
 pub(crate) mod ledger;
 mod ledger_action;
+pub mod legacy;
 mod meter;
 pub mod money;
 pub(crate) mod month;
@@ -72,7 +73,7 @@ pub use issuer::NumberSeries;
 pub use ledger_action::LedgerAction;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
 pub use peppol::check_peppol_id;
-pub use period::{BOOKS_SINCE, BillingPeriod, Books, Coverage, Legacy};
+pub use period::{BillingPeriod, Books, Coverage, Legacy};
 pub use receivable::{PaymentStatus, Receivable};
 pub use source::LedgerSource;
 pub use tax::{ChargeKind, GENERAL_TAX, Surcharge, SurchargeUnit, Tax, TaxCategory, TaxSum, Treatment};
@@ -123,7 +124,7 @@ impl Subject for Billing {
             Kind::Tenant if state.has_moved(owner) => None,
             Kind::Tenant => self.unsettled_reason(state, &state.commerce, owner).map(|why| why.to_string()),
             Kind::Plan => state.find::<Plan>(owner, key)?.removal_blocker(state),
-            Kind::Invoice if state.apply_version >= BOOKS_SINCE => {
+            Kind::Invoice if !legacy::deletes_invoices(state) => {
                 Some("is issued, and must be kept".to_owned())
             }
             Kind::Issuer => {

@@ -125,11 +125,6 @@ pub const GROUP_LEGS_MAX: usize = 256;
 /// Attempts of such a call.
 pub const GROUP_ATTEMPTS_MAX: u32 = 512;
 
-/// The most legs and attempts of one call in this state machine version.
-pub(crate) fn call_limits(apply_version: u16) -> (usize, u32) {
-    if apply_version >= 5 { (GROUP_LEGS_MAX, GROUP_ATTEMPTS_MAX) } else { (LEGS_MAX, ATTEMPTS_MAX) }
-}
-
 /// Carriers per attempt whose results are recorded.
 pub const CARRIERS_MAX: usize = 10;
 /// Steps on a program's path.

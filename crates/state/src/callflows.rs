@@ -3,6 +3,7 @@
 pub(crate) mod callflow;
 pub mod directory;
 pub(crate) mod inner_network;
+pub mod legacy;
 pub(crate) mod object;
 
 use std::sync::Arc;

@@ -15,6 +15,7 @@ pub(crate) mod invite;
 pub(crate) mod label;
 mod last_callers;
 pub(crate) mod leg;
+pub mod legacy;
 pub(crate) mod lifecycle;
 pub(crate) mod links;
 pub(crate) mod media_fault;
@@ -134,8 +135,7 @@ impl Calls {
     /// after that party has left the other call.
     pub fn has_leg(&self, common: &Common, tenant: TenantId, number: &str) -> bool {
         let row = (tenant, TextKey::from(number));
-        let links =
-            self.links_per_number.get(&row).filter(|_| common.apply_version >= links::INTERACTIONS_SINCE);
+        let links = self.links_per_number.get(&row).filter(|_| !legacy::counts_links_as_calls(common));
         self.legs_per_number.get(&row) > links
     }
 

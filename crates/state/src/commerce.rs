@@ -12,6 +12,7 @@ pub(crate) mod cutover;
 pub(crate) mod dunning;
 mod event;
 mod freeze;
+pub mod legacy;
 mod order;
 pub(crate) mod payment;
 pub(crate) mod plan_change;
@@ -79,7 +80,7 @@ pub fn order_reference(id: u64) -> String {
 
 /// An order's number in a ledger entry, and so on an invoice.
 fn ledger_reference(common: &Common, id: u64) -> String {
-    if common.apply_version >= 5 { order_reference(id) } else { id.to_string() }
+    if legacy::quotes_bare_order_ids(common) { id.to_string() } else { order_reference(id) }
 }
 
 subject_tables! {
@@ -112,7 +113,7 @@ impl Subject for Commerce {
         match kind {
             Kind::Product => state.find::<Product>(owner, key)?.removal_blocker(state),
             Kind::PaymentGateway => state.find::<PaymentGateway>(owner, key)?.removal_blocker(state),
-            Kind::Tenant if state.apply_version >= 5 => {
+            Kind::Tenant if !legacy::deletes_sellers(state) => {
                 sales_channel_of(state, key).or_else(|| ownership::removal_blocker(state, key))
             }
             _ => None,

@@ -1,5 +1,6 @@
 //! Conference rooms, their participants and moderation.
 
+pub mod legacy;
 pub(crate) mod moderation;
 pub(crate) mod participant;
 pub(crate) mod room;
@@ -13,9 +14,6 @@ use crate::privacy::Person;
 use crate::tables::{ResourceChange, State, Subject, subject_tables};
 
 pub use participant::{ConferenceChange, ParticipantRecord};
-
-/// The state machine version from which a room with participants cannot be deleted.
-const IN_USE_SINCE: u16 = 5;
 
 subject_tables! {
     /// The replicated tables of conferences.
@@ -32,7 +30,7 @@ impl Subject for Conferences {
 
     fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
         let is_in_use = kind == Kind::Conference
-            && state.apply_version >= IN_USE_SINCE
+            && !legacy::deletes_occupied_rooms(state)
             && self.participants_of(&state.calls, owner, key).next().is_some();
         is_in_use.then(|| "has participants; delete it when the conference has ended".to_owned())
     }

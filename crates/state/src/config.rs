@@ -10,6 +10,7 @@ mod erased;
 mod examples;
 mod holdings;
 mod index;
+pub mod legacy;
 mod mentions;
 pub mod packed;
 mod reference_report;

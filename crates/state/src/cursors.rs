@@ -1,11 +1,11 @@
 //! The stream cursors: how far each counterpart has got the events or the CDRs of the archive.
 //!
 //! Webhooks, CRM logging and CDR feeds share one table and the command [`Advance`]. Versions before 5 have a table and
-//! a command for each of the three. Only their encoding differs, which `cursors/format4.rs` translates.
+//! a command for each of the three. Only their encoding differs, which `cursors/legacy.rs` translates.
 
 mod cdrs;
 mod events;
-pub(crate) mod format4;
+pub(crate) mod legacy;
 #[cfg(test)]
 mod tests;
 

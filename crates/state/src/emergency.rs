@@ -1,6 +1,7 @@
 //! Emergency calls: their numbers, the locations of phones, and the calls of the last hour (decision 0078).
 
 pub mod calls;
+pub mod legacy;
 pub(crate) mod location;
 pub mod numbers;
 pub mod registration;
@@ -57,6 +58,3 @@ impl Subject for Emergency {
         self.addresses.shift_times(by_ms.min(0));
     }
 }
-
-/// The state machine version that has locations, default numbers and the record of calls.
-pub const SINCE: u16 = 5;

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use crate::bounds::*;
 use crate::calls::Calls;
+use crate::calls::legacy::call_limits;
 use crate::commerce::{Commerce, NumberState};
 use crate::config::*;
 use crate::emergency::Emergency;

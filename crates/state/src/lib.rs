@@ -5,7 +5,8 @@
 //! unordered map. The crate does not depend on Raft, disks, sockets, actors or SIP messages.
 //!
 //! Start reading at [`command`], then [`tables`], then [`apply`]. The results are in [`outcome`], [`event`] and
-//! [`archive`]. [`snapshot`], [`invariants`], [`bounds`] and [`ids`] serve all tables.
+//! [`archive`]. [`snapshot`], [`invariants`], [`bounds`] and [`ids`] serve all tables. What an earlier state machine
+//! version does differently is in the module `legacy` of its subject.
 //!
 //! Each subject has a module with its tables, resource types and command handlers:
 //!
@@ -66,6 +67,7 @@ pub mod hours;
 pub mod identity;
 pub mod ids;
 pub mod invariants;
+mod legacy;
 pub mod line_test;
 pub mod logins;
 pub mod messaging;

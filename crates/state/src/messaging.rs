@@ -2,10 +2,10 @@
 
 pub mod chat;
 pub(crate) mod instant_message;
+pub mod legacy;
 pub(crate) mod mail;
 pub(crate) mod mail_relay;
 pub(crate) mod mailbox;
 pub(crate) mod voicemail;
 
-pub use mailbox::MAILBOXES_SINCE;
 pub use mailbox::pin::PinAttempt;

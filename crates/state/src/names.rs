@@ -7,9 +7,6 @@ use crate::calls::{FLOW_TARGET, QUEUE_TARGET, RING_GROUP_TARGET, ROOM_TARGET};
 use crate::config::{Callflow, Common, Conference, Queue, RingGroup, ValidationError, is_number};
 use crate::ids::TenantId;
 
-/// The state machine version from which resources have display names, and users have languages and recovery codes.
-pub const NAMES_SINCE: u16 = 5;
-
 /// Validates the field `display_name`.
 pub(crate) fn check(display_name: Option<&str>) -> Result<(), ValidationError> {
     check_line("display_name", display_name.unwrap_or_default())

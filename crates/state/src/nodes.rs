@@ -7,6 +7,7 @@ pub(crate) mod dedup;
 pub(crate) mod idempotency;
 mod key_owners;
 pub mod lease;
+pub mod legacy;
 pub(crate) mod lifecycle;
 mod liveness;
 pub mod nat;

@@ -7,6 +7,7 @@ pub mod dial_plan;
 pub(crate) mod dialled;
 pub(crate) mod did;
 pub(crate) mod inventory;
+mod legacy;
 pub(crate) mod pattern;
 pub(crate) mod range;
 pub(crate) mod supplier;
@@ -16,9 +17,6 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::tables::{Effect, Owner, ResourceChange, State, Subject, subject_tables};
 use imbl::OrdMap;
-
-/// The state machine version from which the log position at which a DID was added is stored.
-const ADDED_AT_SINCE: u16 = 5;
 
 subject_tables! {
     /// The replicated tables of the number inventory.
@@ -41,7 +39,7 @@ impl Subject for Numbers {
         if change.removes(Kind::Number) {
             self.added_at.remove(change.key);
         } else if (change.kind, change.effect) == (Kind::Number, Effect::Created)
-            && common.apply_version >= ADDED_AT_SINCE
+            && !legacy::omits_added_at(common)
             && is_did()
         {
             self.added_at.insert(change.key.to_owned(), common.position);

@@ -2,10 +2,10 @@
 //! have skipped (decision 0086).
 //!
 //! `apply` queues a [`Task`] in the same log entry as the record that needs it, and a job answers with a [`TaskReport`].
-//! Versions before 5 have a table and a command for each kind of task, which `outbox/format4.rs` translates.
+//! Versions before 5 have a table and a command for each kind of task, which `outbox/legacy.rs` translates.
 
-pub(crate) mod format4;
 mod invitations;
+pub mod legacy;
 mod report;
 pub(crate) mod skipped;
 #[cfg(test)]
@@ -29,9 +29,6 @@ pub(crate) use invitations::queue_invitation;
 pub(crate) use report::apply_report;
 pub use report::{TaskReport, TaskResult};
 pub use skipped::{Skipped, SkippedAction, SkippedItem};
-
-/// The state machine version that stores the common table of tasks, and the skipped items.
-pub const OUTBOX_SINCE: u16 = 5;
 
 subject_tables! {
     /// The tasks at other systems.
@@ -287,11 +284,10 @@ impl Outbox {
         }
     }
 
-    /// Before version 5, a removed tenant's notices stay until the job finds that they have no recipient.
     fn remove_mails_of(&mut self, common: &Common, tenant: TenantId) {
         let mails = self.mails_from(tenant).take_while(|(of, _)| *of == tenant);
         let mut tasks: Vec<Task> = mails.map(|(_, message)| Task::Mail(tenant, message.to_owned())).collect();
-        if common.apply_version >= OUTBOX_SINCE {
+        if !legacy::keeps_orphaned_notices(common) {
             let notices =
                 self.work().filter(|(work, _)| matches!(work, Work::Mail(_, of, _) if *of == tenant));
             tasks.extend(notices.map(|(work, _)| Task::Commerce(work.clone())));
@@ -324,8 +320,8 @@ impl Outbox {
 
 /// Queues the e-mail with a voicemail message, a fax or an invoice.
 pub(crate) fn queue_mail(state: &mut State, tenant: TenantId, mail: Mail) {
-    if state.apply_version < OUTBOX_SINCE {
-        return format4::queue_mail(state, tenant, mail);
+    if legacy::predates_outbox(state) {
+        return legacy::queue_mail(state, tenant, mail);
     }
     state.common.take_resource::<Mail>(tenant, &mail.message);
     state.outbox.insert_mail(tenant, mail, state.common.time);

@@ -1,5 +1,6 @@
 //! The results of `apply`: replies and refusals.
 
+mod legacy;
 pub(crate) mod stored;
 
 use tandem_callflow::{Reason, reason};

@@ -4,6 +4,7 @@
 mod deny;
 pub(crate) mod endpoint;
 pub(crate) mod keys;
+pub mod legacy;
 mod model;
 mod overrides;
 mod report;

@@ -8,6 +8,7 @@ mod blank;
 mod erasure;
 mod expiry;
 mod holdings;
+mod legacy;
 mod person;
 pub(crate) mod retention;
 #[cfg(test)]

@@ -3,6 +3,7 @@
 //! A push binding has the same key as the phone's ordinary binding, and stays when that one ends with its connection,
 //! its expiry or its node.
 
+mod legacy;
 mod service;
 
 use tandem_encoding::Record;
@@ -53,8 +54,6 @@ impl Subject for Push {
 pub const PUSH_BINDING_MS: u64 = 30 * 24 * 3_600_000;
 /// A further push binding of an extension replaces the one that registered least recently.
 pub const PUSH_BINDINGS_PER_EXTENSION_MAX: usize = 10;
-/// The state machine version from which push bindings count against `limits.registrations`.
-const SLEEPERS_COUNT_SINCE: u16 = 5;
 /// The longest `pn-prid`, in bytes.
 pub const PUSH_TOKEN_MAX: usize = 1_536;
 
@@ -162,7 +161,7 @@ impl Push {
             return Ok(());
         };
         let mut used = registrations.count_of(spec.tenant) as usize;
-        if common.apply_version >= SLEEPERS_COUNT_SINCE {
+        if !legacy::exempts_sleeping_phones(common) {
             if self
                 .push_bindings_of(common, spec.tenant, &spec.number)
                 .any(|one| one.last.spec.key == spec.key)
@@ -226,7 +225,7 @@ impl Push {
             || self
                 .push_bindings_of(common, spec.tenant, &spec.number)
                 .any(|one| one.is_replaced_by(spec, address));
-        if common.apply_version >= SLEEPERS_COUNT_SINCE && !has_place {
+        if !legacy::exempts_sleeping_phones(common) && !has_place {
             self.check_registration_limit(common, registrations, step, spec)?;
         }
         self.drop_former_contacts(nodes, registrations, step, spec, address);

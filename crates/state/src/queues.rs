@@ -1,6 +1,7 @@
 //! Call queues (ACD): callers, agents, distribution and statistics.
 
 pub(crate) mod distribution;
+mod legacy;
 pub(crate) mod members;
 mod misses;
 mod old_system;
@@ -21,9 +22,6 @@ use tandem_encoding::Record;
 
 pub use members::{Absence, Agent, AgentState, QueueStage, QueueStats, Queued, StatsSubject};
 
-/// The state machine version from which blocklists and rejected offers affect distribution, a dropped call does not
-/// count as answered, and an agent's time counts for as long as the agent is in a queue.
-const CORRECTED_SINCE: u16 = 5;
 /// A caller's position has the order of arrival in this many low bits, and the priority above them.
 const ARRIVAL_BITS: u32 = 56;
 
@@ -84,7 +82,7 @@ impl Queues {
     /// The position of the caller who joins a queue next with this priority.
     pub fn next_position(&self, common: &Common, priority: u32) -> u64 {
         let rank = QueueStep::PRIORITY_MAX.saturating_sub(priority);
-        let rank = if common.apply_version >= CORRECTED_SINCE { u64::from(rank) } else { 0 };
+        let rank = if legacy::ignores_priority(common) { 0 } else { u64::from(rank) };
         (rank << ARRIVAL_BITS) | self.last_position.saturating_add(1)
     }
 
@@ -116,7 +114,7 @@ impl Queues {
         after: ClusterTime,
         until: ClusterTime,
     ) -> BTreeMap<TenantId, ClusterTime> {
-        if common.apply_version < CORRECTED_SINCE {
+        if legacy::predates_offer_calls(common) {
             return BTreeMap::new();
         }
         let first_end = |tenant| {

@@ -1,6 +1,7 @@
 //! Call recording: which calls are recorded, and the stored recordings.
 
 pub(crate) mod conversation;
+pub mod legacy;
 pub(crate) mod pause;
 pub(crate) mod policy;
 pub(crate) mod recording;

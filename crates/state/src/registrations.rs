@@ -4,6 +4,7 @@ pub(crate) mod bans;
 pub(crate) mod bind;
 mod binding;
 mod failure;
+pub mod legacy;
 mod orphans;
 mod phones;
 pub(crate) mod revocation;
@@ -23,7 +24,6 @@ use tandem_encoding::Record;
 
 pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
-pub use revocation::REVOCATION_SINCE;
 
 subject_tables! {
     /// The replicated tables of registrations.

@@ -7,6 +7,7 @@ mod admission;
 pub(crate) mod alerts;
 pub mod bound;
 mod defaults;
+pub mod legacy;
 mod resale;
 mod table;
 #[cfg(test)]
@@ -30,9 +31,6 @@ pub(crate) use admission::{admit, expire_tokens, is_event_of};
 pub use defaults::DefaultShare;
 pub use table::{Share, ShareTerms};
 pub use usage::Usage;
-
-/// The state machine version from which shares apply.
-pub const SHARES_SINCE: u16 = 5;
 
 /// The shares of one tenant, or of the provider.
 #[derive(Debug, Clone, Copy)]
@@ -72,7 +70,7 @@ impl<'a> TenantShares<'a> {
 
     /// The most that the tenant may hold. `None` for the provider, and before version 5.
     pub fn limit(self, share: Share) -> Option<u32> {
-        if self.common.apply_version < SHARES_SINCE {
+        if legacy::predates_shares(self.common) {
             return None;
         }
         let (tenant, terms) = (self.common.tenant(self.tenant)?, share.terms_in(self.common));
@@ -105,7 +103,7 @@ impl<'a> TenantShares<'a> {
     /// The size of the cluster's table at which this owner can add no more. Tenants on probation stop first, so any
     /// number of sign-ups leaves room for customers.
     pub(crate) fn ceiling(self, share: Share) -> Option<u32> {
-        let terms = Some(share.terms()).filter(|_| self.common.apply_version >= SHARES_SINCE)?;
+        let terms = Some(share.terms()).filter(|_| !legacy::predates_shares(self.common))?;
         match (self.tenant, self.is_on_probation) {
             (TenantId::PROVIDER, _) => terms.cluster,
             (_, false) => terms.for_tenants(),
@@ -138,7 +136,7 @@ impl Share {
 
     /// The rows and the limit of the cluster's table, if it has a limit and shares apply.
     pub fn in_cluster(self, state: &State) -> Option<(usize, u32)> {
-        let limit = self.terms_in(state).cluster.filter(|_| state.apply_version >= SHARES_SINCE)?;
+        let limit = self.terms_in(state).cluster.filter(|_| !legacy::predates_shares(state))?;
         let rows = match self {
             Share::Issuers | Share::Plans | Share::RateDecks => ownership::total(state, self),
             Share::IdempotencyKeys => state.nodes.client_keys(),

@@ -11,6 +11,7 @@ mod erasure;
 mod expiry;
 mod gateway;
 mod inbound;
+mod legacy;
 mod opt_out;
 mod price;
 mod progress;

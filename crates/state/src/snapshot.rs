@@ -13,9 +13,9 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::{ApplyVersion, DecodeError, Reader, Record, Writer};
 
 use crate::config::{Kind, Resources};
-use crate::cursors::format4::SeparateCursors;
+use crate::cursors::legacy::SeparateCursors;
 use crate::ids::*;
-use crate::outbox::format4::SeparateTasks;
+use crate::outbox::legacy::SeparateTasks;
 use crate::tables::{State, Table};
 
 pub use format0::Format0Tables;

@@ -4,6 +4,7 @@
 
 pub(crate) mod collect;
 mod item;
+mod legacy;
 #[cfg(test)]
 mod tests;
 

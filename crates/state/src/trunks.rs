@@ -4,6 +4,7 @@ pub(crate) mod channels;
 pub(crate) mod demotion;
 pub(crate) mod health;
 mod index;
+pub mod legacy;
 pub(crate) mod sources;
 mod status;
 pub(crate) mod trunk;

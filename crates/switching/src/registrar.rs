@@ -15,7 +15,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::{Contacts, Message};
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
-use tandem_state::registrations::REVOCATION_SINCE;
+use tandem_state::registrations::legacy;
 use tandem_state::{
     Binding, BindingKey, ClusterTime, Command, Flow, NewBinding, NodeEpoch, Party, PhoneStatus, Revision,
     State, UnbindReason,
@@ -58,9 +58,6 @@ impl Default for RegistrarLimits {
 const COARSE_FACTOR: u64 = 8;
 /// A refresh is committed when fewer than this many granted periods remain of the coarse expiry.
 const COARSE_LEFT: u64 = 2;
-/// The state machine version from which a binding holds its [`Login`]. Before it, those fields would be dropped, and
-/// each refresh would count as a change.
-const LOGIN_SINCE: u16 = 3;
 /// Stands for credentials that were revoked after their authentication. No login has this name, so `Bind` fails.
 const REVOKED: &str = " ";
 
@@ -153,14 +150,14 @@ pub(crate) struct Login<'a> {
 
 impl<'a> Login<'a> {
     pub(crate) fn of(state: &'a State, user: &User, credentials: Option<&Credentials<'_>>) -> Login<'a> {
-        if state.apply_version < LOGIN_SINCE {
+        if legacy::omits_login(state) {
             return Login::default();
         }
         let Some(credentials) = credentials else { return Login::default() };
         let device =
             device_of(state, user.tenant, credentials.username).map_or("", |device| device.mac.as_str());
         let session = session_of(state, user.tenant, credentials.username)
-            .filter(|_| state.apply_version >= REVOCATION_SINCE)
+            .filter(|_| !legacy::predates_revocation(state))
             .map_or("", |session| session.id.as_str());
         let own = state.extension(user.tenant, &user.party.number);
         let name = match own.and_then(|own| own.login(credentials.username)) {
@@ -171,7 +168,7 @@ impl<'a> Login<'a> {
             {
                 ""
             }
-            None if state.apply_version >= REVOCATION_SINCE => REVOKED,
+            None if !legacy::predates_revocation(state) => REVOKED,
             None => "",
         };
         Login { device, session, name: Some(name), uses_sha256: credentials.algorithm != Algorithm::Md5 }

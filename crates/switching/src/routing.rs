@@ -45,12 +45,6 @@ use feature_codes::FeatureCode;
 use handling::{Approach, Forward, Handling};
 use trunks::TrunkLine;
 
-/// The state machine version that can store a position in the dial-by-name directory.
-const DIRECTORY_SINCE: u16 = 5;
-
-/// The state machine version that has [`Cause::CallerBlocked`].
-const CALLER_BLOCKED_SINCE: u16 = 5;
-
 /// The maximum number of an extension's phones that ring at once.
 pub const TARGETS_MAX: usize = 10;
 
@@ -203,7 +197,7 @@ pub(crate) fn route_inbound(
             .ok_or(NoRoute { to, cause: Cause::Unreachable });
     }
     route_direct(state, here, tenant, call, dialled).map_err(|refused| match refused.cause {
-        Cause::Declined if state.apply_version >= CALLER_BLOCKED_SINCE => {
+        Cause::Declined if !tandem_state::calls::legacy::predates_caller_blocked(state) => {
             NoRoute { cause: Cause::CallerBlocked, ..refused }
         }
         _ => refused,
@@ -265,7 +259,7 @@ fn find_route(
             let setting = tandem_callflow::Setting::RingGroups(number.to_owned());
             Some(("Ring groups", FlowPosition::change_setting(setting)))
         }
-        Some(FeatureCode::Directory) if state.apply_version < DIRECTORY_SINCE => {
+        Some(FeatureCode::Directory) if tandem_state::callflows::legacy::predates_directory(state) => {
             Some(("Directory", FlowPosition::announcement("not-possible")))
         }
         Some(FeatureCode::Directory) => Some(("Directory", FlowPosition::directory())),

@@ -7,7 +7,7 @@ use tandem_billing::invoice::{Closing, MemoryLedger, Numbering, Statement, Store
 use tandem_state::archive::ArchivePayload;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{
-    Audit, BOOKS_SINCE, Corrected, InvoiceBackfill, InvoiceFiles, LedgerAction, LedgerSums, PaymentStatus,
+    Audit, Corrected, InvoiceBackfill, InvoiceFiles, LedgerAction, LedgerSums, PaymentStatus, legacy,
 };
 use tandem_state::commerce::{Action, TenantAction};
 use tandem_state::config::Invoice;
@@ -305,7 +305,7 @@ impl Shell {
         let corrects = self.entry_of_call(tenant, &cdr, start).ok_or("the call was free")?;
         let fact = Fact::CallRefunded { sale: cdr.clone(), payer: self.name_of(tenant), credit: step.amount };
         let (amount, reason) = (Money(step.amount), "Bad audio".to_owned());
-        self.commit(if self.state.apply_version >= BOOKS_SINCE {
+        self.commit(if !legacy::predates_books(&self.state) {
             Action::Ledger(tenant, LedgerAction::RefundCall { amount, cdr, reason, corrects }).into()
         } else {
             Command::PostEntry { tenant, entry: NewEntry { kind: EntryKind::Refund, amount, cdr, reason } }

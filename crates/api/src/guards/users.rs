@@ -1,7 +1,7 @@
 //! The rules for adding, changing and deleting users.
 
 use tandem_state::TenantId;
-use tandem_state::commerce::recipients;
+use tandem_state::commerce::{legacy, recipients};
 use tandem_state::config::{User, UserRole};
 
 use crate::problem::Problem;
@@ -24,8 +24,7 @@ pub(crate) fn set_confirmation(session: &Session, owner: TenantId, user: &mut Us
     let has_password = !(user.password.is_none() && user.password_hash.is_none());
     let is_contested = owner != TenantId::PROVIDER && view.provisional_login(&user.email).is_some();
     user.unconfirmed = is_contested || !may_vouch(session, owner) || (former.is_some() && !has_password);
-    user.provisional =
-        !user.unconfirmed && !session.is_operator() && view.apply_version >= recipients::CONFIRMATION_SINCE;
+    user.provisional = !user.unconfirmed && !session.is_operator() && !legacy::trusts_addresses(view);
 }
 
 /// Fails with 409 if a tenant would demote its last admin to `role`, or delete it. Staff may do so.

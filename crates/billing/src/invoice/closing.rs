@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{BOOKS_SINCE, InvoiceFiles, LedgerSource, MonthBill};
+use tandem_state::billing::{InvoiceFiles, LedgerSource, MonthBill, legacy};
 use tandem_state::{ClosedMonth, ClusterTime, FileHash, State, TenantId};
 
 use super::statement::local_date;
@@ -18,7 +18,7 @@ pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)
     let accounts = view.billing.accounts().iter().filter(|(tenant, _)| view.tenant(**tenant).is_some());
     let accounts = accounts.filter(|(tenant, _)| !view.billing.is_bill_held(&view.common, **tenant));
     let closed = accounts.filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
-    let mut oldest_calls = (view.apply_version >= BOOKS_SINCE).then(BTreeMap::new);
+    let mut oldest_calls = (!legacy::bills_calls_by_start(view)).then(BTreeMap::new);
     closed.filter(move |(tenant, month)| {
         let starts = oldest_calls.get_or_insert_with(|| oldest_active_calls(view));
         // A closed month has not ended yet if an operator has set the time back.

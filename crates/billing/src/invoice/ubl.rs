@@ -2,7 +2,7 @@
 //!
 //! The document meets Peppol BIS Billing 3 if the parties have what that needs, and otherwise EN 16931.
 
-mod format4;
+mod legacy;
 mod peppol;
 mod requirements;
 mod sums;
@@ -26,7 +26,7 @@ impl Statement {
     /// The e-invoice, or the settings that it lacks.
     pub fn ubl(&self, number: &str) -> Result<String, Vec<String>> {
         if self.is_of_format_4() {
-            return format4::write(self, number);
+            return legacy::write(self, number);
         }
         let sums = Sums::of(self);
         let missing = requirements::missing(self, &sums);

@@ -12,7 +12,8 @@ use tandem_integrations::ErrorKind;
 use tandem_integrations::suppliers::api::{NumberRequest, OwnedNumber, Purchase, Supplier};
 use tandem_integrations::suppliers::error::{Refusals, Result, UNAVAILABLE, UNREACHABLE, decline_reason};
 use tandem_state::commerce::{Delivery, DeliveryReport, OrderItem, OrderState, TenantAction, Work};
-use tandem_state::{State, TenantId, emergency};
+use tandem_state::emergency::legacy;
+use tandem_state::{State, TenantId};
 use tokio::time::Instant;
 
 use super::Run;
@@ -188,8 +189,9 @@ impl<S: Supplier> Run<'_, S> {
                 return Ok(None);
             }
             self.route(&owned).await?;
-            // From that state machine version, the job in `emergency` registers the address and polls the result.
-            let is_due = !owned.has_emergency_address && self.cluster.view().apply_version < emergency::SINCE;
+            // Otherwise the job in `emergency` registers the address and polls the result.
+            let is_due =
+                !owned.has_emergency_address && legacy::registers_only_with_order(&self.cluster.view());
             if let Some(address) = item.request.line.emergency_address.as_ref().filter(|_| is_due) {
                 // Suppliers offer emergency calling in some countries only.
                 let step = format!("register the emergency address of {}", item.request.line.number);

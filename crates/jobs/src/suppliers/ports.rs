@@ -8,7 +8,7 @@ use tandem_integrations::suppliers::api::{Porting, RemotePort, Stage, Submission
 use tandem_integrations::suppliers::error::{Refusals, Result};
 use tandem_integrations::suppliers::port_updates::{changes, incoming, outgoing, updates};
 use tandem_state::commerce::{
-    PortDocument, PortDocumentKind, PortOrder, PortRequirement, PortState, PortUpdate, TenantAction,
+    PortDocument, PortDocumentKind, PortOrder, PortRequirement, PortState, PortUpdate, TenantAction, legacy,
 };
 use tandem_state::{State, TenantId};
 
@@ -64,8 +64,7 @@ impl<S: Porting> Run<'_, S> {
             }
         }
         let connection = self.connection().await?;
-        let (can_ask, now) =
-            (self.cluster.view().apply_version >= PortRequirement::SINCE, self.cluster.now());
+        let (can_ask, now) = (!legacy::predates_port_requirements(&self.cluster.view()), self.cluster.now());
         Ok(Submission { port: port.clone(), connection, email, loa, bill, files, can_ask, now })
     }
 

@@ -11,8 +11,8 @@ use super::ledger::Facts;
 use super::money::Money;
 use super::month::mail_invoice;
 use super::{
-    BOOKS_SINCE, Billing, ClosedMonth, Coverage, Creditor, EntryKind, FeeKind, InvoiceBuyer, NewEntry,
-    TaxSum, Treatment,
+    Billing, ClosedMonth, Coverage, Creditor, EntryKind, FeeKind, InvoiceBuyer, NewEntry, TaxSum, Treatment,
+    legacy,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, invalid};
@@ -104,7 +104,7 @@ pub(crate) fn bill_month(
         }
     }
     let covered = state.billing.take_covered(&state.common, tenant);
-    if issued.is_some() || (state.apply_version >= BOOKS_SINCE && covered > Money(0)) {
+    if issued.is_some() || (!legacy::settles_only_with_invoice(state) && covered > Money(0)) {
         let State { common, outbox, commerce, billing, .. } = state;
         billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
     }
@@ -138,7 +138,7 @@ pub(crate) fn issue_credit_note(
     let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
     let facts = Facts { invoice: files.number.clone(), treatment, creditor, ..Facts::default() };
     let (total, corrects) = (amount.negated(), invoice.to_owned());
-    let coverage = (state.apply_version >= BOOKS_SINCE).then(Coverage::default);
+    let coverage = (!legacy::predates_books(state)).then(Coverage::default);
     let note =
         Invoice { tenant, from, until, total, corrects, issuer, coverage, reseller, ..Invoice::default() };
     store_invoice(state, step, files, note)?;

@@ -4,12 +4,12 @@
 use tandem_encoding::Record;
 
 use super::account::{Account, PeriodBounds};
+use crate::billing::legacy;
 use crate::bounds::DAY_MS;
+use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
 
-/// The state machine version from which an account keeps its calendar.
-const SINCE: u16 = 5;
 /// A change of the tenant's time zone moves the bounds of a month by less than this.
 pub const ZONE_SLACK_MS: u64 = 2 * DAY_MS;
 /// The most entries of the list. The earliest makes room.
@@ -85,14 +85,14 @@ impl Account {
 
 /// The start of the month that follows one that `ended`. After a change of time zone it is that end, so that no time is
 /// billed twice or never.
-pub(super) fn month_start(apply_version: u16, bounds: &PeriodBounds, ended: ClusterTime) -> ClusterTime {
+pub(super) fn month_start(common: &Common, bounds: &PeriodBounds, ended: ClusterTime) -> ClusterTime {
     let follows = ended > ClusterTime(0) && ended.0.abs_diff(bounds.month_begins.0) <= ZONE_SLACK_MS;
-    if apply_version >= SINCE && follows { ended } else { bounds.month_begins }
+    if !legacy::ignores_zone_changes(common) && follows { ended } else { bounds.month_begins }
 }
 
 /// Notes that an account has rolled over from a month that ended at `ended`.
 pub(super) fn note_opened(state: &mut State, bounds: &PeriodBounds, ended: ClusterTime) {
-    let is_kept = state.apply_version >= SINCE;
+    let is_kept = !legacy::predates_calendar(state);
     let Some(account) = state.billing.accounts.get_mut(&bounds.tenant).filter(|_| is_kept) else { return };
     if account.calendar.unopened.is_empty() {
         account.calendar.unopened.push(Months { from: ended, until: NEVER });

@@ -42,19 +42,6 @@ pub struct CarrierCost {
     pub deck: String,
 }
 
-/// The state machine version from which a CDR says how its carrier cost came about.
-const DETAILS_SINCE: u16 = 5;
-
-impl CarrierCost {
-    /// The cost as a CDR of this state machine version has it.
-    pub(crate) fn in_version(self, version: u16) -> CarrierCost {
-        if version >= DETAILS_SINCE {
-            return self;
-        }
-        CarrierCost { amount: self.amount, currency: self.currency, ..CarrierCost::default() }
-    }
-}
-
 impl Cdr {
     /// The rate deck that prices the call at its carrier: the one that its trunk had then. If the CDR names none, as
     /// when the call had no carrier cost, it is the trunk's present deck.

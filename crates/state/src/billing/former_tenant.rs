@@ -3,7 +3,7 @@
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{Account, BOOKS_SINCE, Billing, Claims, EntryKind};
+use super::{Account, Billing, Claims, EntryKind, legacy};
 use crate::apply::ApplyStep;
 use crate::config::Common;
 use crate::ids::TenantId;
@@ -34,7 +34,7 @@ pub struct FormerTenant {
 impl Billing {
     /// Notes a tenant that is about to be removed.
     pub(crate) fn keep_former_tenant(&mut self, common: &Common, tenant: TenantId) {
-        let is_kept = common.apply_version >= BOOKS_SINCE && self.accounts.contains_key(&tenant);
+        let is_kept = !legacy::keeps_deleted_accounts(common) && self.accounts.contains_key(&tenant);
         let Some(config) = common.tenant(tenant).filter(|_| is_kept) else { return };
         let (name, currency) = (config.name.clone(), config.currency.clone());
         let (reseller, claims) =
@@ -68,7 +68,7 @@ impl Billing {
     /// there.
     pub(crate) fn takes_entries(&self, common: &Common, payer: TenantId) -> bool {
         self.accounts.contains_key(&payer)
-            && (common.apply_version < BOOKS_SINCE || common.tenant(payer).is_some())
+            && (legacy::keeps_deleted_accounts(common) || common.tenant(payer).is_some())
     }
 
     /// Brings the accounts of tenants that version 4 has deleted back to zero. No invoice can have such a balance, and

@@ -13,7 +13,7 @@ use super::reservation::exposure_change_by_payer;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{
-    Billing, CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT,
+    Billing, CallerCounters, Exposure, FraudBlock, FraudReason, Period, PeriodBounds, WHOLE_TENANT, legacy,
 };
 use crate::bounds::*;
 use crate::calls::{Attempt, Call, Calls, Cause, Initiator};
@@ -60,9 +60,8 @@ impl State {
         let (now, confirmed) = (step.now, self.clock.confirmed(step.now));
         let fits = |now: ClusterTime, ends: ClusterTime, max: u64| ends > now && ends <= now.plus_ms(max);
         // The first month in another time zone can be longer.
-        let apply_version = self.apply_version;
         let month_ms_max =
-            MONTH_MS_MAX + if apply_version >= super::BOOKS_SINCE { super::ZONE_SLACK_MS } else { 0 };
+            MONTH_MS_MAX + if legacy::ignores_zone_changes(self) { 0 } else { super::ZONE_SLACK_MS };
         let is_current = |one: &PeriodBounds| {
             let due = self.billing.accounts.get(&one.tenant).and_then(|own| own.month_to_open(confirmed));
             fits(now, one.day_ends, DAY_MS_MAX)
@@ -90,7 +89,7 @@ impl State {
             let (begun, ends) = (account.month_start, account.month.ends);
             let is_due = account.month_to_open(confirmed).is_some();
             if ends <= confirmed {
-                account.month_start = super::calendar::month_start(apply_version, bounds, ends);
+                account.month_start = super::calendar::month_start(&self.common, bounds, ends);
             }
             account.month.roll_over(confirmed, *month_ends);
             if ends <= confirmed && begun > ClusterTime(0) {

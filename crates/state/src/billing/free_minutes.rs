@@ -3,12 +3,9 @@
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
-use crate::billing::{Account, Billing};
+use crate::billing::{Account, Billing, legacy};
 use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
-
-/// The state machine version from which free minutes, plan changes and orders follow what the tenant pays.
-pub(crate) const PAID_SERVICE_SINCE: u16 = 5;
 
 /// The last change of plan that the tenant itself has made in the running month.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -43,7 +40,7 @@ impl Billing {
     /// This month's free seconds, used or not. An account beyond its credit limit has none.
     pub fn free_seconds(&self, common: &Common, tenant: TenantId) -> u32 {
         let seconds = whole_month_s(common, tenant);
-        let account = self.accounts.get(&tenant).filter(|_| common.apply_version >= PAID_SERVICE_SINCE);
+        let account = self.accounts.get(&tenant).filter(|_| !legacy::grants_unpaid_minutes(common));
         let Some(account) = account else { return seconds };
         let is_unpaid = self.awaited_credit(tenant).is_some() || self.overdraft(common, tenant) > Money(0);
         if is_unpaid { 0 } else { account.free_seconds(seconds) }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
-use crate::billing::{Billing, ClosedMonth, SurchargeUnit};
+use crate::billing::{Billing, ClosedMonth, SurchargeUnit, legacy};
 use crate::config::{Addon, Common, Extension, Number, Plan, Product};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -202,8 +202,7 @@ impl Billing {
         let own = self.meters_from(payer, user).take_while(|((by, of, _), _)| (*by, *of) == (payer, user));
         let account = self.accounts.get(&payer).filter(|account| account.month_start > ClusterTime(0));
         let is_of_plan = |item: &FeeItem| {
-            common.apply_version >= super::BOOKS_SINCE
-                && matches!(item.kind, FeeKind::Plan | FeeKind::Extensions)
+            !legacy::overlaps_plans(common) && matches!(item.kind, FeeKind::Plan | FeeKind::Extensions)
         };
         // After time was set back, a plan must not begin within the time that the former one has.
         let (mut changed, mut plans_begin) = (Vec::new(), now);
@@ -236,7 +235,7 @@ impl Billing {
 /// so such an add-on is billed for the whole month in which it ends.
 fn has_left_quota(common: &Common, user: TenantId, item: &FeeItem, is_deleted: bool) -> bool {
     let quota = || common.find::<Product>(TenantId::PROVIDER, &item.name)?.recording?.minutes_monthly;
-    common.apply_version >= super::free_minutes::PAID_SERVICE_SINCE
+    !legacy::prorates_quotas(common)
         && item.kind == FeeKind::Addon
         && (is_deleted || common.find::<Addon>(user, &item.name).is_none())
         && quota().is_some()

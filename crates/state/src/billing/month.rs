@@ -2,73 +2,18 @@
 
 use tandem_callflow::{Reason, reason};
 
-use crate::apply::{ApplyStep, Publication};
+use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::period::Unbilled;
-use crate::billing::{
-    BOOKS_SINCE, Billing, BillingPeriod, ClosedMonth, EntryKind, NewEntry, PlanSubscription,
-};
+use crate::billing::{Billing, BillingPeriod, ClosedMonth, PlanSubscription, legacy};
 use crate::commerce::{Commerce, OrderState};
-use crate::config::{Common, Invoice, Mail, Plan};
+use crate::config::{Common, Mail, Plan};
 use crate::ids::*;
-use crate::outcome::{Outcome, Refusal, Reply};
+use crate::outcome::Refusal;
 use crate::tables::State;
 
 /// Before version 5, the most closed months that an account keeps until they are invoiced.
 const CLOSED_MAX: usize = 24;
-
-impl State {
-    /// Issues the unrounded invoice of state machine version 2, and debits the plan fees. A month without usage has no
-    /// `document` and gets no invoice. A repeated request is refused.
-    pub(crate) fn issue_invoice(
-        &mut self,
-        step: &mut ApplyStep<'_>,
-        tenant: TenantId,
-        until: ClusterTime,
-        document: Option<FileHash>,
-        usage: Money,
-    ) -> Outcome {
-        if self.apply_version >= BOOKS_SINCE {
-            return Err(Refusal::Conflict(reason!(
-                WrongState,
-                "an unrounded invoice does not follow the ledger"
-            )));
-        }
-        let month = self.billing.take_closed_month(tenant, until)?;
-        let plans = month.cost();
-        let mut reason = "plans".to_owned();
-        if let Some(document) = document {
-            let number = self.next_invoice_number(0);
-            let currency = self.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
-            let total = Money(usage.0.saturating_add(plans.0));
-            let invoice = Invoice {
-                number: number.clone(),
-                tenant,
-                from: month.from,
-                until,
-                total,
-                currency,
-                document,
-                made: step.now,
-                ..Invoice::default()
-            };
-            self.put_resource(TenantId::PROVIDER, invoice);
-            mail_invoice(self, tenant, &number);
-            reason = format!("invoice {number}");
-            step.effects.push(Publication::Audit(format!("write {reason}")));
-        }
-        if plans > Money(0) {
-            let (kind, amount) = (EntryKind::Invoice, Money(plans.0.saturating_neg()));
-            self.billing.post_entry(
-                &self.common,
-                step,
-                tenant,
-                NewEntry { kind, amount, cdr: String::new(), reason },
-            );
-        }
-        Ok(Reply::Done)
-    }
-}
 
 impl Billing {
     /// Starts and ends the tenant's subscriptions, as of now, to match its configured plans.
@@ -85,7 +30,7 @@ impl Billing {
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
         // After time was set back, a change must not reach into the time that the month's earlier plans have.
         let changes = account.subscriptions.iter().map(|had| had.until.unwrap_or(had.since));
-        let now = changes.filter(|_| common.apply_version >= BOOKS_SINCE).fold(step.now, ClusterTime::max);
+        let now = changes.filter(|_| !legacy::overlaps_plans(common)).fold(step.now, ClusterTime::max);
         for had in account.subscriptions.iter_mut().filter(|had| had.until.is_none()) {
             if !wanted.iter().any(|(plan, _)| *plan == had.plan) {
                 had.until = Some(now);
@@ -172,8 +117,7 @@ impl Billing {
                    `invoices` away"
         );
         // Only the archive knows whether entries without a booking await their invoice.
-        let has_legacy =
-            common.apply_version >= BOOKS_SINCE && account.entries > 1 && !self.knows_debt(tenant);
+        let has_legacy = !legacy::predates_books(common) && account.entries > 1 && !self.knows_debt(tenant);
         let is_used = is_used || has_legacy || !account.closed_months.is_empty();
         ((gets_invoices && is_used) || account.awaits_invoice_of(|_| true)).then_some(why)
     }
@@ -201,7 +145,7 @@ impl Billing {
         (account.subscriptions, account.free_s, account.plan_start) = (continuing, 0, None);
         // A plan that starts with the next month gets no line in this one.
         let had =
-            had.into_iter().filter(|one| one.since < until || common.apply_version < BOOKS_SINCE).collect();
+            had.into_iter().filter(|one| one.since < until || legacy::lists_future_plans(common)).collect();
         let month = ClosedMonth { from, until, subscriptions: had, fees, period: None };
         if account.has_books() {
             account.close_period(month, until);
@@ -250,11 +194,11 @@ pub(super) fn mail_invoice(state: &mut State, tenant: TenantId, number: &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::billing::PeriodBounds;
+    use crate::billing::{EntryKind, NewEntry, PeriodBounds};
     use crate::calls::Attempt;
     use crate::calls::CallChange;
     use crate::command::{Command, Proposal};
-    use crate::config::{ConfigChange, InvoiceSettings, Issuer};
+    use crate::config::{ConfigChange, Invoice, InvoiceSettings, Issuer};
     use crate::fixture::*;
 
     const ACME: TenantId = TenantId(1);

@@ -9,12 +9,10 @@ use tandem_encoding::Record;
 use super::money::Money;
 use super::{
     Account, Billing, ChargeKind, Claims, ClosedMonth, Corrected, Creditor, PlanSubscription, Treatment,
+    legacy,
 };
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
-
-/// The state machine version from which invoices follow the ledger.
-pub const BOOKS_SINCE: u16 = 5;
 
 /// An account's running billing period, and what its invoices leave to the next.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -351,7 +349,7 @@ impl Billing {
     /// Starts an account's books if version 5 is active. This must precede each change of its ledger, its months or its
     /// tenant's settings.
     pub(crate) fn start_books(&mut self, common: &Common, tenant: TenantId) {
-        let is_due = common.apply_version >= BOOKS_SINCE
+        let is_due = !legacy::predates_books(common)
             && self.accounts.get(&tenant).is_some_and(|account| !account.has_books())
             && common.tenant(tenant).is_some();
         if is_due && let Some(account) = self.accounts.get_mut(&tenant) {

@@ -8,16 +8,13 @@ use tandem_encoding::Record;
 use crate::apply::ApplyStep;
 use crate::billing::currency::minor_unit;
 use crate::billing::money::Money;
-use crate::billing::{BOOKS_SINCE, Billing, InvoiceFiles};
+use crate::billing::{Billing, InvoiceFiles, legacy};
 use crate::bounds::DAY_MS;
 use crate::commerce::{Commerce, CommerceEvent};
 use crate::config::{Common, Invoice};
 use crate::ids::*;
 use crate::outbox::Outbox;
 use crate::tables::State;
-
-/// The state machine version from which a refund is used at once.
-const REFUNDS_USED_SINCE: u16 = 4;
 
 /// The unpaid part of an invoice.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
@@ -51,7 +48,7 @@ const REOPENED_MS: u64 = 400 * DAY_MS;
 impl State {
     /// Uses a credit that is also a line of the next invoice: a refund of a call or a fee, or a re-rating.
     pub(crate) fn use_refund(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
-        if self.apply_version < REFUNDS_USED_SINCE {
+        if legacy::defers_refunds(self) {
             return;
         }
         let covered = self.billing.covered_after_refund(&self.common, tenant);
@@ -139,7 +136,7 @@ impl Billing {
         let Some(account) = self.with_books(common, tenant) else { return false };
         let period = account.closed_months.first().and_then(|month| month.period.as_ref());
         let own_legacies = usize::from(period.is_some_and(|period| period.coverage.legacy.is_some()));
-        common.apply_version >= BOOKS_SINCE && account.legacies().count() == own_legacies
+        !legacy::predates_books(common) && account.legacies().count() == own_legacies
     }
 
     fn debt_after(&self, common: &Common, tenant: TenantId, debit: Money) -> Money {

@@ -9,8 +9,8 @@ use super::ledger::Facts;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::billing::{
-    Account, BOOKS_SINCE, Billing, CallUsage, Charge, ChargeKind, EntryKind, Exposure, NewEntry, Period,
-    ResellerCharge, Spend, WHOLE_TENANT,
+    Account, Billing, CallUsage, Charge, ChargeKind, EntryKind, Exposure, NewEntry, Period, ResellerCharge,
+    Spend, WHOLE_TENANT, legacy,
 };
 use crate::bounds::invalid;
 use crate::calls::{Attempt, Call, Cdr, Initiator};
@@ -344,7 +344,7 @@ impl Billing {
         let facts = Facts { call, ..Facts::default() };
         if cost == Money(0) {
             // The invoice counts the calls that free minutes have covered.
-            if free_s > 0 && common.apply_version >= BOOKS_SINCE {
+            if free_s > 0 && !legacy::omits_free_calls(common) {
                 self.post(common, step, cdr.tenant, call_entry(cost, &cdr.id), facts);
             }
             return;

@@ -8,7 +8,6 @@ use utoipa::ToSchema;
 use crate::bounds::OBJECTS_MAX;
 use crate::config::{Common, Kind, Reference, Resource, ValidationError, check_name};
 use crate::ids::{ClusterTime, FileHash, TenantId};
-use crate::messaging::MAILBOXES_SINCE;
 
 /// A tenant's file, such as a prompt or a PDF to fax. The nodes store the content under its hash.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -87,7 +86,8 @@ impl Resource for Object {
 
     fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
         crate::names::check(self.display_name.as_deref())?;
-        let mailbox = Object::mailbox_in(&self.name).filter(|_| apply_version >= MAILBOXES_SINCE);
+        let mailbox =
+            Object::mailbox_in(&self.name).filter(|_| !super::legacy::refuses_greeting_names(apply_version));
         check_name("name", mailbox.unwrap_or(&self.name))
     }
 
@@ -109,7 +109,7 @@ mod tests {
         let is_valid = |display_name: String| {
             let file =
                 Object { name: "welcome".into(), display_name: Some(display_name), ..Object::default() };
-            file.check_at(MAILBOXES_SINCE).is_ok()
+            file.check_at(5).is_ok()
         };
         assert_eq!(["Welcome".into(), "a\nb".into(), "a".repeat(1_000)].map(is_valid), [true, false, false]);
     }

@@ -9,7 +9,7 @@ use crate::billing::{Billing, CarrierCost, InboundUsage, nearest_second};
 use crate::bounds::truncate_party;
 use crate::calls::{
     Attempt, AttemptEnd, Call, CallDirection, CallSummary, Calls, Cause, Cdr, LegDirection, Party,
-    RefusedCall, Timeline,
+    RefusedCall, Timeline, legacy,
 };
 use crate::config::{CodeTable, Common, Number};
 use crate::event::{CallInfo, EventKind};
@@ -17,11 +17,8 @@ use crate::ids::*;
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::phones::endpoint::{PartyMedia, endpoints};
-use crate::tables::{FIRST_APPLY_VERSION, State};
+use crate::tables::State;
 use crate::trunks::CarrierResponse;
-
-/// The state machine version from which a CDR lists the carriers that were tried.
-const CARRIERS_SINCE: u16 = 3;
 
 impl Calls {
     /// The trunk on which the call arrived.
@@ -126,7 +123,7 @@ pub(super) fn close_call(
     let took_inbound_call = call.monitor.as_ref().is_some_and(|monitor| monitor.is_inbound);
     state.end_monitor(step, &mut call);
     // An inbound call that was forwarded to the PSTN gets a CDR of its own, besides the outbound ones.
-    let is_forwarded = state.apply_version > FIRST_APPLY_VERSION
+    let is_forwarded = !legacy::omits_inbound_cdr(state)
         && call.direction == CallDirection::Inbound
         && call.attempts.values().all(|attempt| attempt.by.is_some());
     if let Some((last, attempt)) = call.attempts.last_key_value().filter(|_| is_forwarded) {
@@ -165,7 +162,7 @@ pub(super) fn close_call(
         if call.attempts.keys().next() == Some(&attempt.number) {
             cdr.summary = CallSummary::of(&state.common, &call, &cdr);
         }
-        if state.apply_version < CARRIERS_SINCE {
+        if legacy::omits_tried_carriers(state) {
             cdr.carriers.clear();
         }
         if !attempt.is_stream() {

@@ -10,12 +10,8 @@ use super::{Call, Cause, DIVERSIONS_MAX, LegRecord};
 use crate::apply::ApplyStep;
 use crate::bounds::{PARTY_NUMBER_MAX, URI_MAX, check_len, invalid};
 use crate::calls::Calls;
-use crate::config::Common;
 use crate::event::{CallInfo, EventKind};
 use crate::outcome::Refusal;
-
-/// The state machine version from which legs have a [`LegControl`].
-const CONTROL_SINCE: u16 = 4;
 
 /// The effects of call control on one leg.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]
@@ -202,18 +198,6 @@ impl LegRecord {
     /// Whether the party is one of the tenant's own: at a phone, or at the mobile that took a handover.
     pub fn is_own_party(&self) -> bool {
         self.trunk.is_empty() || self.mobile().is_some()
-    }
-}
-
-impl Common {
-    /// Whether the active state machine version stores a [`LegControl`].
-    pub fn controls_calls(&self) -> bool {
-        self.apply_version >= CONTROL_SINCE
-    }
-
-    /// Whether every node takes an order for an attended transfer.
-    pub fn controls_attended_transfers(&self) -> bool {
-        self.apply_version >= super::links::INTERACTIONS_SINCE
     }
 }
 

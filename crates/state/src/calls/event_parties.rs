@@ -2,14 +2,11 @@
 
 use super::{Call, Cdr, Party};
 use crate::apply::{ApplyStep, Publication};
-use crate::calls::Calls;
+use crate::calls::{Calls, legacy};
 use crate::config::Common;
 use crate::event::{CallInfo, ConnectedParties, EventKind};
 use crate::ids::{CallId, InteractionId};
-use crate::names::{self, NAMES_SINCE};
-
-/// The state machine version from which events have the connected parties.
-const EVENT_PARTIES_SINCE: u16 = 4;
+use crate::names;
 
 /// The differences between the parties of a call's events and those of its record. An ordinary call has none.
 pub(crate) struct EventParties {
@@ -55,7 +52,7 @@ impl Calls {
 
     /// `None` if the call is not active, or if its record already has the right parties.
     pub(crate) fn event_parties(&self, common: &Common, id: CallId) -> Option<EventParties> {
-        if common.apply_version < EVENT_PARTIES_SINCE {
+        if legacy::predates_event_parties(common) {
             return None;
         }
         let call = self.active.get(&id)?;
@@ -90,14 +87,13 @@ impl Common {
 /// The API names its scheduled calls `call-` and an interaction ID. That resource may be deleted during the call.
 fn is_originated_by_api(common: &Common, call: &Call) -> bool {
     let is_interaction = |id: &str| id.parse::<InteractionId>().is_ok();
-    common.apply_version >= EVENT_PARTIES_SINCE
+    !legacy::predates_event_parties(common)
         && call.scheduled_call.strip_prefix("call-").is_some_and(is_interaction)
 }
 
 /// Whether this is a scheduled call whose record names the first party as both caller and callee.
 fn is_scheduled_by_first_party(common: &Common, call: &Call) -> bool {
-    let is_scheduled =
-        common.apply_version >= super::links::INTERACTIONS_SINCE && !call.scheduled_call.is_empty();
+    let is_scheduled = !legacy::repeats_first_party(common) && !call.scheduled_call.is_empty();
     is_scheduled && !call.is_callback() && call.from.number == call.to.number
 }
 
@@ -114,7 +110,7 @@ fn destination_of(common: &Common, call: &Call) -> Party {
 
 /// The display name of the queue, ring group, conference or call flow to which a scheduled call leads.
 fn destination_name<'a>(common: &'a Common, call: &Call) -> Option<&'a str> {
-    let is_named = !call.scheduled_call.is_empty() && common.apply_version >= NAMES_SINCE;
+    let is_named = !call.scheduled_call.is_empty() && !crate::tenants::legacy::predates_display_names(common);
     is_named.then(|| names::of_target(common, call.tenant, &call.from.name)).flatten()
 }
 

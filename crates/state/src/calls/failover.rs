@@ -16,13 +16,13 @@ use super::cdr::finish_call_at;
 use super::lifecycle::{call_info, store_changed, validate_change};
 use crate::apply::ApplyStep;
 use crate::bounds::invalid;
-use crate::calls::{Attempt, Call, CallChange, CallPhase, Calls, Cause};
+use crate::calls::{Attempt, Call, CallChange, CallPhase, Calls, Cause, legacy};
 use crate::conferences::Conferences;
 use crate::event::{CallMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{LeaseRecord, NodeRecord, Nodes, Role};
 use crate::outcome::{Outcome, Reply};
-use crate::tables::{FIRST_APPLY_VERSION, State};
+use crate::tables::State;
 
 /// The nodes that can take over calls, each with its number of calls.
 type Successors = BTreeMap<NodeId, usize>;
@@ -30,9 +30,6 @@ type Successors = BTreeMap<NodeId, usize>;
 /// How long after its owner was lost a call is still taken over. By then its phones have hung up, and the silence must
 /// not be billed.
 const TAKEOVER_WINDOW_MS: u64 = 60_000;
-
-/// The state machine version from which a lost node's call counts as up only until the last evidence of it.
-const EVIDENCE_SINCE: u16 = 5;
 
 impl State {
     /// Moves the movable calls off a node that was lost at `at`, and ends the others as of their last evidence. If the
@@ -125,7 +122,7 @@ impl State {
         if changed.call.phase < CallPhase::Answered || !changed.call.is_bridged() {
             return Err(invalid("call", reason!(NotConnected, "is not connected", was = "does not talk")));
         }
-        if self.apply_version > FIRST_APPLY_VERSION && !changed.call.is_in_flow() {
+        if !legacy::resends_answer(self) && !changed.call.is_in_flow() {
             // In a planned move the caller is known to have the answer, so the successor need not send it again.
             changed.call.invite = None;
         }
@@ -222,7 +219,7 @@ impl Calls {
 /// The last time at which a call is known to have been up: its owner's last lease renewal, or a later change to an
 /// attempt. A party may have hung up at any time from then until the owner counted as `lost`.
 fn last_evidence(state: &State, id: CallId, lease: &LeaseRecord, lost: ClusterTime) -> ClusterTime {
-    let call = state.calls.active.get(&id).filter(|_| state.apply_version >= EVIDENCE_SINCE);
+    let call = state.calls.active.get(&id).filter(|_| !legacy::bills_until_loss(state));
     let Some(call) = call else { return lost };
     let times = |one: &Attempt| [Some(one.start), one.answer, one.end.as_ref().map(|end| end.at)];
     let changes = call.attempts.values().flat_map(times).flatten();
@@ -251,7 +248,7 @@ fn move_call(
     let Some(mut call) = state.calls.active.get(&id).cloned() else { return };
     let from = std::mem::replace(&mut call.owner, to);
     call.epoch = CallEpoch(call.epoch.0.saturating_add(1));
-    call.owner_lost_at = lost.filter(|_| state.apply_version > FIRST_APPLY_VERSION);
+    call.owner_lost_at = lost.filter(|_| !legacy::omits_loss_time(state));
     let moved = CallMove { from, epoch: call.epoch, exit_confirmed };
     let tenant = call.tenant;
     step.event(Some(tenant), EventKind::CallMoved(call_info(&call), moved));

@@ -1,13 +1,10 @@
 //! The last caller for whom each extension has rung, for returning or blocking that call.
 
-use super::{Call, Calls, LegDirection, LegRecord};
+use super::{Call, Calls, LegDirection, LegRecord, legacy};
 use crate::config::{Common, is_number};
 use crate::ids::TenantId;
 use crate::numbers::dialled::e164;
 use crate::privacy::Person;
-
-/// The state machine version from which last callers are stored.
-const SINCE: u16 = 5;
 
 /// The number that the phone was shown in `From`. So a withheld number is unknown here too.
 fn shown_number(leg: &LegRecord) -> Option<&str> {
@@ -26,7 +23,7 @@ impl Calls {
         let is_extension = |number: &str| common.extension(call.tenant, number).is_some();
         let rings =
             leg.direction == LegDirection::Out && leg.trunk.is_empty() && call.scheduled_call.is_empty();
-        if common.apply_version < SINCE
+        if legacy::predates_last_callers(common)
             || !rings
             || self.legs.contains_key(&leg.id)
             || !is_extension(&leg.party.number)
@@ -79,7 +76,7 @@ mod tests {
         assert_eq!(ring(&mut state, 13, "999"), None);
         assert_eq!(ring(&mut state, 14, "+442079460999").as_deref(), Some("+442079460999"));
         let loaded =
-            State::decode_snapshot(&state.encode_snapshot(), tandem_encoding::ApplyVersion(SINCE)).unwrap();
+            State::decode_snapshot(&state.encode_snapshot(), tandem_encoding::ApplyVersion(5)).unwrap();
         assert_eq!(loaded.calls.last_caller(TenantId(1), "102"), Some("+442079460999"));
         let person = state.person(TenantId(1), "+442079460999").unwrap();
         state.calls.erase_last_callers(&person);

@@ -8,21 +8,20 @@ mod check;
 use tandem_callflow::reason;
 
 use super::cdr::close_call;
-use super::links::INTERACTIONS_SINCE;
 use crate::apply::ApplyStep;
 use crate::billing::reservation::SPEND_CAP_SUFFIX;
 use crate::bounds::*;
 use crate::calls::{
     Attempt, AttemptEnd, Call, CallChange, CallDirection, CallEvent, CallPhase, Calls, Invite, LegRecord,
-    NewCall,
+    NewCall, legacy,
 };
-use crate::config::ScheduledCall;
+use crate::config::{Common, ScheduledCall};
 use crate::event::{CallInfo, EventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::phones::endpoint::remember_endpoints;
 use crate::shares::{Share, TenantShares};
-use crate::tables::{FIRST_APPLY_VERSION, State};
+use crate::tables::State;
 use crate::trunks::CarrierResponse;
 use crate::trunks::channels::check_pbx_channels;
 
@@ -113,7 +112,7 @@ impl State {
         let (placed, limit) = self.calls.calls_placed(&self.common, new_call.tenant, &call.from.number);
         // The first state machine version has no per-extension limit.
         let is_counted = call.direction != CallDirection::Inbound && !call.is_callback() && !is_emergency;
-        if self.apply_version > FIRST_APPLY_VERSION && is_counted && placed >= limit {
+        if !legacy::predates_extension_limit(self) && is_counted && placed >= limit {
             return Err(step.limit_hit(new_call.tenant, "calls of one extension", limit));
         }
         if let Some(subject) = call.program.pin_extension() {
@@ -161,11 +160,11 @@ impl State {
         change: &CallChange,
     ) -> Outcome {
         let former = self.calls.owned_call(step, id, epoch)?;
-        let (_, attempts_max) = crate::bounds::call_limits(self.apply_version);
+        let (_, attempts_max) = legacy::call_limits(self.apply_version);
         check::attempts(&change.attempts, attempts_max)?;
         let mut call = former.clone();
         merge_attempts(&mut call, &change.attempts, step.now);
-        ignore_unconfirmed_answer(self.apply_version, &mut call);
+        ignore_unconfirmed_answer(self, &mut call);
         change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
         // The call ends anyway, and is not charged beyond its reservation.
         if self.billing.check_credit(&self.common, &self.commerce, former, &mut call).is_err() {
@@ -208,7 +207,7 @@ pub(crate) fn validate_change(
     change: &CallChange,
     now: ClusterTime,
 ) -> Result<ChangedCall, Refusal> {
-    let (legs_max, attempts_max) = crate::bounds::call_limits(state.apply_version);
+    let (legs_max, attempts_max) = legacy::call_limits(state.apply_version);
     check::attempts(&change.attempts, attempts_max)?;
     let (former, mut call) = (call, call.clone());
     let mut legs = Vec::with_capacity(change.legs.len().min(legs_max));
@@ -245,7 +244,7 @@ pub(crate) fn validate_change(
     merge_attempts(&mut call, &change.attempts, now);
     change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
     set_phase(&mut call, change.phase, now);
-    ignore_unconfirmed_answer(state.apply_version, &mut call);
+    ignore_unconfirmed_answer(state, &mut call);
     if change.program.is_some() || change.trail.is_some() {
         change.trail.as_deref().map_or(Ok(()), check::trail)?;
         call.trail.clone_from(&change.trail);
@@ -302,24 +301,14 @@ pub(crate) fn store_changed(
         step,
         &mut call,
     );
-    let has_interactions = state.apply_version >= INTERACTIONS_SINCE;
-    if !has_interactions {
-        state.recordings.sync_recording(
-            &state.common,
-            &state.commerce,
-            &state.calls,
-            &state.conferences,
-            step,
-            &mut call,
-        );
-    }
+    crate::recordings::legacy::sync_separately(state, step, &mut call);
     state.calls.note_callers_departure(&state.common, &mut call);
     state.calls.sync_monitor(&state.common, step, &mut call);
     super::timeline::note_progress(&state.common, &state.calls, step.now, &mut call);
     let (entered, id) = (room(&call), call.id);
     let former_step = state.calls.active.get(&id).and_then(Call::streaming_step);
     state.put_call(call);
-    if has_interactions {
+    if !crate::recordings::legacy::records_links_separately(state) {
         crate::recordings::conversation::sync(state, step, id);
     }
     state.sync_streams(step, id, former_step);
@@ -380,10 +369,10 @@ fn merge_attempts(call: &mut Call, attempts: &[Attempt], now: ClusterTime) {
 }
 
 /// A mobile that must confirm answers its own attempt, which is billed, while the caller still hears ringing.
-fn ignore_unconfirmed_answer(apply_version: u16, call: &mut Call) {
+fn ignore_unconfirmed_answer(common: &Common, call: &mut Call) {
     let is_forwarded = |attempt: &Attempt| attempt.answer.is_none() || attempt.by.is_some();
     let is_ringing = call.phase < CallPhase::Answered && call.scheduled_call.is_empty();
-    if apply_version >= INTERACTIONS_SINCE && is_ringing && call.attempts.values().all(is_forwarded) {
+    if !legacy::counts_unconfirmed_answer(common) && is_ringing && call.attempts.values().all(is_forwarded) {
         call.answer = None;
     }
 }

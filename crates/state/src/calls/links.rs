@@ -5,14 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use super::{Call, CallDirection, CallPhase, Calls, LegDirection, LegRecord};
+use super::{Call, CallDirection, CallPhase, Calls, LegDirection, LegRecord, legacy};
 use crate::config::Common;
 use crate::ids::{LegId, TenantId};
 use crate::registrations::Transport;
 use crate::tables::Counts;
 
-/// The state machine version from which linked calls count as one.
-pub(crate) const INTERACTIONS_SINCE: u16 = 5;
 /// The most linked calls that share a slot. Each transfer can add a call, and the tables must stay bounded.
 const CALLS_PER_SLOT: u32 = 8;
 
@@ -101,7 +99,7 @@ impl Calls {
     /// The slots of `limits.calls` that the tenant uses.
     pub fn slots_of(&self, common: &Common, tenant: TenantId) -> u32 {
         let calls = self.count_of(tenant);
-        if common.apply_version < INTERACTIONS_SINCE {
+        if legacy::counts_links_as_calls(common) {
             return calls;
         }
         calls.saturating_sub(self.links.count(&tenant)).max(calls.div_ceil(CALLS_PER_SLOT))
@@ -116,7 +114,7 @@ impl Calls {
     /// Notes that the extension that placed an internal call has left it by a transfer. The legs must be stored.
     pub(super) fn note_callers_departure(&self, common: &Common, call: &mut Call) {
         let is_placed = call.direction == CallDirection::Internal && call.scheduled_call.is_empty();
-        if common.apply_version >= INTERACTIONS_SINCE && is_placed && !call.bridge.is_empty() {
+        if !legacy::ignores_callers_departure(common) && is_placed && !call.bridge.is_empty() {
             let mut legs = call.legs.iter().filter_map(|leg| self.legs.get(leg));
             call.is_left_by_caller = !legs.any(|leg| leg.party.number == call.from.number);
         }

@@ -1,8 +1,7 @@
 //! Recognises a merged INVITE (RFC 3261 section 8.2.2.2) whose copies have reached different nodes. Neither node knows
 //! of the other's copy until its call is committed, so the Raft log decides.
 
-use super::links::INTERACTIONS_SINCE;
-use super::{Call, Calls, LegDirection, LegRecord};
+use super::{Call, Calls, LegDirection, LegRecord, legacy};
 use crate::config::Common;
 use crate::ids::CallEpoch;
 use crate::outcome::Refusal;
@@ -23,7 +22,7 @@ impl Calls {
     pub(super) fn has_copy_of(&self, common: &Common, call: &Call, legs: &[LegRecord]) -> bool {
         let caller =
             legs.iter().find(|leg| leg.direction == LegDirection::In && !leg.dialog.call_id.is_empty());
-        let Some(own) = caller.map(|leg| &leg.dialog).filter(|_| common.apply_version >= INTERACTIONS_SINCE)
+        let Some(own) = caller.map(|leg| &leg.dialog).filter(|_| !legacy::admits_merged_requests(common))
         else {
             return false;
         };

@@ -5,17 +5,10 @@ use tandem_callflow::{MonitorMode, StepState};
 
 use super::lifecycle::call_info;
 use crate::apply::{ApplyStep, Publication};
-use crate::calls::{Call, CallDirection, Calls, MonitorSession, StepKind, TRANSFER_FLOW};
+use crate::calls::{Call, CallDirection, Calls, MonitorSession, StepKind, TRANSFER_FLOW, legacy};
 use crate::config::{Common, User};
 use crate::event::{EventKind, MonitorEvent};
 use crate::ids::*;
-
-/// The state machine version from which the audit record of a supervisor's step names the tenant.
-const AUDITS_TENANT_SINCE: u16 = 5;
-/// The state machine version from which a monitor session names the party of the monitored leg.
-const AGENT_OF_LEG_SINCE: u16 = 5;
-/// The state machine version from which a supervisor can leave a `supervise` step without taking the call over.
-const LEAVES_STEP_SINCE: u16 = 5;
 
 impl Call {
     /// The monitor session that the current call-flow step describes, if any.
@@ -50,7 +43,7 @@ pub fn audited_extension(common: &Common, tenant: TenantId, number: &str) -> Str
 /// The audit record of a supervisor's step.
 fn audit(common: &Common, call: &Call, verb: &str, session: &MonitorSession) -> Publication {
     let (supervisor, MonitorSession { call: of, agent, .. }) = (&call.from.number, session);
-    if common.apply_version < AUDITS_TENANT_SINCE {
+    if legacy::audits_without_tenant(common) {
         return Publication::Audit(format!("extension {supervisor} {verb} {agent} in call {of}"));
     }
     let supervisor = audited_supervisor(common, call.tenant, supervisor);
@@ -72,7 +65,7 @@ impl Calls {
             return;
         }
         if let (Some(former), None) = (&call.monitor, &now) {
-            if common.apply_version < LEAVES_STEP_SINCE || self.takes_over(call, former) {
+            if legacy::always_takes_over(common) || self.takes_over(call, former) {
                 let former = former.clone();
                 return self.replace_agent(common, step, call, former);
             }
@@ -109,7 +102,7 @@ impl Calls {
 
     /// The extension that the call's `supervise` step monitors. Only the step of `*3` has it as its ID.
     fn monitored_agent(&self, common: &Common, call: &Call) -> Option<String> {
-        let step = call.program.path.last().filter(|_| common.apply_version >= AGENT_OF_LEG_SINCE)?;
+        let step = call.program.path.last().filter(|_| !legacy::names_agent_by_step(common))?;
         let StepKind::Named(StepState::Supervise(step_state)) = &step.kind else { return None };
         let target = step_state.target?;
         let former = call.monitor.as_ref().filter(|former| former.call == CallId(target.call));
@@ -134,7 +127,7 @@ impl Calls {
         call.interaction = monitored.map_or(call.interaction, |monitored| monitored.interaction);
         let queue =
             monitored.and_then(|monitored| monitored.queued.as_ref()).map(|queued| queued.queue.clone());
-        let is_inbound = common.apply_version >= super::links::INTERACTIONS_SINCE
+        let is_inbound = !legacy::forgets_monitored_direction(common)
             && monitored.is_some_and(|monitored| monitored.direction == CallDirection::Inbound);
         call.monitor =
             Some(MonitorSession { took_over: true, queue: queue.unwrap_or_default(), is_inbound, ..former });

@@ -3,13 +3,9 @@
 
 use super::{Call, LegDirection, LegRecord, Party};
 use crate::calls::Calls;
-use crate::config::Common;
 use crate::ids::{CallId, LegId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
-
-/// The state machine version from which [`Command::JoinInteraction`](crate::Command) exists.
-const JOIN_INTERACTION_SINCE: u16 = 3;
 
 impl State {
     /// Gives a call and the call of `leg` the interaction of the older one. Calls that were joined before follow.
@@ -63,13 +59,6 @@ impl Calls {
             _ if leg.direction == LegDirection::In => &call.to,
             _ => &call.from,
         })
-    }
-}
-
-impl Common {
-    /// Whether the active state machine version has [`Command::JoinInteraction`](crate::Command).
-    pub fn joins_interactions(&self) -> bool {
-        self.apply_version >= JOIN_INTERACTION_SINCE
     }
 }
 

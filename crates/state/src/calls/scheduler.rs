@@ -11,7 +11,7 @@ use tandem_callflow::{QueueStepState, StepState};
 
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, SCHEDULED_CALLS_MAX, truncate};
-use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind};
+use crate::calls::{Call, Calls, Cause, Initiator, Party, StepKind, legacy};
 use crate::config::{
     Callback, CodeTable, Common, Conference, Feature, Queue, Resource, ScheduledCall, ScheduledTarget,
 };
@@ -23,8 +23,6 @@ use crate::queues::{QueueStage, Queued, Queues};
 use crate::shares::{Share, TenantShares, note_hit};
 use crate::tables::State;
 
-/// The state machine version from which a tick releases the scheduled calls that wait after a restore.
-const RELEASE_SINCE: u16 = 5;
 /// The number of tries for a wake-up call, fax or queue callback. Other scheduled calls are tried once.
 const TRIES: u32 = 3;
 /// A call that is later than this at its tenant's activation is not placed.
@@ -74,7 +72,7 @@ impl State {
     /// Runs on each tick: dispatches the due calls, drops expired callbacks, and serves the queues that have callbacks.
     pub(crate) fn run_scheduler(&mut self, step: &mut ApplyStep<'_>) {
         let now = step.now;
-        if self.apply_version >= RELEASE_SINCE {
+        if !legacy::holds_restored_calls(self) {
             super::after_restore::release_scheduled_calls(self, now);
         }
         let open = self.config().appointments.iter().filter(|(_, one)| one.is_due(now));

@@ -7,14 +7,12 @@
 use serde::Serialize;
 use tandem_encoding::Record;
 
-use super::{Call, CallDirection, Calls, Cdr, Party};
+use super::{Call, CallDirection, Calls, Cdr, Party, legacy};
 use crate::bounds::{NAME_MAX, PARTY_NUMBER_MAX, truncate, truncate_party};
 use crate::config::{CodeTable, Common};
 use crate::ids::ClusterTime;
 use crate::tenants::feature_codes::ACCOUNT_CODE_MAX;
 
-/// The state machine version from which calls have a timeline.
-const SINCE: u16 = 5;
 /// The most entries of a timeline. A longer one keeps its beginning and its end.
 pub const TIMELINE_MAX: usize = 40;
 
@@ -256,7 +254,7 @@ pub struct CallSummary {
 impl CallSummary {
     /// The summary for `cdr`, which is the first of an ended call.
     pub(super) fn of(common: &Common, call: &Call, cdr: &Cdr) -> Option<Box<CallSummary>> {
-        if common.apply_version < SINCE {
+        if legacy::predates_timeline(common) {
             return None;
         }
         let mut timeline = call.timeline.clone();
@@ -280,7 +278,7 @@ impl CallSummary {
 
 /// Notes how a changed call differs from its stored record. The call's legs must be stored already.
 pub(super) fn note_progress(common: &Common, calls: &Calls, now: ClusterTime, call: &mut Call) {
-    if common.apply_version < SINCE {
+    if legacy::predates_timeline(common) {
         return;
     }
     let former = calls.active.get(&call.id);

@@ -2,15 +2,13 @@
 
 use tandem_encoding::Record;
 
-use super::Commerce;
+use super::{Commerce, legacy};
 use crate::bounds::DAY_MS;
 use crate::config::Common;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-/// The state machine version from which allowances are counted.
-const SINCE: u16 = 5;
 const MAILS_PER_DAY: u32 = 10_000;
 const PROBATION_MAILS_PER_DAY: u32 = 200;
 const PROBATION_SPEECH_PER_DAY: u32 = 100;
@@ -53,7 +51,7 @@ impl Allowance {
     }
 
     fn limit_of(self, common: &Common, commerce: &Commerce, tenant: TenantId) -> Option<u32> {
-        let limits = common.tenant(tenant).filter(|_| common.apply_version >= SINCE)?.limits;
+        let limits = common.tenant(tenant).filter(|_| !legacy::predates_allowances(common))?.limits;
         match (self, commerce.customers.get(&tenant).is_some_and(|customer| customer.probation.is_some())) {
             (Allowance::Mails, true) => limits.mails_per_day.or(Some(PROBATION_MAILS_PER_DAY)),
             (Allowance::Mails, false) => limits.mails_per_day.or(Some(MAILS_PER_DAY)),

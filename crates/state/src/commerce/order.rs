@@ -5,7 +5,7 @@ mod failure;
 pub(super) mod fulfil;
 pub(super) mod funds;
 mod place;
-mod setup_fees;
+pub(super) mod setup_fees;
 pub(super) mod shipment;
 
 use std::collections::BTreeMap;

@@ -14,9 +14,6 @@ use crate::billing::money::Money;
 use crate::commerce::Commerce;
 use crate::ids::{ClusterTime, TenantId};
 
-/// The state machine version from which the limits of Stripe and of the card networks apply.
-const CARD_RULES_SINCE: u16 = 5;
-
 /// The state of a payment or refund: `pending`, `succeeded`, `failed` or `cancelled`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]

@@ -3,11 +3,10 @@
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
-use super::Commerce;
 use super::order::fulfil::cancel_order;
+use super::{Commerce, legacy};
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
-use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::billing::money::Money;
 use crate::config::{Common, ConfigChange, Extension, Plan};
 use crate::ids::{ClusterTime, TenantId};
@@ -41,7 +40,7 @@ impl PlanChange {
     /// the tenant can add and delete extensions around its order.
     pub fn of(common: &Common, billing: &Billing, tenant: TenantId, wanted: &Plan) -> PlanChange {
         let present: Vec<&Plan> = public_plans(common, tenant).collect();
-        if common.apply_version < PAID_SERVICE_SINCE {
+        if legacy::changes_plans_at_once(common) {
             return PlanChange::Immediate;
         }
         if present == [wanted] {
@@ -117,7 +116,7 @@ pub(super) fn deliver(
 ) -> Result<Option<ConfigChange>, Refusal> {
     let change = replacement(&state.common, tenant, plan)?;
     let wanted =
-        state.find::<Plan>(TenantId::PROVIDER, plan).filter(|_| state.apply_version >= PAID_SERVICE_SINCE);
+        state.find::<Plan>(TenantId::PROVIDER, plan).filter(|_| !legacy::changes_plans_at_once(state));
     let Some(wanted) = wanted else { return Ok(Some(change)) };
     let effect = PlanChange::of(&state.common, &state.billing, tenant, wanted);
     state.commerce.forget_next_plan(tenant);

@@ -2,7 +2,7 @@
 //! reaches only its own users who have confirmed their address. Waiting costs nothing, so that holds after the
 //! probation too, until the tenant has paid or staff lift it.
 
-use super::Allowance;
+use super::{Allowance, legacy};
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::config::{AnyResource, ConfigChange, Resource, User, UserRole};
@@ -10,15 +10,13 @@ use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::tables::State;
 
-/// The state machine version from which a tenant on probation needs confirmed addresses.
-pub const CONFIRMATION_SINCE: u16 = 5;
 /// The `limit` of the event about an e-mail that probation withholds.
 const UNCONFIRMED_RECIPIENT: &str = "unconfirmed_recipient";
 
 /// Whether an address that the tenant enters counts only after its owner has confirmed it.
 pub fn needs_confirmation(state: &State, tenant: TenantId) -> bool {
     let customer = state.commerce.customer(tenant);
-    state.apply_version >= CONFIRMATION_SINCE
+    !legacy::trusts_addresses(state)
         && (customer.probation.is_some() || (customer.is_unvetted && !has_paid(state, tenant)))
 }
 

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 
 use super::OrderState;
-use super::recipients::CONFIRMATION_SINCE;
 use crate::apply::ApplyStep;
-use crate::commerce::Commerce;
 use crate::commerce::order::fulfil::cancel_order;
 use crate::commerce::payment::automatic::start_due_payment;
+use crate::commerce::{Commerce, legacy};
 use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::tables::State;
@@ -31,7 +30,7 @@ impl State {
 
     pub(crate) fn review(&mut self, step: &mut ApplyStep<'_>, tenant: TenantId) {
         if self.commerce.is_probation_over(tenant, step.now) {
-            let is_unvetted = self.apply_version >= CONFIRMATION_SINCE;
+            let is_unvetted = !legacy::trusts_addresses(self);
             self.commerce.update_customer(step, tenant, |customer| {
                 (customer.probation, customer.is_unvetted) = (None, is_unvetted);
             });

@@ -9,11 +9,10 @@ use super::catalog::product::check_prices;
 use super::plan_change::monthly_cost;
 use super::{NewPayment, OrderLine, Probation};
 use crate::apply::ApplyStep;
-use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::billing::money::Money;
 use crate::bounds::{DAY_MS, PARTNERS_MAX, invalid};
-use crate::commerce::Commerce;
 use crate::commerce::payment::start::start_payment;
+use crate::commerce::{Commerce, legacy};
 use crate::config::credentials::check_url;
 use crate::config::{
     AccountSettings, Brand, Common, ConfigChange, DialRules, Kind, Limits, Plan, Reference, Resource,
@@ -21,7 +20,6 @@ use crate::config::{
 };
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
-use crate::shares::SHARES_SINCE;
 use crate::tables::State;
 
 /// A public sign-up page, and the settings of the tenants that it creates. Sign-up is off while there is none.
@@ -296,7 +294,7 @@ pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Sign
         return Err(Refusal::Exists(format!("tenant {}", signup.tenant.name)));
     }
     let mut settings = signup.tenant.clone();
-    if state.apply_version >= SHARES_SINCE && settings.limits == Limits::default() {
+    if !crate::shares::legacy::predates_shares(state) && settings.limits == Limits::default() {
         settings.limits = default_limits();
     }
     let first = ConfigChange::tenant(settings);
@@ -316,7 +314,7 @@ pub(crate) fn sign_up(state: &mut State, step: &mut ApplyStep<'_>, signup: &Sign
         customer.probation =
             Some(Probation { until, daily_spend: terms.daily_spend, numbers: terms.numbers });
     });
-    if state.apply_version >= PAID_SERVICE_SINCE {
+    if !legacy::predates_plan_start(state) {
         start_fixed_plan(state, tenant, now);
     }
     if !signup.lines.is_empty() {

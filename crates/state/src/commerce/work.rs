@@ -4,11 +4,10 @@ use tandem_encoding::Record;
 
 use super::{DunningAction, PortState};
 use crate::apply::ApplyStep;
-use crate::bounds::MESSAGES_MAX;
 use crate::commerce::Commerce;
 use crate::config::{Common, Handset, Kind, MailRelay};
 use crate::ids::TenantId;
-use crate::outbox::{OUTBOX_SINCE, Outbox, Task, TaskStatus};
+use crate::outbox::{Outbox, Task, TaskStatus, legacy};
 use crate::shares::{Share, TenantShares, note_hit};
 use crate::tables::State;
 
@@ -130,7 +129,7 @@ impl Commerce {
         if TenantShares::of(common, self, tenant).check(share, own, all).is_err() {
             return note_hit(step, tenant, share);
         }
-        if common.apply_version >= OUTBOX_SINCE || outbox.work().nth(MESSAGES_MAX - 1).is_none() {
+        if !legacy::is_work_table_full(common, outbox) {
             self.queue_required_mail(common, outbox, tenant, topic);
         }
     }

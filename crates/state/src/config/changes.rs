@@ -6,11 +6,11 @@ use super::holdings::{follow_change, follow_resource, release_holdings};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{CHANGES_MAX, excerpt, invalid};
 use crate::command::{Origin, Principal};
+use crate::config::legacy;
 use crate::config::*;
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::logins::collisions::Claims;
-use crate::messaging::MAILBOXES_SINCE;
 use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::push::Push;
@@ -28,9 +28,6 @@ fn notified(kind: Kind, owner: TenantId) -> TenantId {
 
 /// How many referring resources a refused removal names.
 const REFERRERS_SHOWN: usize = 5;
-/// The state machine version from which the refusal of a dangling reference names the referring resource. Outcomes are
-/// replicated state, so their text must be the same on all nodes.
-const NAMES_REFERRER_SINCE: u16 = 2;
 /// An unknown extension of this length in a ring group is probably a PSTN number in national form.
 const PSTN_DIGITS_MIN: usize = 7;
 
@@ -122,7 +119,7 @@ pub(crate) fn draft_change(state: &mut State, change: &ConfigChange) -> Result<(
 
 fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange) -> Result<Change, Refusal> {
     if crate::commerce::recipients::withholds(state, step, change)
-        || crate::outbox::format4::finishes_mail(state, change)
+        || crate::outbox::legacy::finishes_mail(state, change)
     {
         return Ok(None);
     }
@@ -187,7 +184,7 @@ fn put_one(
         let of = if is_own { format!("{tenant}/") } else { String::new() };
         let is_mailbox = kind == Kind::Extension
             && matches!(submitted.kind(), Kind::RingGroup | Kind::Number)
-            && state.apply_version >= MAILBOXES_SINCE
+            && !crate::messaging::legacy::predates_mailboxes(state)
             && submitted.takes_mailbox(&key);
         let noun = if is_mailbox { Kind::SharedMailbox.noun() } else { kind.noun() };
         let missing = format!("{noun} {of}{}", excerpt(&key));
@@ -196,11 +193,7 @@ fn put_one(
             && !is_mailbox
             && key.len() >= PSTN_DIGITS_MIN;
         let hint = if is_pstn { "; write a PSTN number with '+' and its country code" } else { "" };
-        let by = if state.apply_version < NAMES_REFERRER_SINCE {
-            String::new()
-        } else {
-            format!(", which {name} names")
-        };
+        let by = if legacy::omits_referrer(state) { String::new() } else { format!(", which {name} names") };
         return Err(Refusal::NoSuch(format!("{missing}{by}{hint}")));
     }
     let conflict = submitted.conflicts_with().filter(|other| state.has(id, other));

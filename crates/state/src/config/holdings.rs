@@ -8,8 +8,6 @@ use crate::config::*;
 use crate::ids::TenantId;
 use crate::tables::{Effect, ResourceChange, State, Subject};
 
-/// The tables from which state machine versions before 5 remove a tenant's rows too.
-const ALWAYS_REMOVED: [u64; 13] = [16, 20, 23, 25, 26, 28, 30, 32, 36, 39, 45, 72, 91];
 /// The table of payments. From version 5 on they outlive their tenant, like its invoices and its ledger.
 const PAYMENTS: u64 = 26;
 
@@ -118,9 +116,9 @@ pub(super) fn follow_resource(state: &mut State, step: &mut ApplyStep<'_>, chang
         state.cursors.sync_feeds(&state.common, &state.archive);
     }
     if change.removes(Kind::Tenant) {
-        let is_removed: fn(u64) -> bool = match state.apply_version {
-            ..5 => |table| ALWAYS_REMOVED.contains(&table),
-            _ => |table| table != PAYMENTS,
+        let is_removed: fn(u64) -> bool = match legacy::keeps_tenant_rows(state) {
+            true => legacy::is_always_removed,
+            false => |table| table != PAYMENTS,
         };
         state.subjects_mut().1.for_each(|subject| subject.remove_rows_of(change.owner, is_removed));
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use imbl::OrdMap;
 use tandem_encoding::Record;
 
-use super::{CallingPhone, SINCE, Whereabouts};
+use super::{CallingPhone, Whereabouts, legacy};
 use crate::alerts::{Alert, AlertKind};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::truncate_party;
@@ -192,7 +192,7 @@ pub(crate) fn apply_report(state: &mut State, step: &mut ApplyStep<'_>, call: &E
 /// Records the failed emergency calls among a command's CDRs, whatever path has led to them.
 pub(crate) fn record_failures(state: &mut State, step: &mut ApplyStep<'_>) {
     let failed = |effect: &Publication| match effect {
-        Publication::Cdr(cdr) if state.apply_version >= SINCE => failed_call(state, cdr),
+        Publication::Cdr(cdr) if !legacy::predates_call_records(state) => failed_call(state, cdr),
         _ => None,
     };
     for call in step.effects.iter().filter_map(failed).collect::<Vec<_>>() {

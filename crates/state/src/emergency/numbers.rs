@@ -2,8 +2,8 @@
 
 use tandem_callflow::reason;
 
-use super::SINCE;
 use crate::config::{Common, DialRules, Number, SharedMailbox, Tenant, ValidationError};
+use crate::emergency::legacy;
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -75,7 +75,7 @@ pub fn resolve<'a>(common: &'a Common, tenant: TenantId, dialled: &'a str) -> Op
     let config = common.tenant(tenant)?;
     let rules = config.dial_rules.as_ref()?;
     let is_listed = rules.emergency.iter().any(|number| number == dialled);
-    if common.apply_version < SINCE {
+    if legacy::knows_only_listed_numbers(common) {
         return is_listed.then_some(dialled);
     }
     let is_known = |number: &str| of_rules(rules).any(|known| known == number);

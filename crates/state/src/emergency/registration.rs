@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
-use super::SINCE;
 use crate::alerts::{Alert, AlertKind};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_len, invalid};
 use crate::config::{LiveField, Location, Number, NumberSupplier, PostalAddress};
+use crate::emergency::legacy;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Reply};
 use crate::tables::State;
@@ -133,7 +133,7 @@ impl<'a> DidAddress<'a> {
     pub fn pending_at(&self) -> Option<&'a NumberSupplier> {
         let has_ended =
             matches!(self.stage(), Some(RegistrationStage::Registered | RegistrationStage::Failed));
-        if has_ended || self.state.apply_version < SINCE {
+        if has_ended || legacy::registers_only_with_order(self.state) {
             return None;
         }
         let state: &'a State = self.state;
@@ -221,7 +221,7 @@ pub(crate) fn apply_report(
 
 /// The operator's task for a tenant. There is none before the state machine version in which it can be ended.
 pub(crate) fn alert(state: &State, tenant: TenantId) -> Option<Alert> {
-    if state.apply_version < SINCE {
+    if legacy::registers_only_with_order(state) {
         return None;
     }
     let mut open = DidAddress::unregistered(state, tenant).filter(|did| did.pending_at().is_none());

@@ -32,7 +32,7 @@ fn location(name: &str, callback: &str, networks: &[&str]) -> ConfigChange {
 impl Office {
     /// A British tenant with the DID [`LONDON`] for its extension 102.
     fn new(rules: Value) -> Office {
-        let mut office = Office(started().at_version(SINCE));
+        let mut office = Office(started().at_version(5));
         let tenant = Tenant { dial_rules: serde_json::from_value(rules).unwrap(), ..tenant("acme") };
         office.configure(vec![ConfigChange::tenant(tenant), did(LONDON, "102")]);
         office
@@ -111,7 +111,7 @@ fn a_new_did_changes_no_presented_number_and_a_main_number_does() {
     assert_eq!(presented(&office), [LONDON, LONDON]);
     office.configure(vec![office.change_tenant(|tenant| tenant.main_number = Some(LEEDS.into()))]);
     assert_eq!(presented(&office), [LEEDS, LONDON]);
-    let snapshot = State::decode_snapshot(&office.0.encode_snapshot(), tandem_encoding::ApplyVersion(SINCE));
+    let snapshot = State::decode_snapshot(&office.0.encode_snapshot(), tandem_encoding::ApplyVersion(5));
     assert_eq!(snapshot, Ok(office.0));
 }
 

@@ -9,7 +9,8 @@ use tandem_encoding::Record;
 use super::IdentityProvider;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{check_non_blank_len, invalid};
-use crate::commerce::recipients::{CONFIRMATION_SINCE, needs_confirmation};
+use crate::commerce::legacy;
+use crate::commerce::recipients::needs_confirmation;
 use crate::config::{Common, ConfigChange, Kind, User};
 use crate::identity::Identities;
 use crate::ids::TenantId;
@@ -201,7 +202,7 @@ fn ensure_user(
     let role = role.ok_or_else(|| {
         invalid("email", reason!(UnknownReference, "has no user here; ask your administrator for one"))
     })?;
-    let provisional = state.apply_version >= CONFIRMATION_SINCE && *owner != TenantId::PROVIDER;
+    let provisional = !legacy::trusts_addresses(state) && *owner != TenantId::PROVIDER;
     let user = User { email: email.clone(), name: name.clone(), role, provisional, ..User::default() };
     state.change_all(step, [ConfigChange::put(tenant, user)].iter()).map(drop)
 }

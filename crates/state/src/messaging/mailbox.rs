@@ -22,9 +22,6 @@ use crate::ids::TenantId;
 use crate::tables::State;
 use crate::tenants::PinFailures;
 
-/// The state machine version that has shared mailboxes, greetings and the login by PIN.
-pub const MAILBOXES_SINCE: u16 = 5;
-
 const MEMBERS_MAX: usize = 100;
 const EMAILS_MAX: usize = 10;
 

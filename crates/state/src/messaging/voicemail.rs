@@ -10,9 +10,7 @@ use crate::bounds::{DISPLAY_NAME_MAX, MESSAGES_MAX, NAME_MAX, PARTY_NUMBER_MAX};
 use crate::config::{Common, Kind, Reference, Resource, ValidationError};
 use crate::event::EventKind;
 use crate::ids::{CallId, ClusterTime, FileHash, TenantId};
-
-/// The state machine version from which a new message has an event.
-const EVENT_SINCE: u16 = 4;
+use crate::messaging::legacy;
 
 /// A voicemail message or a received fax in a mailbox.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
@@ -126,7 +124,8 @@ impl Common {
     /// Emits `voicemail.received` for a new message, unless it is a fax.
     pub(crate) fn announce_voicemail(&self, step: &mut ApplyStep<'_>, tenant: TenantId, id: &str) {
         let message = self.find::<VoicemailMessage>(tenant, id);
-        if let Some(message) = message.filter(|one| one.pages == 0 && self.apply_version >= EVENT_SINCE) {
+        if let Some(message) = message.filter(|one| one.pages == 0 && !legacy::predates_voicemail_event(self))
+        {
             let (id, extension) = (message.id.clone(), message.extension.clone());
             step.event(Some(tenant), EventKind::VoicemailReceived { id, extension });
         }

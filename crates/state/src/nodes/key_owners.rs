@@ -6,7 +6,7 @@ use super::CachedOutcome;
 use crate::command::Principal;
 use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, NodeId, TenantId};
-use crate::shares::{SHARES_SINCE, Share, TenantShares};
+use crate::shares::{Share, TenantShares, legacy};
 use crate::tables::Counts;
 
 /// A key's expiry, principal and text.
@@ -22,7 +22,7 @@ pub struct KeyOwners {
 /// The owner of a new key. `None` for a node, and before shares apply.
 pub(super) fn owner_of(common: &Common, principal: &Principal) -> Option<TenantId> {
     let Principal::Token(name) = principal else { return None };
-    (common.apply_version >= SHARES_SINCE).then(|| {
+    (!legacy::predates_shares(common)).then(|| {
         let kind = if name.contains('@') { Kind::User } else { Kind::Token };
         common.index().claims.get(&(kind, name.clone())).map_or(TenantId::PROVIDER, |(owner, _)| *owner)
     })

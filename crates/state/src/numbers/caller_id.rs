@@ -2,10 +2,8 @@
 
 use crate::config::{Common, Extension, Number, NumberTarget};
 use crate::ids::TenantId;
+use crate::numbers::legacy;
 use crate::tables::State;
-
-/// The state machine version from which a DID that is removed is no longer any extension's `caller_id`.
-const WITHDRAWN_SINCE: u16 = 5;
 
 fn oldest(state: &State, tenant: TenantId, is_wanted: impl Fn(&Number) -> bool) -> Option<&str> {
     let dids = state.all_of::<Number>(tenant).filter(|one| one.number.starts_with('+') && is_wanted(one));
@@ -35,7 +33,7 @@ pub fn presented<'a>(state: &'a State, tenant: TenantId, from: &str) -> Option<&
 
 /// Clears the `caller_id` of the extensions that present a DID which their tenant has lost.
 pub(crate) fn withdraw(common: &mut Common, tenant: TenantId, did: &str) {
-    if common.apply_version < WITHDRAWN_SINCE {
+    if legacy::keeps_lost_caller_ids(common) {
         return;
     }
     let presenting = common.all_of::<Extension>(tenant).filter(|extension| extension.caller_id == did);

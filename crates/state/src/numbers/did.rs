@@ -13,7 +13,7 @@ use crate::config::{
 use crate::emergency::location::complete_name;
 use crate::emergency::numbers::check_not_emergency;
 use crate::ids::TenantId;
-use crate::messaging::MAILBOXES_SINCE;
+use crate::numbers::legacy;
 use crate::tables::State;
 
 /// A DID or an internal number, and the destination of its calls.
@@ -211,7 +211,7 @@ impl Resource for Number {
     fn check_against_state(&self, state: &State, tenant: TenantId) -> Result<(), ValidationError> {
         let is_team = matches!(self.to, NumberTarget::RingGroup(_) | NumberTarget::Mailbox(_));
         let is_new = || state.find::<Number>(tenant, &self.number).is_none_or(|former| former.to != self.to);
-        if is_team && state.apply_version >= MAILBOXES_SINCE && is_new() {
+        if is_team && !legacy::lets_teams_take_emergency_numbers(state) && is_new() {
             check_not_emergency(state, tenant, "number", &self.number)?;
         }
         let is_claimed = state.numbers.held.get(&self.number).is_some_and(|held| {

@@ -2,14 +2,11 @@
 
 use tandem_callflow::Reason;
 
-use super::{Outcome, Refusal};
+use super::{Outcome, Refusal, legacy};
 use crate::apply::ApplyStep;
 use crate::command::Proposal;
 use crate::config::Common;
 use crate::tables::State;
-
-/// The state machine version from which a refusal is stored without its text.
-const WITHOUT_TEXT_SINCE: u16 = 5;
 
 /// The fixed words that a [`quotation`] has in place of a text.
 const INVALID: &str = ": is invalid";
@@ -43,7 +40,7 @@ impl Refusal {
 /// An outcome as the deduplication windows and the idempotency keys keep it.
 pub(crate) fn form(common: &Common, outcome: &Outcome) -> Outcome {
     match outcome {
-        Err(refusal) if common.apply_version >= WITHOUT_TEXT_SINCE => Err(refusal.without_text()),
+        Err(refusal) if !legacy::stores_refusal_texts(common) => Err(refusal.without_text()),
         _ => outcome.clone(),
     }
 }
@@ -51,7 +48,7 @@ pub(crate) fn form(common: &Common, outcome: &Outcome) -> Outcome {
 /// A refusal as a stored record quotes it, such as a failed order. These words are replicated, and never change.
 pub(crate) fn quotation(common: &Common, refusal: &Refusal) -> String {
     match refusal {
-        _ if common.apply_version < WITHOUT_TEXT_SINCE => refusal.to_string(),
+        _ if legacy::stores_refusal_texts(common) => refusal.to_string(),
         Refusal::Invalid { field, .. } => format!("{field}{INVALID}"),
         Refusal::Conflict(_) => CONFLICT.to_owned(),
         Refusal::PaymentRequired(_) => CANNOT_PAY.to_owned(),

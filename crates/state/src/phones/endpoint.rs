@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use tandem_encoding::Record;
 
-use super::PhoneMetrics;
+use super::{PhoneMetrics, legacy};
 use crate::calls::{Call, Calls, Cdr, LegDirection, LegRecord, StreamQuality};
 use crate::config::Common;
 use crate::ids::{CallId, LegId, TenantId};
@@ -15,10 +15,6 @@ use crate::registrations::{Flow, Registrations};
 pub const POOR_MOS_X100: u16 = 360;
 /// The most endpoints that a call remembers after they have left it.
 const FORMER_MAX: usize = 8;
-/// The state machine version from which calls record their endpoints.
-const SINCE: u16 = 4;
-/// The state machine version from which an endpoint has measurements of its own.
-const MEDIA_SINCE: u16 = 5;
 
 /// A hash (FNV-1a) of a dialog's Call-ID, which is shorter and names no host.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Record)]
@@ -154,7 +150,7 @@ pub(crate) fn remember_endpoints(
     call: &mut Call,
     leaving: &[LegId],
 ) {
-    if common.apply_version < SINCE || call.answer.is_none() {
+    if legacy::predates_endpoints(common) || call.answer.is_none() {
         return;
     }
     for leg in leaving.iter().filter_map(|id| calls.legs().get(id)).filter(|leg| is_answered(leg)) {
@@ -173,7 +169,8 @@ pub(crate) fn endpoints(
     registrations: &Registrations,
     id: CallId,
 ) -> Vec<Endpoint> {
-    let call = calls.active().get(&id).filter(|call| common.apply_version >= SINCE && call.answer.is_some());
+    let call =
+        calls.active().get(&id).filter(|call| !legacy::predates_endpoints(common) && call.answer.is_some());
     let Some(call) = call else { return Vec::new() };
     let legs = call.legs.iter().filter_map(|id| calls.legs().get(id));
     let mut legs: Vec<&LegRecord> = legs.filter(|leg| is_answered(leg)).collect();
@@ -205,7 +202,7 @@ fn endpoint(
         return None;
     }
     let trunk = leg.trunk.clone();
-    let media = (common.apply_version >= MEDIA_SINCE)
+    let media = (!legacy::predates_endpoint_media(common))
         .then(|| PartyMedia { party: PartyMedia::key(leg.id), ..PartyMedia::default() });
     let carrier =
         Endpoint { role, trunk, user_agent: String::new(), address: None, dialog: DialogKey(0), media };

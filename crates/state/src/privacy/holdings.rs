@@ -8,10 +8,9 @@ use crate::config::{
     ScheduledCall, ScheduledTarget, SmsOptOut, StoredAudio, User, VoicemailMessage,
 };
 use crate::ids::{FileHash, TenantId};
-use crate::messaging::MAILBOXES_SINCE;
 use crate::messaging::chat::{Chat, Conversation, ConversationKey};
 use crate::outcome::Refusal;
-use crate::privacy::Privacy;
+use crate::privacy::{Privacy, legacy};
 use crate::speech::{AudioKey, AudioKind, Speech};
 use crate::tables::State;
 
@@ -180,7 +179,7 @@ pub(super) fn remove_holdings(
     let (common, subjects) = state.subjects_mut();
     subjects.for_each(|subject| subject.erase(common, person));
     state.trash.erase_addresses(person.tenant, &addresses);
-    if state.apply_version >= MAILBOXES_SINCE {
+    if !legacy::keeps_queued_voicemail(state) {
         state.outbox.remove_voicemail_to(person.tenant, &|address| addresses.has(address));
     }
     Ok([files_of(&before.speech, person.tenant, &holdings), before.trash.files_of(person)].concat())

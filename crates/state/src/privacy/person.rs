@@ -10,10 +10,9 @@ use crate::crm::ContactNumber;
 use crate::ids::TenantId;
 use crate::numbers::dialled::e164;
 use crate::outcome::Refusal;
+use crate::privacy::legacy;
 use crate::tables::State;
 
-/// The state machine version from which a person's data includes numbers dialled within feature codes.
-const FEATURE_CODES_SINCE: u16 = 5;
 /// Shorter numbers are extensions or short codes. They occur by chance in longer texts, so only a whole field matches.
 const PSTN_DIGITS_MIN: usize = 7;
 /// The digits of a national number in the North American plan, which people write without any prefix.
@@ -97,7 +96,7 @@ impl State {
                 .collect()
         };
         let mut person = Person { tenant, tenant_name: config.name.clone(), numbers, ..Person::default() };
-        person.includes_feature_codes = self.apply_version >= FEATURE_CODES_SINCE;
+        person.includes_feature_codes = !legacy::ignores_feature_codes(self);
         person.codes = config.feature_codes.as_ref().map(|codes| codes.before_numbers()).unwrap_or_default();
         person.emails = self.users_of(&person).map(|user| user.email.clone()).collect();
         person.contacts = self.contacts_of(&person).map(|contact| contact.id.clone()).collect();

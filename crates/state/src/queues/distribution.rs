@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use tandem_callflow::{QueueStepState, StepState, reason};
 
 use super::misses::is_blocked;
-use super::{CORRECTED_SINCE, old_system};
+use super::old_system;
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
@@ -18,15 +18,11 @@ use crate::config::{Common, Kind, Queue, QueueAgent, QueueStrategy, Reference};
 use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
-use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued, Queues};
+use crate::queues::{Absence, Agent, AgentState, QueueStage, Queued, Queues, legacy};
 use crate::tables::State;
 
 /// How many waiting callers are searched for one that an idle agent can take.
 const SKILL_SEARCH_MAX: usize = 100;
-/// The state machine version from which a caller that an agent has answered can wait in a queue again.
-const RETURN_SINCE: u16 = 3;
-/// The state machine version from which a caller joins a queue with the offers that its step has counted.
-const RESUME_SINCE: u16 = 5;
 
 impl Call {
     /// The state of the `queue` step, if the call flow is at one.
@@ -190,7 +186,7 @@ impl Queues {
             (None, Some(step_state)) if step_state.wants_callback => {}
             (None, Some(step_state)) => self.join_queue(common, calls, step, call, step_state),
             (Some(queued @ Queued { stage: QueueStage::Served(..), .. }), Some(step_state))
-                if common.apply_version >= RETURN_SINCE =>
+                if !legacy::serves_callers_once(common) =>
             {
                 self.return_to_queue(common, calls, step, call, queued, step_state)
             }
@@ -227,7 +223,7 @@ impl Queues {
             position,
             since: step.now,
             // A step that is resumed, as after a failed transfer, ignores an offer with a lower number.
-            unanswered_offers: if common.apply_version >= RESUME_SINCE { unanswered_offers } else { 0 },
+            unanswered_offers: if legacy::resets_offer_count(common) { 0 } else { unanswered_offers },
             stage: QueueStage::Waiting,
         };
         self.emit_queue_event(step, call, &queued, QueueEventKind::Joined);
@@ -272,7 +268,7 @@ impl Queues {
     ) {
         let QueueStage::Served(by, answered) = queued.stage.clone() else { return };
         if queued.queue == step_state.queue && step_state.unanswered_offers > queued.unanswered_offers {
-            if common.apply_version >= CORRECTED_SINCE {
+            if !legacy::counts_dropped_calls(common) {
                 let in_time = is_in_time(common, call.tenant, &queued, answered);
                 self.retract_answer(call.tenant, &queued, (&by, answered), in_time);
             }
@@ -301,7 +297,7 @@ impl Queues {
                 // An agent who is rung again, as by the group to which it has transferred the caller, has left.
                 let rings = |leg: &LegRecord| {
                     let is_unanswered = leg.direction == LegDirection::Out && leg.answered.is_none();
-                    common.apply_version >= CORRECTED_SINCE && is_unanswered && call.is_in_flow()
+                    !legacy::counts_ringing_as_present(common) && is_unanswered && call.is_in_flow()
                 };
                 let mut legs = call.legs.iter().filter_map(|leg| calls.legs().get(leg));
                 let is_present = |leg: &LegRecord| call.bridge.contains_key(&leg.id) || !rings(leg);
@@ -324,7 +320,7 @@ impl Queues {
         let Some(by) = forwarder.or_else(|| call.answered_by(&offered)).map(str::to_owned) else {
             return self.emit_queue_event(step, call, &queued, QueueEventKind::Left);
         };
-        if common.apply_version < CORRECTED_SINCE {
+        if legacy::counts_dropped_calls(common) {
             self.confirm_answer(call.tenant, &queued, &by, step.now);
         }
         queued.stage = QueueStage::Served(by.clone(), step.now);
@@ -359,7 +355,7 @@ impl Queues {
         answered: ClusterTime,
     ) {
         let wrap_up_ms = common.find::<Queue>(call.tenant, &queued.queue).map_or(0, |queue| queue.wrap_up.0);
-        if common.apply_version >= CORRECTED_SINCE {
+        if !legacy::counts_dropped_calls(common) {
             self.confirm_answer(call.tenant, queued, &by, answered);
         }
         // An extension that picked the call up but is not an agent gets no wrap-up.
@@ -509,7 +505,7 @@ fn time_out_callers(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantI
 /// Whether agents still ring, or have yet to confirm, for an offer that a takeover has withdrawn. A new offer to all
 /// would leave them out.
 fn awaits_withdrawn_offer(state: &State, queue: &Queue, call: &Call) -> bool {
-    if state.apply_version < CORRECTED_SINCE || queue.strategy != QueueStrategy::RingAll {
+    if legacy::ignores_withdrawn_offers(state) || queue.strategy != QueueStrategy::RingAll {
         return false;
     }
     let legs = call.legs.iter().filter_map(|leg| state.calls.legs().get(leg));

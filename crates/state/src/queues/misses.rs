@@ -1,6 +1,6 @@
 //! Decides which agents have missed an offer, and skips them for a while.
 
-use super::{CORRECTED_SINCE, QueueStage, Queued, Queues};
+use super::{QueueStage, Queued, Queues, legacy};
 use crate::apply::ApplyStep;
 use crate::calls::{Attempt, Call, Calls, Cause};
 use crate::config::Common;
@@ -34,7 +34,7 @@ impl Queues {
         queued: &Queued,
     ) {
         let QueueStage::Offered(to) = &queued.stage else { return };
-        if common.apply_version < CORRECTED_SINCE {
+        if legacy::ignores_rejections(common) {
             return;
         }
         let by: Vec<String> =
@@ -58,7 +58,7 @@ impl Queues {
 
 /// Whether the agent's blocklist rejects this caller, so that the agent's phones would not ring.
 pub(super) fn is_blocked(common: &Common, calls: &Calls, call: &Call, agent: &str) -> bool {
-    if common.apply_version < CORRECTED_SINCE {
+    if legacy::ignores_blocklists(common) {
         return false;
     }
     let Some(extension) = common.extension(call.tenant, agent).filter(|one| !one.refuses.is_empty()) else {

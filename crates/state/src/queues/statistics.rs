@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use super::{CORRECTED_SINCE, Queues};
+use super::Queues;
 use crate::calls::Calls;
 use crate::config::{Common, Queue};
 use crate::event::QueueEventKind;
 use crate::ids::*;
-use crate::queues::{QueueStage, QueueStats, Queued, StatsSubject};
+use crate::queues::{QueueStage, QueueStats, Queued, StatsSubject, legacy};
 
 const HOUR_MS: u64 = 3_600_000;
 /// How long statistics are kept.
@@ -188,7 +188,7 @@ impl Queues {
         let agent = self.agents.entry((tenant, number.to_owned())).or_default();
         let is_available = agent.is_counted_as_available();
         let mut from = std::mem::replace(&mut agent.counted_until, common.time);
-        if common.apply_version >= CORRECTED_SINCE {
+        if !legacy::counts_time_without_bounds(common) {
             from = from.max(oldest_hour(common.time));
         }
         if is_available {
@@ -199,7 +199,7 @@ impl Queues {
 
     /// Starts to count the available time of the tenant's new agents, and stops for those who are in no queue any more.
     pub(super) fn sync_available_time(&mut self, common: &Common, tenant: TenantId) {
-        if common.apply_version < CORRECTED_SINCE {
+        if legacy::counts_time_without_bounds(common) {
             return;
         }
         let members = common.all_of::<Queue>(tenant).flat_map(|queue| &queue.agents);

@@ -6,9 +6,8 @@
 use std::collections::BTreeSet;
 
 use super::policy::{is_always_recorded, queue_of};
-use super::{RecordingStatus, pause};
+use super::{RecordingStatus, legacy, pause};
 use crate::apply::ApplyStep;
-use crate::calls::links::INTERACTIONS_SINCE;
 use crate::calls::{Call, Calls};
 use crate::config::Common;
 use crate::ids::{CallId, LegId, TenantId};
@@ -26,7 +25,7 @@ pub(crate) fn sync(state: &mut State, step: &mut ApplyStep<'_>, id: CallId) {
 
 /// Stops and resumes the recordings that other calls' pauses cover, after a pause or a paused call has changed.
 pub(crate) fn follow_pauses(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
-    if state.apply_version >= INTERACTIONS_SINCE {
+    if !legacy::records_links_separately(state) {
         for id in pause::affected_calls(state, tenant) {
             sync_conversation(state, step, id);
         }
@@ -101,14 +100,14 @@ fn changes(state: &State, call: &Call, may_record: bool) -> Vec<(Call, Recording
 
 /// The call that records, or would record, what is said in the call `id`.
 pub(super) fn recorder_of(common: &Common, calls: &Calls, id: CallId) -> CallId {
-    let call = calls.active().get(&id).filter(|_| common.apply_version >= INTERACTIONS_SINCE);
+    let call = calls.active().get(&id).filter(|_| !legacy::records_links_separately(common));
     let conversation = call.map(|call| calls.conversation(call)).filter(|one| one.is_connected());
     conversation.and_then(|one| one.calls().first().map(|first| first.id)).unwrap_or(id)
 }
 
 /// Copies a request to start or pause to the calls that are linked to the call `id`.
 pub(super) fn share_request(state: &mut State, id: CallId, on: bool) {
-    let call = state.calls.active().get(&id).filter(|_| state.apply_version >= INTERACTIONS_SINCE);
+    let call = state.calls.active().get(&id).filter(|_| !legacy::records_links_separately(state));
     let linked = call.map(|call| state.calls.conversation(call).calls().to_vec()).unwrap_or_default();
     let others: Vec<Call> = linked.into_iter().filter(|call| call.id != id).cloned().collect();
     for mut call in others {
@@ -122,7 +121,7 @@ pub(super) fn share_request(state: &mut State, id: CallId, on: bool) {
 pub(crate) fn inherit(state: &mut State, id: CallId, from: CallId) {
     let status = state.calls.active().get(&from).and_then(|call| call.recording.clone());
     let status = status.filter(|status| status.requested.is_some() || status.rule.is_some());
-    let call = state.calls.active().get(&id).filter(|_| state.apply_version >= INTERACTIONS_SINCE);
+    let call = state.calls.active().get(&id).filter(|_| !legacy::records_links_separately(state));
     if let (Some(status), Some(mut call)) = (status, call.cloned()) {
         call.recording.get_or_insert_default().adopt(&status);
         state.put_call(call);

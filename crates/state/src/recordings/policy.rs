@@ -10,7 +10,6 @@ use tandem_callflow::reason;
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::invalid;
 use crate::calls::lifecycle::call_info;
-use crate::calls::links::INTERACTIONS_SINCE;
 use crate::calls::{Call, CallPhase, Calls, LegRecord};
 use crate::commerce::Commerce;
 use crate::conferences::Conferences;
@@ -18,7 +17,7 @@ use crate::config::{Common, Queue, Recording, RecordingMode, RecordingQuota, Res
 use crate::event::{EventKind, RecordingEvent, RecordingEventKind};
 use crate::ids::*;
 use crate::outcome::{Outcome, Reply};
-use crate::recordings::{RecordingStatus, Recordings};
+use crate::recordings::{RecordingStatus, Recordings, legacy};
 use crate::shares::{Share, TenantShares};
 use crate::tables::State;
 use crate::tables::slices::slice_of;
@@ -30,8 +29,6 @@ const DAYS: u64 = 30;
 const MINUTES_QUOTA: &str = "recorded minutes";
 /// Maximum expired recordings that one tick removes for a tenant.
 const REMOVED_MAX: usize = 100;
-/// The state machine version from which a tick looks for expired recordings in only a slice of the tenants.
-const SLICES_SINCE: u16 = 5;
 
 impl State {
     /// Starts or pauses a recording on demand. `on: None` toggles it.
@@ -236,9 +233,9 @@ impl Recordings {
             self.daily_ms.remove(&day);
         }
         let tenants = &common.config().tenants;
-        let visited: Vec<_> = match common.apply_version >= SLICES_SINCE {
-            true => slice_of(tenants.iter(), tenants.len(), step.now).collect(),
-            false => tenants.iter().collect(),
+        let visited: Vec<_> = match legacy::scans_all_tenants(common) {
+            false => slice_of(tenants.iter(), tenants.len(), step.now).collect(),
+            true => tenants.iter().collect(),
         };
         let retentions =
             visited.into_iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
@@ -285,7 +282,7 @@ pub(super) fn is_always_recorded(common: &Common, calls: &Calls, call: &Call) ->
 fn recording_modes(common: &Common, calls: &Calls, call: &Call) -> impl Iterator<Item = RecordingMode> {
     let legs = call.bridge.keys().filter_map(|leg| calls.legs().get(leg));
     // A link may still name a party that has forwarded the call. The linked call has the present one.
-    let is_link = move |leg: &LegRecord| common.apply_version >= INTERACTIONS_SINCE && leg.is_transfer_link();
+    let is_link = move |leg: &LegRecord| !legacy::records_links_separately(common) && leg.is_transfer_link();
     let own = legs.filter(move |leg| leg.is_own_party() && !is_link(leg));
     own.filter_map(|leg| common.extension(call.tenant, &leg.party.number)?.record)
 }

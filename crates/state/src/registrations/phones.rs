@@ -8,10 +8,7 @@ use crate::calls::Calls;
 use crate::config::Common;
 use crate::ids::{LegId, NodeId, TenantId};
 use crate::nodes::Nodes;
-use crate::registrations::Registrations;
-
-/// The state machine version from which a leg follows its phone's other flow.
-const OTHER_FLOW_SINCE: u16 = 4;
+use crate::registrations::{Registrations, legacy};
 
 impl Binding {
     /// Whether two bindings of one extension belong to one phone: they have its instance ID or its device credentials.
@@ -49,7 +46,7 @@ impl Registrations {
         node: NodeId,
         lost: &[BindingRow],
     ) {
-        if common.apply_version < OTHER_FLOW_SINCE || calls.legs().is_empty() {
+        if legacy::keeps_lost_flows(common) || calls.legs().is_empty() {
             return;
         }
         let lost = lost.iter().filter_map(|row| self.bindings.get(row));

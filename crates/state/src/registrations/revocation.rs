@@ -1,15 +1,12 @@
 //! Ends the registrations of a device, a browser session or a login that may no longer register an extension.
 
-use super::{BindingRow, NewBinding, UnbindReason};
+use super::{BindingRow, NewBinding, UnbindReason, legacy};
 use crate::apply::ApplyStep;
 use crate::bounds::excerpt;
 use crate::config::{Common, Device, Extension, Kind, Token, User};
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
-
-/// The state machine version from which a binding names its browser session, and ends with its credentials.
-pub const REVOCATION_SINCE: u16 = 5;
 
 /// A device, a browser session or an extension with logins, as it is before a change.
 pub(crate) struct Registrant {
@@ -53,7 +50,7 @@ impl Registrant {
         kind: Kind,
         key: &str,
     ) -> Option<Registrant> {
-        if common.apply_version < REVOCATION_SINCE {
+        if legacy::predates_revocation(common) {
             return None;
         }
         if kind == Kind::Extension {
@@ -109,7 +106,7 @@ pub(crate) fn check_credentials(common: &Common, spec: &NewBinding) -> Result<()
         || common.browser_session(spec.tenant, &spec.session).is_some_and(|one| one.extension == spec.number);
     let is_of_login =
         || common.extension(spec.tenant, &spec.number).is_some_and(|one| one.login(&spec.login).is_some());
-    let is_valid = common.apply_version < REVOCATION_SINCE
+    let is_valid = legacy::predates_revocation(common)
         || ((spec.device.is_empty() || is_of_device())
             && (spec.session.is_empty() || is_of_session())
             && (spec.login.is_empty() || is_of_login()));

@@ -87,11 +87,6 @@ pub enum EventPackage {
     Features,
 }
 
-impl EventPackage {
-    /// The state machine version from which a subscription can have the package `Features`.
-    pub const FEATURES_SINCE: u16 = 5;
-}
-
 impl Resource for Subscription {
     const NOUN: &'static str = "watch";
     const KEY: &'static str = "id";

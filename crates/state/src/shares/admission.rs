@@ -2,7 +2,7 @@
 
 use super::bound::{Bound, of_resource};
 use super::usage::expiring;
-use super::{SHARES_SINCE, TenantShares, resale};
+use super::{TenantShares, legacy, resale};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::EXPIRED_PER_TICK_MAX;
 use crate::config::{Common, DynResource, Kind, Tenant, remove_one};
@@ -20,7 +20,7 @@ pub(crate) fn admit(
     owner: TenantId,
     one: &DynResource,
 ) -> Result<bool, Refusal> {
-    if state.apply_version < SHARES_SINCE {
+    if legacy::predates_shares(state) {
         return Ok(false);
     }
     if let Some(tenant) = one.downcast::<Tenant>() {
@@ -42,12 +42,12 @@ pub(crate) fn admit(
 pub(crate) fn is_event_of(common: &Common, refusal: &Refusal, effect: &Publication) -> bool {
     let Publication::Event(Some(tenant), EventKind::LimitHit(hit)) = effect else { return false };
     matches!(refusal, Refusal::LimitReached { name, .. } if name == hit)
-        && common.apply_version >= SHARES_SINCE
+        && !legacy::predates_shares(common)
         && common.tenant(*tenant).is_some()
 }
 
 pub(crate) fn expire_tokens(state: &mut State, step: &mut ApplyStep<'_>) {
-    if state.apply_version < SHARES_SINCE {
+    if legacy::keeps_expired_tokens(state) {
         return;
     }
     let expired: Vec<_> = state.index().usage.expired(step.now).take(EXPIRED_PER_TICK_MAX).collect();

@@ -27,7 +27,7 @@ fn change(state: &mut State, changes: Vec<ConfigChange>) -> Result<(), Refusal> 
 }
 
 fn two_tenants() -> State {
-    let mut state = started().at_version(SHARES_SINCE);
+    let mut state = started().at_version(5);
     change(&mut state, vec![ConfigChange::tenant(tenant("globex")), put_extension("globex", "101")]).unwrap();
     state
 }
@@ -97,7 +97,7 @@ fn add<T: ResourceTable>(fields: Value) -> Command {
 
 /// Acme pays in pounds, has a product to resell, and has its voicemail transcribed.
 fn equipped() -> State {
-    let mut state = with_account("1.00").at_version(SHARES_SINCE);
+    let mut state = with_account("1.00").at_version(5);
     let product = Product { name: "did".into(), currency: "GBP".into(), ..Product::default() };
     state.put_resource(TenantId::PROVIDER, product);
     let service =
@@ -308,7 +308,7 @@ fn erasures_have_a_share() {
 }
 
 fn resold() -> State {
-    let mut state = with_account("1.00").at_version(SHARES_SINCE);
+    let mut state = with_account("1.00").at_version(5);
     edit_tenant(&mut state, "acme", |acme| acme.limits.customers_calls = Some(10)).unwrap();
     state
 }
@@ -343,7 +343,7 @@ fn an_unpaid_sign_up_raises_no_critical_alert() {
         let low = of_state(state, |_| true).into_iter().find(|alert| alert.kind == AlertKind::LowBalance);
         low.map(|alert| alert.severity)
     };
-    let mut state = with_account("0.00").at_version(SHARES_SINCE);
+    let mut state = with_account("0.00").at_version(5);
     assert_eq!(severity(&state), Some(AlertSeverity::Critical));
     start_probation(&mut state);
     assert_eq!(severity(&state), Some(AlertSeverity::Warning));

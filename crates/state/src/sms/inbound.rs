@@ -16,7 +16,7 @@ use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{ConversationKey, DeliveryState, NewMessage, SmsDetails};
 use crate::outcome::Refusal;
-use crate::shares::{SHARES_SINCE, Share, TenantShares};
+use crate::shares::{Share, TenantShares, legacy};
 use crate::sms::Sms;
 use crate::tables::State;
 
@@ -128,7 +128,7 @@ pub(super) fn receive_sms(
     let Some(tenant) = sms_recipient(&state.common, &state.commerce, &sms.did) else {
         return follow_undelivered_stop(state, step, sms);
     };
-    if state.apply_version >= SHARES_SINCE {
+    if !legacy::predates_shares(state) {
         take_share(state, step, tenant, sms)?;
     }
     if state.sms.is_repeated(sms, step.now) {

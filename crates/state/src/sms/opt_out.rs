@@ -12,9 +12,7 @@ use crate::config::{Common, Resource, ValidationError, check_e164};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::shares::{Share, TenantShares, note_hit};
-
-/// The state machine version from which the list exists.
-const SINCE: u16 = 5;
+use crate::sms::legacy;
 
 /// The usual English keywords, and those of German, French and Spanish.
 const STOP_WORDS: [&str; 13] = [
@@ -106,7 +104,7 @@ impl Keyword {
     /// Case, accents, spaces and punctuation do not matter.
     pub(super) fn of(common: &Common, text: &str) -> Option<Keyword> {
         let text = Some(text.trim_ascii())
-            .filter(|text| common.apply_version >= SINCE && text.len() <= KEYWORD_BYTES_MAX)?;
+            .filter(|text| !legacy::predates_opt_outs(common) && text.len() <= KEYWORD_BYTES_MAX)?;
         let word: String = text.chars().filter_map(keyword_letter).collect();
         if STOP_WORDS.contains(&word.as_str()) {
             return Some(Keyword::Stop);

@@ -7,6 +7,7 @@ use super::opt_out::{OPTED_OUT, has_opted_out};
 use super::price::refund_sms;
 use super::{FIRST_ID, OutboundSms, ROWS_MAX, Stage, Submission};
 use crate::apply::ApplyStep;
+use crate::billing::legacy;
 use crate::bounds::truncate;
 use crate::messaging::chat::{Chat, ConversationKey, DeliveryState, MessageId, SmsDetails};
 use crate::outcome::Refusal;
@@ -231,7 +232,7 @@ pub(crate) fn finish_sms(
         return publish_sms(&state.chat, step, id, sms, sms.details(DeliveryState::Delivered, ""));
     };
     let bookings = refund_sms(&state.common, &mut state.billing, step, id, sms);
-    if state.apply_version >= crate::billing::BOOKS_SINCE {
+    if !legacy::defers_sms_refunds(state) {
         bookings.iter().for_each(|(payer, _)| state.use_refund(step, *payer));
     }
     let details = sms.details(DeliveryState::Failed, why);

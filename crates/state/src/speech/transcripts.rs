@@ -12,7 +12,7 @@ use crate::event::EventKind;
 use crate::ids::{FileHash, TenantId};
 use crate::outbox::{Outbox, Task, TaskStatus};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::shares::{SHARES_SINCE, Share, TenantShares, note_hit};
+use crate::shares::{Share, TenantShares, legacy, note_hit};
 use crate::speech::Speech;
 use crate::tables::ResourceChange;
 
@@ -223,7 +223,7 @@ impl Speech {
             && may_transcribe(common, key, false)
             && let Err(why) = self.enqueue_transcript(common, commerce, outbox, key, false)
         {
-            if why == QUEUE_FULL && common.apply_version >= SHARES_SINCE {
+            if why == QUEUE_FULL && !legacy::predates_shares(common) {
                 note_hit(step, key.tenant, Share::PendingTranscripts);
             }
             let failed = Transcript { sound, error: why.to_owned(), ..Transcript::default() };

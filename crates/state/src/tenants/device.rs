@@ -17,6 +17,7 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::phones::keys::{KeyProfile, KeyType, MODULES_MAX, PhoneKey, PlacedKeys, check_keys, night_modes};
 use crate::tables::State;
 use crate::tenants::key_layout::{module_keys, modules_of};
+use crate::tenants::legacy;
 
 /// A desk phone that fetches its configuration from Tandem (auto-provisioning). It is assigned to an extension, or is
 /// in stock.
@@ -99,8 +100,6 @@ pub struct Device {
 const PREVIOUS_PASSWORD_MS: u64 = 24 * 3_600_000;
 const KEYS_MAX: usize = 100;
 const LINES_MAX: usize = 250;
-/// The state machine version from which a key can hold a parking slot or another feature code.
-const CODE_KEYS_SINCE: u16 = 3;
 
 fn invalid_keys() -> ValidationError {
     ValidationError::new("keys", reason!(BadList, "are more than {KEYS_MAX}, or none of 1 to 15 digits"))
@@ -170,7 +169,7 @@ impl Resource for Device {
 
     fn check_against_state(&self, state: &State, _: TenantId) -> Result<(), ValidationError> {
         let has_code = self.keys.iter().any(|key| key.starts_with('*'));
-        if has_code && state.apply_version < CODE_KEYS_SINCE { Err(invalid_keys()) } else { Ok(()) }
+        if has_code && legacy::refuses_code_keys(state) { Err(invalid_keys()) } else { Ok(()) }
     }
 
     fn normalize_key(written: &str) -> String {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use tandem_encoding::encode;
 
-use super::{DeletedResource, MIB, Trash, TrashEntry, TrashItem};
+use super::{DeletedResource, MIB, Trash, TrashEntry, TrashItem, legacy};
 use crate::command::Principal;
 use crate::config::{Common, ConfigChange, Kind, Reference};
 use crate::ids::TenantId;
@@ -111,7 +111,7 @@ impl Trash {
         by: &Principal,
         changes: &[ConfigChange],
     ) {
-        if now.apply_version < 5 || matches!(by, Principal::Node(_)) {
+        if legacy::predates_trash(now) || matches!(by, Principal::Node(_)) {
             return;
         }
         let mut seen = BTreeSet::new();

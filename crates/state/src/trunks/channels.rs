@@ -3,13 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::calls::links::INTERACTIONS_SINCE;
 use crate::calls::{Attempt, Call, CallDirection, Calls, LegRecord};
 use crate::config::{Common, Extension, Trunk};
 use crate::ids::*;
 use crate::outcome::Refusal;
-use crate::tables::FIRST_APPLY_VERSION;
-use crate::trunks::Trunks;
+use crate::trunks::{Trunks, legacy};
 
 /// How long a PBX may use its burst channels.
 const BURST_MS: u64 = 15 * 60_000;
@@ -35,7 +33,7 @@ impl Trunks {
         call: &Call,
         legs: &[LegRecord],
     ) -> Result<(), Refusal> {
-        if common.apply_version == FIRST_APPLY_VERSION {
+        if legacy::predates_channel_limits(common) {
             return Ok(());
         }
         let is_new = |attempt: &&Attempt| {
@@ -83,8 +81,10 @@ pub fn is_pbx_full(
             && !call.is_left_by_caller;
         let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
         let is_other = Some(call.id) != but;
-        let is_linked =
-            || common.apply_version >= INTERACTIONS_SINCE && calls.is_behind_link(call, &extension.number);
+        let is_linked = || {
+            !crate::calls::legacy::counts_links_as_calls(common)
+                && calls.is_behind_link(call, &extension.number)
+        };
         is_other && (is_from || open.any(|attempt| attempt.to.number == extension.number)) && !is_linked()
     };
     let mut since: Vec<ClusterTime> =
@@ -114,8 +114,10 @@ pub(crate) fn check_pbx_channels(
                 && other.id != call.id
                 && open.any(|one| one.to.number == extension.number)
         };
-        let has_channel =
-            || common.apply_version >= INTERACTIONS_SINCE && calls.active().values().any(is_consultation);
+        let has_channel = || {
+            !crate::calls::legacy::counts_links_as_calls(common)
+                && calls.active().values().any(is_consultation)
+        };
         if is_pbx_full(common, calls, call.tenant, extension, Some(call.id)) && !has_channel() {
             let limit = extension.pbx.as_deref().map_or(0, |pbx| pbx.calls_max());
             return Err(Refusal::LimitReached { name: format!("calls of PBX {}", extension.number), limit });

@@ -8,7 +8,7 @@ use crate::config::{Common, QualityThresholds, Trunk};
 use crate::event::EventKind;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth, Trunks};
+use crate::trunks::{CarrierResponse, Demotion, DemotionReason, SuccessWindow, TrunkHealth, Trunks, legacy};
 
 /// The minimum number of calls from which a measure is judged.
 const MIN_SAMPLES: u32 = 10;
@@ -26,8 +26,6 @@ const DOUBLED_MAX: u32 = 5;
 const BACKOFF_RESET_MS: u64 = 3_600_000;
 /// The moving average gives a new sample the weight of one in this many.
 const SMOOTHING_FACTOR: u32 = 8;
-/// The state machine version from which registration results are replicated, and a change resets a trunk's health.
-const TRUNK_REGISTRATION_SINCE: u16 = 3;
 
 impl Trunks {
     /// The trunks that are currently demoted. They rank last, except for probes.
@@ -181,19 +179,12 @@ impl Trunks {
             inbound_rate_deck,
             ..changed.clone()
         } == *former;
-        if is_routing_only || !common.replicates_trunk_registration() {
+        if is_routing_only || legacy::keeps_registration_local(common) {
             return;
         }
         if self.health.remove(&changed.name).is_some_and(|health| health.active_demotion().is_some()) {
             step.event(None, EventKind::TrunkRestored(changed.name.clone()));
         }
-    }
-}
-
-impl Common {
-    /// Whether the active state machine version has [`Command::SetTrunkRegistration`](crate::Command).
-    pub fn replicates_trunk_registration(&self) -> bool {
-        self.apply_version >= TRUNK_REGISTRATION_SINCE
     }
 }
 

@@ -8,6 +8,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
+use tandem_state::calls::legacy;
 use tandem_state::{
     Call, CallId, CallPhase, Command, Flow, LegId, LegRecord, Party, State, TenantId, Transport,
 };
@@ -76,7 +77,7 @@ pub(crate) fn leg_to_replace(view: &State, request: &ResolveRequest) -> Option<(
 
 /// The command that gives the two calls of an attended transfer one interaction, so that their CDRs belong together.
 pub fn join_interaction(view: &State, request: &ResolveRequest) -> Option<Command> {
-    let (call, leg) = leg_to_replace(view, request).filter(|_| view.joins_interactions())?;
+    let (call, leg) = leg_to_replace(view, request).filter(|_| !legacy::predates_join_interaction(view))?;
     let is_foreign = view.calls.legs().get(&leg).is_some_and(|leg| !routing::may_join(request, leg));
     (!is_foreign).then_some(Command::JoinInteraction { call, leg })
 }

@@ -8,10 +8,8 @@ use tandem_media::track::Track;
 use tandem_state::bounds::{FILE_MAX, KEY_KEPT_MS};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, StoredAudio};
+use tandem_state::recordings::legacy;
 use tandem_state::{CallEpoch, Command, Principal, State, TenantId};
-
-/// The state machine version from which a conference's recording lists its participants.
-const PARTICIPANTS_SINCE: u16 = 5;
 
 /// The chunks of one recording, in order. A call that moves is recorded by each owner in turn.
 pub type Chunks = BTreeMap<(CallEpoch, u32), Chunk>;
@@ -35,7 +33,7 @@ const PRINCIPAL: &str = "voicemail";
 
 /// The metadata of a chunk that has just been recorded. For a conference, it lists who is in the room.
 pub fn with_participants(state: &State, mut metadata: StoredAudio) -> StoredAudio {
-    if state.apply_version >= PARTICIPANTS_SINCE
+    if !legacy::omits_participants(state)
         && let StoredAudio::Call(recording) = &mut metadata
         && let Some(call) = state.calls.active().get(&recording.call)
         && let Some(own) = &call.participant

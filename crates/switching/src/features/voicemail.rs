@@ -8,7 +8,7 @@ use tandem_media::plan::{AudioSegment, MediaPlan, ProcessorPlan};
 use tandem_state::config::{
     CodeTable, ConfigChange, Kind, Number, Reference, SharedMailbox, VoicemailMessage,
 };
-use tandem_state::messaging::{MAILBOXES_SINCE, PinAttempt};
+use tandem_state::messaging::{PinAttempt, legacy};
 use tandem_state::shares::{Share, TenantShares, has_mailbox_room};
 use tandem_state::{Command, IntegrationAction, State, TenantId};
 
@@ -97,7 +97,7 @@ impl<'a> Visitor<'a> {
     pub(super) fn ask(&self, request: &MailboxRequest) -> Response {
         let response = match request {
             MailboxRequest::CallBack => Some(answer(self.number_to_call_back())),
-            _ if self.state.apply_version < MAILBOXES_SINCE => None,
+            _ if legacy::predates_mailboxes(self.state) => None,
             MailboxRequest::LogIn { mailbox, pin } => Some(self.log_in(mailbox, pin)),
             MailboxRequest::Forward(to) => self.forward(to),
             MailboxRequest::EditGreetings(mailbox) => self.may_record(mailbox).then(|| answer(Some(""))),

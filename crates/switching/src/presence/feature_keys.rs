@@ -180,7 +180,7 @@ mod tests {
 
     fn acme() -> State {
         let mut state = fixture::state();
-        state.apply_version = EventPackage::FEATURES_SINCE;
+        state.apply_version = 5;
         state
     }
 

@@ -17,8 +17,6 @@ use crate::endpoint::transport::to_sip;
 use crate::presence::message_body::{Content, is_cpim};
 use crate::routing;
 
-/// The state machine version from which instant messages are chat.
-pub const CHAT_SINCE: u16 = 4;
 /// The longest time for which a MESSAGE waits for its response (Timer F).
 const TRANSACTION_MS: u64 = 32_000;
 /// An undelivered message is kept for a week.

@@ -6,7 +6,7 @@ use tandem_sip::method::Method;
 use tandem_sip::quality_report::{EVENT, MEDIA_TYPE, QualityReport};
 use tandem_state::IntegrationAction;
 use tandem_state::bounds::{NAME_MAX, truncate};
-use tandem_state::phones::{PhoneMetrics, PhoneReport};
+use tandem_state::phones::{PhoneMetrics, PhoneReport, legacy};
 use tandem_state::{Outcome, Refusal, TenantId};
 
 use super::authentication::User;
@@ -22,8 +22,6 @@ const PER_TENANT: u32 = 600;
 /// The reports that a node stores per second for all tenants together.
 const PER_NODE: u32 = 100;
 const BODY_MAX: usize = 8 * 1024;
-/// The state machine version from which reports can be stored.
-const SINCE: u16 = 4;
 
 static HANDLER: MethodHandler =
     MethodHandler { method: Method::Publish, is_new_work: true, handle: RequestHandler::on_publish };
@@ -32,7 +30,7 @@ static HANDLER: MethodHandler =
 pub(super) fn handler(ctx: &NodeContext<'_>, request: &Message) -> Option<&'static MethodHandler> {
     let package = request.header(Header::Event)?.split(';').next()?.trim();
     let is_report = *request.method() == Method::Publish && package.eq_ignore_ascii_case(EVENT);
-    (is_report && ctx.view.apply_version >= SINCE).then_some(&HANDLER)
+    (is_report && !legacy::predates_quality_reports(ctx.view)).then_some(&HANDLER)
 }
 
 impl RequestHandler {

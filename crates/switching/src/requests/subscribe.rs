@@ -8,6 +8,7 @@ use tandem_sip::message::Message;
 use tandem_sip::uri::Uri;
 use tandem_state::config::conditional::ConditionalChanges;
 use tandem_state::config::{ConfigChange, EventPackage, Subscription};
+use tandem_state::registrations::legacy;
 use tandem_state::{Command, Refusal, TenantId};
 
 use super::{Output as HandlerOutput, RequestHandler};
@@ -26,10 +27,6 @@ use crate::routing;
 const EXPIRES: u32 = 3_600;
 const EXPIRES_MIN: u32 = 60;
 const EXPIRES_MAX: u32 = 86_400;
-/// The state machine version from which a subscription holds its event ID.
-const EVENT_ID_SINCE: u16 = 3;
-/// The same for its source address.
-const SOURCE_SINCE: u16 = 5;
 
 /// How often a key press is proposed again because its extension has changed meanwhile.
 const CONFLICTS_MAX: u8 = 5;
@@ -57,7 +54,7 @@ impl RequestHandler {
             Ok(planned) => planned,
             Err(answer) => return self.answer(request, answer),
         };
-        if known.view.apply_version >= SOURCE_SINCE {
+        if !legacy::omits_subscriber_address(known.view) {
             planned.subscription.source = request.flow.remote.ip().to_string();
         }
         match self.ask_pacer(|intake| intake.acquire(known.now.steady_ms, known.local.random())) {
@@ -71,7 +68,7 @@ impl RequestHandler {
 
 fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<PlannedSubscription, Answer> {
     let event = request.header(Header::Event).and_then(|event| event.split(';').next()).unwrap_or_default();
-    let has_features = known.view.apply_version >= EventPackage::FEATURES_SINCE;
+    let has_features = !legacy::predates_feature_sync(known.view);
     let offered =
         PACKAGES.into_iter().filter(|(_, package)| has_features || *package != EventPackage::Features);
     let Some((_, package)) = offered.clone().find(|(name, _)| *name == event.trim()) else {
@@ -135,9 +132,7 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         since: now,
         until,
         code,
-        event_id: event_id(request)
-            .filter(|_| known.view.apply_version >= EVENT_ID_SINCE)
-            .unwrap_or_default(),
+        event_id: event_id(request).filter(|_| !legacy::omits_event_id(known.view)).unwrap_or_default(),
         source: String::new(),
     };
     Ok(PlannedSubscription { subscription, expires_s, trigger: Trigger::Subscribed })

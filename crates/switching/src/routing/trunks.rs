@@ -23,6 +23,7 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_state::bounds::truncate;
+use tandem_state::calls::legacy;
 use tandem_state::config::{CallOptions, Login, Network, Number, Proxy, Trunk};
 use tandem_state::{CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
@@ -115,9 +116,6 @@ fn route_call(
     route_for_caller(ctx, tenant, Caller { own: Some(from), is_private, ..Caller::default() }, dialled)
 }
 
-/// The state machine version from which a CDR has an account code.
-const ACCOUNT_CODES_SINCE: u16 = 5;
-
 /// Routes a call within its tenant or to a carrier.
 pub(crate) fn route_for_caller(
     ctx: &NodeContext<'_>,
@@ -131,7 +129,7 @@ pub(crate) fn route_for_caller(
     let has_options = options != CallOptions::default();
     // Otherwise an option would hide a code from those who check where a caller is sent.
     let hides_code = has_options && feature_codes::parse(ctx.view, tenant, dialled).is_some();
-    if hides_code || (options.account_code.is_some() && ctx.view.apply_version < ACCOUNT_CODES_SINCE) {
+    if hides_code || (options.account_code.is_some() && legacy::predates_account_codes(ctx.view)) {
         let to = Party { number: dialled.to_owned(), name: String::new() };
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }

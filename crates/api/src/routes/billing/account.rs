@@ -7,7 +7,7 @@ use serde::Deserialize;
 use tandem_billing::accounting::journal::Ledger;
 use tandem_cluster::archive::{Archive, ArchiveError};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{BOOKS_SINCE, Corrected, LedgerAction};
+use tandem_state::billing::{Corrected, LedgerAction, legacy};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::Action;
 use tandem_state::{ClusterTime, Command, EntryKind, LedgerEntry, NewEntry, Reply, TenantId};
@@ -143,7 +143,7 @@ pub(crate) async fn add_entry(
             let why = format!("the refund exceeds the call's remaining cost of {cost}");
             return Err(Problem::invalid("amount", why));
         }
-        original = charge.filter(|_| kind == EntryKind::Refund && session.view.apply_version >= BOOKS_SINCE);
+        original = charge.filter(|_| kind == EntryKind::Refund && !legacy::predates_books(&session.view));
     }
     let command = match original {
         Some(mut corrects) => {

@@ -1,5 +1,7 @@
 //! Rate deck versions: import, listing and rollback.
 
+mod legacy;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -9,7 +11,7 @@ use tandem_sheets::rates::{RateSheet, Target, Version};
 use tandem_sheets::{ImportError, Limits, Mapping};
 use tandem_state::billing::rates::{PriceChange, Rates};
 use tandem_state::config::{ConfigChange, Kind, RateDeck, RateTable, Reference, Resource};
-use tandem_state::{ClusterTime, Command, FileHash, Refusal, State, TenantId};
+use tandem_state::{ClusterTime, Command, FileHash, State, TenantId};
 use utoipa::IntoParams;
 
 use crate::api::Api;
@@ -76,10 +78,6 @@ const SKEW_MS: u64 = 100;
 const CHANGES_SHOWN_MAX: usize = 1_000;
 /// Maximum number of ignored columns in the response.
 const IGNORED_COLUMNS_MAX: usize = 20;
-/// The state machine version that stores a deck's `import_map`.
-const IMPORT_MAP_VERSION: u16 = 3;
-/// The state machine version from which all nodes read rates that have names or conditions, or are barred.
-const CONDITIONS_VERSION: u16 = 5;
 
 const BACKDATED: &str = "the rates are backdated: past calls get their carrier costs from them, and tenants' charges \
     change only if you re-rate the calls";
@@ -109,7 +107,7 @@ pub(crate) async fn import(
         let asked = options.since.is_some().then_some(since);
         check_resellers_dates(&session.view, &deck, &sheet, asked, api.cluster.now())?;
     }
-    fit_to_cluster(&session.view, &mut sheet)?;
+    legacy::fit_to_cluster(&session.view, &mut sheet)?;
     if sheet.first.since < api.cluster.now() && options.since.is_some() {
         sheet.report.notes.push(BACKDATED.to_owned());
     }
@@ -172,28 +170,9 @@ fn check_resellers_dates(
     Ok(())
 }
 
-/// During an upgrade, a node of the earlier release must be able to load the files, and price calls as the sheet does.
-fn fit_to_cluster(view: &State, sheet: &mut RateSheet) -> Result<(), Problem> {
-    if view.apply_version >= CONDITIONS_VERSION {
-        return Ok(());
-    }
-    let mut had_names = false;
-    for Version { rates, .. } in std::iter::once(&mut sheet.first).chain(&mut sheet.later) {
-        if rates.restricts_calls() {
-            return Err(Refusal::NotInForce { needs: CONDITIONS_VERSION, current: view.apply_version }.into());
-        }
-        had_names |= rates.remove_names();
-    }
-    let note = "the names of the destinations are left out until all nodes are upgraded";
-    sheet.report.notes.extend(had_names.then(|| note.to_owned()));
-    Ok(())
-}
-
 /// The change that makes a mapping the deck's `import_map`.
 fn save_mapping(view: &State, deck: &RateDeck, mapping: &Mapping) -> Result<ConfigChange, Problem> {
-    if view.apply_version < IMPORT_MAP_VERSION {
-        return Err(Refusal::NotInForce { needs: IMPORT_MAP_VERSION, current: view.apply_version }.into());
-    }
+    legacy::check_import_map(view)?;
     let deck = RateDeck { import_map: (!mapping.is_empty()).then(|| mapping.to_pairs()), ..deck.clone() };
     deck.check()?;
     Ok(ConfigChange::put("", deck))

@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use tandem_cluster::archive::{ArchiveError, CdrQuery};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{BOOKS_SINCE, Corrected};
+use tandem_state::billing::{Corrected, legacy};
 use tandem_state::bounds::CORRECTIONS_MAX;
 use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId};
 use utoipa::ToSchema;
@@ -99,7 +99,7 @@ pub(crate) async fn rerate(
     }
     let (mut corrections, mut old_rates) = (Vec::new(), OldRates::default());
     for (mut correction, _) in changes {
-        correction.corrects = correction.corrects.filter(|_| session.view.apply_version >= BOOKS_SINCE);
+        correction.corrects = correction.corrects.filter(|_| !legacy::predates_books(&session.view));
         if let Some(charge) = &mut correction.corrects {
             old_rates.complete(&api, &session.view, correction.payer, charge).await?;
         }

@@ -4,7 +4,7 @@ use axum::response::Response;
 use serde::Deserialize;
 use tandem_callflow::GreetingKind;
 use tandem_state::config::{ConfigChange, Extension, Object, SharedMailbox};
-use tandem_state::messaging::MAILBOXES_SINCE;
+use tandem_state::messaging::legacy;
 use tandem_state::{Command, TenantId};
 use utoipa::ToSchema;
 
@@ -124,7 +124,7 @@ pub(crate) async fn upload(
 ) -> Result<JsonResponse<ObjectView>, Problem> {
     let id = check_access(&session, &tenant, &mailbox)?;
     let name = Object::greeting_name(&mailbox, kind_named(&kind)?);
-    if session.view.apply_version < MAILBOXES_SINCE {
+    if legacy::predates_mailboxes(&session.view) {
         return Err(Problem::conflict("mailboxes have greetings once all nodes are upgraded"));
     }
     let bytes = blocking(move || media_file::prepare(bytes)).await?.map_err(objects::refusal)?;

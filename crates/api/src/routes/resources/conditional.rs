@@ -9,7 +9,7 @@ use std::time::Instant;
 use tandem_sheets::ImportError;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::conditional::{ConditionalChanges, StoredVersion};
-use tandem_state::config::{ConfigChange, Kind, ResourceTable};
+use tandem_state::config::{ConfigChange, Kind, ResourceTable, legacy};
 use tandem_state::{Command, State};
 
 use super::owner;
@@ -22,9 +22,6 @@ use crate::routes::blocking;
 use crate::routes::commerce::is_repeated;
 use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
-
-/// The state machine version that has `Command::ConfigureIf`.
-const ATOMIC_SINCE: u16 = 5;
 
 /// Makes attempts at a write until one is not overtaken. Each lost round means that another write has succeeded.
 pub(super) async fn until_settled<R, F: Future<Output = Result<R, Problem>>>(
@@ -65,7 +62,7 @@ pub(super) fn expected_version(
     let current = stored.map(|one| conditions.etag(tenant, one));
     conditions.check(&format!("{} {key}", kind.noun()), current.as_deref())?;
     // The console must be able to save during an upgrade, so the check above has to do until then. A patch is refused.
-    let is_checked_again = session.view.apply_version >= ATOMIC_SINCE || conditions.is_patch();
+    let is_checked_again = !legacy::predates_configure_if(&session.view) || conditions.is_patch();
     Ok(is_checked_again.then(|| StoredVersion::of(&session.view, kind, tenant, key)))
 }
 
@@ -78,7 +75,7 @@ pub(crate) async fn edit<T: ResourceTable>(
     tenant: &str,
     change: impl Fn(&Session) -> Result<T, Problem>,
 ) -> Result<Warned<(u64, T)>, Problem> {
-    // Before `ATOMIC_SINCE`, only this keeps a lagging node from undoing a change.
+    // Before `Command::ConfigureIf`, only this keeps a lagging node from undoing a change.
     session.view = api.consistent_view().await?;
     let attempt = |session: Session| {
         let (edited, key) = (change(&session), key.clone());
@@ -125,7 +122,7 @@ pub(crate) async fn import<T: ResourceTable + Send + 'static, R: Send + 'static>
 
 /// The command for changes that are refused unless each resource that they put is still as `view` has it.
 pub(crate) fn if_all_unchanged(view: &State, changes: Vec<ConfigChange>) -> Command {
-    if view.apply_version < ATOMIC_SINCE {
+    if legacy::predates_configure_if(view) {
         return Command::Configure { changes };
     }
     ConditionalChanges::on_all_puts(view, changes)
@@ -147,5 +144,5 @@ pub(crate) fn if_unchanged<T: ResourceTable>(
 }
 
 fn version_seen(view: &State, kind: Kind, tenant: &str, key: &str) -> Option<StoredVersion> {
-    (view.apply_version >= ATOMIC_SINCE).then(|| StoredVersion::of(view, kind, tenant, key))
+    (!legacy::predates_configure_if(view)).then(|| StoredVersion::of(view, kind, tenant, key))
 }

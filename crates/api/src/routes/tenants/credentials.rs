@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Deserialize;
 use tandem_state::TenantId;
 use tandem_state::config::{PlainPassword, Resource, Secret, User};
-use tandem_state::names::NAMES_SINCE;
+use tandem_state::tenants::legacy;
 use utoipa::ToSchema;
 
 use super::session::{ConsoleSession, NO_STORE, check_backoff, spend_code};
@@ -123,7 +123,7 @@ pub(crate) async fn set_totp(
     SmallJson(body): SmallJson<TotpBody>,
 ) -> Result<Response, Problem> {
     let secret = body.secret.as_deref().unwrap_or_default();
-    if !body.recovery_codes || secret.is_empty() || session.view.apply_version < NAMES_SINCE {
+    if !body.recovery_codes || secret.is_empty() || legacy::predates_recovery_codes(&session.view) {
         session.update_user(&api, with_new_factor(&api, &session, &body).await?).await?;
         return Ok(StatusCode::NO_CONTENT.into_response());
     }

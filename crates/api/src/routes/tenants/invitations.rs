@@ -5,7 +5,7 @@ use std::time::Instant;
 use serde::Serialize;
 use tandem_state::commerce::Allowance;
 use tandem_state::config::{ConfigChange, Resource, Token, User};
-use tandem_state::outbox::{Mailing, OUTBOX_SINCE, Task, TaskReport, TaskResult};
+use tandem_state::outbox::{Mailing, Task, TaskReport, TaskResult, legacy};
 use tandem_state::{Command, Principal, TenantId};
 use utoipa::ToSchema;
 
@@ -128,7 +128,7 @@ pub(super) fn put_link(
 ) -> ConfigChange {
     let view = &*session.view;
     let mailing = if session.is_operator() { Mailing::Exempt } else { Mailing::Counted };
-    let mailing = (view.apply_version >= OUTBOX_SINCE && has_mail_relay(view)).then_some(mailing);
+    let mailing = (!legacy::predates_outbox(view) && has_mail_relay(view)).then_some(mailing);
     let token = Token { mailing, ..invitation_token(&api.cluster, view, id, email) };
     ConfigChange::put(owner_name(view, owner), token)
 }

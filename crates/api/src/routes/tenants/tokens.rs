@@ -5,6 +5,7 @@ use std::ops::Bound;
 use serde::Deserialize;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Device, Kind, Resource, Token, User, UserRole};
+use tandem_state::tenants::legacy;
 use tandem_state::{Command, State, TenantId};
 use utoipa::ToSchema;
 
@@ -23,8 +24,6 @@ use crate::session::Session;
 use crate::token;
 use crate::views::{NewTokenView, TokenView};
 
-/// The state machine version from which a token stores its creator.
-const CREATOR_SINCE: u16 = 5;
 /// Validity of a one-time token.
 const ONE_TIME_TTL_MS: u64 = 24 * 3_600_000;
 
@@ -234,7 +233,7 @@ fn creator(session: &Session) -> String {
     let own = session
         .view
         .token_by_hash(&session.token_hash)
-        .filter(|_| session.view.apply_version >= CREATOR_SINCE);
+        .filter(|_| !legacy::omits_token_creator(&session.view));
     own.map(|(_, own)| if own.user.is_empty() { own.creator.clone() } else { own.user.clone() })
         .unwrap_or_default()
 }

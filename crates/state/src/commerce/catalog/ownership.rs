@@ -12,7 +12,7 @@ use crate::config::{
 };
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
-use crate::shares::{SHARES_SINCE, Share, TenantShares};
+use crate::shares::{Share, TenantShares, legacy};
 use crate::tables::State;
 
 /// The types that a reseller can own, with their shares.
@@ -92,8 +92,7 @@ pub(crate) fn admit(
     name: &str,
     one: &DynResource,
 ) -> Result<bool, Refusal> {
-    if state.apply_version < SHARES_SINCE || !(one.kind() == Kind::Tenant || one.kind().info().provider_owned)
-    {
+    if legacy::predates_shares(state) || !(one.kind() == Kind::Tenant || one.kind().info().provider_owned) {
         return Ok(false);
     }
     let former = state.config().get(one.kind(), TenantId::PROVIDER, one.key()).map(|former| owner_of(former));

@@ -6,18 +6,13 @@ use tandem_callflow::reason;
 
 use super::*;
 use crate::apply::ApplyStep;
-use crate::billing::Billing;
-use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::bounds::{ACTION_MAX, invalid, truncate};
-use crate::commerce::{Commerce, CommerceEvent, Topic, Work, plan_change};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work, legacy, plan_change};
 use crate::config::{Addon, Common, ConfigChange, Number};
 use crate::numbers::inventory::NumberState;
 use crate::outbox::Outbox;
 use crate::outcome::{Refusal, stored};
 use crate::tables::State;
-
-/// The state machine version from which undoing an order does not refund fees that were credited in full.
-const SKIPS_CREDITED_SINCE: u16 = 4;
 
 impl Commerce {
     pub(super) fn known_order(&self, tenant: TenantId, id: u64) -> Result<Order, Refusal> {
@@ -107,12 +102,10 @@ pub(super) fn advance_order(state: &mut State, step: &mut ApplyStep<'_>, tenant:
     }
     match state.atomically(step, |state, step| deliver_items(state, step, tenant, &order)) {
         Ok(()) => {
-            if state.apply_version >= PAID_SERVICE_SINCE {
-                order.booked = setup_fees::charge(&state.common, &mut state.billing, step, tenant, &order);
+            if legacy::predates_booked_fees(state) {
+                legacy::charge_setup_fees(state, step, tenant, &order);
             } else {
-                book_setup_fees(&state.common, &mut state.billing, step, tenant, &order, |_, fee| {
-                    fee.negated()
-                });
+                order.booked = setup_fees::charge(&state.common, &mut state.billing, step, tenant, &order);
             }
             state.commerce.close_order(
                 &state.common,
@@ -199,22 +192,6 @@ pub(super) fn deliver_items(
     state.change_all(step, changes.iter()).map(drop)
 }
 
-/// Books one ledger entry for each item and payer, before version 5. `signed` turns a fee into the entry's amount.
-fn book_setup_fees(
-    common: &Common,
-    billing: &mut Billing,
-    step: &mut ApplyStep<'_>,
-    tenant: TenantId,
-    order: &Order,
-    signed: impl Fn(TenantId, Money) -> Money,
-) {
-    for item in &order.items {
-        let resold = order.reseller.map(|by| (by, signed(by, item.reseller_setup)));
-        let fees = (signed(tenant, item.setup), resold);
-        billing.book_one_time_fee(common, step, tenant, fees, &setup_fees::entry_reason(common, order, item));
-    }
-}
-
 /// Cancels a pending order. With `undo`, it also takes back a completed order's items and refunds its fees.
 pub(crate) fn cancel_order(
     state: &mut State,
@@ -247,22 +224,6 @@ fn has_next_plan(state: &State, tenant: TenantId, order: u64) -> bool {
     state.commerce.next_plan(&state.common, tenant).is_some_and(|next| next.order == order)
 }
 
-/// Before version 5, only a credit note for the whole invoice counts. Returns the payers that get a refund.
-fn refund_unless_credited(
-    state: &mut State,
-    step: &mut ApplyStep<'_>,
-    tenant: TenantId,
-    order: &Order,
-) -> Vec<TenantId> {
-    let charged = order.finished.filter(|_| state.apply_version >= SKIPS_CREDITED_SINCE);
-    let is_owed = |payer: &TenantId| charged.is_none_or(|at| !state.is_credited_in_full(*payer, at));
-    let owed: Vec<TenantId> = std::iter::once(tenant).chain(order.reseller).filter(is_owed).collect();
-    book_setup_fees(&state.common, &mut state.billing, step, tenant, order, |payer, fee| {
-        if owed.contains(&payer) { fee } else { Money(0) }
-    });
-    owed
-}
-
 /// Takes back a completed order, and refunds what credit notes have not returned already.
 fn undo_order(
     state: &mut State,
@@ -274,11 +235,11 @@ fn undo_order(
     if has_next_plan(state, tenant, order.id) {
         state.commerce.forget_next_plan(tenant);
     }
-    let owed: Vec<TenantId> = if state.apply_version >= PAID_SERVICE_SINCE {
+    let owed: Vec<TenantId> = if legacy::predates_booked_fees(state) {
+        legacy::refund_unless_credited(state, step, tenant, &order)
+    } else {
         setup_fees::refund(&state.common, &mut state.billing, step, tenant, &order);
         std::iter::once(tenant).chain(order.reseller).collect()
-    } else {
-        refund_unless_credited(state, step, tenant, &order)
     };
     state.commerce.close_order(&state.common, &mut state.outbox, step, tenant, order, OrderState::Cancelled);
     for payer in owed {

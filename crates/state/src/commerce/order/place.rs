@@ -9,9 +9,8 @@ use super::funds::Funds;
 use super::*;
 use crate::apply::ApplyStep;
 use crate::billing::Billing;
-use crate::billing::free_minutes::PAID_SERVICE_SINCE;
 use crate::bounds::{ACTION_MAX, ORDER_ITEMS_MAX, PENDING_MAX, excerpt, invalid};
-use crate::commerce::{Commerce, CommerceEvent, Standing, field_refusal, make_room};
+use crate::commerce::{Commerce, CommerceEvent, Standing, field_refusal, legacy, make_room};
 use crate::config::{Addon, Common, Handset, Number, NumberSupplier, Plan, Product, ProductKind, check_e164};
 use crate::numbers::Numbers;
 use crate::numbers::inventory::NumberState;
@@ -222,7 +221,7 @@ impl Commerce {
         Ok(())
     }
 
-    /// Reserves the set-up fees. Before version 5, any credit is enough for a monthly fee, and a plan needs none.
+    /// Reserves the set-up fees.
     pub(super) fn reserve_money(
         &mut self,
         common: &Common,
@@ -230,14 +229,10 @@ impl Commerce {
         tenant: TenantId,
         order: &Order,
     ) -> Result<(), Refusal> {
-        if common.apply_version >= PAID_SERVICE_SINCE {
-            Funds { common, billing, commerce: self, tenant }.check(order)?;
+        if legacy::accepts_any_credit(common) {
+            legacy::check_any_credit(self, common, billing, tenant, order)?;
         } else {
-            let is_recurring =
-                order.items.iter().any(|item| item.kind != ItemKind::Plan && item.monthly > Money(0));
-            for (payer, fees) in order.fees(tenant).filter(|(_, fees)| is_recurring || *fees > Money(0)) {
-                self.check_funds(common, billing, tenant, payer, fees.max(Money(1)))?;
-            }
+            Funds { common, billing, commerce: self, tenant }.check(order)?;
         }
         order.fees(tenant).for_each(|(payer, fees)| self.add_hold(payer, fees));
         Ok(())

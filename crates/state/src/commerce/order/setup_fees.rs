@@ -38,7 +38,7 @@ impl SetupFee<'_> {
 }
 
 /// The item in the words of a ledger entry.
-pub(super) fn entry_reason(common: &Common, order: &Order, item: &OrderItem) -> String {
+pub(crate) fn entry_reason(common: &Common, order: &Order, item: &OrderItem) -> String {
     let parts = [&item.title, &item.line.number, &item.mac].map(String::as_str);
     let subject = parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(" ");
     format!("{subject}, order {}", ledger_reference(common, order.id))

@@ -9,15 +9,12 @@ use super::{ItemKind, Order, OrderState};
 use crate::apply::ApplyStep;
 use crate::billing::address::{PostalAddress, check_line};
 use crate::bounds::invalid;
-use crate::commerce::{Commerce, CommerceEvent, Topic, field_refusal};
+use crate::commerce::{Commerce, CommerceEvent, Topic, field_refusal, legacy};
 use crate::config::Common;
 use crate::config::credentials::check_url;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::Refusal;
 use crate::tables::State;
-
-/// The state machine version from which an order with a handset has a shipment.
-const SINCE: u16 = 5;
 
 /// The parcel with an order's handsets.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
@@ -51,7 +48,9 @@ impl Shipment {
         order: &Order,
         given: Option<&PostalAddress>,
     ) -> Result<Option<Shipment>, Refusal> {
-        if common.apply_version < SINCE || !order.items.iter().any(|item| item.kind == ItemKind::Hardware) {
+        if legacy::predates_shipments(common)
+            || !order.items.iter().any(|item| item.kind == ItemKind::Hardware)
+        {
             let unused = invalid("delivery_address", reason!(NotApplicable, "needs an order with a handset"));
             return if given.is_some() { Err(unused) } else { Ok(None) };
         }

@@ -10,7 +10,7 @@ use crate::apply::ApplyStep;
 use crate::billing::{EntryKind, NewEntry};
 use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
 use crate::commerce::order::fulfil::resume_orders;
-use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work, legacy};
 use crate::config::Common;
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
@@ -93,7 +93,7 @@ impl Payment {
         match self.disputes.iter_mut().find(|one| one.reference == reference) {
             Some(known) => {
                 known.is_reinstated |= reported.is_reinstated;
-                if common.apply_version >= CARD_RULES_SINCE {
+                if !legacy::keeps_first_dispute_amount(common) {
                     known.amount = known.amount.min(reported.amount.max(Money(0)));
                 }
             }
@@ -132,7 +132,7 @@ impl Commerce {
         let is_top_up = |one: &Payment| one.is_automatic && one.request.invoice.is_empty();
         let with_card = self.payments_of(tenant).rev().filter(|one| one.request.card == failed.request.card);
         let unpaid = with_card.take_while(|one| one.state != PaymentState::Succeeded);
-        common.apply_version >= CARD_RULES_SINCE
+        !legacy::predates_card_rules(common)
             && is_top_up(failed)
             && unpaid.filter(|one| is_top_up(one)).count() >= TOP_UP_FAILURES_MAX
     }

@@ -5,11 +5,12 @@ use tandem_callflow::reason;
 use tandem_encoding::Record;
 use utoipa::ToSchema;
 
-use super::{CARD_RULES_SINCE, PaymentState};
+use super::PaymentState;
 use crate::billing::money::Money;
 use crate::billing::rate_deck::check_currency;
 use crate::bounds::{PARTNERS_MAX, invalid};
 use crate::commerce::catalog::product::check_prices;
+use crate::commerce::legacy;
 use crate::config::credentials::{check_secret, check_url, keep_secret};
 use crate::config::{Common, Resource, ResourceEnv, Secret, ValidationError, check_name};
 use crate::ids::TenantId;
@@ -141,7 +142,7 @@ impl Resource for PaymentGateway {
 /// Stripe takes multiples of this amount. In these currencies it is more than the minor unit.
 fn step(common: &Common, currency: &str) -> Money {
     match currency {
-        _ if common.apply_version < CARD_RULES_SINCE => Money(1),
+        _ if legacy::predates_card_rules(common) => Money(1),
         "BHD" | "JOD" | "KWD" | "OMR" | "TND" => Money(HUNDREDTH),
         "MGA" => Money(100 * HUNDREDTH),
         _ => Money(1),
@@ -186,7 +187,7 @@ impl Common {
 impl PaymentGateway {
     /// The smallest payment.
     fn least(&self, common: &Common, currency: &str) -> Money {
-        if common.apply_version < CARD_RULES_SINCE || !self.minimum.is_zero() {
+        if legacy::predates_card_rules(common) || !self.minimum.is_zero() {
             return self.minimum;
         }
         let listed = STRIPE_MINIMUMS.iter().find(|(code, _)| *code == currency);

@@ -11,14 +11,12 @@ use crate::bounds::{
     ACTION_MAX, DAY_MS, PAYMENTS_PER_DAY_MAX, URL_MAX, check_len, check_non_blank_len, excerpt, invalid,
 };
 use crate::commerce::bank::check_date;
-use crate::commerce::{Commerce, Work, make_room};
+use crate::commerce::{Commerce, Work, legacy, make_room};
 use crate::config::{Common, Invoice};
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
 
-/// The state machine version from which references are compared without case and spacing.
-const NORMALIZES_REFERENCE_SINCE: u16 = 4;
 /// The largest payment, in millionths: above any real one in any currency, and far below an overflow.
 const AMOUNT_MAX: Money = Money(1_000_000_000_000_000);
 pub(super) const REFUNDS_MAX: usize = 50;
@@ -267,7 +265,7 @@ pub(super) fn create_payment(
 
 /// A bank transfer's reference without case and spacing.
 fn comparable_reference(common: &Common, reference: &str) -> String {
-    if common.apply_version < NORMALIZES_REFERENCE_SINCE {
+    if legacy::compares_references_exactly(common) {
         return reference.to_owned();
     }
     reference.split_whitespace().collect::<String>().to_lowercase()

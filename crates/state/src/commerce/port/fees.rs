@@ -2,12 +2,9 @@
 
 use super::{PortDirection, PortOrder, PortState};
 use crate::billing::money::Money;
-use crate::commerce::Commerce;
+use crate::commerce::{Commerce, legacy};
 use crate::config::Common;
 use crate::ids::TenantId;
-
-/// The state machine version from which porting fees are reserved.
-pub(super) const SINCE: u16 = 5;
 
 impl Commerce {
     /// Reserves the fees of the port's numbers whose state passes the filter, in place of its earlier reservation.
@@ -19,7 +16,7 @@ impl Commerce {
         filter: impl Fn(PortState) -> bool,
     ) {
         let Some(config) = common.tenant(tenant) else { return };
-        if common.apply_version < SINCE || port.direction != PortDirection::In {
+        if legacy::predates_port_holds(common) || port.direction != PortDirection::In {
             return;
         }
         let numbers = port.numbers.iter().filter(|one| filter(one.state));

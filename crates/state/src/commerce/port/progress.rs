@@ -11,15 +11,12 @@ use crate::billing::Billing;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, excerpt, invalid, truncate};
 use crate::commerce::order::funds::Funds;
-use crate::commerce::{Commerce, CommerceEvent, Topic, Work};
+use crate::commerce::{Commerce, CommerceEvent, Topic, Work, legacy};
 use crate::config::{Common, ConfigChange, Extension, Number, NumberSupplier};
 use crate::numbers::inventory::NumberState;
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
-
-/// The state machine version from which a status that staff have set outlasts a supplier's repeated report.
-const OVERRULING_SINCE: u16 = 5;
 
 impl State {
     /// Submits a draft, or submits a corrected order again. The numbers are reserved from now on.
@@ -125,11 +122,8 @@ impl Commerce {
             common.reseller(tenant).map(|by| (by, products().map(|one| one.wholesale().porting).sum()));
         let funds = Funds { common, billing, commerce: self, tenant };
         for (payer, fees) in std::iter::once((tenant, own)).chain(resold) {
-            let needed = if common.apply_version >= super::fees::SINCE {
-                funds.for_port(payer, port, fees)
-            } else {
-                fees
-            };
+            let needed =
+                if legacy::predates_port_holds(common) { fees } else { funds.for_port(payer, port, fees) };
             if needed > Money(0) {
                 self.check_funds(common, billing, tenant, payer, needed)?;
             }
@@ -177,7 +171,7 @@ pub(crate) fn update_port(
     let mut updates = updates.to_vec();
     if revision.is_some() {
         updates.iter_mut().for_each(|update| port.yield_to_staff(update));
-    } else if state.apply_version >= OVERRULING_SINCE && !port.supplier.is_empty() {
+    } else if !legacy::lets_suppliers_overrule(state) && !port.supplier.is_empty() {
         updates.iter().for_each(|update| port.overrule(&update.number));
     }
     apply_port_updates(state, step, tenant, port, &updates)

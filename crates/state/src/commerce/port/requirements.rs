@@ -32,11 +32,6 @@ pub struct PortRequirement {
     pub document: bool,
 }
 
-impl PortRequirement {
-    /// The state machine version from which requirements are stored.
-    pub const SINCE: u16 = 5;
-}
-
 impl PortHolder {
     pub(super) fn check_answers(&self) -> Result<(), Refusal> {
         let is_long = |(id, value): (&String, &String)| id.len().max(value.len()) > ACTION_MAX;

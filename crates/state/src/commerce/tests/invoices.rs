@@ -301,11 +301,11 @@ fn a_one_time_fee_must_be_a_payable_amount() {
 
 #[test]
 fn a_backfill_completes_an_invoice_once_and_replaces_no_file() {
-    use crate::billing::{BOOKS_SINCE, InvoiceBackfill};
+    use crate::billing::InvoiceBackfill;
     use crate::config::Invoice;
 
     let (mut shop, number) = in_debt();
-    shop.state.apply_version = BOOKS_SINCE;
+    shop.state.apply_version = 5;
     let stored = |shop: &Shop| shop.state.find::<Invoice>(TenantId::PROVIDER, &number).unwrap().clone();
     let backfill = |file: u8| -> Command {
         let (invoice, file, fault) = (number.clone(), Some(FileHash([file; 32])), "is wrong".to_owned());

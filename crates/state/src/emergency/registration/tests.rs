@@ -30,7 +30,7 @@ fn location(name: &str) -> ConfigChange {
 impl Office {
     /// A tenant whose DID [`FIRST`] has an address, and whose DID [`SECOND`] has none.
     fn new() -> Office {
-        let mut office = Office(started().at_version(SINCE));
+        let mut office = Office(started().at_version(5));
         office.change(did(FIRST, Some("London")));
         office.change(did(SECOND, None));
         office
@@ -121,7 +121,7 @@ fn a_registration_is_in_snapshots_and_goes_with_its_did_or_tenant() {
     {
         let mut office = Office::new();
         office.report(FIRST, Registered);
-        let read = State::decode_snapshot(&office.0.encode_snapshot(), tandem_encoding::ApplyVersion(SINCE));
+        let read = State::decode_snapshot(&office.0.encode_snapshot(), tandem_encoding::ApplyVersion(5));
         assert_eq!(read.as_ref(), Ok(&office.0));
         office.change(removal);
         assert!(office.0.emergency.addresses.is_empty());

@@ -35,7 +35,7 @@ fn reception() -> Value {
 }
 
 fn with_reception() -> State {
-    let mut state = started().at_version(MAILBOXES_SINCE);
+    let mut state = started().at_version(5);
     put::<SharedMailbox>(&mut state, reception()).unwrap();
     state
 }

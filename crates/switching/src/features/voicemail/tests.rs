@@ -19,7 +19,7 @@ fn set_reception(state: &mut State, edit: impl FnOnce(&mut SharedMailbox)) {
 
 /// 101 is a member of 290. Each has one message.
 fn office() -> State {
-    let mut state = fixture::state().at_version(MAILBOXES_SINCE);
+    let mut state = fixture::state().at_version(5);
     set_reception(&mut state, |_| ());
     for (id, mailbox, from) in [("a", "290", "+442079460123"), ("b", "101", "*42102")] {
         let (id, extension, from) = (id.into(), mailbox.into(), from.into());

@@ -6,10 +6,10 @@ use tandem_sip::uri::Uri;
 use tandem_state::bounds::INSTANT_MESSAGE_BYTES_MAX;
 use tandem_state::config::{ConfigChange, InstantMessage};
 use tandem_state::messaging::chat::{ChatAction, ConversationKey, PhoneBody, SendChat};
+use tandem_state::messaging::legacy;
 use tandem_state::{Command, State, TenantId, e164};
 
 use crate::context::NodeContext;
-use crate::presence::instant_message::CHAT_SINCE;
 use crate::presence::message_body::{Content, is_cpim};
 use crate::routing;
 
@@ -36,7 +36,7 @@ pub(super) fn command_for(
         body: std::str::from_utf8(request.body()).map_err(|_| 415_u16)?.to_owned(),
         relayed: false,
     };
-    if ctx.view.apply_version < CHAT_SINCE {
+    if legacy::predates_chat(ctx.view) {
         let name = ctx.view.tenant(tenant).ok_or(404_u16)?.name.clone();
         return Ok(Command::Configure { changes: vec![ConfigChange::put(name, text)] });
     }
@@ -95,7 +95,7 @@ mod tests {
 
     fn state() -> State {
         let mut state = fixture::state();
-        state.apply_version = CHAT_SINCE;
+        state.apply_version = 4;
         let group = |name: &str, member: &str| {
             let group = ChatGroup { name: name.into(), members: vec![member.into()], ..ChatGroup::default() };
             ConfigChange::put("acme", group)
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn a_cluster_that_is_being_upgraded_only_stores_the_message_for_the_phones() {
         let mut state = fixture::state();
-        state.apply_version = CHAT_SINCE - 1;
+        state.apply_version = 3;
         assert!(matches!(command(&state, "102", "text/plain", "Hi"), Ok(Command::Configure { .. })));
     }
 }

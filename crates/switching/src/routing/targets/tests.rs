@@ -272,7 +272,7 @@ fn a_member_who_forwards_to_the_own_ring_group_rings_only_for_that_one() {
 
 #[test]
 fn a_shared_mailbox_is_named_by_its_number_and_an_extensions_by_its_code() {
-    let mut state = fixture::state().at_version(tandem_state::messaging::MAILBOXES_SINCE);
+    let mut state = fixture::state().at_version(5);
     let (number, members) = ("290".to_owned(), vec!["101".to_owned()]);
     let shared = tandem_state::config::SharedMailbox { number, members, ..Default::default() };
     apply(&mut state, 1_000, Command::Configure { changes: vec![ConfigChange::put("acme", shared)] });

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use tandem_billing::invoice::{StoredDocument, check_printable};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{BOOKS_SINCE, InvoiceFiles};
+use tandem_state::billing::{InvoiceFiles, legacy};
 use tandem_state::bounds::ACTION_MAX;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, TenantAction};
@@ -102,13 +102,13 @@ async fn prepare(
     let note = document.credit_note(view, invoice, amount.min(left).max(Money(0)), &body.reason);
     let (number, json) = (view.next_number_of(&invoice.issuer, 0), note.to_bytes());
     let (mut ubl, mut taxes, mut buyer) = (None, Vec::new(), None);
-    if view.apply_version >= BOOKS_SINCE {
+    if !legacy::predates_books(view) {
         (taxes, buyer) = (note.tax_sums(), Some(note.buyer.summary()));
         if let Ok(xml) = note.ubl(&number) {
             ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
         }
     }
-    let issuer_tax = note.issuer_tax().filter(|_| view.apply_version >= BOOKS_SINCE);
+    let issuer_tax = note.issuer_tax().filter(|_| !legacy::predates_books(view));
     let pdf = print(Arc::clone(view), invoice.tenant, note, Some(number.clone())).await?;
     let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
     let (files, reason) = (

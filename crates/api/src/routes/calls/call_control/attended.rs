@@ -1,6 +1,6 @@
 //! Checks the consultation call of an attended transfer.
 
-use tandem_state::calls::ControlAction;
+use tandem_state::calls::{ControlAction, legacy};
 use tandem_state::{LegDirection, LegRecord};
 
 use super::order::ControlledCall;
@@ -18,7 +18,7 @@ impl ControlledCall {
         domain: String,
     ) -> Result<ControlAction, Problem> {
         let view = self.view();
-        if !view.controls_attended_transfers() {
+        if legacy::predates_attended_orders(view) {
             return Err(Problem::conflict(
                 "attended transfers are available once all nodes are upgraded and the cluster has raised its version",
             ));

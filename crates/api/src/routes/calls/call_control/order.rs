@@ -6,7 +6,7 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use tandem_media::codec::Coding;
 use tandem_media::plan::Codec;
-use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
+use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal, legacy};
 use tandem_state::config::CodeTable;
 use tandem_state::{Call, LegRecord, State, TenantId};
 use tokio::time::Instant;
@@ -149,7 +149,7 @@ fn is_relayed(label: &str) -> bool {
 pub(super) fn require_support(view: &State) -> Result<(), Problem> {
     let advice =
         "call control is available once all nodes are upgraded and the cluster has raised its version";
-    if view.controls_calls() { Ok(()) } else { Err(Problem::conflict(advice)) }
+    if legacy::predates_call_control(view) { Err(Problem::conflict(advice)) } else { Ok(()) }
 }
 
 /// The first view that meets the condition; `None` if there is none within the time.

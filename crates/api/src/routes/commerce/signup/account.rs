@@ -6,7 +6,8 @@ use tandem_state::config::{
     ConfigChange, Extension, NumberTarget, PlainPassword, Resource, ResourceEnv, SignupPage, Tenant, User,
     UserRole,
 };
-use tandem_state::names::{NAMES_SINCE, fold};
+use tandem_state::names::fold;
+use tandem_state::tenants::legacy;
 use tandem_state::{Language, Principal, Refusal, Reply, State};
 
 use super::{has_user, link, numbers};
@@ -77,7 +78,7 @@ impl NewAccount<'_> {
 
     fn tenant(&self, view: &State, name: &str) -> Tenant {
         let mut tenant = self.page.tenant(name);
-        if view.apply_version >= NAMES_SINCE {
+        if !legacy::predates_display_names(view) {
             tenant.display_name = Some(self.request.company.clone());
             tenant.language = Language::try_from(self.request.language.clone()).ok();
         }

@@ -5,7 +5,8 @@ use std::net::IpAddr;
 
 use jiff::Timestamp;
 use serde::Serialize;
-use tandem_state::config::{CodeTable, Device, EventPackage, Extension, Feature, ResourceEnv as _};
+use tandem_state::config::{CodeTable, Device, Extension, Feature, ResourceEnv as _};
+use tandem_state::registrations::legacy;
 use tandem_state::{NodeRecord, Role, State, TenantId, Transport};
 
 use super::keys::Keys;
@@ -127,7 +128,7 @@ impl<'a> DeviceVariables<'a> {
             modules: device.expansion_modules.as_deref().unwrap_or_default(),
             voicemail_code: code(Feature::Voicemail),
             pickup_code: code(Feature::Pickup),
-            syncs_keys: view.apply_version >= EventPackage::FEATURES_SINCE,
+            syncs_keys: !legacy::predates_feature_sync(view),
             zone: ZoneRule::of(&tenant.timezone, now.unwrap_or(Timestamp::UNIX_EPOCH)),
         })
     }

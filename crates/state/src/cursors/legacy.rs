@@ -13,8 +13,11 @@ use crate::tables::Table;
 use crate::webhook::{WebhookAction, WebhookChange};
 use crate::{Command, Counterpart, IntegrationAction};
 
-/// The version that brings the common table and its command.
-const SINCE: u16 = 5;
+crate::before_version! { 5:
+    /// Webhooks, CRMs and CDR feeds each have a table and a command of their own.
+    pub(super) fn has_separate_cursors;
+}
+
 const COMMON_TABLE: u64 = 91;
 
 /// The cursors in the tables of a snapshot before version 5.
@@ -28,7 +31,7 @@ pub(crate) struct SeparateCursors {
 impl SeparateCursors {
     /// `None` if the active version stores the common table.
     pub(crate) fn of(common: &Common, cursors: &Cursors) -> Option<SeparateCursors> {
-        if common.apply_version >= SINCE {
+        if !has_separate_cursors(common) {
             return None;
         }
         let mut tables = SeparateCursors::default();
@@ -84,7 +87,7 @@ impl Advance {
     /// The command for this report that all nodes can decode at the active version.
     pub fn into_command(self, common: &Common) -> Command {
         let Advance { of, to } = self;
-        match (common.apply_version < SINCE, of.kind, to) {
+        match (has_separate_cursors(common), of.kind, to) {
             (true, Kind::CdrFeed, Reached::Cdr { next, .. }) => Command::AdvanceFeed { feed: of.key, next },
             (true, Kind::Crm, Reached::Cdr { next, call }) => {
                 CrmAction::Logged { tenant: of.tenant, crm: of.key, next, call }.into()

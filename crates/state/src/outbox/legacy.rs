@@ -7,13 +7,21 @@
 use imbl::OrdMap;
 use tandem_encoding::Record;
 
-use super::{OUTBOX_SINCE, Outbox, Task, TaskReport, TaskResult, TaskStatus};
+use super::{Outbox, Task, TaskReport, TaskResult, TaskStatus};
+use crate::bounds::MESSAGES_MAX;
 use crate::commerce::{Action, Work};
 use crate::config::{Common, ConfigChange, Kind, Mail};
 use crate::ids::{ClusterTime, TenantId};
 use crate::speech::{AudioKey, SpeechAction};
 use crate::tables::{State, Table};
 use crate::{Command, IntegrationAction};
+
+crate::before_version! { 5:
+    /// Each kind of task has a table and a command of its own. Invitations and skipped items have none.
+    pub fn predates_outbox;
+    /// A removed tenant's notices stay until the job finds that they have no recipient.
+    pub(super) fn keeps_orphaned_notices;
+}
 
 const COMMON_TABLE: u64 = 95;
 /// A resource does not say when it was queued.
@@ -37,7 +45,7 @@ pub(crate) struct SeparateTasks {
 impl SeparateTasks {
     /// `None` if the active version stores the common table.
     pub(crate) fn of(common: &Common, outbox: &Outbox) -> Option<SeparateTasks> {
-        if common.apply_version >= OUTBOX_SINCE {
+        if !predates_outbox(common) {
             return None;
         }
         let mut tables = SeparateTasks::default();
@@ -74,7 +82,7 @@ impl SeparateTasks {
             outbox
                 .insert(Task::Transcript(audio), TaskStatus { since, is_requested, ..TaskStatus::default() });
         }
-        if common.apply_version < OUTBOX_SINCE {
+        if predates_outbox(common) {
             for ((tenant, _), mail) in common.config().mails.iter() {
                 outbox.insert_mail(*tenant, Mail::clone(mail), UNKNOWN_TIME);
             }
@@ -89,7 +97,7 @@ pub(super) fn queue_mail(state: &mut State, tenant: TenantId, mail: Mail) {
 
 /// Replaces the mail resources with their tasks, once version 5 is active.
 pub(crate) fn migrate_mails(state: &mut State) {
-    if state.apply_version >= OUTBOX_SINCE {
+    if !predates_outbox(state) {
         for ((tenant, _), mail) in state.config().mails.clone().iter() {
             super::queue_mail(state, *tenant, Mail::clone(mail));
         }
@@ -100,14 +108,14 @@ pub(crate) fn migrate_mails(state: &mut State) {
 pub(crate) fn finishes_mail(state: &mut State, change: &ConfigChange) -> bool {
     let ConfigChange::Remove { tenant, kind: Kind::Mail, key } = change else { return false };
     let Some((tenant, _)) = state.tenant_by_name(tenant) else { return false };
-    state.apply_version >= OUTBOX_SINCE && state.outbox.remove(&Task::Mail(tenant, key.clone()))
+    !predates_outbox(state) && state.outbox.remove(&Task::Mail(tenant, key.clone()))
 }
 
 impl TaskReport {
     /// The command for this report that all nodes can decode at the active version. `None` if that version has nowhere
     /// to store it.
     pub fn into_command(self, common: &Common) -> Option<Command> {
-        if common.apply_version >= OUTBOX_SINCE {
+        if !predates_outbox(common) {
             return Some(IntegrationAction::Task(Box::new(self)).into());
         }
         Some(match (self.task, self.result) {
@@ -123,4 +131,9 @@ impl TaskReport {
             _ => return None,
         })
     }
+}
+
+/// Whether the tasks of commerce have a table of their own, which has no room for a notice.
+pub(crate) fn is_work_table_full(common: &Common, outbox: &Outbox) -> bool {
+    predates_outbox(common) && outbox.work().nth(MESSAGES_MAX - 1).is_some()
 }

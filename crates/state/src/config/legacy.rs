@@ -1,0 +1,18 @@
+//! The rules of earlier state machine versions for the configuration.
+
+crate::before_version! { 2:
+    /// The refusal of a dangling reference does not name the referring resource.
+    pub(super) fn omits_referrer;
+}
+
+crate::before_version! { 5:
+    /// There is no `Command::ConfigureIf`.
+    pub fn predates_configure_if;
+    /// A removed tenant's rows stay, except in the tables of [`is_always_removed`].
+    pub(super) fn keeps_tenant_rows;
+}
+
+/// Whether versions before 5 remove a tenant's rows from this table.
+pub(super) fn is_always_removed(table: u64) -> bool {
+    [16, 20, 23, 25, 26, 28, 30, 32, 36, 39, 45, 72, 91].contains(&table)
+}

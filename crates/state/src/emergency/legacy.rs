@@ -1,0 +1,10 @@
+//! The rules of earlier state machine versions for emergency calls.
+
+crate::before_version! { 5:
+    /// Emergency calls and their failures are not stored.
+    pub fn predates_call_records;
+    /// Only a number in `dial_rules.emergency`, dialled without a prefix, is an emergency number.
+    pub(super) fn knows_only_listed_numbers;
+    /// An address is registered when its number is delivered, and the result is not stored.
+    pub fn registers_only_with_order;
+}

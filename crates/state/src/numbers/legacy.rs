@@ -1,0 +1,10 @@
+//! The rules of earlier state machine versions for numbers.
+
+crate::before_version! { 5:
+    /// The log position at which a DID was added is not stored.
+    pub(super) fn omits_added_at;
+    /// A DID that is removed stays the `caller_id` of its extensions.
+    pub(super) fn keeps_lost_caller_ids;
+    /// The number of a ring group or a mailbox may be an emergency number.
+    pub(super) fn lets_teams_take_emergency_numbers;
+}

@@ -1,0 +1,8 @@
+//! The rules of earlier state machine versions for erasure.
+
+crate::before_version! { 5:
+    /// E-mails with voicemail to the person's addresses stay in the outbox.
+    pub(super) fn keeps_queued_voicemail;
+    /// A person's data does not include numbers dialled within feature codes.
+    pub(super) fn ignores_feature_codes;
+}

@@ -1,0 +1,27 @@
+//! The rules of earlier state machine versions for queues.
+
+crate::before_version! { 3:
+    /// A caller that an agent has answered cannot wait in a queue again.
+    pub(super) fn serves_callers_once;
+}
+
+crate::before_version! { 5:
+    /// Callers wait in the order of their arrival.
+    pub(super) fn ignores_priority;
+    /// There is no `Command::OfferCalls`.
+    pub(super) fn predates_offer_calls;
+    /// A caller joins a queue without the offers that its step has counted.
+    pub(super) fn resets_offer_count;
+    /// An answer counts at once, even if the agent then drops the call.
+    pub(super) fn counts_dropped_calls;
+    /// An agent who is rung again after a transfer still serves the caller.
+    pub(super) fn counts_ringing_as_present;
+    /// A new offer to all does not wait for the agents who ring for a withdrawn one.
+    pub(super) fn ignores_withdrawn_offers;
+    /// An agent who rejects an offer that goes on ringing for others has no miss.
+    pub(super) fn ignores_rejections;
+    /// An agent is offered a caller on the agent's blocklist.
+    pub(super) fn ignores_blocklists;
+    /// An agent's available time follows neither queue membership nor the hours that are kept.
+    pub(super) fn counts_time_without_bounds;
+}

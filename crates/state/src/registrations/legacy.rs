@@ -1,0 +1,22 @@
+//! The rules of earlier state machine versions for bindings and subscriptions.
+
+crate::before_version! { 3:
+    /// A binding does not hold its login. Those fields would be dropped, and each refresh would count as a change.
+    pub fn omits_login;
+    /// A subscription does not hold its event ID.
+    pub fn omits_event_id;
+}
+
+crate::before_version! { 4:
+    /// A leg does not follow its phone's other flow when a node is lost.
+    pub(super) fn keeps_lost_flows;
+}
+
+crate::before_version! { 5:
+    /// A binding does not name its browser session, and outlasts its credentials.
+    pub fn predates_revocation;
+    /// A subscription does not hold its source address.
+    pub fn omits_subscriber_address;
+    /// There is no `EventPackage::Features`.
+    pub fn predates_feature_sync;
+}

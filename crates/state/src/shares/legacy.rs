@@ -1,0 +1,8 @@
+//! The rules of earlier state machine versions for shares.
+
+crate::before_version! { 5:
+    /// Only the cluster's limits bound a tenant's rows, and no reseller owns a part of the catalogue.
+    pub fn predates_shares;
+    /// A tick does not delete expired tokens.
+    pub fn keeps_expired_tokens;
+}

@@ -1,0 +1,17 @@
+//! The rules of earlier state machine versions for tenants, users and devices.
+
+crate::before_version! { 3:
+    /// A calendar does not store its last error.
+    pub fn omits_calendar_error;
+    /// A phone's key cannot hold a parking slot or another feature code.
+    pub(super) fn refuses_code_keys;
+}
+
+crate::before_version! { 5:
+    /// Resources have no display names, and tenants and users no language.
+    pub fn predates_display_names;
+    /// Users have no recovery codes.
+    pub fn predates_recovery_codes;
+    /// A token does not store its creator.
+    pub fn omits_token_creator;
+}

@@ -1,0 +1,11 @@
+//! The rules of earlier state machine versions for trunks.
+
+crate::before_version! { 2:
+    /// A trunk's channels are not limited.
+    pub(super) fn predates_channel_limits;
+}
+
+crate::before_version! { 3:
+    /// Registration results are not replicated, and a change does not reset a trunk's health.
+    pub fn keeps_registration_local;
+}
