@@ -14,7 +14,7 @@ impl Suppliers for SupplierApis {
         supplier: &'a NumberSupplier,
         search: &'a NumberSearch,
     ) -> SupplierFuture<'a, Vec<NumberOffer>> {
-        Box::pin(suppliers::search(&self.0, supplier, search))
+        Box::pin(async move { Ok(suppliers::search(&self.0, supplier, search).await?) })
     }
 
     fn requirements<'a>(
@@ -22,7 +22,7 @@ impl Suppliers for SupplierApis {
         supplier: &'a NumberSupplier,
         number: &'a str,
     ) -> SupplierFuture<'a, Vec<Requirement>> {
-        Box::pin(suppliers::requirements(&self.0, supplier, number))
+        Box::pin(async move { Ok(suppliers::requirements(&self.0, supplier, number).await?) })
     }
 
     fn upload<'a>(
@@ -31,6 +31,6 @@ impl Suppliers for SupplierApis {
         name: &'a str,
         bytes: &'a [u8],
     ) -> SupplierFuture<'a, String> {
-        Box::pin(suppliers::upload(&self.0, supplier, name, bytes))
+        Box::pin(async move { Ok(suppliers::upload(&self.0, supplier, name, bytes).await?) })
     }
 }

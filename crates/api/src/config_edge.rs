@@ -19,7 +19,7 @@ impl ResourceEnv for HostEnv {
     }
 
     fn push_keys(&self, kind: PushKind, private_key: &Secret) -> Result<PushKeys, String> {
-        tandem_integrations::push::prepare_keys(kind, private_key)
+        tandem_integrations::push::prepare_keys(kind, private_key).map_err(|error| error.to_string())
     }
 
     fn check_stir_certificates(

@@ -58,7 +58,8 @@ impl Session {
         name: &str,
         rsa_key: Option<&Secret>,
     ) -> Result<IssuedCertificate, RemoteError> {
-        let (key, request) = keys::signing_request(name, rsa_key)?;
+        let (key, request) = keys::signing_request(name, rsa_key)
+            .map_err(|error| format!("cannot make the signing request: {error}"))?;
         let chain = self.issue(name, &request).await.map_err(|error| self.transport.explain(error))?;
         let (not_before, not_after) = keys::validity(&chain, &key, name)?;
         let (directory, is_rsa) = (self.directory.clone(), rsa_key.is_some());

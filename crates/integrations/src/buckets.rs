@@ -156,8 +156,10 @@ impl Bucket {
     }
 
     /// Lists the bucket. Unless it is read-only, also writes, reads and deletes a small object with this unique name.
-    pub async fn test(&self, is_read_only: bool, unique: &str) -> Result<(), String> {
-        let failed = |step: &'static str| move |error: BucketError| format!("cannot {step}: {}", error.text);
+    pub async fn test(&self, is_read_only: bool, unique: &str) -> Result<(), BucketError> {
+        let failed = |step: &'static str| {
+            move |error: BucketError| BucketError::from(format!("cannot {step}: {}", error.text))
+        };
         self.backups().await.map_err(failed("list the bucket"))?;
         if is_read_only {
             return Ok(());

@@ -1,10 +1,13 @@
 //! The error of every exchange with another system.
 
-use std::fmt;
 use std::time::Duration;
 
+use tandem_cluster::archive::ArchiveError;
+use tandem_cluster::{ReadError, StoreFileError};
+use tandem_state::Refusal;
 use tandem_transport::http::HttpClientError;
 use tandem_transport::smtp::MailError;
+use tokio::task::JoinError;
 
 /// The consequence of a failure for its request.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -17,8 +20,9 @@ pub enum ErrorKind {
     OutcomeUnknown,
 }
 
-/// A failed exchange with another system.
-#[derive(Debug, Clone, PartialEq, Eq)]
+/// A failed exchange with another system, or a failed task of a job.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{text}")]
 pub struct RemoteError {
     pub kind: ErrorKind,
     /// The cause, without a secret.
@@ -49,6 +53,12 @@ impl RemoteError {
         self.kind == ErrorKind::Rejected
     }
 
+    /// Whether an API has given a final 4xx response. Unlike [`RemoteError::is_rejected`], this includes a refusal of
+    /// the credentials or of the URL.
+    pub fn is_refused(&self) -> bool {
+        self.status.is_some_and(|status| (400..500).contains(&status) && !is_inconclusive(status))
+    }
+
     /// The same error, for a client that knows better what its system means.
     #[must_use]
     pub fn with_kind(self, kind: ErrorKind) -> RemoteError {
@@ -62,10 +72,9 @@ impl RemoteError {
     }
 }
 
-impl fmt::Display for RemoteError {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&self.text)
-    }
+/// Whether a response with this status is not an API's answer to the request: a redirect, an overload or a fault.
+pub(crate) fn is_inconclusive(status: u16) -> bool {
+    matches!(status, 300..=399 | 408 | 429 | 500..=599)
 }
 
 /// A bare text is a failure on Tandem's side, such as a wrong setting or an unreadable file.
@@ -88,12 +97,18 @@ impl From<RemoteError> for String {
     }
 }
 
-/// The request could not be started.
-impl From<HttpClientError> for RemoteError {
-    fn from(error: HttpClientError) -> RemoteError {
-        error.to_string().into()
-    }
+/// These failures are on Tandem's side: of the cluster, of a task, or of a request that could not be started.
+macro_rules! retried_errors {
+    ($($error:ty),*) => {$(
+        impl From<$error> for RemoteError {
+            fn from(error: $error) -> RemoteError {
+                RemoteError::new(ErrorKind::Retry, error.to_string())
+            }
+        }
+    )*};
 }
+
+retried_errors!(ArchiveError, HttpClientError, JoinError, ReadError, Refusal, StoreFileError);
 
 /// Only a request that never had a connection is known not to have arrived.
 impl From<reqwest::Error> for RemoteError {

@@ -52,7 +52,7 @@ impl Mailbox<'_> {
 
     /// The first page of the events around a window. Graph expands series itself. Subjects and attendees are not
     /// requested.
-    fn calendar_view(&self, (from, until): Period) -> Result<Url, String> {
+    fn calendar_view(&self, (from, until): Period) -> Result<Url, RemoteError> {
         let invalid = || "the app's `graph_url` is invalid".to_owned();
         let mut url = Url::parse(self.graph_url()).map_err(|_| invalid())?;
         let path = ["v1.0", "users", self.address, "calendarView"];

@@ -9,6 +9,7 @@ use reqwest::{RequestBuilder, StatusCode};
 use serde_json::Value;
 use tandem_transport::http::{HttpClientError, TIMED_OUT};
 
+use crate::error::is_inconclusive;
 use crate::{ErrorKind, RemoteError};
 
 /// The limits of an exchange with a supplier, a payment gateway or a redirect service.
@@ -104,7 +105,7 @@ impl ApiResponse {
     /// A redirect, 408, 429 and a server error are errors.
     pub(crate) fn of(response: &Response) -> Result<ApiResponse, RemoteError> {
         let status = response.status;
-        if !status.is_server_error() && !status.is_redirection() && !matches!(status.as_u16(), 408 | 429) {
+        if !is_inconclusive(status.as_u16()) {
             return Ok(ApiResponse { status, body: response.json().unwrap_or_default() });
         }
         // Telnyx gives the wait in a header of its own.

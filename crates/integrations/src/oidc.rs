@@ -22,8 +22,8 @@ use tandem_state::config::IdentityProvider;
 use crate::percent::percent_encode;
 use crate::{Egress, RemoteError, Response};
 use discovery::Endpoints;
-pub use person::Person;
-pub use ticket::Ticket;
+pub use person::{EmailError, Person};
+pub use ticket::{CallbackError, Ticket};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const RESPONSE_BYTES_MAX: usize = 256 * 1024;
@@ -37,12 +37,6 @@ pub enum LoginError {
     Refused(String),
     /// The identity provider is down, or it or its resource is misconfigured.
     Provider(RemoteError),
-}
-
-impl From<String> for LoginError {
-    fn from(error: String) -> LoginError {
-        LoginError::Provider(error.into())
-    }
 }
 
 impl From<RemoteError> for LoginError {
@@ -79,8 +73,9 @@ impl Client<'_> {
     /// Redeems the code in the URL to which the browser returned, and says who has logged in.
     pub async fn finish(&self, ticket: &Ticket, callback: &str) -> Result<Person, LoginError> {
         let (state, now) = (self.derived("state", ticket), self.egress.cluster().view().time);
-        let code =
-            ticket.code_in(callback, &state, &self.provider.issuer, now).map_err(LoginError::Refused)?;
+        let code = ticket
+            .code_in(callback, &state, &self.provider.issuer, now)
+            .map_err(|why| LoginError::Refused(why.to_string()))?;
         let result = self.redeem(ticket, &code).await;
         match &result {
             Ok(_) => self.report(None),
@@ -94,7 +89,7 @@ impl Client<'_> {
     pub async fn check(&self) -> Result<(), RemoteError> {
         let result = async {
             let keys = self.get(self.discover().await?.keys.as_str(), "the signing keys").await?;
-            id_token::check_keys(&keys).map_err(RemoteError::from)
+            id_token::check_keys(&keys)
         };
         let result = result.await;
         self.report(result.as_ref().err());
@@ -177,7 +172,7 @@ fn tokens_in(response: Response) -> Result<Value, LoginError> {
     let error = match text(&body, "error") {
         "" if response.status.is_success() => return Ok(body),
         "" => format!("the server responded with {}", response.status),
-        "invalid_grant" => return Err(LoginError::Refused(ticket::EXPIRED.to_owned())),
+        "invalid_grant" => return Err(LoginError::Refused(CallbackError::Expired.to_string())),
         "invalid_client" => "the server does not accept the client ID and secret".to_owned(),
         error => format!("the server responded with {}", quoted(error)),
     };

@@ -20,7 +20,7 @@ use crate::access_token::TokenCache;
 use crate::clients::Clients;
 use crate::{Egress, RemoteError};
 
-pub use keys::prepare_keys;
+pub use keys::{KeyError, prepare_keys};
 
 /// The time for one notification, including a login.
 const TIMEOUT: Duration = Duration::from_secs(8);

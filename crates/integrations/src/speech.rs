@@ -12,6 +12,17 @@ use tandem_state::speech::Transcript;
 pub use client::SpeechClient;
 pub use turns::{Channels, Turn};
 
+/// Why a transcript's file cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub enum TranscriptError {
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    #[error("no reachable node has the transcript")]
+    Missing,
+    #[error("the transcript's file is damaged")]
+    Damaged,
+}
+
 /// The text of one turn. A transcript's file is a JSON array of these.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -29,9 +40,12 @@ pub fn plain_text(segments: &[Segment]) -> String {
 }
 
 /// Reads the segments of a transcript. One without a file has none.
-pub async fn read_segments(cluster: &Cluster, transcript: &Transcript) -> Result<Vec<Segment>, String> {
+pub async fn read_segments(
+    cluster: &Cluster,
+    transcript: &Transcript,
+) -> Result<Vec<Segment>, TranscriptError> {
     let Some(file) = transcript.file else { return Ok(Vec::new()) };
-    let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
-    let bytes = bytes.ok_or("no reachable node has the transcript")?;
-    serde_json::from_slice(&bytes).map_err(|_| "the transcript's file is damaged".to_owned())
+    let bytes = cluster.file(file).await?;
+    let bytes = bytes.ok_or(TranscriptError::Missing)?;
+    serde_json::from_slice(&bytes).map_err(|_| TranscriptError::Damaged)
 }

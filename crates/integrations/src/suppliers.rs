@@ -17,7 +17,7 @@ use tandem_state::config::{NumberSupplier, SupplierKind};
 use self::api::Supplier;
 pub use self::telnyx::{PortOut, Telnyx};
 pub use self::twilio::Twilio;
-use crate::HttpClient;
+use crate::{HttpClient, RemoteError};
 
 /// The limit for a request that a user waits for.
 const INTERACTIVE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -27,7 +27,7 @@ pub async fn search(
     http: &HttpClient,
     supplier: &NumberSupplier,
     search: &NumberSearch,
-) -> Result<Vec<NumberOffer>, String> {
+) -> Result<Vec<NumberOffer>, RemoteError> {
     let mut offers = match supplier.kind {
         SupplierKind::Telnyx => interactive(Telnyx(supplier.clone(), http.clone()).search(search)).await?,
         SupplierKind::Twilio => interactive(Twilio(supplier.clone(), http.clone()).search(search)).await?,
@@ -44,7 +44,7 @@ pub async fn requirements(
     http: &HttpClient,
     supplier: &NumberSupplier,
     number: &str,
-) -> Result<Vec<Requirement>, String> {
+) -> Result<Vec<Requirement>, RemoteError> {
     match supplier.kind {
         SupplierKind::Telnyx => {
             interactive(Telnyx(supplier.clone(), http.clone()).requirements(number)).await
@@ -62,18 +62,16 @@ pub async fn upload(
     supplier: &NumberSupplier,
     name: &str,
     bytes: &[u8],
-) -> Result<String, String> {
+) -> Result<String, RemoteError> {
     match supplier.kind {
         SupplierKind::Telnyx => {
             interactive(Telnyx(supplier.clone(), http.clone()).upload("tandem", name, bytes)).await
         }
-        SupplierKind::Twilio | SupplierKind::Email => {
-            Err("the supplier takes no files with an order".to_owned())
-        }
+        SupplierKind::Twilio | SupplierKind::Email => Err("the supplier takes no files with an order".into()),
     }
 }
 
-async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, String> {
+async fn interactive<T>(request: impl Future<Output = error::Result<T>>) -> Result<T, RemoteError> {
     let result = tokio::time::timeout(INTERACTIVE_TIMEOUT, request).await;
-    result.map_err(|_| "the server did not respond in time")?.map_err(String::from)
+    result.map_err(|_| "the server did not respond in time")?
 }

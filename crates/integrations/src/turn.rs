@@ -12,6 +12,8 @@ use base64::Engine as _;
 use ring::hmac;
 use tandem_state::TenantId;
 
+pub use self::probe::ProbeError;
+
 /// The URL of a TURN server (RFC 7065).
 #[derive(Debug, Clone, PartialEq, Eq, serde::Deserialize)]
 #[serde(try_from = "String")]
@@ -90,20 +92,22 @@ impl Turn {
     }
 
     /// Checks that the server accepts fresh credentials, and would relay to `peer`. The error says what failed.
-    pub async fn probe(&self, url: &TurnUrl, peer: IpAddr) -> Result<(), String> {
+    pub async fn probe(&self, url: &TurnUrl, peer: IpAddr) -> Result<(), ProbeError> {
         probe::run(url, &self.credentials(TurnUser::Probe), peer).await
     }
 }
 
+/// A text that is not a TURN URL of RFC 7065.
+#[derive(Debug, thiserror::Error)]
+#[error("give a URL such as \"turns:turn.example.net:443\" or \"turn:turn.example.net:3478?transport=tcp\"")]
+pub struct InvalidTurnUrl;
+
 impl FromStr for TurnUrl {
-    type Err = String;
+    type Err = InvalidTurnUrl;
 
     /// A browser refuses to create a connection if one URL is malformed, so this accepts only what browsers do.
-    fn from_str(text: &str) -> Result<TurnUrl, String> {
-        parse(text).ok_or_else(|| {
-            "give a URL such as \"turns:turn.example.net:443\" or \"turn:turn.example.net:3478?transport=tcp\""
-                .to_owned()
-        })
+    fn from_str(text: &str) -> Result<TurnUrl, InvalidTurnUrl> {
+        parse(text).ok_or(InvalidTurnUrl)
     }
 }
 
@@ -131,9 +135,9 @@ fn parse(text: &str) -> Option<TurnUrl> {
 }
 
 impl TryFrom<String> for TurnUrl {
-    type Error = String;
+    type Error = InvalidTurnUrl;
 
-    fn try_from(text: String) -> Result<TurnUrl, String> {
+    fn try_from(text: String) -> Result<TurnUrl, InvalidTurnUrl> {
         text.parse()
     }
 }

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use serde_json::Value;
 use tandem_cluster::{SentAlerts, Status};
-use tandem_integrations::Egress;
 use tandem_integrations::webhook::{self, Message};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::alerts::Alert;
 use tandem_state::config::{MailRelay, User, UserRole, Webhook};
 use tandem_state::{State, TenantId};
@@ -85,7 +85,7 @@ impl Alerting {
         }
     }
 
-    async fn post(&self, recipient: &Recipient, name: &str, changes: Changes) -> Result<(), String> {
+    async fn post(&self, recipient: &Recipient, name: &str, changes: Changes) -> Result<(), RemoteError> {
         let view = self.egress.cluster().view();
         let Some(hook) = view.find::<Webhook>(TenantId::PROVIDER, name) else { return Ok(()) };
         let raised = changes.raised.into_iter().map(|alert| (RAISED, alert));
@@ -97,7 +97,7 @@ impl Alerting {
                 let error =
                     webhook::post(&self.egress, TenantId::PROVIDER, hook, &message).await.delivery.error;
                 if !error.is_empty() {
-                    return Err(error);
+                    return Err(error.into());
                 }
             }
             let done = [alert];
@@ -146,7 +146,7 @@ impl Job for Survey {
         vec![()]
     }
 
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         let cluster = self.0.egress.cluster();
         // A disk that hangs must not stop the alert about it.
         let own = cluster.clone();
@@ -194,7 +194,7 @@ impl Job for Notify {
         all.into_iter().filter(|recipient| !self.0.changes_for(recipient).is_empty()).collect()
     }
 
-    async fn run(&self, recipient: &Recipient, _: u32) -> Result<(), String> {
+    async fn run(&self, recipient: &Recipient, _: u32) -> Result<(), RemoteError> {
         let (cluster, changes) = (self.0.egress.cluster(), self.0.changes_for(recipient));
         match recipient {
             _ if changes.is_empty() => Ok(()),

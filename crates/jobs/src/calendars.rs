@@ -16,7 +16,7 @@ use tandem_state::tenants::legacy;
 use tandem_state::{ClusterTime, Command, State, TenantId};
 use tandem_transport::http::{HttpClient, HttpClientError};
 
-use self::icalendar::{BusyInterval, Owner};
+use self::icalendar::{BusyInterval, CalendarError, Owner};
 use crate::runner::{Failure, Job};
 
 /// The timeout of one HTTP request.
@@ -131,8 +131,8 @@ impl Calendars {
         let http = self.egress.http_of(source.tenant);
         let text = fetch(&http, source, now).await.map_err(explain)?;
         let parsed = tokio::task::spawn_blocking(move || icalendar::busy_times(&text, &owner, window));
-        let busy = parsed.await.unwrap_or_else(|_| Err("the calendar file is malformed".to_owned()));
-        busy.map_err(|why| RemoteError::new(ErrorKind::Rejected, why))
+        let busy = parsed.await.unwrap_or(Err(CalendarError::Malformed));
+        busy.map_err(|why| RemoteError::new(ErrorKind::Rejected, why.to_string()))
     }
 
     async fn read_mailbox(
@@ -178,7 +178,7 @@ fn explain(error: HttpClientError) -> RemoteError {
 /// Fetches each calendar every five minutes.
 pub(crate) struct Fetch(pub(crate) Arc<Calendars>);
 
-impl Job<RemoteError> for Fetch {
+impl Job for Fetch {
     type Key = Source;
     const NAME: &'static str = "calendars";
     const HAS_OWN_ALERT: bool = true;
@@ -240,7 +240,7 @@ impl Job for Status {
         sources.into_iter().filter(|source| self.0.update(source).is_some()).collect()
     }
 
-    async fn run(&self, source: &Source, _: u32) -> Result<(), String> {
+    async fn run(&self, source: &Source, _: u32) -> Result<(), RemoteError> {
         let Some(command) = self.0.update(source) else { return Ok(()) };
         crate::commit(&self.0.cluster, command).await
     }

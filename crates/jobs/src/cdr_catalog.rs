@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
+use tandem_integrations::RemoteError;
 
 use crate::runner::{Failure, Job};
 
@@ -26,13 +27,13 @@ impl Job for Catalog {
         vec![()]
     }
 
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         loop {
             let (archive, began) = (self.0.archive(), Instant::now());
             let updated = tokio::task::spawn_blocking(move || archive.update_catalog()).await;
-            let missing = match updated.map_err(|error| error.to_string())? {
+            let missing = match updated? {
                 Err(ArchiveError::Rebuilding { .. }) => return Ok(()),
-                other => other.map_err(|error| error.to_string())?,
+                other => other?,
             };
             metrics::gauge!("tandem_cdr_catalog_lag")
                 .set(f64::from(u32::try_from(missing).unwrap_or(u32::MAX)));

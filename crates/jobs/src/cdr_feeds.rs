@@ -112,7 +112,7 @@ impl Feeds {
         }
     }
 
-    async fn advance(&self, key: &FeedKey, next: u64) -> Result<(), String> {
+    async fn advance(&self, key: &FeedKey, next: u64) -> Result<(), RemoteError> {
         let advance = Advance { of: counterpart(key), to: Reached::Cdr { next, call: None } };
         let command = advance.into_command(&self.cluster.view().common);
         crate::commit(&self.cluster, command).await
@@ -148,7 +148,7 @@ impl Cursor for Run<'_> {
         let ((from, limit), archive) =
             (next_batch(self.read_to, self.left_out), self.feeds.cluster.archive());
         let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, limit)).await;
-        let mut cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        let mut cdrs = read??;
         self.imported = cdrs.iter().take_while(|cdr| cdr.is_imported()).count() as u64;
         cdrs.truncate(cdrs.iter().take_while(|cdr| !cdr.is_imported()).count());
         self.read_to = from + cdrs.len() as u64;
@@ -173,12 +173,12 @@ impl Cursor for Run<'_> {
         Ok(true)
     }
 
-    async fn pass(&mut self, items: &[(u64, CdrView)], _: Option<&RemoteError>) -> Result<(), String> {
+    async fn pass(&mut self, items: &[(u64, CdrView)], _: Option<&RemoteError>) -> Result<(), RemoteError> {
         let Some((last, _)) = items.last() else { return Ok(()) };
         self.feeds.advance(self.key, last + 1).await
     }
 
-    async fn list_skipped(&mut self, (first, cdr): &(u64, CdrView), why: &str) -> Result<(), String> {
+    async fn list_skipped(&mut self, (first, cdr): &(u64, CdrView), why: &str) -> Result<(), RemoteError> {
         let item = SkippedItem::Cdrs { first: *first, count: 1 };
         crate::skipped::list(&self.feeds.cluster, counterpart(self.key), item, cdr.id.clone(), why).await
     }
@@ -202,7 +202,7 @@ fn counterpart(key: &FeedKey) -> Counterpart {
     Counterpart::of::<CdrFeed>(TenantId::PROVIDER, &key.name)
 }
 
-impl Job<RemoteError> for Feeds {
+impl Job for Feeds {
     type Key = FeedKey;
     const NAME: &'static str = "cdr-feeds";
     const INTERVAL: Duration = Duration::from_secs(1);
@@ -277,7 +277,7 @@ async fn post(
     cdrs: Vec<CdrView>,
 ) -> Result<(), RemoteError> {
     let id = batch_id(view, &feed.name, (from, next), cdrs.last().map_or("", |cdr| cdr.id.as_str()));
-    let (kind, body) = format_body(view, feed.format, cdrs)?;
+    let (kind, body) = format_body(view, feed.format, cdrs).map_err(|error| error.to_string())?;
     let (time, signature) = sign(feed, &body);
     let request = egress
         .request(TenantId::PROVIDER, Method::POST, &feed.url)?
@@ -309,13 +309,13 @@ pub(super) fn format_body(
     view: &State,
     format: CdrFormat,
     cdrs: Vec<CdrView>,
-) -> Result<(&'static str, String), String> {
+) -> serde_json::Result<(&'static str, String)> {
     match format {
         CdrFormat::Json => {
             let text = serde_json::to_string(&serde_json::json!({ "items": cdrs }));
-            Ok(("application/json", text.map_err(|error| error.to_string())?))
+            Ok(("application/json", text?))
         }
-        CdrFormat::Csv => Ok(("text/csv", csv::layout(&cdrs).map_err(|error| error.to_string())?)),
+        CdrFormat::Csv => Ok(("text/csv", csv::layout(&cdrs)?)),
         CdrFormat::Classic => {
             let zone = |tenant: &Tenant| Some((tenant.name.clone(), TimeZone::get(&tenant.timezone).ok()?));
             let zones = view.config().tenants.values().filter_map(zone).collect();

@@ -16,6 +16,7 @@ use serde::{Deserialize, Serialize};
 use tandem_billing::cdr::CdrView;
 use tandem_cluster::Cluster;
 use tandem_cluster::archive::Archive;
+use tandem_integrations::RemoteError;
 use tandem_state::archive::Stream;
 use tandem_state::config::{CdrFeed, CdrFormat};
 use tandem_state::{State, TenantId};
@@ -61,7 +62,7 @@ impl Job for Files {
         written.map(|feed| feed.name.clone()).collect()
     }
 
-    async fn run(&self, name: &String, _: u32) -> Result<(), String> {
+    async fn run(&self, name: &String, _: u32) -> Result<(), RemoteError> {
         let (archive, view, folder) =
             (self.cluster.archive(), self.cluster.view(), self.data.join("cdrs").join(name));
         let feed = view.find::<CdrFeed>(TenantId::PROVIDER, name).cloned();
@@ -69,7 +70,7 @@ impl Job for Files {
             return Ok(());
         };
         let written = tokio::task::spawn_blocking(move || write_all(&archive, &view, &feed, &folder, first));
-        written.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())
+        written.await?.map_err(|error| error.to_string().into())
     }
 
     fn log_failure(&self, feed: &String, failure: &Failure, is_repeat: bool) {

@@ -46,12 +46,12 @@ impl Job for Orders {
         Some(*owner).filter(|owner| *owner != TenantId::PROVIDER)
     }
 
-    async fn run(&self, key: &CertificateKey, _: u32) -> Result<(), String> {
+    async fn run(&self, key: &CertificateKey, _: u32) -> Result<(), RemoteError> {
         let Err(error) = self.order(key).await else { return Ok(()) };
         let wait_s = u32::try_from(error.retry_after.as_secs()).unwrap_or(u32::MAX);
         let failed = CertificateAction::Fail(key.0, key.1.clone(), error.text.clone(), wait_s);
         commit(self.egress.cluster(), failed.into()).await?;
-        Err(error.text)
+        Err(error)
     }
 
     fn log_failure(&self, (_, name): &CertificateKey, failure: &Failure, is_repeat: bool) {
@@ -73,7 +73,7 @@ impl Orders {
         if !view.certificates.is_due(&view.common, &view.nodes, key) {
             return Ok(());
         }
-        view.certificates.check_budget(&view.common, key).map_err(|refusal| refusal.to_string())?;
+        view.certificates.check_budget(&view.common, key)?;
         if *owner != TenantId::PROVIDER && !self.leads_here(&view, *owner, name).await {
             return Err(format!("{name} does not lead to this cluster; check its DNS records").into());
         }

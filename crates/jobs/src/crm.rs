@@ -59,7 +59,7 @@ impl CallLogging {
     }
 }
 
-impl Job<RemoteError> for CallLogging {
+impl Job for CallLogging {
     type Key = Key;
     const NAME: &'static str = "crm-logging";
     const HAS_OWN_ALERT: bool = true;
@@ -207,7 +207,7 @@ impl Client<'_> {
         self.reported(self.session.log(self.egress, call).await).inspect(|_| count("logged"))
     }
 
-    async fn advance(&self, next: u64, call: Option<CallId>) -> Result<(), String> {
+    async fn advance(&self, next: u64, call: Option<CallId>) -> Result<(), RemoteError> {
         let (cluster, of) = (self.egress.cluster(), Counterpart::of::<Crm>(self.name.0, &self.name.1));
         let command = Advance { of, to: Reached::Cdr { next, call } }.into_command(&cluster.view().common);
         crate::commit(cluster, command).await
@@ -262,7 +262,7 @@ impl Cursor for Log<'_> {
         let wanted = usize::try_from(self.until.saturating_sub(from)).unwrap_or(usize::MAX);
         let archive = cluster.archive();
         let read = tokio::task::spawn_blocking(move || archive.cdrs_from(from, wanted.min(BATCH_MAX))).await;
-        let cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        let cdrs = read??;
         let mut calls: Vec<&[Cdr]> = cdrs.chunk_by(|one, other| one.call == other.call).collect();
         if cdrs.len() < wanted {
             // The batch may end within a call.
@@ -292,12 +292,12 @@ impl Cursor for Log<'_> {
         let now = cluster.view().clock.confirmed(cluster.now());
         if call.facts.end.is_some_and(|end| now.since_ms(end) > KEPT_MS) {
             count("expired");
-            return Ok(self.list_skipped(call, "the CRM has failed for seven days").await.map(|()| false)?);
+            return self.list_skipped(call, "the CRM has failed for seven days").await.map(|()| false);
         }
         self.client.log(&call.facts).await
     }
 
-    async fn pass(&mut self, calls: &[EndedCall], error: Option<&RemoteError>) -> Result<(), String> {
+    async fn pass(&mut self, calls: &[EndedCall], error: Option<&RemoteError>) -> Result<(), RemoteError> {
         let Some(EndedCall { facts, next, .. }) = calls.first() else { return Ok(()) };
         if let Some(error) = error {
             count("refused");
@@ -308,7 +308,7 @@ impl Cursor for Log<'_> {
         self.client.advance(*next, Some(facts.id)).await
     }
 
-    async fn list_skipped(&mut self, call: &EndedCall, why: &str) -> Result<(), String> {
+    async fn list_skipped(&mut self, call: &EndedCall, why: &str) -> Result<(), RemoteError> {
         let (Client { egress, name, .. }, EndedCall { facts, first, next, .. }) = (&self.client, call);
         let (receiver, item) = (
             Counterpart::of::<Crm>(name.0, &name.1),

@@ -40,14 +40,14 @@ pub(crate) trait Cursor: Send {
         &mut self,
         items: &[Self::Item],
         error: Option<&RemoteError>,
-    ) -> impl Future<Output = Result<(), String>> + Send;
+    ) -> impl Future<Output = Result<(), RemoteError>> + Send;
 
     /// Passes an item that is about to be skipped to [`crate::skipped::list`].
     fn list_skipped(
         &mut self,
         item: &Self::Item,
         why: &str,
-    ) -> impl Future<Output = Result<(), String>> + Send;
+    ) -> impl Future<Output = Result<(), RemoteError>> + Send;
 
     /// Whether the item may have caused an error that follows this many failures.
     fn suspects_item(error: &RemoteError, failures: u32) -> bool {
@@ -158,7 +158,7 @@ async fn settle<C: Cursor>(
 async fn skip<C: Cursor>(cursor: &mut C, item: &C::Item, error: &RemoteError) -> Result<(), RemoteError> {
     cursor.list_skipped(item, &error.text).await?;
     crate::count_skipped(C::NAME);
-    Ok(cursor.pass(slice::from_ref(item), Some(error)).await?)
+    cursor.pass(slice::from_ref(item), Some(error)).await
 }
 
 #[cfg(test)]

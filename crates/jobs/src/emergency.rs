@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::commerce::recipients;
 use tandem_state::config::{Location, User, UserRole};
 use tandem_state::emergency::calls::{KEPT_MS, alerts};
@@ -107,7 +107,7 @@ impl Job for Reports {
         running.filter(is_alike).count() < PER_TENANT
     }
 
-    async fn run(&self, task: &Task, _: u32) -> Result<(), String> {
+    async fn run(&self, task: &Task, _: u32) -> Result<(), RemoteError> {
         let Some(call) = self.cluster.emergency_outbox().get(task.call) else { return Ok(()) };
         let Some(to) = &task.to else {
             return crate::commit(&self.cluster, Command::Emergency(Box::new(call))).await;

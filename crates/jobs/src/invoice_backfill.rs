@@ -6,13 +6,15 @@ use std::time::Duration;
 
 use tandem_billing::invoice::{Backfill, StoredDocument, faults_of};
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{InvoiceBackfill, TaxSum, legacy};
 use tandem_state::commerce::Action;
 use tandem_state::config::Invoice;
 use tandem_state::{Command, TenantId};
+use tokio::task::spawn_blocking;
 
-use crate::invoices::{BATCH, BATCH_PACE, blocking, store_if_some};
+use crate::invoices::{BATCH, BATCH_PACE, store_if_some};
 use crate::runner::{Failure, Job};
 
 pub(crate) struct Backfilling {
@@ -45,7 +47,7 @@ impl Job for Backfilling {
     }
 
     /// A failed invoice does not hold up the others.
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         let mut result = Ok(());
         for tenant in waiting_tenants(&self.cluster) {
             if !self.cluster.is_leader() {
@@ -68,7 +70,7 @@ fn waiting_tenants(cluster: &Cluster) -> BTreeSet<TenantId> {
     view.config().invoices.values().filter(|one| one.awaits_backfill()).map(|one| one.tenant).collect()
 }
 
-async fn backfill_tenant(cluster: &Cluster, tenant: TenantId) -> Result<(), String> {
+async fn backfill_tenant(cluster: &Cluster, tenant: TenantId) -> Result<(), RemoteError> {
     let invoices: Vec<Invoice> = cluster.view().invoices_of(tenant).cloned().collect();
     let (mut rates, mut waiting, mut result) = (BTreeMap::new(), Vec::new(), Ok(()));
     for invoice in invoices {
@@ -81,14 +83,14 @@ async fn backfill_tenant(cluster: &Cluster, tenant: TenantId) -> Result<(), Stri
                 rates.insert(invoice.number.clone(), rate_of(&document.tax_sums()));
                 waiting.push((invoice, document));
             }
-            Err(why) => result = Err(format!("invoice {}: {why}", invoice.number)),
+            Err(why) => result = Err(format!("invoice {}: {why}", invoice.number).into()),
         }
     }
     if waiting.is_empty() {
         return result;
     }
     let (archive, view) = (cluster.archive(), cluster.view());
-    let faults = blocking(move || faults_of(&view, &archive, tenant, &rates)).await??;
+    let faults = spawn_blocking(move || faults_of(&view, &archive, tenant, &rates)).await??;
     for batch in waiting.chunks(BATCH) {
         store_batch(cluster, batch.to_vec(), &faults).await?;
         let has_calls = !cluster.view().calls.active().is_empty();
@@ -103,22 +105,22 @@ fn rate_of(taxes: &[TaxSum]) -> Money {
     taxes.iter().map(|one| one.percent).sum()
 }
 
-async fn read_document(cluster: &Cluster, invoice: &Invoice) -> Result<StoredDocument, String> {
+async fn read_document(cluster: &Cluster, invoice: &Invoice) -> Result<StoredDocument, RemoteError> {
     let bytes = cluster.file(invoice.document).await.map_err(|error| error.to_string())?;
     let bytes = bytes.ok_or("its document is not on any reachable node")?;
-    StoredDocument::from_bytes(&bytes).ok_or_else(|| "its document is unreadable".to_owned())
+    StoredDocument::from_bytes(&bytes).ok_or_else(|| "its document is unreadable".into())
 }
 
 async fn store_batch(
     cluster: &Cluster,
     batch: Vec<(Invoice, StoredDocument)>,
     faults: &BTreeMap<String, String>,
-) -> Result<(), String> {
+) -> Result<(), RemoteError> {
     let view = cluster.view();
     let render = move || -> Option<Vec<Backfill>> {
         batch.iter().map(|(invoice, document)| Backfill::of(&view, invoice, document)).collect()
     };
-    let rendered = blocking(render).await?.ok_or("cannot render the PDF")?;
+    let rendered = spawn_blocking(render).await?.ok_or("cannot render the PDF")?;
     let mut all = Vec::new();
     for Backfill { facts, pdf, ubl } in rendered {
         let (pdf, ubl) = (store_if_some(cluster, pdf).await?, store_if_some(cluster, ubl).await?);

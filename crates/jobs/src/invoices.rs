@@ -8,12 +8,14 @@ use std::time::Duration;
 
 use futures_util::future::{OptionFuture, try_join_all};
 use tandem_billing::invoice::{Closing, Draft, Numbering, Printer, due_months};
-use tandem_cluster::Cluster;
 use tandem_cluster::archive::Archive;
+use tandem_cluster::{Cluster, StoreFileError};
+use tandem_integrations::RemoteError;
 use tandem_state::billing::MonthBill;
 use tandem_state::billing::legacy::{predates_books, predates_rounding};
 use tandem_state::commerce::Action;
 use tandem_state::{Command, FileHash, State, TenantId};
+use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
@@ -36,7 +38,7 @@ impl Job for Invoicing {
 
     /// A failed month does not hold up the others. The next round retries it, as it does a batch whose first invoice
     /// number a credit note has taken.
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         let due: Vec<TenantId> = due_months(&self.0.view()).map(|(tenant, _)| tenant).collect();
         let (mut result, mut next_batch) = (Ok(()), Instant::now());
         for batch in due.chunks(BATCH) {
@@ -68,18 +70,18 @@ struct Rendered {
 
 type Closed = (Closing, Option<Rendered>);
 
-async fn invoice_batch(cluster: &Cluster, tenants: Vec<TenantId>) -> Result<(), String> {
+async fn invoice_batch(cluster: &Cluster, tenants: Vec<TenantId>) -> Result<(), RemoteError> {
     if predates_rounding(&cluster.view()) {
         return legacy::issue_unrounded(cluster, tenants).await;
     }
     let (archive, view) = (cluster.archive(), cluster.view());
     let (closed, waiting) =
-        blocking(move || close(&view, &archive, &tenants)).await?.ok_or("cannot render the PDF")?;
+        spawn_blocking(move || close(&view, &archive, &tenants)).await?.ok_or("cannot render the PDF")?;
     if !closed.is_empty() {
         let bills = try_join_all(closed.into_iter().map(|one| store_files(cluster, one))).await?;
         crate::commit(cluster, Command::from(Action::BillMonths(bills))).await?;
     }
-    waiting.map_or(Ok(()), Err)
+    waiting.map_or(Ok(()), |why| Err(why.into()))
 }
 
 /// Closes each tenant's oldest period, and says why one has to wait. `None` only if the font or PDF library fails.
@@ -111,25 +113,15 @@ fn render(printer: &mut Printer, view: &State, tenant: TenantId, draft: &Draft) 
     Some(Rendered { document: statement.to_bytes(), pdf: printed.pdf, ubl: ubl.map(String::into_bytes) })
 }
 
-async fn store_files(cluster: &Cluster, (closing, files): Closed) -> Result<MonthBill, String> {
+async fn store_files(cluster: &Cluster, (closing, files): Closed) -> Result<MonthBill, StoreFileError> {
     let Some(Rendered { document, pdf, ubl }) = files else { return Ok(closing.bill) };
-    let (document, pdf) = (store(cluster, document).await?, store(cluster, pdf).await?);
+    let (document, pdf) = (cluster.store_file(document).await?, cluster.store_file(pdf).await?);
     Ok(closing.into_bill(document, pdf, store_if_some(cluster, ubl).await?))
 }
 
 pub(crate) async fn store_if_some(
     cluster: &Cluster,
     bytes: Option<Vec<u8>>,
-) -> Result<Option<FileHash>, String> {
-    OptionFuture::from(bytes.map(|bytes| store(cluster, bytes))).await.transpose()
-}
-
-async fn store(cluster: &Cluster, bytes: Vec<u8>) -> Result<FileHash, String> {
-    cluster.store_file(bytes).await.map_err(|error| error.to_string())
-}
-
-pub(crate) async fn blocking<T: Send + 'static>(
-    work: impl FnOnce() -> T + Send + 'static,
-) -> Result<T, String> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())
+) -> Result<Option<FileHash>, StoreFileError> {
+    OptionFuture::from(bytes.map(|bytes| cluster.store_file(bytes))).await.transpose()
 }

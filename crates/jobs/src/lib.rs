@@ -63,14 +63,14 @@ pub struct Service {
 }
 
 impl Service {
-    fn of<J: Job<E>, E: Into<RemoteError> + 'static>(cluster: &Cluster, job: J) -> Service {
+    fn of<J: Job>(cluster: &Cluster, job: J) -> Service {
         let (cluster, job) = (cluster.clone(), Arc::new(job));
         let start = move || -> JobFuture {
             let (cluster, own) = (cluster.clone(), cluster.clone());
             let alert = move |error: Option<&str>| {
                 own.alert_board().set(J::NAME, error.map(|error| failing(&own, J::NAME, error)))
             };
-            Box::pin(runner::run::<J, E>(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
+            Box::pin(runner::run(Arc::clone(&job), move || runs_leader_jobs(&cluster), alert))
         };
         Service { name: J::NAME, start: Box::new(start) }
     }
@@ -156,16 +156,16 @@ pub fn alerts(
 }
 
 /// Opens the billing days and months that are due, without waiting for the job's interval.
-pub async fn open_due_periods(cluster: &Cluster) -> Result<(), String> {
+pub async fn open_due_periods(cluster: &Cluster) -> Result<(), RemoteError> {
     run_once(periods::Periods(cluster.clone())).await
 }
 
 /// Issues the invoices that are due, without waiting for the job's interval.
-pub async fn issue_due_invoices(cluster: &Cluster) -> Result<(), String> {
+pub async fn issue_due_invoices(cluster: &Cluster) -> Result<(), RemoteError> {
     run_once(invoices::Invoicing(cluster.clone())).await
 }
 
-async fn run_once(job: impl Job) -> Result<(), String> {
+async fn run_once(job: impl Job) -> Result<(), RemoteError> {
     for key in job.keys() {
         job.run(&key, 0).await?;
     }
@@ -177,17 +177,17 @@ fn count_skipped(service: &'static str) {
 }
 
 /// Proposes a command with this node as the principal. After an error, the command may or may not have been applied.
-async fn propose(cluster: &Cluster, command: Command) -> Result<Outcome, String> {
+async fn propose(cluster: &Cluster, command: Command) -> Result<Outcome, RemoteError> {
     match cluster.propose(Principal::Node(cluster.node_id()), None, command).await {
         Ok(committed) => Ok(committed.outcome),
         Err(error) => {
             metrics::counter!("tandem_proposals_unknown_total").increment(1);
-            Err(format!("the cluster did not confirm the change: {error}"))
+            Err(format!("the cluster did not confirm the change: {error}").into())
         }
     }
 }
 
 /// Like [`propose`], but also treats a refusal as an error.
-async fn commit(cluster: &Cluster, command: Command) -> Result<(), String> {
-    propose(cluster, command).await?.map(drop).map_err(|refusal| refusal.to_string())
+async fn commit(cluster: &Cluster, command: Command) -> Result<(), RemoteError> {
+    propose(cluster, command).await?.map(drop).map_err(RemoteError::from)
 }

@@ -172,7 +172,7 @@ async fn compose(
     view: &State,
     tenant: TenantId,
     mail: &Mail,
-) -> Result<Option<Content>, String> {
+) -> Result<Option<Content>, RemoteError> {
     let t = Locale::of_recipient(view, tenant, &mail.to);
     let invoice = mail.invoice().and_then(|number| view.find::<Invoice>(TenantId::PROVIDER, number));
     if let Some((invoice, config)) = invoice.zip(view.tenant(tenant)) {
@@ -192,9 +192,9 @@ async fn compose(
     }))
 }
 
-async fn read(cluster: &Cluster, file: FileHash) -> Result<Vec<u8>, String> {
+async fn read(cluster: &Cluster, file: FileHash) -> Result<Vec<u8>, RemoteError> {
     let bytes = cluster.file(file).await.map_err(|error| error.to_string())?;
-    bytes.ok_or_else(|| "the attachment is not on any reachable node".to_owned())
+    bytes.ok_or_else(|| "the attachment is not on any reachable node".into())
 }
 
 #[cfg(test)]

@@ -42,11 +42,6 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// Whether the new cluster would refuse the request again.
-fn is_refusal(error: &RemoteError) -> bool {
-    error.status.is_some_and(|status| (400..500).contains(&status) && ![408, 429].contains(&status))
-}
-
 impl Moves {
     pub(crate) fn new(egress: &Egress) -> Moves {
         let (copied, responders) = (Mutex::default(), Mutex::default());
@@ -80,7 +75,7 @@ impl Moves {
                     lock(&self.responders).insert(to.id, url.to_owned());
                     return Ok(next);
                 }
-                Err(error) if is_refusal(&error) => return Err(error.context(url)),
+                Err(error) if error.is_refused() => return Err(error.context(url)),
                 Err(error) => failure = error.context(url),
             }
         }
@@ -126,7 +121,7 @@ impl Moves {
             let sent = self.post(of, PART, part).await;
             sent.map_err(|error| if is_partial { error.text.into() } else { error })?;
         }
-        let copied = export.await.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        let copied = export.await?.map_err(|error| error.to_string())?;
         let id = copied.id;
         lock(&self.copied).insert(of.to.id, copied);
         Ok(id)
@@ -184,7 +179,7 @@ impl Moves {
                     && let Err(error) = self.send_bindings(name, departure).await
                 {
                     // The tenant is active there, so nothing may hold up the forwarding for good.
-                    if !is_refusal(&error) {
+                    if !error.is_refused() {
                         return Err(error);
                     }
                     tracing::warn!(tenant = name, %error, "a moved tenant's phones ring once they register again");
@@ -217,7 +212,7 @@ impl Job for Moves {
     }
 
     /// Goes on without a pause while each step changes the phase or shortens the backlog.
-    async fn run(&self, name: &String, _: u32) -> Result<(), String> {
+    async fn run(&self, name: &String, _: u32) -> Result<(), RemoteError> {
         let mut before = None;
         loop {
             let view = self.cluster().view();
@@ -232,16 +227,17 @@ impl Job for Moves {
                 crate::commit(self.cluster(), MoveAction::Depart(name.clone(), departure.to.id, step).into())
             };
             let done = match self.perform(&view, name, departure, task).await {
-                Ok(step) => commit(step).await.map_err(RemoteError::from),
+                Ok(step) => commit(step).await,
                 Err(error) => Err(error),
             };
             if let Err(error) = done {
                 if !self.is_due(departure) {
                     return Ok(());
                 }
-                commit(departure.after_failure(self.cluster().now(), &error.text, is_refusal(&error)))
+                commit(departure.after_failure(self.cluster().now(), &error.text, error.is_refused()))
                     .await?;
-                return Err(error.text);
+                // A move keeps its own back-off, whatever wait the new cluster asks for.
+                return Err(error.text.into());
             }
         }
     }

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::TenantId;
 use tandem_state::config::NightMode;
 
@@ -23,7 +24,7 @@ impl Job for NightModeEnds {
         ended.map(|(row, _)| row.clone()).collect()
     }
 
-    async fn run(&self, (tenant, name): &(TenantId, String), _: u32) -> Result<(), String> {
+    async fn run(&self, (tenant, name): &(TenantId, String), _: u32) -> Result<(), RemoteError> {
         let view = self.0.view();
         let ended = view.find::<NightMode>(*tenant, name).filter(|mode| mode.has_ended(view.time));
         let Some(command) = ended.map(|mode| mode.switched(false, None).into_command(&view, *tenant)) else {

@@ -131,7 +131,7 @@ fn documents<'a>(view: &'a State, tenant: TenantId, topic: &Topic) -> &'a [PortD
     view.commerce.port_order(tenant, id).map(|port| port.documents.as_slice()).unwrap_or_default()
 }
 
-async fn attachments(cluster: &Cluster, documents: &[PortDocument]) -> Result<Vec<Attachment>, String> {
+async fn attachments(cluster: &Cluster, documents: &[PortDocument]) -> Result<Vec<Attachment>, RemoteError> {
     let mut attachments = Vec::new();
     for PortDocument { name, media_type, file, .. } in documents {
         let bytes = cluster.file(*file).await.map_err(|error| error.to_string())?;

@@ -13,12 +13,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
-use tandem_integrations::buckets::Bucket;
+use tandem_integrations::buckets::{Bucket, BucketError};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::config::{ObjectStore, Recording, Rows, VoicemailMessage};
 use tandem_state::object_store::{MovedFiles, ObjectStoreAction};
 use tandem_state::{ClusterTime, State, TenantId};
 use tandem_state::{Counterpart, IntegrationAction};
+use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
@@ -98,7 +99,7 @@ impl Job for Mover {
         keys
     }
 
-    async fn run(&self, key: &Key, failures: u32) -> Result<(), String> {
+    async fn run(&self, key: &Key, failures: u32) -> Result<(), RemoteError> {
         self.scans().remove(key);
         let view = self.cluster().view();
         let scan = match key.as_ref().and_then(|name| view.object_store(name)).cloned() {
@@ -134,9 +135,9 @@ impl Mover {
         self.scans.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn serve(&self, view: Arc<State>, store: ObjectStore, failures: u32) -> Result<Scan, String> {
+    async fn serve(&self, view: Arc<State>, store: ObjectStore, failures: u32) -> Result<Scan, RemoteError> {
         let (state, planned, started) = (Arc::clone(&view), store.clone(), Instant::now());
-        let mut plan = blocking(move || Plan::of(&state, &planned, state.time)).await?;
+        let mut plan = spawn_blocking(move || Plan::of(&state, &planned, state.time)).await?;
         let scan = Scan::of(&view, plan.wake, started.elapsed());
         let has_exchanges = plan.has_exchanges() || has_old_error(&view, &store.name);
         drop(view);
@@ -148,23 +149,23 @@ impl Mover {
         }
         rotate(&mut plan.uploads, failures);
         rotate(&mut plan.returns, failures);
-        let result = self.exchange(&store, &plan).await;
-        self.egress.report(counterpart(&store.name), result.as_ref().err().map(String::as_str));
+        let result = self.exchange(&store, &plan).await.map_err(|error| RemoteError::from(error.text));
+        self.egress.report(counterpart(&store.name), result.as_ref().err().map(|error| error.text.as_str()));
         // A pass may end before its plan does.
         result.map(|()| Scan { wake: Some(ClusterTime::default()), ..scan })
     }
 
-    async fn exchange(&self, store: &ObjectStore, plan: &Plan) -> Result<(), String> {
-        let bucket = Bucket::open(self.egress.http(), store).map_err(|error| error.text)?;
+    async fn exchange(&self, store: &ObjectStore, plan: &Plan) -> Result<(), BucketError> {
+        let bucket = Bucket::open(self.egress.http(), store)?;
         if plan.has_exchanges() {
-            return Pass::new(self.cluster(), store, &bucket).run(plan).await.map_err(|error| error.text);
+            return Pass::new(self.cluster(), store, &bucket).run(plan).await;
         }
         bucket.test(store.read_only, &self.cluster().node_id().to_string()).await
     }
 
-    async fn forget_leftovers(&self, view: Arc<State>) -> Result<Scan, String> {
+    async fn forget_leftovers(&self, view: Arc<State>) -> Result<Scan, RemoteError> {
         let (state, started) = (Arc::clone(&view), Instant::now());
-        let rows = blocking(move || plan::leftovers(&state)).await?;
+        let rows = spawn_blocking(move || plan::leftovers(&state)).await?;
         let scan = Scan::of(&view, None, started.elapsed());
         let mut by_store = BTreeMap::<String, Vec<_>>::new();
         for (store, id) in rows.into_iter().take(COMMAND_OBJECTS_MAX) {
@@ -193,10 +194,6 @@ fn has_old_error(state: &State, store: &str) -> bool {
     error.is_some_and(|error| state.time.since_ms(error.since) >= TEST_AFTER_MS)
 }
 
-async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, String> {
-    tokio::task::spawn_blocking(work).await.map_err(|error| error.to_string())
-}
-
-async fn commit(cluster: &Cluster, store: &str, action: ObjectStoreAction) -> Result<(), String> {
+async fn commit(cluster: &Cluster, store: &str, action: ObjectStoreAction) -> Result<(), RemoteError> {
     crate::commit(cluster, IntegrationAction::ObjectStore(store.to_owned(), action).into()).await
 }

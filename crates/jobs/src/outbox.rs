@@ -75,8 +75,8 @@ pub(crate) trait Handler: Send + Sync + 'static {
 }
 
 /// A deposed leader must not act, and a new one must see all that its predecessor committed.
-pub(crate) async fn is_caught_up(cluster: &Cluster) -> Result<bool, String> {
-    let position = cluster.read_index().await.map_err(|error| error.to_string())?;
+pub(crate) async fn is_caught_up(cluster: &Cluster) -> Result<bool, RemoteError> {
+    let position = cluster.read_index().await?;
     Ok(cluster.wait_applied(position, CATCH_UP_MAX).await)
 }
 
@@ -98,7 +98,7 @@ impl<H: Handler> Outbox<H> {
     }
 
     /// Commits the result of a try, unless the state has it already.
-    async fn conclude(&self, key: &Key, result: TaskResult) -> Result<(), String> {
+    async fn conclude(&self, key: &Key, result: TaskResult) -> Result<(), RemoteError> {
         let (cluster, view) = (self.egress.cluster(), self.egress.cluster().view());
         let Some(status) = view.outbox.tasks().get(&key.task) else { return Ok(()) };
         let is_waiting = matches!(&result, TaskResult::Pending(error) if error.is_empty());
@@ -129,7 +129,7 @@ fn is_stored(error: &str, stored: &str) -> bool {
     error.is_empty() == stored.is_empty() && error.starts_with(stored)
 }
 
-impl<H: Handler> Job<RemoteError> for Outbox<H> {
+impl<H: Handler> Job for Outbox<H> {
     type Key = Key;
     const NAME: &'static str = H::NAME;
     const HAS_OWN_ALERT: bool = H::HAS_OWN_ALERT;
@@ -165,7 +165,7 @@ impl<H: Handler> Job<RemoteError> for Outbox<H> {
             return Ok(());
         }
         let error = match self.handler.perform(&self.egress, key, failures).await {
-            Ok(result) => return Ok(self.conclude(key, result).await?),
+            Ok(result) => return self.conclude(key, result).await,
             Err(error) => error,
         };
         self.conclude(key, TaskResult::Pending(error.text.clone())).await?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use tandem_billing::periods;
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::Command;
 
 use crate::runner::{Failure, Job};
@@ -30,7 +31,7 @@ impl Job for Periods {
         if self.due().is_empty() { Vec::new() } else { vec![()] }
     }
 
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         for periods in self.due().chunks(BATCH) {
             crate::commit(&self.0, Command::OpenPeriods { periods: periods.to_vec() }).await?;
         }

@@ -11,6 +11,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::archive::Stream;
 use tandem_state::privacy::{Digest, RetainedData};
 use tokio::time::Instant;
@@ -78,7 +79,7 @@ impl Job for Privacy {
         tasks
     }
 
-    async fn run(&self, task: &Task, _: u32) -> Result<(), String> {
+    async fn run(&self, task: &Task, _: u32) -> Result<(), RemoteError> {
         match *task {
             Task::Erase => self.erase().await,
             Task::Complete(id) => self.complete(id).await,
@@ -104,9 +105,6 @@ impl Job for Privacy {
 
 async fn blocking<T: Send + 'static, E: ToString + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
-) -> Result<T, String> {
-    tokio::task::spawn_blocking(work)
-        .await
-        .map_err(|error| error.to_string())?
-        .map_err(|error| error.to_string())
+) -> Result<T, RemoteError> {
+    tokio::task::spawn_blocking(work).await?.map_err(|error| error.to_string().into())
 }

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::commerce::Action;
 
 use crate::runner::{Failure, Job};
@@ -26,10 +27,10 @@ impl Job for Reviews {
         }
     }
 
-    async fn run(&self, (): &(), _: u32) -> Result<(), String> {
+    async fn run(&self, (): &(), _: u32) -> Result<(), RemoteError> {
         let view = self.0.view();
         let due = tokio::task::spawn_blocking(move || view.due_reviews(view.time)).await;
-        for tenants in due.map_err(|error| error.to_string())?.chunks(BATCH) {
+        for tenants in due?.chunks(BATCH) {
             crate::commit(&self.0, Action::Review(tenants.to_vec()).into()).await?;
         }
         Ok(())

@@ -6,7 +6,6 @@
 mod scan;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
-use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -20,8 +19,8 @@ use self::scan::Scan;
 
 /// Recurring work. Its progress is in the replicated state or on disk, so that the next leader continues it.
 ///
-/// A job that delivers to other systems fails with a [`RemoteError`], whose `retry_after` lengthens the back-off.
-pub trait Job<E = String>: Send + Sync + 'static {
+/// A task fails with a [`RemoteError`], whose `retry_after` lengthens the back-off.
+pub trait Job: Send + Sync + 'static {
     /// Names one task, such as a feed or an e-mail.
     type Key: Clone + Ord + Send + Sync + 'static;
 
@@ -49,7 +48,7 @@ pub trait Job<E = String>: Send + Sync + 'static {
     fn keys(&self) -> Vec<Self::Key>;
 
     /// Runs one task, which has failed `failures` times in a row. The task bounds its own time.
-    fn run(&self, key: &Self::Key, failures: u32) -> impl Future<Output = Result<(), E>> + Send;
+    fn run(&self, key: &Self::Key, failures: u32) -> impl Future<Output = Result<(), RemoteError>> + Send;
 
     /// The tenant whose share of the pool a task uses.
     fn tenant(_key: &Self::Key) -> Option<TenantId> {
@@ -102,7 +101,7 @@ struct Finished {
 /// A task that has failed for this long raises an alert. A shorter failure is often an election.
 const FAILING_MAX: Duration = Duration::from_secs(10);
 
-struct Runner<J: Job<E>, E> {
+struct Runner<J: Job> {
     job: Arc<J>,
     scan: Scan,
     tasks: JoinSet<Result<(), RemoteError>>,
@@ -114,18 +113,13 @@ struct Runner<J: Job<E>, E> {
     last_start: BTreeMap<Option<TenantId>, u64>,
     starts: u64,
     next_round: Instant,
-    error: PhantomData<fn() -> E>,
 }
 
 /// Runs a job for ever. Dropping the future cancels its tasks. After each round, `alert` gets the error of a task that
 /// keeps failing.
-pub async fn run<J: Job<E>, E: Into<RemoteError> + 'static>(
-    job: Arc<J>,
-    is_leader: impl Fn() -> bool,
-    alert: impl Fn(Option<&str>),
-) {
+pub async fn run<J: Job>(job: Arc<J>, is_leader: impl Fn() -> bool, alert: impl Fn(Option<&str>)) {
     let mut wakeups = job.wakeups().fuse();
-    let mut runner = Runner::<J, E> {
+    let mut runner = Runner::<J> {
         job,
         scan: Scan::default(),
         tasks: JoinSet::new(),
@@ -135,7 +129,6 @@ pub async fn run<J: Job<E>, E: Into<RemoteError> + 'static>(
         last_start: BTreeMap::new(),
         starts: 0,
         next_round: Instant::now() + J::INTERVAL,
-        error: PhantomData,
     };
     // The series start at 0, so that an alert sees the first failure as an increase.
     ["ok", "error"].into_iter().for_each(|result| count(J::NAME, result, 0));
@@ -153,7 +146,7 @@ pub async fn run<J: Job<E>, E: Into<RemoteError> + 'static>(
     }
 }
 
-impl<J: Job<E>, E: Into<RemoteError> + 'static> Runner<J, E> {
+impl<J: Job> Runner<J> {
     fn start_due(&mut self, is_active: bool) {
         if !is_active {
             self.job.stand_by();
@@ -213,7 +206,7 @@ impl<J: Job<E>, E: Into<RemoteError> + 'static> Runner<J, E> {
     fn start(&mut self, key: J::Key) {
         let failures = self.last_failure(&key).map_or(0, |failure| failure.count);
         let (job, task_key) = (Arc::clone(&self.job), key.clone());
-        let task = self.tasks.spawn(async move { job.run(&task_key, failures).await.map_err(E::into) });
+        let task = self.tasks.spawn(async move { job.run(&task_key, failures).await });
         if self.is_retry(&key) {
             self.retrying.insert(key.clone());
         }
@@ -224,7 +217,7 @@ impl<J: Job<E>, E: Into<RemoteError> + 'static> Runner<J, E> {
 
     /// A panic in a task counts as its failure.
     fn finish(&mut self, joined: Result<(Id, Result<(), RemoteError>), JoinError>) {
-        let (id, result) = joined.unwrap_or_else(|panic| (panic.id(), Err(panic.to_string().into())));
+        let (id, result) = joined.unwrap_or_else(|panic| (panic.id(), Err(panic.into())));
         let Some(key) = self.running.remove(&id) else { return };
         self.retrying.remove(&key);
         count(J::NAME, if result.is_ok() { "ok" } else { "error" }, 1);

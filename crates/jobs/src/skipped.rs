@@ -19,7 +19,7 @@ pub(crate) async fn list(
     item: SkippedItem,
     label: String,
     why: &str,
-) -> Result<(), String> {
+) -> Result<(), RemoteError> {
     let Counterpart { tenant, kind, key } = &receiver;
     let what = format!("{label} ({item:?}) for the {} {key} of tenant {tenant}", kind.noun());
     let add = SkippedAction::Add(Box::new(Skipped {
@@ -95,9 +95,9 @@ fn skipped_of<'a>(view: &'a State, task: &Task) -> Option<&'a Skipped> {
     view.outbox.skipped().get(id)
 }
 
-async fn read_cdrs(cluster: &Cluster, first: u64, count: u64) -> Result<Vec<Cdr>, String> {
+async fn read_cdrs(cluster: &Cluster, first: u64, count: u64) -> Result<Vec<Cdr>, RemoteError> {
     let (archive, count) = (cluster.archive(), usize::try_from(count).unwrap_or(usize::MAX));
     let read = tokio::task::spawn_blocking(move || archive.cdrs_from(first, count)).await;
-    let cdrs = read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
-    if cdrs.len() < count { Err("the archive does not have the CDRs yet".to_owned()) } else { Ok(cdrs) }
+    let cdrs = read??;
+    if cdrs.len() < count { Err("the archive does not have the CDRs yet".into()) } else { Ok(cdrs) }
 }

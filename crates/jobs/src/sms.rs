@@ -22,7 +22,7 @@ pub(crate) enum Task {
     Expiry,
 }
 
-impl Job<RemoteError> for Sms {
+impl Job for Sms {
     type Key = Task;
     const NAME: &'static str = "sms";
     const INTERVAL: Duration = Duration::from_millis(500);
@@ -43,7 +43,7 @@ impl Job<RemoteError> for Sms {
     async fn run(&self, task: &Task, _: u32) -> Result<(), RemoteError> {
         match task {
             Task::Gateway(name) => self.serve(name).await,
-            Task::Expiry => Ok(self.expire().await?),
+            Task::Expiry => self.expire().await,
         }
     }
 
@@ -70,13 +70,10 @@ impl Sms {
         if started.elapsed() >= STABLE { Ok(()) } else { result }
     }
 
-    async fn expire(&self) -> Result<(), String> {
+    async fn expire(&self) -> Result<(), RemoteError> {
         tokio::time::sleep(EXPIRY_INTERVAL).await;
         let view = self.0.cluster().view();
-        if tokio::task::spawn_blocking(move || view.sms.has_expired_sms(&view.common))
-            .await
-            .map_err(|error| error.to_string())?
-        {
+        if tokio::task::spawn_blocking(move || view.sms.has_expired_sms(&view.common)).await? {
             crate::commit(self.0.cluster(), SmsAction::Expire.into()).await?;
         }
         Ok(())

@@ -160,7 +160,7 @@ impl Transcripts {
             }
         }
         segments.retain(|segment| !segment.text.is_empty());
-        Ok(Some(store(egress.cluster(), source, &segments).await?))
+        store(egress.cluster(), source, &segments).await.map(Some)
     }
 }
 
@@ -187,13 +187,13 @@ async fn read(cluster: &Cluster, hash: FileHash) -> Result<(Channels, Vec<Turn>)
 }
 
 /// A short voicemail's text fits into the state. Every other transcript is a file.
-async fn store(cluster: &Cluster, source: &Source, segments: &[Segment]) -> Result<Transcript, String> {
+async fn store(cluster: &Cluster, source: &Source, segments: &[Segment]) -> Result<Transcript, RemoteError> {
     let whole = plain_text(segments);
     let text = if source.audio.kind == AudioKind::Voicemail { Transcript::stored(&whole) } else { "" };
     let mut transcript = Transcript { sound: source.file, text: text.to_owned(), ..Transcript::default() };
     if text.len() < whole.len() {
         let json = serde_json::to_vec(segments).map_err(|error| error.to_string())?;
-        transcript.file = Some(cluster.store_file(json).await.map_err(|error| error.to_string())?);
+        transcript.file = Some(cluster.store_file(json).await?);
     }
     Ok(transcript)
 }

@@ -40,7 +40,7 @@ pub(crate) struct Webhooks {
     pub(crate) render: RenderEvent,
 }
 
-impl Job<RemoteError> for Webhooks {
+impl Job for Webhooks {
     type Key = Key;
     const NAME: &'static str = "webhooks";
     const INTERVAL: Duration = Duration::from_millis(250);

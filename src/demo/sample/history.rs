@@ -1,6 +1,5 @@
 //! Replays the sample provider's days since the start of last month: calls, weekly top-ups and the monthly invoices.
 
-use anyhow::anyhow;
 use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
@@ -111,9 +110,9 @@ fn calls_of_day(maker: &mut CallMaker<'_>, day: Date, midnight: ClusterTime) -> 
 /// Books a day's calls at its end. The calls come after the new period and before the last month's invoices.
 async fn replay_day(node: &PastNode, day: Date, evening: ClusterTime, cdrs: Vec<Cdr>) -> anyhow::Result<()> {
     node.advance_to(evening).await?;
-    tandem_jobs::open_due_periods(&node.cluster).await.map_err(|why| anyhow!(why))?;
+    tandem_jobs::open_due_periods(&node.cluster).await?;
     node.commit_all(cdrs.into_iter().map(|cdr| Command::Salvage { cdr: Box::new(cdr) }).collect()).await?;
-    tandem_jobs::issue_due_invoices(&node.cluster).await.map_err(|why| anyhow!(why))?;
+    tandem_jobs::issue_due_invoices(&node.cluster).await?;
     if day.weekday() == Weekday::Monday {
         for customer in &CUSTOMERS {
             top_up(node, customer).await?;

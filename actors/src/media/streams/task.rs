@@ -67,7 +67,7 @@ impl StreamTask {
         };
         let mut conversation = match opened {
             Ok(conversation) => conversation,
-            Err(error) => return self.fail(StreamCause::Unreachable, error).await,
+            Err(error) => return self.fail(StreamCause::Unreachable, error.text).await,
         };
         self.on_connected();
         metrics::gauge!("tandem_streams").increment(1);
@@ -77,7 +77,7 @@ impl StreamTask {
             ending = conversation.run(&mut digits) => Some(ending),
         };
         metrics::gauge!("tandem_streams").decrement(1);
-        match ending.map(|ending| self.input_for(ending?)).transpose() {
+        match ending.map(|ending| self.input_for(ending.map_err(|error| error.to_string())?)).transpose() {
             Ok(input) => self.complete(input),
             Err(error) => self.fail(StreamCause::Failed, error).await,
         }

@@ -27,12 +27,14 @@ fn chain_of(pem: &str) -> Option<Vec<CertificateDer<'static>>> {
 }
 
 /// The key in PEM, and its signing request for the name in DER.
-pub(super) fn signing_request(name: &str, rsa_key: Option<&Secret>) -> Result<(Secret, Vec<u8>), String> {
-    let failed = |error: rcgen::Error| format!("cannot make the signing request: {error}");
-    let key = rsa_key.map_or_else(KeyPair::generate, |pem| KeyPair::from_pem(&pem.0)).map_err(failed)?;
-    let mut params = CertificateParams::new(vec![name.to_owned()]).map_err(failed)?;
+pub(super) fn signing_request(
+    name: &str,
+    rsa_key: Option<&Secret>,
+) -> Result<(Secret, Vec<u8>), rcgen::Error> {
+    let key = rsa_key.map_or_else(KeyPair::generate, |pem| KeyPair::from_pem(&pem.0))?;
+    let mut params = CertificateParams::new(vec![name.to_owned()])?;
     params.distinguished_name = DistinguishedName::new();
-    let request = params.serialize_request(&key).map_err(failed)?;
+    let request = params.serialize_request(&key)?;
     Ok((rsa_key.cloned().unwrap_or_else(|| Secret(key.serialize_pem())), request.der().to_vec()))
 }
 

@@ -4,6 +4,8 @@ use std::error::Error;
 
 use tandem_transport::http::root_cause;
 
+use crate::RemoteError;
+
 /// Why an exchange with a bucket failed.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct BucketError {
@@ -59,6 +61,12 @@ impl BucketError {
 impl From<String> for BucketError {
     fn from(text: String) -> BucketError {
         BucketError { text, is_about_one_object: false }
+    }
+}
+
+impl From<RemoteError> for BucketError {
+    fn from(error: RemoteError) -> BucketError {
+        error.text.into()
     }
 }
 

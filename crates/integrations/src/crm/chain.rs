@@ -6,7 +6,7 @@ use reqwest::{RequestBuilder, StatusCode};
 use tandem_state::crm::{CrmAuthKind, CrmRequest};
 use tokio::time::Instant;
 
-use super::placeholders::fill;
+use super::placeholders::{FillError, fill};
 use super::session::{Session, Token};
 use super::{Variables, display_line, json_path, request, value};
 use crate::{Egress, ErrorKind, RemoteError, Response, send};
@@ -71,7 +71,7 @@ impl Session {
         }
     }
 
-    fn authenticate(&self, request: RequestBuilder, token: &str) -> Result<RequestBuilder, String> {
+    fn authenticate(&self, request: RequestBuilder, token: &str) -> Result<RequestBuilder, FillError> {
         let (auth, mut variables) = (&self.connection.template.auth, self.connection.variables());
         variables.insert("access_token".to_owned(), token.to_owned());
         let header = if auth.header.is_empty() { "authorization" } else { auth.header.as_str() };
@@ -85,7 +85,7 @@ impl Session {
         })
     }
 
-    fn with_basic(&self, request: RequestBuilder) -> Result<RequestBuilder, String> {
+    fn with_basic(&self, request: RequestBuilder) -> Result<RequestBuilder, FillError> {
         let (auth, variables) = (&self.connection.template.auth, self.connection.variables());
         if auth.username.is_empty() {
             return Ok(request);

@@ -9,9 +9,34 @@ use tandem_state::crm::{CrmAuth, CrmAuthKind, CrmParameter, CrmRequest};
 
 use super::call::CALL_VARIABLES;
 use super::number::NUMBER_VARIABLES;
-use super::placeholders::names;
+use super::placeholders::{FillError, names};
 
 type Names = BTreeSet<String>;
+
+/// What is wrong with a template's login, or with one of its chains.
+#[derive(Debug, thiserror::Error)]
+enum TemplateError {
+    #[error("step {number}: {why}")]
+    Step { number: u32, why: Box<TemplateError> },
+    #[error(transparent)]
+    Placeholder(#[from] FillError),
+    #[error("needs a `value`")]
+    NoValue,
+    #[error("needs a `username`")]
+    NoUsername,
+    #[error("needs `token` steps that read `access_token`")]
+    NoToken,
+    #[error("`json` and `form` exclude each other")]
+    TwoBodies,
+    #[error("`set` cannot use the secret {0}, because users see the result")]
+    ShownSecret(String),
+    #[error("the host in `path` cannot have a placeholder")]
+    VariableHost,
+    #[error("`path` must start with / or https://")]
+    RelativePath,
+    #[error("the variable {0:?} is not set here")]
+    UnknownVariable(String),
+}
 
 fn invalid(field: &'static str, why: Reason) -> ValidationError {
     ValidationError { field, why }
@@ -100,70 +125,67 @@ fn parameter_names(template: &CrmTemplate) -> Result<Names, ValidationError> {
     Ok(known)
 }
 
-fn check_auth(auth: &CrmAuth, known: &Names) -> Result<(), String> {
+fn check_auth(auth: &CrmAuth, known: &Names) -> Result<(), TemplateError> {
     for text in [&auth.value, &auth.username, &auth.password] {
         check_known(&names(text)?, known)?;
     }
     match auth.kind {
-        CrmAuthKind::Header if auth.value.is_empty() => Err("needs a `value`".to_owned()),
-        CrmAuthKind::Basic if auth.username.is_empty() => Err("needs a `username`".to_owned()),
-        CrmAuthKind::Oauth2 if !known.contains("access_token") => {
-            Err("needs `token` steps that read `access_token`".to_owned())
-        }
+        CrmAuthKind::Header if auth.value.is_empty() => Err(TemplateError::NoValue),
+        CrmAuthKind::Basic if auth.username.is_empty() => Err(TemplateError::NoUsername),
+        CrmAuthKind::Oauth2 if !known.contains("access_token") => Err(TemplateError::NoToken),
         _ => Ok(()),
     }
 }
 
 /// Returns the variables that are known after the chain.
-fn check_chain(steps: &[CrmRequest], mut known: Names, secrets: &Names) -> Result<Names, String> {
+fn check_chain(steps: &[CrmRequest], mut known: Names, secrets: &Names) -> Result<Names, TemplateError> {
     for (step, number) in steps.iter().zip(1..) {
-        check_step(step, &mut known, secrets).map_err(|why| format!("step {number}: {why}"))?;
+        check_step(step, &mut known, secrets)
+            .map_err(|why| TemplateError::Step { number, why: Box::new(why) })?;
     }
     Ok(known)
 }
 
-fn check_step(step: &CrmRequest, known: &mut Names, secrets: &Names) -> Result<(), String> {
+fn check_step(step: &CrmRequest, known: &mut Names, secrets: &Names) -> Result<(), TemplateError> {
     check_path(&step.path)?;
     if !step.json.is_empty() && !step.form.is_empty() {
-        return Err("`json` and `form` exclude each other".to_owned());
+        return Err(TemplateError::TwoBodies);
     }
     check_known(&request_names(step)?, known)?;
     known.extend(step.read.keys().cloned());
     let computed = names_in(step.set.values())?;
     check_known(&[&computed[..], &step.require].concat(), known)?;
     if let Some(secret) = computed.iter().find(|name| secrets.contains(*name)) {
-        return Err(format!("`set` cannot use the secret {secret}, because users see the result"));
+        return Err(TemplateError::ShownSecret(secret.clone()));
     }
     known.extend(step.set.keys().cloned());
     Ok(())
 }
 
 /// The host must be fixed, because a value there would decide who receives the secrets.
-fn check_path(path: &str) -> Result<(), String> {
+fn check_path(path: &str) -> Result<(), TemplateError> {
     let rest = path.strip_prefix("https://").or_else(|| path.strip_prefix("http://"));
     match rest.map(|rest| rest.split('/').next().unwrap_or_default()) {
-        Some(host) if host.contains("{{") => Err("the host in `path` cannot have a placeholder".to_owned()),
-        None if !path.is_empty() && !path.starts_with('/') => {
-            Err("`path` must start with / or https://".to_owned())
-        }
+        Some(host) if host.contains("{{") => Err(TemplateError::VariableHost),
+        None if !path.is_empty() && !path.starts_with('/') => Err(TemplateError::RelativePath),
         _ => Ok(()),
     }
 }
 
-fn check_known(used: &[String], known: &Names) -> Result<(), String> {
+fn check_known(used: &[String], known: &Names) -> Result<(), TemplateError> {
     let unknown = used.iter().find(|name| !known.contains(*name));
-    unknown.map_or(Ok(()), |name| Err(format!("the variable {name:?} is not set here")))
+    unknown.map_or(Ok(()), |name| Err(TemplateError::UnknownVariable(name.clone())))
 }
 
 /// The variables that a step uses before its response arrives.
-fn request_names(step: &CrmRequest) -> Result<Vec<String>, String> {
+fn request_names(step: &CrmRequest) -> Result<Vec<String>, FillError> {
     let mut texts = vec![step.path.clone()];
     texts.extend([&step.query, &step.headers, &step.form].into_iter().flat_map(|map| map.values().cloned()));
     collect_strings(&step.json.value(), &mut texts);
     Ok([&names_in(texts.iter())?[..], &step.when, &step.unless].concat())
 }
 
-fn names_in<'a>(texts: impl Iterator<Item = &'a String>) -> Result<Vec<String>, String> {
+fn names_in<'a>(texts: impl Iterator<Item = &'a String>) -> Result<Vec<String>, FillError> {
     Ok(texts.map(|text| names(text)).collect::<Result<Vec<_>, _>>()?.concat())
 }
 

@@ -12,7 +12,7 @@ use tokio::time::{Instant, timeout};
 
 use super::session::lock;
 use super::{Connection, Session, Variables, display_line, number, searchable_number, value};
-use crate::Egress;
+use crate::{Egress, RemoteError};
 
 /// The time for all requests of a lookup.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
@@ -157,7 +157,7 @@ impl Session {
     }
 
     /// Asks the CRM, and reports the result.
-    async fn look_up(&self, egress: &Egress, variables: Variables) -> Result<Option<Record>, String> {
+    async fn look_up(&self, egress: &Egress, variables: Variables) -> Result<Option<Record>, RemoteError> {
         let (prepared, tenant) = (egress.clone(), self.connection.tenant);
         let _ = tokio::task::spawn_blocking(move || prepared.prepare(tenant)).await;
         let result = match timeout(
@@ -167,13 +167,16 @@ impl Session {
         .await
         {
             Ok(Ok(variables)) => Ok(Record::of(&self.connection, &variables)),
-            Ok(Err(failure)) => Err(failure.text),
-            Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs())),
+            Ok(Err(failure)) => Err(failure),
+            Err(_) => Err(format!("the CRM did not respond within {} s", LOOKUP_TIMEOUT.as_secs()).into()),
         };
         // While calls wait to be logged, a good lookup must not hide why they wait.
         let crm = Counterpart::of::<Crm>(tenant, &self.connection.crm.name);
         if result.is_err() || egress.cluster().view().cursors.cdr_range(&crm).is_none() {
-            egress.report(self.connection.counterpart(), result.as_ref().err().map(String::as_str));
+            egress.report(
+                self.connection.counterpart(),
+                result.as_ref().err().map(|error| error.text.as_str()),
+            );
         }
         result
     }
@@ -185,7 +188,7 @@ pub async fn test_lookup(
     view: &State,
     connection: Connection,
     number: &str,
-) -> Result<Option<Record>, String> {
+) -> Result<Option<Record>, RemoteError> {
     let rules = view.tenant(connection.tenant).and_then(|tenant| tenant.dial_rules.as_ref());
     let session = Session::of(egress, connection);
     let _slot = session.lookup_slots.try_acquire().map_err(|_| "too many lookups are running; try again")?;

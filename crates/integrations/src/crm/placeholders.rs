@@ -8,25 +8,47 @@ use base64::engine::general_purpose::{STANDARD, URL_SAFE};
 use serde_json::Value;
 
 use super::{Variables, value};
+use crate::RemoteError;
 
 pub(super) use crate::percent::percent_encode;
 
+/// Why a text's placeholders cannot be filled.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(super) enum FillError {
+    #[error("a placeholder lacks its }}}}")]
+    Unclosed,
+    #[error("the filter {0:?} is unknown")]
+    UnknownFilter(String),
+    #[error("the filter {0} needs a positive number, as in {0}:9")]
+    BadCount(String),
+    #[error("{0:?} is no strftime format")]
+    BadTimeFormat(String),
+    #[error("a value in the path consists of dots")]
+    DotsInPath,
+}
+
+impl From<FillError> for RemoteError {
+    fn from(error: FillError) -> RemoteError {
+        error.to_string().into()
+    }
+}
+
 /// Replaces the placeholders of a text.
-pub(super) fn fill(text: &str, variables: &Variables) -> Result<String, String> {
+pub(super) fn fill(text: &str, variables: &Variables) -> Result<String, FillError> {
     fill_with(text, &mut |placeholder| evaluate(placeholder, variables))
 }
 
 /// Like [`fill`], and percent-encodes each value.
-pub(super) fn fill_path(text: &str, variables: &Variables) -> Result<String, String> {
+pub(super) fn fill_path(text: &str, variables: &Variables) -> Result<String, FillError> {
     fill_with(text, &mut |placeholder| match evaluate(placeholder, variables)? {
-        dots if dots == "." || dots == ".." => Err("a value in the path consists of dots".to_owned()),
+        dots if dots == "." || dots == ".." => Err(FillError::DotsInPath),
         value => Ok(percent_encode(&value)),
     })
 }
 
 /// Fills the strings of a JSON value. A string that is one placeholder with the last filter `int` becomes a number. A
 /// string that becomes empty is dropped from its object or list.
-pub(super) fn fill_json(json: &Value, variables: &Variables) -> Result<Option<Value>, String> {
+pub(super) fn fill_json(json: &Value, variables: &Variables) -> Result<Option<Value>, FillError> {
     Ok(Some(match json {
         Value::String(text) if text.contains("{{") => match fill(text, variables)? {
             filled if filled.is_empty() => return Ok(None),
@@ -51,7 +73,7 @@ pub(super) fn fill_json(json: &Value, variables: &Variables) -> Result<Option<Va
 }
 
 /// The variables that a text uses. Fails if a placeholder is malformed.
-pub(super) fn names(text: &str) -> Result<Vec<String>, String> {
+pub(super) fn names(text: &str) -> Result<Vec<String>, FillError> {
     let mut names = Vec::new();
     fill_with(text, &mut |placeholder| {
         names.push(placeholder.split('|').next().unwrap_or_default().trim().to_owned());
@@ -62,22 +84,22 @@ pub(super) fn names(text: &str) -> Result<Vec<String>, String> {
 
 fn fill_with(
     mut text: &str,
-    replace: &mut dyn FnMut(&str) -> Result<String, String>,
-) -> Result<String, String> {
+    replace: &mut dyn FnMut(&str) -> Result<String, FillError>,
+) -> Result<String, FillError> {
     let mut filled = String::new();
     while let Some((before, rest)) = text.split_once("{{") {
         // In `{{{number}}}`, the outer braces are text.
         let placeholder = rest.trim_start_matches('{');
         filled.push_str(before);
         filled.push_str(&"{".repeat(rest.len() - placeholder.len()));
-        let (placeholder, after) = placeholder.split_once("}}").ok_or("a placeholder lacks its }}")?;
+        let (placeholder, after) = placeholder.split_once("}}").ok_or(FillError::Unclosed)?;
         filled.push_str(&replace(placeholder)?);
         text = after;
     }
     Ok(filled + text)
 }
 
-fn evaluate(placeholder: &str, variables: &Variables) -> Result<String, String> {
+fn evaluate(placeholder: &str, variables: &Variables) -> Result<String, FillError> {
     let mut parts = placeholder.split('|');
     let start = value(variables, parts.next().unwrap_or_default().trim()).to_owned();
     parts.try_fold(start, |text, filter| {
@@ -86,7 +108,7 @@ fn evaluate(placeholder: &str, variables: &Variables) -> Result<String, String> 
     })
 }
 
-fn apply(filter: &str, argument: &str, text: &str) -> Result<String, String> {
+fn apply(filter: &str, argument: &str, text: &str) -> Result<String, FillError> {
     Ok(match filter {
         "url" => percent_encode(text),
         "json" => Value::from(text)
@@ -116,13 +138,13 @@ fn apply(filter: &str, argument: &str, text: &str) -> Result<String, String> {
                 text.parse::<usize>().map(|number| if filter == "div" { number / by } else { number % by });
             result.map(|number| number.to_string()).unwrap_or_default()
         }
-        _ => return Err(format!("the filter {filter:?} is unknown")),
+        _ => return Err(FillError::UnknownFilter(filter.to_owned())),
     })
 }
 
-fn count(filter: &str, argument: &str) -> Result<usize, String> {
+fn count(filter: &str, argument: &str) -> Result<usize, FillError> {
     let count = argument.trim().parse().ok().filter(|count| *count > 0);
-    count.ok_or_else(|| format!("the filter {filter} needs a positive number, as in {filter}:9"))
+    count.ok_or_else(|| FillError::BadCount(filter.to_owned()))
 }
 
 /// Looks a value up in a table such as `inbound=In,outbound=Out`, in which `*` stands for any other.
@@ -131,10 +153,10 @@ fn mapped<'a>(text: &str, table: &'a str) -> &'a str {
     rows.find(|(from, _)| *from == text || (*from == "*" && !text.is_empty())).map_or("", |(_, to)| to)
 }
 
-fn time(text: &str, format: &str) -> Result<String, String> {
+fn time(text: &str, format: &str) -> Result<String, FillError> {
     let parsed = text.parse::<jiff::Timestamp>().ok();
     let written = jiff::fmt::strtime::format(format, parsed.unwrap_or(jiff::Timestamp::UNIX_EPOCH));
-    let written = written.map_err(|_| format!("{format:?} is no strftime format"))?;
+    let written = written.map_err(|_| FillError::BadTimeFormat(format.to_owned()))?;
     Ok(if parsed.is_some() { written } else { String::new() })
 }
 

@@ -7,7 +7,7 @@ use serde_json::Value;
 use tandem_state::bounds::truncate;
 use tandem_state::crm::{CrmMethod, CrmRequest};
 
-use super::placeholders::{fill, fill_json, fill_path, percent_encode};
+use super::placeholders::{FillError, fill, fill_json, fill_path, percent_encode};
 use super::{Connection, Variables, json_path, number, value};
 use crate::{Egress, RemoteError};
 
@@ -43,7 +43,7 @@ pub(super) fn build(
     Ok(headers.into_iter().fold(request, |request, (name, text)| request.header(name, text)))
 }
 
-fn url(base: &str, step: &CrmRequest, variables: &Variables) -> Result<String, String> {
+fn url(base: &str, step: &CrmRequest, variables: &Variables) -> Result<String, FillError> {
     let base = if step.path.starts_with('/') { base } else { "" };
     let (path, query) = (fill_path(&step.path, variables)?, encoded(&step.query, variables)?);
     let separator = if path.contains('?') { '&' } else { '?' };
@@ -51,7 +51,7 @@ fn url(base: &str, step: &CrmRequest, variables: &Variables) -> Result<String, S
 }
 
 /// The media type and the text of the body.
-fn body(step: &CrmRequest, variables: &Variables) -> Result<Option<(&'static str, String)>, String> {
+fn body(step: &CrmRequest, variables: &Variables) -> Result<Option<(&'static str, String)>, FillError> {
     if !step.form.is_empty() {
         return Ok(Some(("application/x-www-form-urlencoded", encoded(&step.form, variables)?)));
     }
@@ -59,14 +59,17 @@ fn body(step: &CrmRequest, variables: &Variables) -> Result<Option<(&'static str
     Ok(json.map(|json| ("application/json", json.to_string())))
 }
 
-fn encoded(fields: &BTreeMap<String, String>, variables: &Variables) -> Result<String, String> {
+fn encoded(fields: &BTreeMap<String, String>, variables: &Variables) -> Result<String, FillError> {
     let pair =
         |(name, text): (String, String)| format!("{}={}", percent_encode(&name), percent_encode(&text));
     Ok(filled(fields, variables)?.into_iter().map(pair).collect::<Vec<_>>().join("&"))
 }
 
 /// Fills each text of a map, and drops the empty ones.
-pub(super) fn filled(texts: &BTreeMap<String, String>, variables: &Variables) -> Result<Variables, String> {
+pub(super) fn filled(
+    texts: &BTreeMap<String, String>,
+    variables: &Variables,
+) -> Result<Variables, FillError> {
     let mut filled = Variables::new();
     for (name, text) in texts {
         filled.extend(Some((name.clone(), fill(text, variables)?)).filter(|(_, text)| !text.is_empty()));
@@ -75,7 +78,11 @@ pub(super) fn filled(texts: &BTreeMap<String, String>, variables: &Variables) ->
 }
 
 /// Sets the variables of `read`. Those that the response lacks keep their values.
-pub(super) fn read(step: &CrmRequest, response: &Value, variables: &mut Variables) -> Result<(), String> {
+pub(super) fn read(
+    step: &CrmRequest,
+    response: &Value,
+    variables: &mut Variables,
+) -> Result<(), RemoteError> {
     let Some(record) = record(step, response, value(variables, "number"))? else { return Ok(()) };
     for (name, path) in &step.read {
         if let Some(text) = json_path::texts(record, path).next() {
@@ -85,7 +92,11 @@ pub(super) fn read(step: &CrmRequest, response: &Value, variables: &mut Variable
     Ok(())
 }
 
-fn record<'a>(step: &CrmRequest, response: &'a Value, number: &str) -> Result<Option<&'a Value>, String> {
+fn record<'a>(
+    step: &CrmRequest,
+    response: &'a Value,
+    number: &str,
+) -> Result<Option<&'a Value>, RemoteError> {
     let has_number = |record: &&Value| {
         let mut phones = step.phones.iter().flat_map(|path| json_path::texts(record, path));
         step.phones.is_empty() || phones.any(|stored| number::is_same(&stored, number))

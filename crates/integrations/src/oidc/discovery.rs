@@ -56,13 +56,14 @@ impl Client<'_> {
 }
 
 impl Endpoints {
-    fn parse(document: &Value, issuer: &str) -> Result<Endpoints, String> {
+    fn parse(document: &Value, issuer: &str) -> Result<Endpoints, RemoteError> {
         let named = text(document, "issuer");
         if !is_same_issuer(named, issuer) {
             return Err(format!(
                 "the discovery document names the issuer {}; correct the issuer URL",
                 quoted(named)
-            ));
+            )
+            .into());
         }
         let endpoint = |name: &str| {
             let url = Url::parse(text(document, name)).ok();
@@ -93,7 +94,10 @@ mod tests {
             let mut document = json!({"issuer": "https://id.example/", "jwks_uri": "https://id.example/keys",
                 "authorization_endpoint": "https://id.example/auth", "token_endpoint": "https://id.example/token"});
             document[name] = value.into();
-            Endpoints::parse(&document, "https://id.example").err().unwrap_or_default()
+            Endpoints::parse(&document, "https://id.example")
+                .err()
+                .map(|error| error.text)
+                .unwrap_or_default()
         };
         assert_eq!(error("other", ""), "");
         assert!(error("issuer", "https://id.example/{tenantid}").contains("correct the issuer URL"));

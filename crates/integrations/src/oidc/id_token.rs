@@ -6,6 +6,7 @@ use jsonwebtoken::{Algorithm, DecodingKey, Validation};
 use serde_json::Value;
 
 use super::{quoted, text};
+use crate::RemoteError;
 
 /// The tolerated difference between the clocks.
 const LEEWAY_S: f64 = 60.0;
@@ -21,20 +22,20 @@ pub(super) struct Expected<'a> {
 }
 
 /// Returns the claims of a valid token. `keys` is the issuer's JWK set.
-pub(super) fn verify(token: &str, keys: &Value, expected: &Expected<'_>) -> Result<Value, String> {
+pub(super) fn verify(token: &str, keys: &Value, expected: &Expected<'_>) -> Result<Value, RemoteError> {
     let claims = signed_claims(token, keys)?;
     match wrong_claim(&claims, expected) {
-        Some(why) => Err(format!("the ID token {why}")),
+        Some(why) => Err(format!("the ID token {why}").into()),
         None => Ok(claims),
     }
 }
 
 /// Fails unless the set has a key of a supported type.
-pub(super) fn check_keys(keys: &Value) -> Result<(), String> {
+pub(super) fn check_keys(keys: &Value) -> Result<(), RemoteError> {
     if signing_keys(keys).any(|key| text(key, "kty") == "RSA" || text(key, "crv") == "P-256") {
         return Ok(());
     }
-    Err("the server publishes no RSA or P-256 signing key".to_owned())
+    Err("the server publishes no RSA or P-256 signing key".into())
 }
 
 fn decode(part: &str) -> Option<Vec<u8>> {
@@ -47,7 +48,7 @@ fn signing_keys(keys: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// The claims of a token that one of the keys has signed.
-fn signed_claims(token: &str, keys: &Value) -> Result<Value, String> {
+fn signed_claims(token: &str, keys: &Value) -> Result<Value, RemoteError> {
     // The library's header type drops `crit`, and cannot name an unknown algorithm.
     let header = token.split_once('.').and_then(|(part, _)| serde_json::from_slice(&decode(part)?).ok());
     let header: Value = header.ok_or("the server sent no valid ID token")?;
@@ -148,7 +149,7 @@ mod tests {
             (("nonce", json!("m")), "another login"),
             (("sub", json!("")), "no subject"),
         ] {
-            assert!(check(claim).unwrap_err().contains(why), "{why}");
+            assert!(check(claim).unwrap_err().text.contains(why), "{why}");
         }
     }
 
@@ -156,7 +157,9 @@ mod tests {
     fn a_token_needs_a_signature_of_a_published_key() {
         let (own, other) = (key(), key());
         let error = |key, algorithm| {
-            verify(&token(key, algorithm, ("name", json!("Ann"))), &published(&own), &EXPECTED).unwrap_err()
+            verify(&token(key, algorithm, ("name", json!("Ann"))), &published(&own), &EXPECTED)
+                .unwrap_err()
+                .text
         };
         assert!(
             error(&other, "ES256").contains("matches none") && error(&own, "RS256").contains("matches none")
@@ -168,6 +171,7 @@ mod tests {
         assert!(
             verify(&token(&own, "ES256", ("name", json!("Ann"))), &rsa, &EXPECTED)
                 .unwrap_err()
+                .text
                 .contains("matches none")
         );
         assert!(verify("garbage", &published(&own), &EXPECTED).is_err());

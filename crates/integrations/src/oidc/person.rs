@@ -5,8 +5,20 @@ use tandem_state::bounds::{DISPLAY_NAME_MAX, truncate};
 use tandem_state::config::IdentityProvider;
 
 use super::text;
+use crate::RemoteError;
 
 const GOOGLE_ISSUER: &str = "https://accounts.google.com";
+
+/// Why a person has no e-mail address that Tandem trusts.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum EmailError {
+    #[error("the identity provider sent no e-mail address; ask your administrator to release it")]
+    Missing,
+    #[error("this Google account is not part of your organisation; use your work account")]
+    ForeignAccount,
+    #[error("the identity provider has not verified your e-mail address; ask your administrator")]
+    Unverified,
+}
 
 /// The person that an ID token describes.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -14,7 +26,7 @@ pub struct Person {
     pub subject: String,
     pub name: String,
     /// The verified address in lower case, or the reason why there is none. Only the first login needs it.
-    pub email: Result<String, String>,
+    pub email: Result<String, EmailError>,
 }
 
 impl Person {
@@ -36,7 +48,7 @@ fn flag(claims: &Value, name: &str) -> Option<bool> {
 
 /// Entra ID sends no `email_verified`. Its optional claim `xms_edov` says that the domain's owner has verified the
 /// address. A guest, whose `idp` is another directory, has an address that somebody else controls.
-fn verified_email(claims: &Value, provider: &IdentityProvider) -> Result<String, String> {
+fn verified_email(claims: &Value, provider: &IdentityProvider) -> Result<String, EmailError> {
     let stated = flag(claims, "email_verified").or_else(|| flag(claims, "xms_edov"));
     let email = match text(claims, "email") {
         "" if stated.is_none() && provider.trust_email => text(claims, "preferred_username"),
@@ -45,20 +57,18 @@ fn verified_email(claims: &Value, provider: &IdentityProvider) -> Result<String,
     // Unicode case folding would map some other addresses to an ASCII one.
     let email = email.to_ascii_lowercase();
     if !email.contains('@') {
-        return Err(
-            "the identity provider sent no e-mail address; ask your administrator to release it".to_owned()
-        );
+        return Err(EmailError::Missing);
     }
     if provider.issuer.trim_end_matches('/') == GOOGLE_ISSUER
         && !is_hosted_by_google(claims, provider, &email)
     {
-        return Err("this Google account is not part of your organisation; use your work account".to_owned());
+        return Err(EmailError::ForeignAccount);
     }
     let is_guest = claims.get("tid").is_some() && !["", text(claims, "iss")].contains(&text(claims, "idp"));
     if stated.unwrap_or(provider.trust_email && provider.lists_domain_of(&email) && !is_guest) {
         return Ok(email);
     }
-    Err("the identity provider has not verified your e-mail address; ask your administrator".to_owned())
+    Err(EmailError::Unverified)
 }
 
 /// A private Google account can have any address, which stays verified after its owner has lost the mailbox. Only the
@@ -71,9 +81,9 @@ fn is_hosted_by_google(claims: &Value, provider: &IdentityProvider, email: &str)
 }
 
 /// Takes the address and the name from the UserInfo response, which must be about the same subject.
-pub(super) fn add_user_info(claims: &mut Value, info: &Value) -> Result<(), String> {
+pub(super) fn add_user_info(claims: &mut Value, info: &Value) -> Result<(), RemoteError> {
     if text(info, "sub") != text(claims, "sub") {
-        return Err("the user's details are about another subject than the ID token".to_owned());
+        return Err("the user's details are about another subject than the ID token".into());
     }
     let found =
         ["email", "email_verified", "name"].map(|name| Some((name.to_owned(), info.get(name)?.clone())));
@@ -81,6 +91,12 @@ pub(super) fn add_user_info(claims: &mut Value, info: &Value) -> Result<(), Stri
         claims.extend(found.into_iter().flatten());
     }
     Ok(())
+}
+
+impl From<EmailError> for String {
+    fn from(error: EmailError) -> String {
+        error.to_string()
+    }
 }
 
 #[cfg(test)]

@@ -10,7 +10,19 @@ use tandem_state::ClusterTime;
 use super::{is_same_issuer, quoted};
 
 const VALID_MS: u64 = 15 * 60_000;
-pub(super) const EXPIRED: &str = "the login has expired or was already used; start it again";
+
+/// Why an identity provider's callback completes no login.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum CallbackError {
+    #[error("the callback is not a URL")]
+    NoUrl,
+    #[error("the response belongs to another login; start it again")]
+    OtherLogin,
+    #[error("the identity provider refused the login: {}", quoted(.0))]
+    Denied(String),
+    #[error("the login has expired or was already used; start it again")]
+    Expired,
+}
 
 /// A login in progress. It needs no signature of its own: a changed ticket gives another `state`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,8 +73,8 @@ impl Ticket {
         state: &str,
         issuer: &str,
         now: ClusterTime,
-    ) -> Result<String, String> {
-        let url = Url::parse(callback).map_err(|_| "the callback is not a URL".to_owned())?;
+    ) -> Result<String, CallbackError> {
+        let url = Url::parse(callback).map_err(|_| CallbackError::NoUrl)?;
         let parameter = |name: &str| url.query_pairs().find(|(key, _)| key == name).map(|(_, value)| value);
         // Comparing digests reveals nothing about the expected value through timing.
         let hashed = |text: &str| digest(&SHA256, text.as_bytes()).as_ref().to_vec();
@@ -70,13 +82,13 @@ impl Ticket {
             && parameter("state").is_some_and(|given| hashed(&given) == hashed(state))
             && parameter("iss").is_none_or(|given| is_same_issuer(&given, issuer));
         if !is_own {
-            return Err("the response belongs to another login; start it again".to_owned());
+            return Err(CallbackError::OtherLogin);
         }
         if let Some(error) = parameter("error") {
             let why = parameter("error_description").unwrap_or(error);
-            return Err(format!("the identity provider refused the login: {}", quoted(&why)));
+            return Err(CallbackError::Denied(why.into_owned()));
         }
-        parameter("code").filter(|_| now.0 < self.until).map(String::from).ok_or_else(|| EXPIRED.to_owned())
+        parameter("code").filter(|_| now.0 < self.until).map(String::from).ok_or(CallbackError::Expired)
     }
 }
 
@@ -97,15 +109,20 @@ mod tests {
             )
         };
         assert_eq!(code("acme/entra?code=c&state=s&iss=https://id.example", 1), Ok("c".to_owned()));
-        assert_eq!(code("acme/entra?code=c&state=s", VALID_MS), Err(EXPIRED.to_owned()));
-        assert!(code("acme/entra?error=access_denied&state=s", 1).unwrap_err().contains("access_denied"));
+        assert_eq!(code("acme/entra?code=c&state=s", VALID_MS), Err(CallbackError::Expired));
+        assert!(
+            code("acme/entra?error=access_denied&state=s", 1)
+                .unwrap_err()
+                .to_string()
+                .contains("access_denied")
+        );
         for foreign in [
             "acme/entra?code=c",
             "acme/entra?code=c&state=t",
             "globex/entra?code=c&state=s",
             "acme/entra?code=c&state=s&iss=https://other.example",
         ] {
-            assert!(code(foreign, 1).unwrap_err().contains("another login"), "{foreign}");
+            assert!(code(foreign, 1).unwrap_err().to_string().contains("another login"), "{foreign}");
         }
     }
 }

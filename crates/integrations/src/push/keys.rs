@@ -8,12 +8,22 @@ use ring::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, KeyPair as 
 use serde_json::Value;
 use tandem_state::config::{PushKeys, PushKind, Secret};
 
+use crate::RemoteError;
 use crate::der::{content, elements, pem_block, pem_blocks};
 
-const NO_RANDOMNESS: &str = "the system gives no random numbers";
+/// Why a push service has no usable private key.
+#[derive(Debug, thiserror::Error)]
+pub enum KeyError {
+    #[error("must be a P-256 key that starts with -----BEGIN PRIVATE KEY-----, as in a .p8 file")]
+    NotP256,
+    #[error("must be the RSA key of the service account, which starts with -----BEGIN PRIVATE KEY-----")]
+    NotRsa,
+    #[error("the system gives no random numbers")]
+    NoRandomness,
+}
 
 /// Validates a service's private key. For Web Push, generates it if it is empty, and derives the public key.
-pub fn prepare_keys(kind: PushKind, private_key: &Secret) -> Result<PushKeys, String> {
+pub fn prepare_keys(kind: PushKind, private_key: &Secret) -> Result<PushKeys, KeyError> {
     let key =
         if private_key.is_none() && kind == PushKind::Webpush { generate()? } else { private_key.clone() };
     let public_key = match kind {
@@ -24,9 +34,9 @@ pub fn prepare_keys(kind: PushKind, private_key: &Secret) -> Result<PushKeys, St
     Ok((key, public_key))
 }
 
-fn generate() -> Result<Secret, String> {
+fn generate() -> Result<Secret, KeyError> {
     let der = EcdsaKeyPair::generate_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &SystemRandom::new());
-    Ok(Secret(pem_block(der.map_err(|_| NO_RANDOMNESS)?.as_ref(), "PRIVATE KEY")))
+    Ok(Secret(pem_block(der.map_err(|_| KeyError::NoRandomness)?.as_ref(), "PRIVATE KEY")))
 }
 
 /// Decodes PEM. A key that was pasted from a JSON file may have `\n` in place of its line breaks.
@@ -35,34 +45,31 @@ fn der(pem: &Secret) -> Vec<u8> {
     blocks.into_iter().flatten().next().unwrap_or_default()
 }
 
-fn p256(pem: &Secret) -> Result<EcdsaKeyPair, String> {
-    EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &der(pem), &SystemRandom::new()).map_err(
-        |_| "must be a P-256 key that starts with -----BEGIN PRIVATE KEY-----, as in a .p8 file".to_owned(),
-    )
+fn p256(pem: &Secret) -> Result<EcdsaKeyPair, KeyError> {
+    EcdsaKeyPair::from_pkcs8(&ECDSA_P256_SHA256_FIXED_SIGNING, &der(pem), &SystemRandom::new())
+        .map_err(|_| KeyError::NotP256)
 }
 
-fn rsa(pem: &Secret) -> Result<RsaKeyPair, String> {
-    RsaKeyPair::from_pkcs8(&der(pem)).map_err(|_| {
-        "must be the RSA key of the service account, which starts with -----BEGIN PRIVATE KEY-----".to_owned()
-    })
+fn rsa(pem: &Secret) -> Result<RsaKeyPair, KeyError> {
+    RsaKeyPair::from_pkcs8(&der(pem)).map_err(|_| KeyError::NotRsa)
 }
 
 /// With a `key_id`, the header has the form that APNs documents, without `typ`.
-pub(super) fn es256(key: &Secret, key_id: Option<&str>, claims: &Value) -> Result<String, String> {
+pub(super) fn es256(key: &Secret, key_id: Option<&str>, claims: &Value) -> Result<String, RemoteError> {
     let (kid, typ) = (key_id.map(str::to_owned), key_id.is_none().then(|| "JWT".to_owned()));
     sign(&EncodingKey::from_ec_der(&der(key)), &Header { kid, typ, ..Header::new(Algorithm::ES256) }, claims)
 }
 
-pub(super) fn rs256(key: &Secret, claims: &Value) -> Result<String, String> {
+pub(super) fn rs256(key: &Secret, claims: &Value) -> Result<String, RemoteError> {
     // The library takes PKCS #1, which is the third element of PKCS #8.
     let pkcs8 = der(key);
     let (_, pkcs1) = elements(content(&pkcs8)).nth(2).unwrap_or_default();
     sign(&EncodingKey::from_rsa_der(pkcs1), &Header::new(Algorithm::RS256), claims)
 }
 
-fn sign(key: &EncodingKey, header: &Header, claims: &Value) -> Result<String, String> {
+fn sign(key: &EncodingKey, header: &Header, claims: &Value) -> Result<String, RemoteError> {
     jsonwebtoken::encode(header, claims, key)
-        .map_err(|error| format!("cannot sign with the private key: {error}"))
+        .map_err(|error| format!("cannot sign with the private key: {error}").into())
 }
 
 #[cfg(test)]

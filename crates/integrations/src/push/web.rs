@@ -42,7 +42,7 @@ pub(super) async fn send(push: &Push<'_>) -> Result<Delivery, RemoteError> {
     }
 }
 
-fn authorization(push: &Push<'_>) -> Result<String, String> {
+fn authorization(push: &Push<'_>) -> Result<String, RemoteError> {
     let origin = Url::parse(&push.address.token).map_err(|_| "a subscription's URL is invalid")?.origin();
     let claims = json!({"aud": origin.ascii_serialization(), "exp": push.now_s() + VAPID_LIFETIME_S, "sub": contact(push)});
     let token = keys::es256(&push.service.private_key, None, &claims)?;

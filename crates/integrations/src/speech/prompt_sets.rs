@@ -16,6 +16,17 @@ static SPANISH: &[u8] = include_bytes!("../../../prompts/es.zip");
 static FRENCH: &[u8] = include_bytes!("../../../prompts/fr.zip");
 static GERMAN: &[u8] = include_bytes!("../../../prompts/de.zip");
 
+/// Why an uploaded archive is refused.
+#[derive(Debug, thiserror::Error)]
+pub enum UnpackError {
+    #[error("the file is not a ZIP archive, is truncated or has a password")]
+    Unreadable,
+    #[error("the archive exceeds the limit of {FILES_MAX} files")]
+    TooManyFiles,
+    #[error("the files exceed the limit of 128 MiB")]
+    TooLarge,
+}
+
 /// The origin of a built-in prompt's audio.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum PromptAudio {
@@ -76,11 +87,10 @@ impl PackedFile {
 }
 
 /// Unpacks an uploaded prompt set. Folders and hidden files are skipped.
-pub fn unpack(bytes: &[u8]) -> Result<Vec<PackedFile>, String> {
-    const UNREADABLE: &str = "the file is not a ZIP archive, is truncated or has a password";
-    let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| UNREADABLE)?;
+pub fn unpack(bytes: &[u8]) -> Result<Vec<PackedFile>, UnpackError> {
+    let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| UnpackError::Unreadable)?;
     if archive.len() > FILES_MAX {
-        return Err(format!("the archive exceeds the limit of {FILES_MAX} files"));
+        return Err(UnpackError::TooManyFiles);
     }
     let paths: Vec<String> =
         archive.file_names().map(|name| name.map(String::from).unwrap_or_default()).collect();
@@ -90,9 +100,10 @@ pub fn unpack(bytes: &[u8]) -> Result<Vec<PackedFile>, String> {
         if name.is_empty() || name.starts_with('.') {
             continue;
         }
-        let (mut file, mut bytes) = (archive.by_index(index).map_err(|_| UNREADABLE)?.take(left), Vec::new());
-        file.read_to_end(&mut bytes).map_err(|_| UNREADABLE)?;
-        left = Some(file.limit()).filter(|left| *left > 0).ok_or("the files exceed the limit of 128 MiB")?;
+        let (mut file, mut bytes) =
+            (archive.by_index(index).map_err(|_| UnpackError::Unreadable)?.take(left), Vec::new());
+        file.read_to_end(&mut bytes).map_err(|_| UnpackError::Unreadable)?;
+        left = Some(file.limit()).filter(|left| *left > 0).ok_or(UnpackError::TooLarge)?;
         files.push(PackedFile { name: name.to_owned(), bytes });
     }
     Ok(files)

@@ -17,6 +17,23 @@ const ONE_NUMBER: u8 = 0xa2;
 /// Certificates in DER. In a chain, the signer's comes first.
 pub(super) type Certificates = Vec<Vec<u8>>;
 
+/// Why a certificate has no path to a trusted root.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum PathError {
+    #[error("no certificate")]
+    Empty,
+    #[error("it or its CA has expired")]
+    Expired,
+    #[error("it or its CA is not valid yet")]
+    NotValidYet,
+    #[error("its chain does not lead to one of `trusted_roots`")]
+    UnknownIssuer,
+    #[error("the root has expired")]
+    RootExpired,
+    #[error("{0}")]
+    Invalid(webpki::Error),
+}
+
 pub(super) fn parse(der: &[u8]) -> Option<X509Certificate<'_>> {
     x509_parser::parse_x509_certificate(der).ok().map(|(_, certificate)| certificate)
 }
@@ -41,18 +58,18 @@ pub(super) fn trusted_path(
     chain: &Certificates,
     roots_pem: &str,
     now_s: u64,
-) -> Result<Certificates, String> {
+) -> Result<Certificates, PathError> {
     let wrap = |all: Certificates| all.into_iter().map(CertificateDer::from).collect::<Vec<_>>();
     let (chain, roots) =
         (wrap(chain.clone()), wrap(pem_blocks(roots_pem, "CERTIFICATE").unwrap_or_default()));
     let (roots, anchors): (Vec<_>, Vec<_>) =
         roots.iter().filter_map(|root| Some((root, anchor_from_trusted_cert(root).ok()?))).unzip();
-    let (first, intermediates) = chain.split_first().ok_or("no certificate")?;
-    let signer = EndEntityCert::try_from(first).map_err(|error| error.to_string())?;
+    let (first, intermediates) = chain.split_first().ok_or(PathError::Empty)?;
+    let signer = EndEntityCert::try_from(first).map_err(PathError::Invalid)?;
     let now = UnixTime::since_unix_epoch(Duration::from_secs(now_s));
     let path = signer
         .verify_for_usage(webpki::ALL_VERIFICATION_ALGS, &anchors, intermediates, now, AnyUsage, None, None)
-        .map_err(|error| describe(&error))?;
+        .map_err(describe)?;
     let root = roots
         .iter()
         .zip(&anchors)
@@ -61,15 +78,15 @@ pub(super) fn trusted_path(
     // `webpki` ignores a root's validity.
     let root = root.filter(|root| parse(root).is_some_and(|root| expiry_s(&root) >= now_s));
     let between = path.intermediate_certificates().map(|one| one.der().to_vec());
-    Ok([first.to_vec()].into_iter().chain(between).chain([root.ok_or("the root has expired")?]).collect())
+    Ok([first.to_vec()].into_iter().chain(between).chain([root.ok_or(PathError::RootExpired)?]).collect())
 }
 
-fn describe(error: &webpki::Error) -> String {
+fn describe(error: webpki::Error) -> PathError {
     match error {
-        webpki::Error::CertExpired { .. } => "it or its CA has expired".to_owned(),
-        webpki::Error::CertNotValidYet { .. } => "it or its CA is not valid yet".to_owned(),
-        webpki::Error::UnknownIssuer => "its chain does not lead to one of `trusted_roots`".to_owned(),
-        other => other.to_string(),
+        webpki::Error::CertExpired { .. } => PathError::Expired,
+        webpki::Error::CertNotValidYet { .. } => PathError::NotValidYet,
+        webpki::Error::UnknownIssuer => PathError::UnknownIssuer,
+        other => PathError::Invalid(other),
     }
 }
 

@@ -8,6 +8,7 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::{CRLDistributionPoint, DistributionPointName, GeneralName, ParsedExtension};
 use x509_parser::parse_x509_crl;
 
+use crate::RemoteError;
 use crate::der::{content, pem_blocks};
 
 /// 2.5.29.29. The extension names the issuer of its entry, and of those that follow.
@@ -24,7 +25,7 @@ pub(super) struct Crl {
 
 impl Crl {
     /// Reads a list in DER or PEM.
-    pub(super) fn read(body: &[u8]) -> Result<Crl, String> {
+    pub(super) fn read(body: &[u8]) -> Result<Crl, RemoteError> {
         let pem = std::str::from_utf8(body).ok().and_then(|text| pem_blocks(text, "X509 CRL")?.pop());
         let der = pem.unwrap_or_else(|| body.to_vec());
         let (_, list) = parse_x509_crl(&der).map_err(|_| "the response is not a revocation list")?;

@@ -68,7 +68,7 @@ async fn download(egress: Egress, document: Document, url: String) -> Result<Vec
     // The first request builds the client, which reads the system's CA certificates.
     let request =
         tokio::task::spawn_blocking(move || http.request(Policy::Untrusted, Method::GET, &url)).await;
-    let request = request.map_err(|error| error.to_string())??;
+    let request = request??;
     Ok(send(request, TIMEOUT, document.facts().2).await?.success()?.body)
 }
 
@@ -98,13 +98,12 @@ pub(super) fn fetch<T: Send + 'static>(
     source: std::sync::Arc<dyn Source>,
     profile: &str,
     (document, url): (Document, &str),
-    read: fn(&[u8]) -> Result<T, String>,
+    read: fn(&[u8]) -> Result<T, RemoteError>,
 ) -> Fetch<T> {
     let (profile, url) = (profile.to_owned(), url.to_owned());
     Box::pin(async move {
         let body = source.download(document, url.clone()).await?;
-        let value =
-            body.and_then(|body| read(&body).map_err(|why| RemoteError::new(ErrorKind::Rejected, why)));
+        let value = body.and_then(|body| read(&body));
         let ((name, kind, _), result) = (document.facts(), if value.is_ok() { "ok" } else { "error" });
         metrics::counter!("tandem_stir_fetches_total", "kind" => kind, "result" => result).increment(1);
         let error =

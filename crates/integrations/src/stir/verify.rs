@@ -10,8 +10,8 @@ use super::cache::Cache;
 use super::certificate::{self, Certificates, parse};
 use super::crl::{self, Crl};
 use super::fetch::{self, Document, Source};
-use crate::Egress;
 use crate::der::pem_blocks;
+use crate::{Egress, RemoteError};
 
 /// The largest difference between the clock and the `iat` of a call's last PASSporT.
 const FRESH_S: u64 = 60;
@@ -155,10 +155,10 @@ impl Verifier {
     }
 }
 
-fn read_chain(body: &[u8]) -> Result<Certificates, String> {
+fn read_chain(body: &[u8]) -> Result<Certificates, RemoteError> {
     let chain =
         certificate::read_pem(&String::from_utf8_lossy(body)).filter(|chain| chain.len() <= CHAIN_MAX);
-    chain.ok_or_else(|| format!("the response is not 1 to {CHAIN_MAX} certificates in PEM"))
+    chain.ok_or_else(|| format!("the response is not 1 to {CHAIN_MAX} certificates in PEM").into())
 }
 
 /// Checks a PASSporT's signer and signature. Returns the signer's path to a root.
@@ -172,8 +172,8 @@ fn check_passport(
         tracing::info!(host = fetch::host(&passport.x5u), why, "a caller's STIR certificate is not trusted");
         VerificationResult::CertificateUntrusted
     };
-    let path =
-        certificate::trusted_path(chain, &profile.trusted_roots, now_s).map_err(|why| untrusted(&why))?;
+    let path = certificate::trusted_path(chain, &profile.trusted_roots, now_s)
+        .map_err(|why| untrusted(&why.to_string()))?;
     let number = passport.div.as_ref().unwrap_or(&passport.orig);
     let signer =
         chain.first().and_then(|der| parse(der)).filter(|one| certificate::may_sign_for(one, number));

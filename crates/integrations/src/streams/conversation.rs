@@ -9,10 +9,11 @@ use tandem_transport::websocket::{Received, Upgrade, WebSocket};
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
+use super::StreamError;
 use super::playout::Playout;
 use super::protocol::{Cue, Ending, Opening, Request, Writer, parse};
 use super::wire::Wire;
-use crate::Egress;
+use crate::{Egress, RemoteError};
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 const WRITE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -50,12 +51,12 @@ impl Conversation {
         tenant: TenantId,
         opening: Opening,
         wire: Arc<Wire>,
-    ) -> Result<Conversation, String> {
+    ) -> Result<Conversation, RemoteError> {
         let upgrade = Upgrade::new(&opening.url, &opening.headers())?;
         let connect = async {
             let (host, port) = upgrade.server();
             let tcp = egress.connect(tenant, host, port).await?;
-            upgrade.send(tcp).await
+            upgrade.send(tcp).await.map_err(RemoteError::from)
         };
         let socket =
             timeout(CONNECT_TIMEOUT, connect).await.map_err(|_| "the server did not answer within 5 s")??;
@@ -73,7 +74,7 @@ impl Conversation {
     }
 
     /// Exchanges audio until the server ends the stream and its audio has played, or until it fails.
-    pub async fn run(&mut self, digits: &mut mpsc::Receiver<char>) -> Result<Ending, String> {
+    pub async fn run(&mut self, digits: &mut mpsc::Receiver<char>) -> Result<Ending, StreamError> {
         let mut pings = interval(PING_INTERVAL);
         pings.set_missed_tick_behavior(MissedTickBehavior::Delay);
         let mut is_ping_due = false;
@@ -84,7 +85,9 @@ impl Conversation {
                 return Ok(ending);
             }
             tokio::select! {
-                received = self.socket.receive(), if self.is_open => self.on_received(received).await?,
+                received = self.socket.receive(), if self.is_open => {
+                    self.on_received(received.map_err(StreamError::Socket)).await?;
+                }
                 () = self.wire.arrival.notified() => {}
                 Some(digit) = digits.recv() => self.outbox.push(self.writer.dtmf(digit)),
                 _ = pings.tick(), if self.is_open => is_ping_due = true,
@@ -108,7 +111,7 @@ impl Conversation {
         }
     }
 
-    async fn write(&mut self, pings: bool) -> Result<(), String> {
+    async fn write(&mut self, pings: bool) -> Result<(), StreamError> {
         let messages = std::mem::take(&mut self.outbox);
         self.unanswered_pings += u32::from(pings);
         if !self.is_open || (messages.is_empty() && !pings) {
@@ -118,10 +121,10 @@ impl Conversation {
         if is_alive && timeout(WRITE_TIMEOUT, self.socket.send(messages, pings)).await.is_ok() {
             return Ok(());
         }
-        Err("the server has stopped responding".to_owned())
+        Err(StreamError::Unresponsive)
     }
 
-    async fn on_received(&mut self, received: Result<Received, String>) -> Result<(), String> {
+    async fn on_received(&mut self, received: Result<Received, StreamError>) -> Result<(), StreamError> {
         self.unanswered_pings = 0;
         match received {
             Err(error) if !self.playout.has_ending() => Err(error),
@@ -132,12 +135,12 @@ impl Conversation {
                 self.playout.push_cue(Cue::End(Ending::Closed))
             }
             Ok(Received::Text(text)) if self.wire.is_duplex() => self.on_request(parse(text.as_str())?),
-            Ok(Received::Binary) if self.wire.is_duplex() => Err("the bot sent a binary message".to_owned()),
+            Ok(Received::Binary) if self.wire.is_duplex() => Err(StreamError::Binary),
             Ok(_) => Ok(()),
         }
     }
 
-    fn on_request(&mut self, request: Request) -> Result<(), String> {
+    fn on_request(&mut self, request: Request) -> Result<(), StreamError> {
         match request {
             Request::Media(octets) => self.playout.push_audio(&self.wire, &octets)?,
             Request::Cue(cue) => self.playout.push_cue(cue)?,

@@ -5,12 +5,13 @@ use std::collections::VecDeque;
 use tandem_callflow::StreamFormat;
 use tandem_media::g711::Law;
 
+use super::StreamError;
 use super::protocol::Cue;
 use super::wire::{Frame, Wire};
 
 /// Two minutes.
 const FRAMES_MAX: usize = 6_000;
-const CUES_MAX: usize = 1_000;
+pub(super) const CUES_MAX: usize = 1_000;
 /// The rest of a frame is waited for during this many of the caller's frames, and then filled with silence.
 const PATIENCE_FRAMES: u32 = 3;
 
@@ -28,7 +29,7 @@ pub(super) struct Playout {
 }
 
 impl Playout {
-    pub(super) fn push_audio(&mut self, wire: &Wire, octets: &[u8]) -> Result<(), String> {
+    pub(super) fn push_audio(&mut self, wire: &Wire, octets: &[u8]) -> Result<(), StreamError> {
         for octet in octets.iter().copied() {
             match (wire.format, self.odd_octet.take()) {
                 (StreamFormat::Mulaw, _) => self.samples.push_back(Law::Mu.decode(octet)),
@@ -38,14 +39,14 @@ impl Playout {
         }
         self.waited = 0;
         if self.samples.len() > FRAMES_MAX * wire.frame_len() {
-            return Err("the bot sent more than 2 minutes of audio ahead of time".to_owned());
+            return Err(StreamError::TooMuchAudio);
         }
         Ok(())
     }
 
-    pub(super) fn push_cue(&mut self, cue: Cue) -> Result<(), String> {
+    pub(super) fn push_cue(&mut self, cue: Cue) -> Result<(), StreamError> {
         if self.cues.len() >= CUES_MAX {
-            return Err(format!("the bot has more than {CUES_MAX} marks waiting"));
+            return Err(StreamError::TooManyMarks);
         }
         self.cues.push_back((self.passed + self.samples.len(), cue));
         Ok(())

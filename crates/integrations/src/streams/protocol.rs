@@ -10,6 +10,8 @@ use tandem_callflow::{StreamFormat, StreamTracks};
 use tandem_media::external::Direction;
 use tandem_media::g711::Law;
 
+use super::StreamError;
+
 const MARK_BYTES_MAX: usize = 500;
 
 /// The contents of the upgrade request and of the `start` message.
@@ -62,29 +64,26 @@ pub(super) enum Request {
     Unknown,
 }
 
-pub(super) fn parse(text: &str) -> Result<Request, String> {
+pub(super) fn parse(text: &str) -> Result<Request, StreamError> {
     let message = serde_json::from_str::<Value>(text).ok().filter(Value::is_object);
-    let message = message.ok_or("the bot sent a message that is not a JSON object")?;
+    let message = message.ok_or(StreamError::NotJson)?;
     let text = |pointer: &str| message.pointer(pointer).and_then(Value::as_str);
-    let request = match text("/event") {
+    match text("/event") {
         Some("media") => (text("/media/payload").and_then(|payload| STANDARD.decode(payload).ok()))
             .map(Request::Media)
-            .ok_or("the bot sent `media` without a base64 `media.payload`"),
+            .ok_or(StreamError::BadMedia),
         Some("mark") => (text("/mark/name").filter(|name| name.len() <= MARK_BYTES_MAX))
             .map(|name| Request::Cue(Cue::Mark(name.to_owned())))
-            .ok_or("the bot sent `mark` without a `mark.name` of up to 500 bytes"),
+            .ok_or(StreamError::BadMark),
         Some("clear") => Ok(Request::Clear),
         Some("hangup") => Ok(Request::Cue(Cue::End(Ending::HangUp))),
         Some("transfer") => match (text("/transfer/to"), text("/transfer/queue")) {
             (Some(to), None) => Ok(Request::Cue(Cue::End(Ending::TransferToNumber(to.to_owned())))),
             (None, Some(queue)) => Ok(Request::Cue(Cue::End(Ending::TransferToQueue(queue.to_owned())))),
-            _ => Err(
-                "the bot sent `transfer` without exactly one of the strings `transfer.to` and `transfer.queue`",
-            ),
+            _ => Err(StreamError::BadTransfer),
         },
         _ => Ok(Request::Unknown),
-    };
-    Ok(request?)
+    }
 }
 
 /// Numbers and formats the messages to a server.

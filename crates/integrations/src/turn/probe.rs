@@ -19,12 +19,37 @@ const RETRANSMIT_AFTER: Duration = Duration::from_millis(500);
 /// The value of REQUESTED-TRANSPORT: the relay's side towards the node is always UDP.
 const UDP: [u8; 4] = [17, 0, 0, 0];
 
-pub(super) async fn run(url: &TurnUrl, credentials: &TurnCredentials, peer: IpAddr) -> Result<(), String> {
+/// Why a TURN server cannot be used.
+#[derive(Debug, thiserror::Error)]
+pub enum ProbeError {
+    #[error("no connection: {0}")]
+    NoConnection(io::Error),
+    #[error("no response: {0}")]
+    NoResponse(io::Error),
+    #[error("no response within {} s", TIMEOUT.as_secs())]
+    TimedOut,
+    #[error("it asks for no credentials; set use-auth-secret")]
+    NoChallenge,
+    #[error("it refuses the credentials; compare the secrets and the clocks")]
+    WrongCredentials,
+    #[error("it refuses an allocation with error {0}")]
+    NoAllocation(u16),
+    #[error("it does not relay to {peer} (error {code}); check allowed-peer-ip")]
+    NoPermission { peer: IpAddr, code: u16 },
+    #[error("the system has no random numbers")]
+    NoRandomness,
+}
+
+pub(super) async fn run(
+    url: &TurnUrl,
+    credentials: &TurnCredentials,
+    peer: IpAddr,
+) -> Result<(), ProbeError> {
     let probe = async {
-        let connection = Connection::open(url).await.map_err(|error| format!("no connection: {error}"))?;
+        let connection = Connection::open(url).await.map_err(ProbeError::NoConnection)?;
         Client { connection, login: Vec::new(), key: None }.check(credentials, peer).await
     };
-    timeout(TIMEOUT, probe).await.map_err(|_| format!("no response within {} s", TIMEOUT.as_secs()))?
+    timeout(TIMEOUT, probe).await.map_err(|_| ProbeError::TimedOut)?
 }
 
 struct Client {
@@ -35,26 +60,26 @@ struct Client {
 }
 
 impl Client {
-    async fn check(mut self, credentials: &TurnCredentials, peer: IpAddr) -> Result<(), String> {
+    async fn check(mut self, credentials: &TurnCredentials, peer: IpAddr) -> Result<(), ProbeError> {
         let challenge = self.allocate().await?;
-        self.log_in(&challenge, credentials).ok_or("it asks for no credentials; set use-auth-secret")?;
+        self.log_in(&challenge, credentials).ok_or(ProbeError::NoChallenge)?;
         match self.allocate().await?.error_code() {
             None => {}
             Some(401) => {
-                return Err("it refuses the credentials; compare the secrets and the clocks".to_owned());
+                return Err(ProbeError::WrongCredentials);
             }
-            Some(code) => return Err(format!("it refuses an allocation with error {code}")),
+            Some(code) => return Err(ProbeError::NoAllocation(code)),
         }
         let address = |id| (stun::XOR_PEER_ADDRESS, stun::xor_address(peer, id));
         let permission = self.request(stun::CREATE_PERMISSION, address).await?;
         self.request(stun::REFRESH, |_| (stun::LIFETIME, vec![0; 4])).await?;
         match permission.error_code() {
             None => Ok(()),
-            Some(code) => Err(format!("it does not relay to {peer} (error {code}); check allowed-peer-ip")),
+            Some(code) => Err(ProbeError::NoPermission { peer, code }),
         }
     }
 
-    async fn allocate(&mut self) -> Result<Response, String> {
+    async fn allocate(&mut self) -> Result<Response, ProbeError> {
         self.request(stun::ALLOCATE, |_| (stun::REQUESTED_TRANSPORT, UDP.to_vec())).await
     }
 
@@ -75,12 +100,12 @@ impl Client {
         &mut self,
         method: u16,
         attribute: impl FnOnce(TransactionId) -> Attribute,
-    ) -> Result<Response, String> {
+    ) -> Result<Response, ProbeError> {
         let mut id = TransactionId::default();
-        SystemRandom::new().fill(&mut id).map_err(|_| "the system has no random numbers")?;
+        SystemRandom::new().fill(&mut id).map_err(|_| ProbeError::NoRandomness)?;
         let attributes: Vec<Attribute> = std::iter::once(attribute(id)).chain(self.login.clone()).collect();
         let request = stun::request(method, id, &attributes, self.key.as_deref());
-        self.connection.exchange(&request, id).await.map_err(|error| format!("no response: {error}"))
+        self.connection.exchange(&request, id).await.map_err(ProbeError::NoResponse)
     }
 }
 

@@ -27,6 +27,17 @@ pub(super) type BusyInterval = (ClusterTime, ClusterTime);
 /// that is.
 const OCCURRENCES_MAX: usize = 2_000_000;
 
+/// Why an iCalendar file cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum CalendarError {
+    #[error("the calendar file is incomplete")]
+    Incomplete,
+    #[error("the calendar has too many events")]
+    TooManyEvents,
+    #[error("the calendar file is malformed")]
+    Malformed,
+}
+
 /// The person whose calendar is read.
 pub(super) struct Owner {
     /// The time zone of times for which the calendar names none.
@@ -40,16 +51,16 @@ pub(super) fn busy_times(
     text: &str,
     owner: &Owner,
     (from, until): BusyInterval,
-) -> Result<Vec<BusyInterval>, String> {
+) -> Result<Vec<BusyInterval>, CalendarError> {
     if text.rfind("BEGIN:VCALENDAR") > text.rfind("END:VCALENDAR") {
-        return Err("the calendar file is incomplete".to_owned());
+        return Err(CalendarError::Incomplete);
     }
     let window = ((from.0 / 1_000).cast_signed(), (until.0 / 1_000).cast_signed());
     let (mut parser, mut spans, mut left) = (Parser::new(text), Vec::new(), OCCURRENCES_MAX);
     loop {
         match parser.entry() {
             Entry::ICalendar(calendar) => spans.extend(busy_spans(&calendar, owner, window, &mut left)),
-            Entry::TooManyComponents => return Err("the calendar has too many events".to_owned()),
+            Entry::TooManyComponents => return Err(CalendarError::TooManyEvents),
             Entry::Eof => break,
             _ => {}
         }
@@ -354,6 +365,6 @@ mod tests {
     #[test]
     fn a_truncated_calendar_is_an_error() {
         let text = calendar(&[DAILY]).replace("END:VCALENDAR", "");
-        assert!(busy_times(&text, &owner("UTC"), day()).unwrap_err().contains("incomplete"));
+        assert!(busy_times(&text, &owner("UTC"), day()).unwrap_err().to_string().contains("incomplete"));
     }
 }

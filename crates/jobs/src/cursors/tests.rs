@@ -37,14 +37,14 @@ impl<const BATCH: usize> Cursor for Fake<BATCH> {
         Ok(true)
     }
 
-    async fn pass(&mut self, items: &[u32], error: Option<&RemoteError>) -> Result<(), String> {
+    async fn pass(&mut self, items: &[u32], error: Option<&RemoteError>) -> Result<(), RemoteError> {
         assert_eq!(items[0], self.position, "the cursor passes each item once, in order");
         self.position = items[items.len() - 1] + 1;
         assert_eq!(self.skipped.last() == items.first(), error.is_some(), "only a skipped item is listed");
         Ok(())
     }
 
-    async fn list_skipped(&mut self, item: &u32, _: &str) -> Result<(), String> {
+    async fn list_skipped(&mut self, item: &u32, _: &str) -> Result<(), RemoteError> {
         assert_eq!(*item, self.position, "an item is listed before the cursor passes it");
         self.skipped.push(*item);
         Ok(())

@@ -3,6 +3,7 @@
 use tandem_billing::invoice::{Document, Statement, StoredDocument};
 use tandem_billing::texts::Locale;
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::FileHash;
 use tandem_state::config::Invoice;
 use tandem_transport::smtp::Attachment;
@@ -15,7 +16,7 @@ pub(super) async fn compose(
     invoice: &Invoice,
     domain: &str,
     t: Locale,
-) -> Result<Content, String> {
+) -> Result<Content, RemoteError> {
     let (number, id) = (invoice.number.clone(), format!("<invoice-{}@{domain}>", invoice.number));
     let stored = StoredDocument::from_bytes(&read(cluster, invoice.document).await?);
     let (pdf, ubl) = (read_if_some(cluster, invoice.pdf).await?, read_if_some(cluster, invoice.ubl).await?);
@@ -32,14 +33,14 @@ pub(super) async fn compose(
         (Some(StoredDocument::Unrounded(document)), pdf) => {
             let render =
                 move || Some(unrounded(id, &number, &document, pdf.or_else(|| document.pdf(&number))?));
-            tokio::task::spawn_blocking(render).await.map_err(|error| error.to_string())?
+            tokio::task::spawn_blocking(render).await?
         }
         _ => None,
     };
-    content.ok_or_else(|| format!("cannot read invoice {}", invoice.number))
+    content.ok_or_else(|| format!("cannot read invoice {}", invoice.number).into())
 }
 
-async fn read_if_some(cluster: &Cluster, file: Option<FileHash>) -> Result<Option<Vec<u8>>, String> {
+async fn read_if_some(cluster: &Cluster, file: Option<FileHash>) -> Result<Option<Vec<u8>>, RemoteError> {
     let Some(file) = file else { return Ok(None) };
     read(cluster, file).await.map(Some)
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use tandem_integrations::Egress;
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::Counterpart;
 use tandem_state::TenantId;
 use tandem_state::config::{MailRelay, MailTls};
@@ -19,7 +19,7 @@ pub(super) async fn submit(
     let recipient = email.to.clone();
     let result = match server_of(egress, relay, timeout).await {
         Ok(server) => smtp::send_with(&server, email, attachments, timeout).await,
-        Err(why) => Err(MailError::Refused(why)),
+        Err(why) => Err(MailError::Refused(why.text)),
     };
     if let (Err(MailError::LoginRefused(_)), Some(oauth)) = (&result, &relay.oauth) {
         egress.mail_tokens().forget(oauth).await;
@@ -34,7 +34,7 @@ pub(super) async fn submit(
     result
 }
 
-async fn server_of(egress: &Egress, relay: &MailRelay, timeout: Duration) -> Result<Relay, String> {
+async fn server_of(egress: &Egress, relay: &MailRelay, timeout: Duration) -> Result<Relay, RemoteError> {
     let (tls, host, port) = relay.endpoint().ok_or("the relay's `server` is invalid")?;
     let tls = match tls {
         MailTls::None => smtp::MailTls::None,

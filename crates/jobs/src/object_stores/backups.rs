@@ -4,8 +4,8 @@ use std::io::{self, Write};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
-use tandem_integrations::Egress;
 use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Hasher, Upload};
+use tandem_integrations::{Egress, RemoteError};
 use tandem_state::CounterpartError;
 use tandem_state::config::ObjectStore;
 use tandem_state::object_store::{ObjectStoreAction, StoredBackup};
@@ -46,7 +46,7 @@ impl Job for Backups {
         running.all(|(other, _)| other != store)
     }
 
-    async fn run(&self, (name, _): &Key, _: u32) -> Result<(), String> {
+    async fn run(&self, (name, _): &Key, _: u32) -> Result<(), RemoteError> {
         let Some(store) = self.cluster().view().object_store(name).cloned() else { return Ok(()) };
         let Err(BucketError { text, .. }) = self.back_up(&store).await else { return Ok(()) };
         let stored = CounterpartError::stored(&text);
@@ -59,7 +59,7 @@ impl Job for Backups {
         if is_news && self.cluster().is_leader() {
             commit(self.cluster(), name, ObjectStoreAction::BackupFailed(stored.to_owned())).await?;
         }
-        Err(text)
+        Err(text.into())
     }
 
     fn log_failure(&self, (store, _): &Key, failure: &Failure, is_repeat: bool) {
@@ -141,8 +141,8 @@ impl Backups {
     }
 
     /// The next leader makes the backup again, so this one gives up.
-    fn check_leadership(&self) -> Result<(), String> {
-        if self.cluster().is_leader() { Ok(()) } else { Err("this node is no longer the leader".to_owned()) }
+    fn check_leadership(&self) -> Result<(), RemoteError> {
+        if self.cluster().is_leader() { Ok(()) } else { Err("this node is no longer the leader".into()) }
     }
 
     /// Deletes this cluster's backups beyond the number to keep, and none that the state lists.

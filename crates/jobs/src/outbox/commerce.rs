@@ -44,7 +44,7 @@ pub(crate) async fn report(
     tenant: TenantId,
     action: TenantAction,
 ) -> Result<(), RemoteError> {
-    Ok(crate::commit(cluster, Action::Tenant(tenant, action).into()).await?)
+    crate::commit(cluster, Action::Tenant(tenant, action).into()).await
 }
 
 /// The handler of one worker's tasks.

@@ -4,6 +4,7 @@ use std::io;
 use std::path::Path;
 
 use tandem_cluster::Cluster;
+use tandem_integrations::RemoteError;
 use tandem_state::State;
 use tandem_state::archive::Stream;
 use tandem_state::privacy::{Digest, PrivacyAction};
@@ -42,7 +43,7 @@ impl Privacy {
             .is_none_or(|(_, last)| last.reported_at(self.cluster.node_id()).is_some())
     }
 
-    pub(super) async fn erase(&self) -> Result<(), String> {
+    pub(super) async fn erase(&self) -> Result<(), RemoteError> {
         let view = self.cluster.view();
         let Some((id, position)) = view.privacy.open_erasures().next().map(|(id, last)| (id, last.position))
         else {
@@ -61,11 +62,11 @@ impl Privacy {
         Ok(())
     }
 
-    pub(super) async fn complete(&self, id: u64) -> Result<(), String> {
+    pub(super) async fn complete(&self, id: u64) -> Result<(), RemoteError> {
         crate::commit(&self.cluster, PrivacyAction::Complete(id).into()).await
     }
 
-    pub(super) async fn purge(&self, position: u64) -> Result<(), String> {
+    pub(super) async fn purge(&self, position: u64) -> Result<(), RemoteError> {
         self.cluster.purge_log(position).await?;
         self.memory().purged = position;
         Ok(())

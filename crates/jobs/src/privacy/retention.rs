@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tandem_integrations::RemoteError;
 use tandem_state::archive::Stream;
 use tandem_state::config::{ConfigChange, VoicemailMessage};
 use tandem_state::privacy::{PrivacyAction, RetainedData};
@@ -36,7 +37,7 @@ impl Privacy {
         expiries.chain(self.cluster.archive().has_expired_records(view).then_some(Task::Trim)).collect()
     }
 
-    pub(super) async fn expire(&self, data: RetainedData, keep_ms: u64) -> Result<(), String> {
+    pub(super) async fn expire(&self, data: RetainedData, keep_ms: u64) -> Result<(), RemoteError> {
         match (data.stream(), data) {
             (Some(stream), _) => while self.expire_records(stream).await? {},
             (None, RetainedData::FeedFiles) => {
@@ -52,7 +53,7 @@ impl Privacy {
     }
 
     /// Returns whether more records may be due.
-    async fn expire_records(&self, stream: Stream) -> Result<bool, String> {
+    async fn expire_records(&self, stream: Stream) -> Result<bool, RemoteError> {
         let (archive, view, data) = (self.cluster.archive(), self.cluster.view(), self.data.clone());
         if !self.has_reported(&view) {
             return Ok(false);
@@ -68,10 +69,10 @@ impl Privacy {
         Ok(count >= tandem_cluster::archive::EXPIRY_RECORDS_MAX)
     }
 
-    async fn expire_messages(&self, data: RetainedData) -> Result<bool, String> {
+    async fn expire_messages(&self, data: RetainedData) -> Result<bool, RemoteError> {
         let view = self.cluster.view();
         let changes = tokio::task::spawn_blocking(move || old_messages(&view, data)).await;
-        let changes = changes.map_err(|error| error.to_string())?;
+        let changes = changes?;
         let has_more = changes.len() == MESSAGES_MAX;
         if !changes.is_empty() {
             crate::commit(&self.cluster, Command::Configure { changes }).await?;
@@ -79,7 +80,7 @@ impl Privacy {
         Ok(has_more)
     }
 
-    pub(super) async fn trim(&self) -> Result<(), String> {
+    pub(super) async fn trim(&self) -> Result<(), RemoteError> {
         let (archive, view, began) = (self.cluster.archive(), self.cluster.view(), Instant::now());
         let times = RetainedData::ALL.into_iter().filter_map(|data| view.retention_ms(data));
         let delay_max = times.map(Duration::from_millis).fold(TRIM_DELAY_MAX, Duration::min);

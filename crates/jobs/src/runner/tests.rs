@@ -24,10 +24,10 @@ impl Job for Scripted {
         self.keys.clone()
     }
 
-    async fn run(&self, key: &&'static str, _: u32) -> Result<(), String> {
+    async fn run(&self, key: &&'static str, _: u32) -> Result<(), RemoteError> {
         self.starts.lock().unwrap().push((key, self.began.elapsed().as_secs()));
         match *key {
-            "fails" => Err("refused".to_owned()),
+            "fails" => Err("refused".into()),
             "panics" => panic!("a fault in the task"),
             "succeeds" => Ok(()),
             _ => std::future::pending().await,
@@ -102,7 +102,7 @@ struct Shared {
     starts: Mutex<Vec<(u8, u8)>>,
 }
 
-impl Job<RemoteError> for Shared {
+impl Job for Shared {
     type Key = (u8, u8, u64);
     const NAME: &'static str = "shared";
     const INTERVAL: Duration = Duration::from_secs(1);

@@ -123,12 +123,7 @@ impl EmergencyAddresses {
     }
 
     /// A DID that the supplier refuses to look up has no stage that could become overdue. It fails here instead.
-    async fn skip(
-        &self,
-        key: &(TenantId, String),
-        error: &RemoteError,
-        failures: u32,
-    ) -> std::result::Result<bool, String> {
+    async fn skip(&self, key: &(TenantId, String), error: &RemoteError, failures: u32) -> Result<bool> {
         let task = Task::open(&self.0.cluster().view(), key.0, &key.1);
         let Some(task) = task.filter(|_| error.is_rejected() && failures + 1 >= REJECTIONS_MAX) else {
             return Ok(false);
@@ -139,7 +134,7 @@ impl EmergencyAddresses {
     }
 }
 
-impl Job<RemoteError> for EmergencyAddresses {
+impl Job for EmergencyAddresses {
     type Key = (TenantId, String);
     const NAME: &'static str = "emergency-addresses";
     const INTERVAL: Duration = Duration::from_secs(2);
@@ -177,7 +172,7 @@ impl Job<RemoteError> for EmergencyAddresses {
         if !self.skip(key, &error, failures).await? {
             return Err(error);
         }
-        crate::count_skipped(<Self as Job<RemoteError>>::NAME);
+        crate::count_skipped(Self::NAME);
         Ok(())
     }
 

@@ -45,8 +45,7 @@ impl PortOuts {
     /// The state creates one port order for each reference, so this can be repeated.
     async fn open(&self, tenant: TenantId, form: PortForm) -> std::result::Result<(), RemoteError> {
         let create = Action::Tenant(tenant, TenantAction::CreatePort(Box::new(form)));
-        let reply =
-            crate::propose(self.0.cluster(), create.into()).await?.map_err(|refusal| refusal.to_string())?;
+        let reply = crate::propose(self.0.cluster(), create.into()).await??;
         let Reply::Placed(id) = reply else { return Ok(()) };
         report(self.0.cluster(), tenant, TenantAction::SubmitPort(id)).await
     }
@@ -99,9 +98,9 @@ impl Job for PortOuts {
             .collect()
     }
 
-    async fn run(&self, name: &String, _: u32) -> std::result::Result<(), String> {
+    async fn run(&self, name: &String, _: u32) -> Result<()> {
         let Some(supplier) = super::supplier(&self.0.cluster().view(), name) else { return Ok(()) };
-        self.discover(&supplier).await.map_err(String::from)
+        self.discover(&supplier).await
     }
 
     fn log_failure(&self, supplier: &String, failure: &Failure, is_repeat: bool) {

@@ -111,8 +111,7 @@ impl Cursor for Batch<'_> {
             (cluster.archive(), Some(self.key.owner).filter(|owner| *owner != TenantId::PROVIDER));
         let limit = if after == self.backlog.after { read_limit(&self.backlog) } else { BATCH_EVENTS_MAX };
         let read = tokio::task::spawn_blocking(move || events_after(&archive, after, tenant, limit)).await;
-        let (mut events, end) =
-            read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())?;
+        let (mut events, end) = read??;
         let end = end.ok_or("the archive does not have the events yet")?;
         let view = cluster.view();
         let Some(webhook) = view.find::<Webhook>(self.key.owner, &self.key.name) else { return Ok(None) };
@@ -145,7 +144,7 @@ impl Cursor for Batch<'_> {
         Ok(true)
     }
 
-    async fn pass(&mut self, events: &[Event], error: Option<&RemoteError>) -> Result<(), String> {
+    async fn pass(&mut self, events: &[Event], error: Option<&RemoteError>) -> Result<(), RemoteError> {
         let state = if error.is_some() { DeliveryState::Skipped } else { DeliveryState::Delivered };
         for event in events {
             let attempt = self.attempts.remove(&event.id);
@@ -155,7 +154,7 @@ impl Cursor for Batch<'_> {
         Ok(())
     }
 
-    async fn list_skipped(&mut self, event: &Event, why: &str) -> Result<(), String> {
+    async fn list_skipped(&mut self, event: &Event, why: &str) -> Result<(), RemoteError> {
         let (receiver, name) =
             (Counterpart::of::<Webhook>(self.key.owner, &self.key.name), event.kind.name());
         crate::skipped::list(
@@ -178,7 +177,7 @@ pub(crate) async fn redeliver(
 ) -> Result<(), RemoteError> {
     let archive = egress.cluster().archive();
     let read = tokio::task::spawn_blocking(move || archive.events(Some(id.predecessor()), None, 1)).await;
-    let event = match read.map_err(|error| error.to_string())?.map_err(|error| error.to_string())? {
+    let event = match read?? {
         EventsRead::Events { events, .. } => events.into_iter().find(|event| event.id == id),
         EventsRead::Reset { .. } => None,
     };

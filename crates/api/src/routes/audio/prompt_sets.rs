@@ -178,7 +178,7 @@ fn playable(file: Vec<u8>) -> Result<Vec<u8>, String> {
 
 /// The prompts of an archive, and the names of its other files.
 fn read_set(language: Language, archive: &[u8]) -> Result<(WavFiles, Vec<String>), String> {
-    let files = prompt_sets::unpack(archive)?.into_iter();
+    let files = prompt_sets::unpack(archive).map_err(|error| error.to_string())?.into_iter();
     let (known, others): (Vec<_>, Vec<_>) =
         files.partition(|file| prompt_sets::has_name(language, &file.prompt()));
     let mut wavs = WavFiles::new();

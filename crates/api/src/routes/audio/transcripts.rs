@@ -100,7 +100,9 @@ async fn read(
 ) -> Result<TranscriptView, Problem> {
     let transcript = session.view.speech.transcripts().get(key).filter(|one| one.error.is_empty());
     let transcript = transcript.ok_or_else(|| Problem::not_found("the audio has no transcript"))?;
-    let segments = read_segments(&api.cluster, transcript).await.map_err(Problem::unavailable)?;
+    let segments = read_segments(&api.cluster, transcript)
+        .await
+        .map_err(|error| Problem::unavailable(error.to_string()))?;
     let text = if segments.is_empty() { transcript.text.clone() } else { plain_text(&segments) };
     Ok(TranscriptView::of(key.kind, text, segments, parties))
 }

@@ -88,7 +88,7 @@ async fn test_lookup(
     let began = Instant::now();
     let result = crm::test_lookup(&api.egress, &session.view, connection, &number).await;
     let duration_ms = u32::try_from(began.elapsed().as_millis()).unwrap_or(u32::MAX);
-    let error = result.clone().err();
+    let error = result.as_ref().err().map(ToString::to_string);
     Ok(session.respond(LookupResult {
         number,
         record: result.ok().flatten().map(CrmRecord::from),

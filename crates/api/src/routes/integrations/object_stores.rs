@@ -49,7 +49,10 @@ async fn try_store(
     let error = match Bucket::open(api.egress.http(), store) {
         Ok(bucket) => {
             let result = tokio::time::timeout(TEST_TIMEOUT, bucket.test(store.read_only, &unique)).await;
-            result.unwrap_or_else(|_| Err("the test timed out".to_owned())).err()
+            result
+                .unwrap_or_else(|_| Err("the test timed out".to_owned().into()))
+                .err()
+                .map(|error| error.text)
         }
         Err(error) => Some(error.text),
     };

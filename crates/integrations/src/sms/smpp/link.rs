@@ -136,7 +136,7 @@ impl Link {
         loop {
             let pdu = match Pdu::read(&mut reader).await {
                 Ok(pdu) => pdu,
-                Err(why) => return why.into(),
+                Err(why) => return why,
             };
             match pdu.command {
                 command::RESPONSE.. => {

@@ -4,6 +4,8 @@ use tandem_state::config::SmsGateway;
 use tandem_state::sms::segments::{Alphabet, Segments};
 use tokio::io::{AsyncRead, AsyncReadExt};
 
+use crate::RemoteError;
+
 const HEADER_BYTES: u32 = 16;
 /// Enough for the largest `message_payload`.
 const PDU_BYTES_MAX: u32 = 70_000;
@@ -69,11 +71,11 @@ impl Pdu {
     }
 
     /// Reads the next PDU. After an error, the stream has no boundary to continue from.
-    pub(super) async fn read(from: &mut (impl AsyncRead + Unpin)) -> Result<Pdu, String> {
+    pub(super) async fn read(from: &mut (impl AsyncRead + Unpin)) -> Result<Pdu, RemoteError> {
         let lost = |_| "the connection to the SMSC was lost".to_owned();
         let length = from.read_u32().await.map_err(lost)?;
         if !(HEADER_BYTES..=PDU_BYTES_MAX).contains(&length) {
-            return Err("the server does not speak SMPP; check the port, and whether it needs TLS".to_owned());
+            return Err("the server does not speak SMPP; check the port, and whether it needs TLS".into());
         }
         let command = from.read_u32().await.map_err(lost)?;
         let status = from.read_u32().await.map_err(lost)?;

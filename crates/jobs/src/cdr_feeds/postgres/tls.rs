@@ -1,11 +1,13 @@
 //! Starts TLS on a new connection to PostgreSQL, as `sslmode` asks.
 
+use std::io;
 use std::sync::Arc;
 
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{WebPkiSupportedAlgorithms, verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme};
+use tandem_integrations::RemoteError;
 use tandem_state::config::{DatabaseUrl, SslMode};
 use tandem_transport::tls_client;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
@@ -25,11 +27,11 @@ pub(super) async fn negotiate(
     mut tcp: TcpStream,
     url: &DatabaseUrl,
     ca: &str,
-) -> Result<Box<dyn Stream>, String> {
+) -> Result<Box<dyn Stream>, RemoteError> {
     if url.ssl_mode == SslMode::Disable {
         return Ok(Box::new(tcp));
     }
-    let failed = |error: std::io::Error| format!("the connection to the database failed: {error}");
+    let failed = |error: io::Error| format!("the connection to the database failed: {error}");
     tcp.write_all(&SSL_REQUEST).await.map_err(failed)?;
     match (tcp.read_u8().await.map_err(failed)?, url.ssl_mode) {
         (b'S', SslMode::VerifyFull) => Ok(Box::new(tls_client::secure(tcp, &url.host, ca).await?)),
@@ -37,19 +39,19 @@ pub(super) async fn negotiate(
             Ok(Box::new(encrypt_only(tcp, &url.host).await.map_err(|why| format!("TLS failed: {why}"))?))
         }
         (b'N', SslMode::Prefer) => Ok(Box::new(tcp)),
-        (b'N', _) => Err("the database does not offer TLS, which `sslmode` requires".to_owned()),
-        _ => Err("the server does not answer as PostgreSQL does: check the host and port".to_owned()),
+        (b'N', _) => Err("the database does not offer TLS, which `sslmode` requires".into()),
+        _ => Err("the server does not answer as PostgreSQL does: check the host and port".into()),
     }
 }
 
-async fn encrypt_only(tcp: TcpStream, host: &str) -> Result<TlsStream<TcpStream>, String> {
+async fn encrypt_only(tcp: TcpStream, host: &str) -> io::Result<TlsStream<TcpStream>> {
     let provider = Arc::new(rustls::crypto::ring::default_provider());
     let verifier = Arc::new(AnyCertificate(provider.signature_verification_algorithms));
     let builder = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions();
-    let builder = builder.map_err(|error| error.to_string())?;
+    let builder = builder.map_err(io::Error::other)?;
     let config = builder.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
-    let name = ServerName::try_from(host.to_owned()).map_err(|error| error.to_string())?;
-    TlsConnector::from(Arc::new(config)).connect(name, tcp).await.map_err(|error| error.to_string())
+    let name = ServerName::try_from(host.to_owned()).map_err(io::Error::other)?;
+    TlsConnector::from(Arc::new(config)).connect(name, tcp).await
 }
 
 /// As in libpq, `prefer` and `require` encrypt without authenticating the server.
