@@ -27,8 +27,8 @@ impl Mutant {
     pub(super) fn before_apply(self, state: &mut State, replica: u64, batch: &Batch) {
         match self {
             Mutant::RetryNotDeduplicated => each_window(state, |window| window.outcomes.clear()),
-            Mutant::TimeGoesBack => state.time = batch.stamp,
-            Mutant::OneReplicaHasItsOwnTime if replica == 2 => state.time = state.time.plus_ms(1),
+            Mutant::TimeGoesBack => state.common.time = batch.stamp,
+            Mutant::OneReplicaHasItsOwnTime if replica == 2 => state.common.time = state.time.plus_ms(1),
             Mutant::None
             | Mutant::OneReplicaHasItsOwnTime
             | Mutant::WindowTrimmedTooEarly
@@ -52,7 +52,7 @@ impl Mutant {
     pub(super) fn after_restart(self, state: &mut State) {
         match self {
             Mutant::SnapshotWithoutWindows => each_window(state, |window| window.outcomes.clear()),
-            Mutant::EntrySkippedAfterRestart => state.position += 1,
+            Mutant::EntrySkippedAfterRestart => state.common.position += 1,
             Mutant::None
             | Mutant::RetryNotDeduplicated
             | Mutant::WindowTrimmedTooEarly

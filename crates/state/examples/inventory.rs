@@ -18,12 +18,17 @@ fn inventory() -> State {
     let mut state = State::default();
     for start in (0..1_000).map(|nth| FIRST + nth * 1_000) {
         let (name, first, last) = (start.to_string(), format!("+{start}"), format!("+{}", start + 999));
-        state.edit().1.claims.insert((Kind::NumberRange, first.clone()), (TenantId::PROVIDER, name.clone()));
+        state
+            .common
+            .edit()
+            .1
+            .claims
+            .insert((Kind::NumberRange, first.clone()), (TenantId::PROVIDER, name.clone()));
         let range = NumberRange { name: name.clone(), first, last, ..NumberRange::default() };
-        state.edit().0.number_ranges.insert((TenantId::PROVIDER, name), Arc::new(range));
+        state.common.edit().0.number_ranges.insert((TenantId::PROVIDER, name), Arc::new(range));
         for number in (start..start + 900).map(|digits| format!("+{digits}")) {
             let (tenant, order) = (TenantId(1), 1);
-            state.edit().1.claims.insert((Kind::Number, number.clone()), (tenant, number.clone()));
+            state.common.edit().1.claims.insert((Kind::Number, number.clone()), (tenant, number.clone()));
             let held = HeldNumber { state: NumberState::InService, tenant, order, ..HeldNumber::default() };
             state.numbers.edit().held.insert(number, held);
         }

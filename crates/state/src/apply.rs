@@ -66,8 +66,8 @@ impl State {
 
     /// [`State::apply`] without the invariant check, for simulators that run it themselves.
     pub fn apply_unchecked(&mut self, position: u64, batch: &Batch) -> Applied {
-        self.position = position;
-        self.time = self.time.max(batch.stamp.shifted(self.clock.offset_ms()));
+        self.common.position = position;
+        self.common.time = self.time.max(batch.stamp.shifted(self.clock.offset_ms()));
         let mut applied = Applied::default();
         for proposal in &batch.proposals {
             let outcome = apply_proposal(self, proposal, &mut applied);
@@ -87,7 +87,7 @@ impl State {
         }
         match command.as_ref() {
             Command::Tick => self.tick(step),
-            Command::StepTime { to } => self.step_time(*to),
+            Command::StepTime { to } => self.common.step_time(*to),
             Command::Time(to) => crate::nodes::clock::apply_step(self, step, *to),
             Command::Emergency(call) => crate::emergency::calls::apply_report(self, step, call),
             Command::RaiseApplyVersion { to } => {

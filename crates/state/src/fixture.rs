@@ -293,7 +293,7 @@ pub(crate) fn ledger(applied: &Applied) -> Vec<LedgerEntry> {
 /// Like [`started`], but acme has an account with this balance. Calls to the prefix +4 cost 0.10 per minute.
 pub(crate) fn with_account(balance: &str) -> State {
     let mut state = started();
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     let rate = r#"{"prefix":"+4","per_minute":"0.10","increments":"60/60"}"#;
     let rates = vec![serde_json::from_str(rate).unwrap()];
     let deck = RateDeck { name: "retail".into(), currency: "GBP".into(), rates, ..RateDeck::default() };

@@ -270,12 +270,12 @@ mod tests {
         let breaks: [Break; 14] = [
             (1, |s| s.calls.edit().per_tenant.clear()),
             (1, |s| s.registrations.edit().per_node.clear()),
-            (2, |s| s.last_tenant = TenantId(0)),
+            (2, |s| s.common.last_tenant = TenantId(0)),
             (3, |s| {
                 let to = NumberTarget::Extension("9".into());
-                s.put_resource(TenantId(1), Number { number: "+44".into(), to, ..Number::default() });
+                s.common.put_resource(TenantId(1), Number { number: "+44".into(), to, ..Number::default() });
             }),
-            (4, |s| drop(s.take_resource::<Extension>(TenantId(1), "101"))),
+            (4, |s| drop(s.common.take_resource::<Extension>(TenantId(1), "101"))),
             (1, |s| s.calls.edit().by_sip_call_id.clear()),
             (5, |s| {
                 s.calls.edit().legs.clear();

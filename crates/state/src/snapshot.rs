@@ -247,8 +247,8 @@ fn decode_body(body: &[u8], newest: ApplyVersion) -> Result<State, SnapshotError
         outbox: crate::outbox::Outbox::with_head(last_skipped_id),
         ..State::default()
     };
-    (state.apply_version, state.position, state.time) = (apply_version, position, time);
-    (state.clock, state.last_tenant) = (clock, last_tenant);
+    (state.common.apply_version, state.common.position, state.common.time) = (apply_version, position, time);
+    (state.common.clock, state.common.last_tenant) = (clock, last_tenant);
     let (mut separate, mut tasks) = (SeparateCursors::default(), SeparateTasks::default());
     while !from.is_at_end() {
         let number = from.number()?;
@@ -321,9 +321,9 @@ mod tests {
     #[test]
     fn a_snapshot_of_an_unknown_state_machine_version_is_refused() {
         let mut state = started();
-        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         assert_eq!(State::decode_snapshot(&state.encode_snapshot(), NEWEST), Ok(state.clone()));
-        state.apply_version += 1;
+        state.common.apply_version += 1;
         let refused = Err(SnapshotError::UnknownApplyVersion(state.apply_version));
         assert_eq!(State::decode_snapshot(&state.encode_snapshot(), NEWEST), refused);
     }
@@ -335,8 +335,8 @@ mod tests {
         other.calls.edit().per_tenant.clear();
         assert_eq!(other.hash(), state.hash());
         let edits: [fn(&mut State); 4] = [
-            |s| s.position += 1,
-            |s| s.time = s.time.plus_ms(1),
+            |s| s.common.position += 1,
+            |s| s.common.time = s.time.plus_ms(1),
             |s| drop(s.calls.edit().active.remove(&CallId(1))),
             |s| s.archive.edit().heads.clear(),
         ];
@@ -373,7 +373,7 @@ mod tests {
         body.push(127);
         assert_eq!(decode_body(&body, NEWEST), Err(SnapshotError::UnknownTable(127)));
         let mut broken = state;
-        broken.edit().0.tenants = Default::default();
+        broken.common.edit().0.tenants = Default::default();
         assert!(is_corrupt(&broken.encode_snapshot()));
     }
 

@@ -10,7 +10,7 @@ mod subject;
 mod tests;
 mod text_key;
 
-use std::ops::{Deref, DerefMut};
+use std::ops::Deref;
 
 use crate::config::Common;
 
@@ -28,7 +28,7 @@ pub const NEWEST_APPLY_VERSION: u16 = 5;
 macro_rules! subjects {
     ($($field:ident: $subject:ty,)*) => {
         /// Everything that the cluster agrees on, as of one log position. It dereferences to the part that all subjects
-        /// share, so `state.time` and `state.tenant(id)` need no subject.
+        /// share, so `state.time` and `state.tenant(id)` need no subject. A change goes through `state.common`.
         #[derive(Debug, Clone, Default, PartialEq, Eq)]
         pub struct State {
             pub common: Common,
@@ -94,16 +94,10 @@ impl Deref for State {
     }
 }
 
-impl DerefMut for State {
-    fn deref_mut(&mut self) -> &mut Common {
-        &mut self.common
-    }
-}
-
 impl State {
     /// This state with another active version, as a test or a benchmark needs it.
     pub fn at_version(mut self, apply_version: u16) -> State {
-        self.apply_version = apply_version;
+        self.common.apply_version = apply_version;
         self
     }
 

@@ -364,7 +364,7 @@ mod tests {
     #[test]
     fn a_blocked_caller_is_declined_and_a_second_call_is_busy_without_call_waiting() {
         let mut state = fixture::state();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let mut own = state.extension(TenantId(1), "101").unwrap().clone();
         (own.refuses, own.one_call) = (vec!["+441".into(), "anonymous".into()], true);
         let changes = vec![tandem_state::config::ConfigChange::put("acme", own)];

@@ -221,7 +221,7 @@ fn an_unpaid_invoice_ages_from_its_due_time() {
     for (ms, column) in
         [(0, None), (1, Some(0)), (30 * DAY_MS, Some(0)), (30 * DAY_MS + 1, Some(1)), (91 * DAY_MS, Some(3))]
     {
-        state.time = ClusterTime(ms);
+        state.common.time = ClusterTime(ms);
         let aged = Aged::of(&state, ACME, &|_| true);
         assert_eq!((aged.overdue.iter().position(|sum| !sum.is_zero()), aged.total()), (column, money("10")));
     }

@@ -130,7 +130,7 @@ mod tests {
         let mut state = State::default();
         for (id, n) in [("a", 1), ("b", 1), ("c", 2), ("d", 3), ("e", 4)] {
             let recording = Recording { sound: file(n), ..Recording::default() };
-            state.edit().0.recordings.insert((TenantId(1), id.to_owned()), Arc::new(recording));
+            state.common.edit().0.recordings.insert((TenantId(1), id.to_owned()), Arc::new(recording));
         }
         for n in 2..=8 {
             let (since, is_released) = (ClusterTime((n == 8).into()), [4, 7].contains(&n));

@@ -136,10 +136,10 @@ mod tests {
         state.object_stores.edit().moved_files.insert(FAX, row);
         assert_eq!(awaited_store(&state), None);
         let store = ObjectStore { name: "s3".into(), ..ObjectStore::default() };
-        state.edit().0.object_stores.insert((TenantId::PROVIDER, "s3".to_owned()), Arc::new(store));
+        state.common.edit().0.object_stores.insert((TenantId::PROVIDER, "s3".to_owned()), Arc::new(store));
         assert_eq!(awaited_store(&state), Some((1, "s3")));
         let same = Recording { sound: FAX, ..Recording::default() };
-        state.edit().0.recordings.insert((ACME, "same".to_owned()), Arc::new(same));
+        state.common.edit().0.recordings.insert((ACME, "same".to_owned()), Arc::new(same));
         assert_eq!(awaited_store(&state), None);
     }
 }

@@ -40,7 +40,7 @@ mod tests {
     fn a_file_is_named_after_its_resource_and_tenant() {
         let (mut state, hash) = (crate::fixture::started(), FileHash([7; 32]));
         assert_eq!(name(&state, hash), None);
-        state.put_resource(TenantId(1), Object { name: "welcome".into(), hash, ..Object::default() });
+        state.common.put_resource(TenantId(1), Object { name: "welcome".into(), hash, ..Object::default() });
         assert_eq!(name(&state, hash).unwrap(), "prompt or document welcome of acme");
     }
 }

@@ -58,7 +58,7 @@ pub(crate) fn complete_invoices(state: &mut State, all: &[InvoiceBackfill]) -> R
             (invoice.issuer, invoice.taxes) = (one.issuer.clone(), one.taxes.clone());
             invoice.fault.clone_from(&one.fault);
         }
-        state.put_resource(TenantId::PROVIDER, invoice);
+        state.common.put_resource(TenantId::PROVIDER, invoice);
     }
     Ok(())
 }
@@ -71,7 +71,7 @@ pub(crate) fn acknowledge_fault(
 ) -> Result<(), Refusal> {
     let invoice = find(state, number)?;
     if invoice.has_open_fault() {
-        state.put_resource(TenantId::PROVIDER, Invoice { is_fault_acknowledged: true, ..invoice });
+        state.common.put_resource(TenantId::PROVIDER, Invoice { is_fault_acknowledged: true, ..invoice });
         step.effects.push(Publication::Audit(format!("acknowledge the fault of invoice {number}")));
     }
     Ok(())

@@ -100,7 +100,7 @@ pub(crate) fn bill_month(
         let carried = state.billing.open_receivable(&state.common, tenant, files, total);
         let stored = state.find::<Invoice>(TenantId::PROVIDER, &files.number);
         if let Some(invoice) = stored.filter(|_| carried > Money(0)).cloned() {
-            state.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
+            state.common.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
         }
     }
     let covered = state.billing.take_covered(&state.common, tenant);
@@ -289,7 +289,7 @@ fn store_invoice(
     let invoice =
         Invoice { number: number.clone(), currency, document, pdf, ubl, taxes, made: step.now, ..invoice };
     let (buyer, issuer_tax) = (files.buyer.clone(), files.issuer_tax.clone());
-    state.put_resource(TenantId::PROVIDER, Invoice { buyer, issuer_tax, ..invoice });
+    state.common.put_resource(TenantId::PROVIDER, Invoice { buyer, issuer_tax, ..invoice });
     mail_invoice(state, tenant, &number);
     step.effects.push(Publication::Audit(format!("write invoice {number}")));
     step.commerce_event(tenant, CommerceEvent::InvoiceIssued { number, total });

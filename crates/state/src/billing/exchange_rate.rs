@@ -89,7 +89,7 @@ mod tests {
     fn a_rate_converts_in_both_directions_and_no_other_pair() {
         let mut state = State::default();
         let key = (TenantId::PROVIDER, "USD-EUR".to_owned());
-        state.edit().0.exchange_rates.insert(key, Arc::new(rate("USD-EUR", "0.75")));
+        state.common.edit().0.exchange_rates.insert(key, Arc::new(rate("USD-EUR", "0.75")));
         let convert =
             |amount: &str, from, to| Some(state.convert(amount.parse().unwrap(), from, to)?.to_string());
         assert_eq!(convert("2.00", "USD", "EUR").unwrap(), "1.50");

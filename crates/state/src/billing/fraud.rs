@@ -516,7 +516,7 @@ mod tests {
         ] {
             let mut state = with_account("100.00");
             let pbx = serde_json::from_str(pbx).unwrap();
-            state.put_resource(ACME, crate::config::Extension { pbx, ..extension("101") });
+            state.common.put_resource(ACME, crate::config::Extension { pbx, ..extension("101") });
             assert_eq!(calls(&mut state, (0..70).map(|n| format!("+4930{n:04}"))).1, most);
         }
     }

@@ -45,7 +45,7 @@ mod tests {
         let charge = paid_attempt(&with_account("1"), "+49301234", 0).charge.unwrap();
         let inbound_rate = Some(Box::new(CarrierRate { currency: "USD".into(), charge }));
         let mut state = leased();
-        state.apply_version = NEWEST_APPLY_VERSION;
+        state.common.apply_version = NEWEST_APPLY_VERSION;
         let mut create = create_call(1);
         if let Command::CreateCall { call, .. } = &mut create {
             call.direction = CallDirection::Inbound;

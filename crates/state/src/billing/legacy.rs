@@ -97,7 +97,7 @@ impl State {
                 made: step.now,
                 ..Invoice::default()
             };
-            self.put_resource(TenantId::PROVIDER, invoice);
+            self.common.put_resource(TenantId::PROVIDER, invoice);
             mail_invoice(self, tenant, &number);
             reason = format!("invoice {number}");
             step.effects.push(Publication::Audit(format!("write {reason}")));

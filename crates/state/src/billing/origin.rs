@@ -149,8 +149,8 @@ mod tests {
         let callers = ["+17165550100", "+12015550100", "+14165550100", "+18005550100", "+442079460000", ""];
         let built_in = [Intrastate, Interstate, Indeterminate, Indeterminate, Indeterminate, Indeterminate];
         assert_eq!(callers.map(|from| of(&state, from)), built_in);
-        state.put_resource(TenantId::PROVIDER, code("299", "NY"));
-        state.put_resource(TenantId::PROVIDER, code("201", ""));
+        state.common.put_resource(TenantId::PROVIDER, code("299", "NY"));
+        state.common.put_resource(TenantId::PROVIDER, code("201", ""));
         assert_eq!(
             ["+12995550100", "+12015550100"].map(|from| of(&state, from)),
             [Intrastate, Indeterminate]

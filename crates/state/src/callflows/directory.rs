@@ -105,11 +105,11 @@ mod tests {
         let unlisted = Extension { unlisted: Some(true), ..ann("202") };
         let pbx = Extension { pbx: Some(Box::<Pbx>::default()), ..ann("203") };
         for one in [ann("20"), ann("201"), unlisted, pbx] {
-            state.put_resource(ACME, one);
+            state.common.put_resource(ACME, one);
         }
-        state.put_resource(TenantId(2), ann("204"));
+        state.common.put_resource(TenantId(2), ann("204"));
         let name = Object::greeting_name("201", GreetingKind::Name);
-        state.put_resource(ACME, Object { name, ..Object::default() });
+        state.common.put_resource(ACME, Object { name, ..Object::default() });
         state
     }
 

@@ -15,7 +15,7 @@ pub fn hold_scheduled_calls(state: &mut State, backup: &State, now: ClusterTime)
     let until = now.max(state.time).plus_ms(WAIT_MS);
     let held = select(state, |tenant, one| one.at < until && has_phone(backup, tenant, one));
     for (tenant, one) in held {
-        state.put_resource(tenant, ScheduledCall { dispatched_at: Some(until), ..one });
+        state.common.put_resource(tenant, ScheduledCall { dispatched_at: Some(until), ..one });
     }
 }
 
@@ -24,7 +24,7 @@ pub(super) fn release_scheduled_calls(state: &mut State, now: ClusterTime) {
     let is_held = |one: &ScheduledCall| one.dispatched_at.is_some_and(|until| until > now);
     let released = select(state, |tenant, one| is_held(one) && has_phone(state, tenant, one));
     for (tenant, one) in released {
-        state.put_resource(tenant, ScheduledCall { dispatched_at: None, ..one });
+        state.common.put_resource(tenant, ScheduledCall { dispatched_at: None, ..one });
     }
 }
 

@@ -169,7 +169,7 @@ mod tests {
     fn a_scheduled_call_shows_the_display_name_of_its_conference_and_keeps_the_slug() {
         let mut state = with_call(5);
         let room = serde_json::json!({"name": "board", "display_name": "Board room"});
-        state.put_resource(TenantId(1), serde_json::from_value::<config::Conference>(room).unwrap());
+        state.common.put_resource(TenantId(1), serde_json::from_value::<config::Conference>(room).unwrap());
         let call = state.calls.active.get(&CallId(1)).cloned().unwrap();
         let (from, to) = (Party { number: "101".into(), name: "board".into() }, party("101"));
         state.put_call(Call { from, to, scheduled_call: "weekly".into(), ..call });

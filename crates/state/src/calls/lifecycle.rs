@@ -116,9 +116,9 @@ impl State {
             return Err(step.limit_hit(new_call.tenant, "calls of one extension", limit));
         }
         if let Some(subject) = call.program.pin_extension() {
-            self.try_pin(step, call.tenant, subject, &call.from.number)?;
+            self.common.try_pin(step, call.tenant, subject, &call.from.number)?;
         }
-        self.start_scheduled_call(&call)?;
+        self.common.start_scheduled_call(&call)?;
         step.event(Some(new_call.tenant), EventKind::CallCreated(call_info(&call)));
         let epoch = call.epoch;
         store_changed(self, step, change, new_call.change.event);
@@ -144,7 +144,7 @@ impl State {
         let pin_verified =
             call.program.pin_extension().filter(|_| changed.call.program.pin_extension().is_none());
         if let Some(subject) = pin_verified.map(str::to_owned) {
-            self.reset_pin_failures(changed.call.tenant, &subject, &changed.call.from.number);
+            self.common.reset_pin_failures(changed.call.tenant, &subject, &changed.call.from.number);
         }
         store_changed(self, step, changed, change.event);
         Ok(Reply::Done)

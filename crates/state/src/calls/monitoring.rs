@@ -237,7 +237,7 @@ mod tests {
     #[test]
     fn an_erasure_finds_the_supervisor_and_the_agent_in_an_audit_record() {
         let (mut state, acme) = (leased(), TenantId(1));
-        state.apply_version = 4;
+        state.common.apply_version = 4;
         let (email, extension) = ("sue@acme.example".to_owned(), Some("101".to_owned()));
         let sue = User { email, extension, role: UserRole::Supervisor, ..User::default() };
         let applied = run(&mut state, propose(1, 900, configure(vec![ConfigChange::put("acme", sue)])));

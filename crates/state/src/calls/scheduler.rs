@@ -391,7 +391,7 @@ mod tests {
     #[test]
     fn a_wake_up_call_is_placed_on_time_and_retried_if_unanswered() {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let one = ScheduledCall {
             id: "early".into(),
             calls: "101".into(),
@@ -443,7 +443,7 @@ mod tests {
     #[test]
     fn one_extensions_scheduled_calls_do_not_delay_those_of_others() {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let one =
             |id: String, calls: &str| ScheduledCall { id, calls: calls.into(), ..ScheduledCall::default() };
         let many = (0..200).map(|id| one(format!("a{id:03}"), "101"));
@@ -459,7 +459,7 @@ mod tests {
             let callback = Some(Box::new(Callback { queued, skill, level: 0, interaction, party }));
             let id = ScheduledCall::callback_id("support", position);
             let to = ScheduledTarget::Queue("support".into());
-            state.put_resource(TenantId(1), ScheduledCall { callback, to, ..one(id, "+44") });
+            state.common.put_resource(TenantId(1), ScheduledCall { callback, to, ..one(id, "+44") });
         }
         let applied = run_at(&mut state, 3_000, propose(1, 101, Command::Tick));
         let due = applied.events.iter().filter_map(|event| match &event.kind {
@@ -473,7 +473,7 @@ mod tests {
     #[test]
     fn one_extension_cannot_exhaust_the_scheduled_call_limit() {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let mut make = |seq, ids: std::ops::Range<u32>, calls: &str| {
             let one =
                 |id| ScheduledCall { id: format!("a{id}"), calls: calls.into(), ..ScheduledCall::default() };

@@ -40,7 +40,7 @@ fn issue(state: &mut State, owner: TenantId, name: &str, days: u64) {
 }
 
 fn wait(state: &mut State, ms: u64) {
-    state.time = state.time.plus_ms(ms);
+    state.common.time = state.time.plus_ms(ms);
 }
 
 fn is_due(state: &State, owner: TenantId, name: &str) -> bool {
@@ -168,7 +168,7 @@ fn a_domain_does_not_take_the_host_of_a_sign_up_page() {
         // The page is incomplete, so no command may follow it.
         let url = "https://join.example:8443".to_owned();
         let page = SignupPage { name: "a".into(), url, reseller: reseller.into(), ..SignupPage::default() };
-        state.put_resource(PROVIDER, page);
+        state.common.put_resource(PROVIDER, page);
         let is_eligible =
             |owner: TenantId| eligible_names(&state.common, owner).contains(&"join.example".to_owned());
         assert_eq!((is_eligible(rival), is_eligible(ACME)), (false, reseller == "acme"));
@@ -188,7 +188,7 @@ fn a_tenant_gets_no_certificate_for_a_name_that_the_provider_serves_from_files()
         },
         |state| {
             let teams = Some(Box::new(DirectRouting { fqdn: "acme.example".into(), tenant: "acme".into() }));
-            state.put_resource(PROVIDER, Trunk { name: "teams".into(), teams, ..Trunk::default() });
+            state.common.put_resource(PROVIDER, Trunk { name: "teams".into(), teams, ..Trunk::default() });
         },
     ];
     for fill in fills {
@@ -209,7 +209,7 @@ fn follow_creation(state: &mut State, owner: TenantId, kind: Kind, key: &str) {
 fn add_page(state: &mut State, reseller: &str) {
     let url = "https://acme.example:8443".to_owned();
     let page = SignupPage { name: "a".into(), url, reseller: reseller.into(), ..SignupPage::default() };
-    state.put_resource(PROVIDER, page);
+    state.common.put_resource(PROVIDER, page);
     follow_creation(state, PROVIDER, Kind::SignupPage, "a");
 }
 
@@ -229,7 +229,7 @@ fn a_tenant_loses_a_name_that_the_provider_takes_over() {
         |state| add_page(state, ""),
         |state| {
             let teams = Some(Box::new(DirectRouting { fqdn: "acme.example".into(), tenant: "acme".into() }));
-            state.put_resource(PROVIDER, Trunk { name: "teams".into(), teams, ..Trunk::default() });
+            state.common.put_resource(PROVIDER, Trunk { name: "teams".into(), teams, ..Trunk::default() });
             follow_creation(state, PROVIDER, Kind::Trunk, "teams");
         },
         // The tenant returns from the trash after the takeover.

@@ -106,7 +106,7 @@ fn set_staged(
         return Ok(());
     }
     check_order(&state.common, &config, is_staged)?;
-    state.put_resource(tenant, Tenant { staged, ..config });
+    state.common.put_resource(tenant, Tenant { staged, ..config });
     let cutover = record(state, tenant);
     cutover.rolled_back = is_staged.then_some(step.now);
     if !is_staged {
@@ -172,7 +172,7 @@ fn add_message(
             message.clone()
         }
     };
-    state.put_resource(tenant, stored);
+    state.common.put_resource(tenant, stored);
     step.event(Some(tenant), EventKind::TenantChanged(state.tenant_name(tenant)));
     Ok(())
 }
@@ -193,7 +193,7 @@ pub fn as_if_active(state: &State, tenant: TenantId) -> State {
     let mut draft = state.clone();
     for id in state.reseller(tenant).into_iter().chain([tenant]) {
         if let Some(config) = state.tenant(id) {
-            draft.put_resource(id, Tenant { staged: None, ..config.clone() });
+            draft.common.put_resource(id, Tenant { staged: None, ..config.clone() });
         }
     }
     draft

@@ -48,7 +48,7 @@ struct Shop {
 impl Shop {
     fn open() -> Shop {
         let mut shop = Shop { state: with_account("10.00"), ledger: Vec::new() };
-        shop.state.apply_version = 3;
+        shop.state.common.apply_version = 3;
         let account = json!({"balance": "10.00", "rate_deck": "retail"});
         let tenant = |name: &str, reseller: &str| {
             json!({"name": name, "domain": format!("{name}.example"), "currency": "GBP", "account": account,

@@ -80,7 +80,7 @@ impl State {
                 others.for_each(|other| mute_unless_moderator(self, step, *other));
             }
             ConferenceChange::WrongPin { is_external } => {
-                self.count_conference_pin_failure(step, tenant, room, *is_external)
+                self.common.count_conference_pin_failure(step, tenant, room, *is_external)
             }
             ConferenceChange::Lock { by, on } => {
                 by.iter().try_for_each(check_present)?;

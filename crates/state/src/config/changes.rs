@@ -358,7 +358,7 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
 pub(crate) fn remove_tenant_rows(state: &mut State, step: &mut ApplyStep<'_>, id: TenantId, name: &str) {
     drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, None);
     release_holdings(state, step, id);
-    state.remove_all_of(id);
+    state.common.remove_all_of(id);
     follow_resource(
         state,
         step,

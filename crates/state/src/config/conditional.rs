@@ -101,7 +101,7 @@ mod tests {
 
     fn upgraded() -> State {
         let mut state = started();
-        state.apply_version = NEWEST_APPLY_VERSION;
+        state.common.apply_version = NEWEST_APPLY_VERSION;
         state
     }
 

@@ -121,7 +121,7 @@ fn conflicts(state: &State, entry: &TrashEntry, items: &[&TrashItem]) -> Result<
     prepare(&mut draft, entry, items)?;
     for item in items {
         let Err(conflict) = try_item(state, &mut draft, entry, item) else { continue };
-        item.resource.force_into(&mut draft, owner);
+        item.resource.force_into(&mut draft.common, owner);
         found.push(match conflict {
             // Only operators restore tenants, and only they may learn who has a value.
             Refusal::Taken { what, .. } if !is_tenant => {

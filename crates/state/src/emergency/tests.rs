@@ -84,7 +84,7 @@ fn a_country_has_default_numbers_also_behind_an_outside_line_prefix() {
     let listed = Office::new(json!({"country": "1", "emergency": ["9911", "5555"]}));
     assert_eq!(listed.resolved(["9911", "5555", "95555"]), ["911", "5555", "5555"]);
     let mut old = Office::british();
-    old.0.apply_version = 4;
+    old.0.common.apply_version = 4;
     assert_eq!(old.resolved(["999"]), ["-"], "old logs must replay as they did");
 }
 

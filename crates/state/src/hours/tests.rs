@@ -107,11 +107,11 @@ fn an_exception_also_covers_the_substitute_day_and_must_exist() {
 #[test]
 fn a_warning_comes_in_the_last_year_of_the_public_holidays() {
     let mut state = started();
-    state.put_resource(ACME, list(json!({"country": "GB"})));
-    state.put_resource(ACME, HolidayList { name: "own".into(), ..own_days("12-25", "") });
-    state.time = time(&format!("{}-12-31T23:00:00Z", YEARS.1 - 1));
+    state.common.put_resource(ACME, list(json!({"country": "GB"})));
+    state.common.put_resource(ACME, HolidayList { name: "own".into(), ..own_days("12-25", "") });
+    state.common.time = time(&format!("{}-12-31T23:00:00Z", YEARS.1 - 1));
     assert_eq!(warnings(&state, ACME).count(), 0);
-    state.time = state.time.plus_ms(3_600_000);
+    state.common.time = state.time.plus_ms(3_600_000);
     let found: Vec<String> = warnings(&state, ACME).collect();
     assert!(
         matches!(&found[..], [one] if one.starts_with("holiday list acme/closed: this release")),
@@ -122,7 +122,9 @@ fn a_warning_comes_in_the_last_year_of_the_public_holidays() {
 #[test]
 fn a_schedule_learns_of_today_and_yesterday() {
     let mut state = started();
-    state.put_resource(ACME, list(json!({"days": [{"name": "Break", "date": "12-24", "until": "01-02"}]})));
+    state
+        .common
+        .put_resource(ACME, list(json!({"days": [{"name": "Break", "date": "12-24", "until": "01-02"}]})));
     let days_at = |day: Date| {
         let (lists, at) = (vec!["deleted".to_owned(), "closed".to_owned()], day.at(9, 0, 0, 0));
         let Fact::Holidays { days, .. } = look_up(&state, "", Lookup::Holidays { lists, at }) else {
@@ -140,7 +142,7 @@ fn the_closest_pattern_decides_in_any_notation() {
     let mut state = started();
     let (country, international, national) = ("44".into(), "00".into(), "0".into());
     let dial_rules = Some(DialRules { country, international, national, emergency: Vec::new() });
-    state.put_resource(ACME, Tenant { dial_rules, ..tenant("acme") });
+    state.common.put_resource(ACME, Tenant { dial_rules, ..tenant("acme") });
     let patterns = ["+442079460123", "+44207946012*", "020 7946*", "+44*", "anonymous", "1*"];
     let patterns = patterns.map(|pattern| (pattern.to_owned(), String::new()));
     for (caller, best) in [
@@ -165,11 +167,11 @@ fn night_mode(name: &str, code: &str) -> NightMode {
 #[test]
 fn a_night_mode_is_off_from_its_end_on() {
     let mut state = started();
-    state.put_resource(ACME, night_mode("main", "").switched(true, Some(ClusterTime(2_000))));
+    state.common.put_resource(ACME, night_mode("main", "").switched(true, Some(ClusterTime(2_000))));
     let ask = |state: &State, name: &str| look_up(state, "", Lookup::NightMode(name.into()));
     assert_eq!(ask(&state, "main"), Fact::NightMode { is_active: true });
     assert_eq!(ask(&state, "deleted"), Fact::NightMode { is_active: false });
-    state.time = ClusterTime(2_000);
+    state.common.time = ClusterTime(2_000);
     assert_eq!(ask(&state, "main"), Fact::NightMode { is_active: false });
 }
 
@@ -188,9 +190,9 @@ fn the_automatic_end_is_the_next_such_local_time() {
 #[test]
 fn a_code_is_unique_among_night_modes_and_feature_codes() {
     let mut state = started();
-    state.apply_version = 5;
-    state.put_resource(ACME, night_mode("main", "*281"));
-    state.put_resource(ACME, night_mode("plain", ""));
+    state.common.apply_version = 5;
+    state.common.put_resource(ACME, night_mode("main", "*281"));
+    state.common.put_resource(ACME, night_mode("plain", ""));
     let is_accepted =
         |name, code| state.check_changes([ConfigChange::put("acme", night_mode(name, code))].iter()).is_ok();
     assert!(is_accepted("main", "*281") && is_accepted("lunch", "*282") && is_accepted("lunch", ""));
@@ -202,8 +204,8 @@ fn a_code_is_unique_among_night_modes_and_feature_codes() {
 #[test]
 fn no_table_of_codes_takes_a_night_modes_code_and_nobody_is_transferred_to_it() {
     let mut state = started();
-    state.apply_version = 5;
-    state.put_resource(ACME, night_mode("main", "*281"));
+    state.common.apply_version = 5;
+    state.common.put_resource(ACME, night_mode("main", "*281"));
     let is_accepted = |code: &str| {
         let feature_codes = serde_json::from_value(json!({"codes": {"voicemail": code}})).unwrap();
         state.check_changes([ConfigChange::tenant(Tenant { feature_codes, ..tenant("acme") })].iter()).is_ok()

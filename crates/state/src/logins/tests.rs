@@ -79,7 +79,7 @@ fn a_host_and_a_login_lead_to_one_extension_until_the_tenant_gives_up_the_host()
     assert_eq!((holder(&state, HOST, "ann"), Scope::of(&state, "old.example")), (None, None));
     change(&mut state, vec![ConfigChange::remove::<Tenant>("globex", "globex")]).unwrap();
     let mut rebuilt = state.clone();
-    rebuilt.rebuild_references();
+    rebuilt.common.rebuild_references();
     assert_eq!((Scope::of(&state, HOST), rebuilt.index()), (None, state.index()));
 }
 

@@ -82,8 +82,8 @@ impl ClockSteps {
 
 pub(crate) fn apply_step(state: &mut State, context: &mut ApplyStep<'_>, step: TimeStep) -> Outcome {
     let from = state.time;
-    let by_ms = state.clock.take(step, from);
-    state.time = from.shifted(by_ms);
+    let by_ms = state.common.clock.take(step, from);
+    state.common.time = from.shifted(by_ms);
     context.now = state.time;
     if let TimeStep::Set(_) = step {
         let action = format!("set cluster time from {} to {}", from.rfc3339(), state.time.rfc3339());

@@ -160,7 +160,7 @@ mod tests {
 
     fn upgraded() -> State {
         let mut state = started();
-        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         state
     }
 

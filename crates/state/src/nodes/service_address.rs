@@ -240,7 +240,7 @@ mod tests {
     /// Nodes 1 and 2 in one site, each with a service address.
     fn serving() -> State {
         let mut state = started();
-        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         for (node, address) in (1..).zip(OWN) {
             let applied = run(&mut state, serve(node, 1, 70, &[address]));
             assert_eq!(applied.outcomes, [Ok(Reply::Done)]);
@@ -303,7 +303,7 @@ mod tests {
     #[test]
     fn a_repeated_drain_releases_the_address_and_never_undoes_an_undrain() {
         let mut state = serving();
-        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         let drain = |seq: u64, on: bool, is_repeat: bool| {
             propose(1, seq, Command::Drain { node: NodeId(1), on, reason: String::new(), is_repeat })
         };
@@ -348,7 +348,7 @@ mod tests {
     #[test]
     fn a_node_without_a_service_address_or_at_another_site_takes_none() {
         let mut state = started();
-        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         run(&mut state, serve(1, 1, 70, &OWN[..1]));
         let ended = run(&mut state, propose(2, 0, end_lease(1, 1, 1)));
         assert_eq!((moves(&ended), holders(&state)), (vec![], vec![1]), "node 2 has no [service]");

@@ -254,7 +254,7 @@ mod tests {
         use crate::config::{ConfigChange, Tenant};
         use crate::fixture::{configure, propose, run, tenant, with_account};
         let mut state = with_account("1");
-        state.apply_version = 5;
+        state.common.apply_version = 5;
         let account = state.tenant_by_name("acme").unwrap().1.account.clone();
         let put = |name: &str| ConfigChange::tenant(Tenant { account: account.clone(), ..tenant(name) });
         for seq in [70, 71] {

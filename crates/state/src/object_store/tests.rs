@@ -88,7 +88,9 @@ fn a_file_leaves_the_nodes_only_between_its_verification_and_its_deletion() {
 fn a_moved_file_that_is_also_a_prompt_stays_on_the_nodes() {
     let (mut state, id) = uploading();
     verify(&mut state, id);
-    state.put_resource(TenantId(1), Object { name: "welcome".into(), hash: FILE, ..Object::default() });
+    state
+        .common
+        .put_resource(TenantId(1), Object { name: "welcome".into(), hash: FILE, ..Object::default() });
     assert!(is_local(&state));
 }
 

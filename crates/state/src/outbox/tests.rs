@@ -163,7 +163,7 @@ fn a_tenants_notices_stop_at_its_share_but_no_mail_to_a_supplier_does() {
         ConfigChange::tenant(tenant("globex")),
     ];
     commit(&mut state, configure(changes)).unwrap();
-    state.put_resource(TenantId::PROVIDER, MailRelay { name: "main".into(), ..MailRelay::default() });
+    state.common.put_resource(TenantId::PROVIDER, MailRelay { name: "main".into(), ..MailRelay::default() });
     let (origin, principal) = (&propose(1, 1, Command::Tick).origin, &Principal::Token("ops".into()));
     let mut step = ApplyStep { origin, principal, position: 0, now: state.time, effects: Vec::new() };
     for tenant in [ACME, ACME, ACME, GLOBEX] {

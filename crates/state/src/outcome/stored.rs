@@ -89,7 +89,7 @@ mod tests {
 
     fn at_version(version: u16) -> State {
         let mut state = started();
-        state.apply_version = version;
+        state.common.apply_version = version;
         state
     }
 

@@ -67,7 +67,7 @@ fn every_usual_spelling_names_the_same_person() {
 fn from_version_5_a_feature_code_with_the_number_names_the_person() {
     let mut state = british();
     assert!(!state.person(ACME, "101").unwrap().is_in("*99101"));
-    state.apply_version = 5;
+    state.common.apply_version = 5;
     let extension = state.person(ACME, "101").unwrap();
     let own = ["*99101", "**101", "*80101", "*3101", "*0101", "*42101", "*48101", "*712*101"];
     assert!(own.iter().all(|code| extension.is_in(code)));
@@ -223,7 +223,7 @@ fn a_cdr_expires_only_when_it_is_old_fed_and_invoiced() {
     account.balance = Money(-5);
     assert!(!may_expire(&billed, &record), "its month is not billed");
     let staged = Tenant { staged: Some(true), ..billed.tenant(ACME).unwrap().clone() };
-    billed.put_resource(ACME, staged);
+    billed.common.put_resource(ACME, staged);
     assert!(may_expire(&billed, &record), "the bill of a rolled-back tenant holds up nothing");
 
     let mut longer = state.clone();

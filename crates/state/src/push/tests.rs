@@ -13,7 +13,7 @@ struct Cluster {
 impl Cluster {
     fn new() -> Cluster {
         let mut cluster = Cluster { state: started(), seq: 100 };
-        cluster.state.apply_version = 4;
+        cluster.state.common.apply_version = 4;
         let service =
             PushService { name: "web".into(), private_key: Secret("key".into()), ..Default::default() };
         cluster.run(configure(vec![ConfigChange::put("", service)])).unwrap();
@@ -63,7 +63,7 @@ fn a_push_binding_outlives_its_binding_until_it_expires_itself() {
             .reachable_since(&cluster.state.common, &cluster.state.registrations, ACME, "101")
             .is_some()
     );
-    cluster.state.time = cluster.state.time.plus_ms(PUSH_BINDING_MS);
+    cluster.state.common.time = cluster.state.time.plus_ms(PUSH_BINDING_MS);
     assert_eq!(
         cluster.state.push.reachable_since(&cluster.state.common, &cluster.state.registrations, ACME, "101"),
         None
@@ -137,7 +137,7 @@ fn each_kind_of_service_names_its_missing_field() {
 fn from_version_5_a_sleeping_phone_keeps_its_place_in_the_limit_of_registrations() {
     for version in [4, 5] {
         let mut cluster = Cluster::new();
-        cluster.state.apply_version = version;
+        cluster.state.common.apply_version = version;
         cluster.run(configure(vec![limited("acme", None, Some(1))])).unwrap();
         // It wakes up with the same Contact, and then with a new one.
         for contact in ["sip:a", "sip:a", "sip:b"] {

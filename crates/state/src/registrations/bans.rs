@@ -151,7 +151,7 @@ mod tests {
 
     fn ready() -> State {
         let mut state = started();
-        state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
         state
     }
 

@@ -244,7 +244,7 @@ mod tests {
     #[test]
     fn an_expired_session_keeps_only_its_push_binding() {
         let mut state = registered(5, &["101 browser"]);
-        state.time = ClusterTime(1_600);
+        state.common.time = ClusterTime(1_600);
         commit(&mut state, configure(vec![ConfigChange::remove::<Token>("acme", SESSION)])).unwrap();
         assert_eq!(phones(&state), [vec![], vec!["101 browser"]]);
     }

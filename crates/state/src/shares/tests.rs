@@ -99,7 +99,7 @@ fn add<T: ResourceTable>(fields: Value) -> Command {
 fn equipped() -> State {
     let mut state = with_account("1.00").at_version(5);
     let product = Product { name: "did".into(), currency: "GBP".into(), ..Product::default() };
-    state.put_resource(TenantId::PROVIDER, product);
+    state.common.put_resource(TenantId::PROVIDER, product);
     let service =
         SpeechService { name: "local".into(), url: "http://speech.example/v1".into(), ..Default::default() };
     change(&mut state, vec![ConfigChange::put("", service)]).unwrap();
@@ -397,10 +397,10 @@ fn a_nearly_full_table_has_an_alert_until_rows_go() {
     let mut state = two_tenants();
     for nth in 0..40_000 {
         let group = ChatGroup { name: format!("g{nth}"), ..ChatGroup::default() };
-        state.put_resource(TenantId(100 + nth % 100), group);
+        state.common.put_resource(TenantId(100 + nth % 100), group);
     }
     assert_raised(&state, AlertKind::ShareNearlyFull, None, Share::ChatGroups);
-    state.take_resource::<ChatGroup>(TenantId(100), "g0");
+    state.common.take_resource::<ChatGroup>(TenantId(100), "g0");
     assert_cleared(&state, AlertKind::ShareNearlyFull);
 }
 

@@ -127,7 +127,7 @@ impl World {
 
     fn expire_after(&mut self, minutes: u64) {
         assert!(!self.state.sms.has_expired_sms(&self.state.common));
-        self.state.time = self.state.time.plus_ms(minutes * 60_000);
+        self.state.common.time = self.state.time.plus_ms(minutes * 60_000);
         assert!(self.state.sms.has_expired_sms(&self.state.common));
         self.run(SmsAction::Expire).unwrap();
         assert!(!self.state.sms.has_expired_sms(&self.state.common));
@@ -345,7 +345,7 @@ fn an_sms_beyond_the_tenants_rate_is_deferred_and_its_repetition_is_delivered() 
         world.run(SmsAction::Receive(sms.clone())),
         Err(Refusal::LimitReached { limit: 1, .. })
     ));
-    world.state.time = world.state.time.plus_ms(60_000);
+    world.state.common.time = world.state.time.plus_ms(60_000);
     world.run(SmsAction::Receive(sms)).unwrap();
     assert_eq!(world.events.iter().map(|event| event.text.as_str()).collect::<Vec<_>>(), ["a", "b"]);
 }

@@ -87,7 +87,7 @@ fn the_mail_waits_for_a_limited_time() {
     opt_in(&mut state, true);
     change(&mut state, ConfigChange::put("acme", message("a")));
     assert!(state.outbox.mail_awaits_transcript(&state.common, ACME, "a"));
-    state.time = ClusterTime(state.time.0 + 60_000);
+    state.common.time = ClusterTime(state.time.0 + 60_000);
     assert!(!state.outbox.mail_awaits_transcript(&state.common, ACME, "a"));
 }
 

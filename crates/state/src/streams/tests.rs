@@ -36,7 +36,7 @@ fn deck(name: &str, price: Option<&str>) -> RateDeck {
 /// acme has a ringing call, and pays 0.01 for each second of a stream.
 fn ringing(balance: &str) -> State {
     let mut state = with_account(balance);
-    state.apply_version = 4;
+    state.common.apply_version = 4;
     let flow = Callflow { name: "agent".into(), display_name: None, start: "bot".into(), steps: steps() };
     let changes = vec![ConfigChange::put("", deck("retail", Some("0.60"))), ConfigChange::put("acme", flow)];
     submit(&mut state, START_MS, configure(changes)).unwrap();

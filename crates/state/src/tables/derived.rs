@@ -73,7 +73,7 @@ impl State {
     }
 
     pub(crate) fn rebuild_derived(&mut self) {
-        self.rebuild_references();
+        self.common.rebuild_references();
         self.crms.rebuild_phone_books(&self.common);
         self.sms.rebuild_derived();
         self.outbox.rebuild_derived();

@@ -80,7 +80,7 @@ macro_rules! resources {
     ($($number:tt $list:ident $type:ident since $since:tt,)*) => {
         fn fill_resources(state: &mut State) {
             $(if $type::TENANT_OWNED {
-                state.put_resource(ID, $type::default());
+                state.common.put_resource(ID, $type::default());
             })*
         }
     };
@@ -227,7 +227,7 @@ fn fill_integrations(state: &mut State) {
 
 fn filled() -> State {
     let mut state = started().at_version(5);
-    state.last_tenant = TenantId(ID.0 - 1);
+    state.common.last_tenant = TenantId(ID.0 - 1);
     commit(&mut state, configure(vec![ConfigChange::tenant(tenant(NAME)), put_extension(NAME, "101")]));
     commit(&mut state, PrivacyAction::Erase(ID, "555".into()).into());
     for fill in [fill_phones, fill_billing, fill_commerce, fill_messaging, fill_integrations, fill_resources]
@@ -253,7 +253,7 @@ fn a_deleted_tenant_leaves_nothing_behind() {
     (state.nodes, state.numbers, state.privacy) = Default::default();
     state.commerce.edit().payments.clear();
     state.billing.edit().former_tenants.clear();
-    state.last_tenant = TenantId(0);
+    state.common.last_tenant = TenantId(0);
     let rest = format!("{state:?}");
     assert!(!names_the_tenant(&rest), "{rest}");
 }
@@ -285,11 +285,11 @@ fn a_reseller_stays_while_a_gateway_or_a_sign_up_page_has_its_name() {
     let fills: [fn(&mut State); 2] = [
         |state| {
             let gateway = PaymentGateway { name: "a".into(), reseller: "acme".into(), ..Default::default() };
-            state.put_resource(TenantId::PROVIDER, gateway);
+            state.common.put_resource(TenantId::PROVIDER, gateway);
         },
         |state| {
             let page = SignupPage { name: "a".into(), reseller: "acme".into(), ..Default::default() };
-            state.put_resource(TenantId::PROVIDER, page);
+            state.common.put_resource(TenantId::PROVIDER, page);
         },
     ];
     let removal = [ConfigChange::remove::<Tenant>("acme", "acme")];

@@ -226,7 +226,7 @@ fn new_member(state: &mut State, import: &Import, one: &ArchivedTenant) -> Resul
     let id = id.or_else(|| state.last_tenant.0.checked_add(1).map(TenantId));
     let id = id.ok_or_else(|| invalid("tenants", reason!(TooMany, "ids ran out")))?;
     let last = state.last_tenant.max(id);
-    state.last_tenant = last;
+    state.common.last_tenant = last;
     let ledger = state.imports.member(id).and_then(|former| former.ledger);
     Ok(Member { source: one.id, id, birth: one.birth, is_known: copy == Some(id), ledger, calls: Money(0) })
 }

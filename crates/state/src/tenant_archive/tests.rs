@@ -150,7 +150,7 @@ fn a_tenant_arrives_staged_under_a_new_id_and_no_repeated_step_doubles_anything(
     source.adjust(5);
     let sound = FileHash([7; 32]);
     let recording = Recording { id: "a".into(), sound, ..Recording::default() };
-    source.state.put_resource(TenantId(1), recording.clone());
+    source.state.common.put_resource(TenantId(1), recording.clone());
     let steps = source.export(target.id, false);
     assert_eq!(target.conflicts(&steps), Vec::<String>::new());
     target.import(&steps[..4]);
@@ -193,6 +193,7 @@ fn a_greeting_adds_no_conflict_to_that_of_its_tenant() {
     let (mut source, mut target) = (Cluster::with_acme(1), Cluster::without_acme(2));
     source
         .state
+        .common
         .put_resource(TenantId(1), Object { name: "101:standard".into(), bytes: 1, ..Object::default() });
     target.change(vec![ConfigChange::remove::<RateDeck>("", "retail")]);
     assert_eq!(target.conflicts(&source.export(target.id, false)), ["this cluster has no rate deck retail"]);
@@ -236,7 +237,7 @@ fn a_tenant_that_returns_replaces_its_staged_copy_and_continues_its_ledger() {
     let back = away.export(home.id, true);
     assert!(home.conflicts(&back).contains(&"tenant acme already exists".to_owned()), "the copy is active");
     home.import(&back[..2]);
-    home.state.put_resource(TenantId(1), Tenant { staged: Some(true), ..paying("acme", "") });
+    home.state.common.put_resource(TenantId(1), Tenant { staged: Some(true), ..paying("acme", "") });
     home.import(&back[..3]);
     assert!(home.state.imports.is_ahead(TenantId(1)));
     home.import(&back);

@@ -106,7 +106,7 @@ mod tests {
     #[test]
     fn a_caller_is_blocked_unless_the_tenant_has_made_an_emergency_call() {
         let (mut state, acme) = (started().at_version(5), TenantId(1));
-        state.put_resource(acme, blocking(&["+44870*", "+442079460999", "anonymous"]));
+        state.common.put_resource(acme, blocking(&["+44870*", "+442079460999", "anonymous"]));
         for caller in ["+448701234567", "08701234567", "+442079460999", "anonymous", "Restricted"] {
             assert!(blocking_entry(&state, acme, caller).is_some(), "{caller}");
         }

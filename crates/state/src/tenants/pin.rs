@@ -106,7 +106,7 @@ mod tests {
     #[test]
     fn a_pin_locks_for_half_an_hour_and_a_correct_pin_resets_the_count() {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let own = Extension { pin: Some(Secret("4711".into())), ..extension("102") };
         run_at(&mut state, 1_000, propose(1, 100, configure(vec![ConfigChange::put("acme", own)])));
         let mut seq = 100;

@@ -105,7 +105,7 @@ fn a_tenant_returns_from_a_snapshot_with_its_id_account_and_did_but_without_toke
     let mut state = office();
     state.billing.start_books(&state.common, ACME);
     let before = state.clone();
-    state.put_resource(ACME, Token { id: "ci".into(), ..Token::default() });
+    state.common.put_resource(ACME, Token { id: "ci".into(), ..Token::default() });
     let id = delete::<Tenant>(&mut state, "acme");
     assert_eq!(state.numbers.held().get(DID).unwrap().state, NumberState::Aging);
     let mut state = State::decode_snapshot(&state.encode_snapshot(), ApplyVersion(5)).unwrap();
@@ -261,7 +261,7 @@ fn a_tenant_beyond_its_share_loses_only_its_own_oldest_entries() {
     change(&mut state, vec![ConfigChange::remove::<Tenant>("", "globex")]);
     let bytes = 64 * MIB * collect::FILE_DIVISOR * 2 / 5;
     for name in ["a", "b", "c"] {
-        state.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
+        state.common.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
         delete::<Object>(&mut state, name);
     }
     let keys: Vec<&str> = state.trash.entries.values().map(|entry| entry.key.as_str()).collect();
@@ -331,7 +331,7 @@ fn an_operators_sizes_bound_a_tenant_and_the_cluster() {
     set_limits(&mut state, json!({"standard": 3}));
     for name in ["a", "b", "c"] {
         let bytes = MIB * collect::FILE_DIVISOR;
-        state.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
+        state.common.put_resource(ACME, Object { name: name.into(), bytes, ..Object::default() });
         delete::<Object>(&mut state, name);
     }
     assert_eq!((state.trash.ids_of(ACME).count(), Share::TrashMb.used_by(&state, ACME)), (2, 3));
@@ -342,7 +342,9 @@ fn an_operators_sizes_bound_a_tenant_and_the_cluster() {
 #[test]
 fn an_entry_names_who_deleted_it_until_that_person_is_erased() {
     let (mut state, email) = (office(), "bob@acme.example");
-    state.put_resource(ACME, User { email: email.into(), extension: Some("102".into()), ..User::default() });
+    state
+        .common
+        .put_resource(ACME, User { email: email.into(), extension: Some("102".into()), ..User::default() });
     let mut proposal =
         propose(1, state.position + 100, configure(vec![ConfigChange::remove::<Extension>("acme", "101")]));
     proposal.principal = Principal::Token(email.into());

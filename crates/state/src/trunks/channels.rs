@@ -139,7 +139,7 @@ mod tests {
     #[test]
     fn calls_to_a_pbx_never_exceed_its_channels() {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let known = state.extension(TenantId(1), "102").unwrap().clone();
         let pbx = Some(Box::new(Pbx { channels: Some(2), ..Pbx::default() }));
         let put = ConfigChange::put("acme", Extension { pbx, ..known });
@@ -156,7 +156,7 @@ mod tests {
     /// A state with a two-channel trunk, and a function that applies a command and returns its outcome.
     fn with_two_channels() -> (State, impl FnMut(&mut State, u64, Command) -> Outcome) {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let trunk = |name: &str, channels| Trunk {
             name: name.into(),
             proxy: "sip:192.0.2.1".into(),
@@ -211,9 +211,9 @@ mod tests {
     #[test]
     fn calls_to_short_numbers_never_exceed_the_channels_of_an_own_trunk() {
         let (mut state, mut apply) = with_two_channels();
-        state.apply_version = 5;
+        state.common.apply_version = 5;
         let small = state.find::<Trunk>(TenantId::PROVIDER, "small").unwrap().clone();
-        state.put_resource(TenantId::PROVIDER, Trunk { tenant: Some("acme".into()), ..small });
+        state.common.put_resource(TenantId::PROVIDER, Trunk { tenant: Some("acme".into()), ..small });
         let short = |id: u64| {
             let attempts = vec![out(1, "small", "555")];
             create_call_with(id, CallChange { attempts, ..CallChange::default() })

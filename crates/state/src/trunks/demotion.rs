@@ -265,7 +265,7 @@ mod tests {
 
     fn expecting(expected: QualityThresholds) -> State {
         let mut state = started();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let trunk =
             Trunk { name: "first".into(), proxy: "sip:192.0.2.1".into(), expected, ..Trunk::default() };
         run(&mut state, propose(1, 90, configure(vec![ConfigChange::put("", trunk)])));

@@ -147,7 +147,7 @@ mod tests {
     #[test]
     fn a_pin_admits_a_participant_and_the_moderator_pin_admits_a_moderator() {
         let mut state = fixture::state();
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let try_pin = |state: &State, by: Option<&str>, pin: &str| {
             admission(state, (TenantId(1), CallId(77), by), "board", pin)
         };
@@ -195,7 +195,7 @@ mod tests {
             open(false),
             "PSTN callers cannot lock extensions out"
         );
-        state.time = state.time.plus_ms(31 * 60_000);
+        state.common.time = state.time.plus_ms(31 * 60_000);
         assert_eq!(try_pin(&state, None, "4711"), open(false));
     }
 }

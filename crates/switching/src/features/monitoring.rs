@@ -84,7 +84,7 @@ mod tests {
     #[test]
     fn an_attempt_is_audited_as_refused_only_if_the_caller_lacks_the_right() {
         let mut state = fixture::state();
-        state.apply_version = 3;
+        state.common.apply_version = 3;
         let mut audit_for = |role: &str| {
             let user = json!({"email": "ann@acme.example", "role": role, "extension": "101"});
             let changes = vec![ConfigChange::put("acme", serde_json::from_value::<User>(user).unwrap())];

@@ -52,7 +52,7 @@ mod tests {
 
     fn with_night_mode() -> State {
         let mut state = fixture::state();
-        state.apply_version = 5;
+        state.common.apply_version = 5;
         let (name, code, auto_off) = ("main".into(), "*281".into(), "07:00".into());
         let mode = NightMode { name, code, auto_off, extensions: vec!["101".into()], ..NightMode::default() };
         let key = |id: &str, code: &str| Subscription {

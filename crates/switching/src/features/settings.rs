@@ -295,7 +295,7 @@ mod tests {
     #[test]
     fn a_feature_code_toggles_its_setting() {
         let (mut state, node) = (fixture::state(), fixture::Node::default());
-        state.apply_version = 2;
+        state.common.apply_version = 2;
         let mut dial = |setting: Setting| {
             let (prompt, command) = set(&node.context(&state, 1_000), TenantId(1), "101", &setting).unwrap();
             fixture::apply(&mut state, 1_000, command);

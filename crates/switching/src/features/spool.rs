@@ -51,7 +51,7 @@ mod tests {
         assert_eq!(overflow(&state, TenantId(1), &message), None);
         set_share(&mut state, 0);
         assert_eq!(overflow(&state, TenantId(1), &message), Some(Overflow::Wait));
-        state.time = state.time.plus_ms(KEY_KEPT_MS);
+        state.common.time = state.time.plus_ms(KEY_KEPT_MS);
         assert_eq!(overflow(&state, TenantId(1), &message), Some(Overflow::Discard));
     }
 }

@@ -467,13 +467,13 @@ mod tests {
     #[test]
     fn the_start_and_the_end_of_a_calendar_event_are_notified() {
         let (mut busy, mut state) = (BusyExtensions::default(), state_with_subscription("101"));
-        state.apply_version = 3;
+        state.common.apply_version = 3;
         for (now, until) in [(2_000, 10_000), (12_000, 0)] {
             let calendar =
                 serde_json::from_value(serde_json::json!({"url": "https://calendar.example/a.ics"}));
             let own = state.extension(TenantId(1), "101").unwrap().clone();
             let own = Extension { calendar: calendar.unwrap(), busy_until: ClusterTime(until), ..own };
-            state.time = ClusterTime(now);
+            state.common.time = ClusterTime(now);
             busy.follow(&Arc::new(state.clone()));
             apply(&mut state, now, Command::Configure { changes: vec![ConfigChange::put("acme", own)] });
             let affected = busy.follow(&Arc::new(state.clone()));

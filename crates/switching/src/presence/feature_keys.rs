@@ -180,7 +180,7 @@ mod tests {
 
     fn acme() -> State {
         let mut state = fixture::state();
-        state.apply_version = 5;
+        state.common.apply_version = 5;
         state
     }
 

@@ -91,10 +91,10 @@ fn a_binding_notes_the_device_whose_credentials_it_has() {
          response=\"r\", qop=auth, cnonce=\"c\", nc=00000001"
     );
     let request = |cseq| register("101", "acme.example", cseq, &[A, credentials.as_str()]);
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     assert_eq!(done(&mut state, 2_000, &request(1)), ["bind"]);
     assert_eq!(done(&mut state, 2_000, &request(2)), ["refresh"], "version 2 cannot hold the device");
-    state.apply_version = 3;
+    state.common.apply_version = 3;
     assert_eq!(done(&mut state, 2_000, &request(3)), ["bind"]);
     assert_eq!(state.registrations.bindings_of(TenantId(1), "101").next().unwrap().spec.device, MAC);
     assert_eq!(done(&mut state, 2_000, &request(4)), ["refresh"]);

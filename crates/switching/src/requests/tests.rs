@@ -267,7 +267,7 @@ fn an_emergency_call_is_accepted_by_a_node_that_rejects_other_calls() {
 fn a_phone_that_registered_with_sha256_is_never_offered_md5_alone() {
     let offers_sha256_after_retries = |uses_sha256| {
         let mut harness = Harness::new();
-        harness.state.apply_version = 3;
+        harness.state.common.apply_version = 3;
         let binding =
             tandem_state::NewBinding { uses_sha256, user_agent: String::new(), ..fixture::binding() };
         let node_epoch = tandem_state::NodeEpoch(1);

@@ -183,7 +183,7 @@ mod tests {
     /// A state in which acme's 102 is a PBX with one DID.
     fn state(pbx: Pbx) -> State {
         let mut state = fixture::state();
-        state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+        state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
         let existing = state.extension(ACME, "102").unwrap().clone();
         let to = NumberTarget::Extension("102".into());
         let changes = vec![

@@ -63,7 +63,7 @@ impl Replica {
     }
 
     pub(in crate::storage::archive) fn add(&mut self, payload: ArchivePayload, stream: Stream) {
-        self.state.position += 1;
+        self.state.common.position += 1;
         let position = self.state.position;
         let head = self.state.archive.edit().heads.entry(stream).or_default();
         let record = Archived::from(ArchiveRecord { stream, seq: head.count, position, payload });
@@ -93,10 +93,10 @@ impl Replica {
 
     /// Expires the first `count` CDRs and events in the state.
     pub(in crate::storage::archive) fn expire(&mut self, count: u64) {
-        self.state.time = ClusterTime(1_001 + count);
+        self.state.common.time = ClusterTime(1_001 + count);
         for (name, stream) in [("cdrs", Stream::Cdrs), ("events", Stream::Events)] {
             let rule = Retention { name: name.into(), keep: "1s".parse().unwrap(), allow_short: true };
-            self.state.edit().0.retention.insert((TenantId::PROVIDER, name.into()), Arc::new(rule));
+            self.state.common.edit().0.retention.insert((TenantId::PROVIDER, name.into()), Arc::new(rule));
             let expiry = self.archive().next_expiry(&self.state, stream, u64::MAX).unwrap().unwrap();
             assert_eq!(expiry.floor.head.count, count);
             self.state.privacy.edit().streams.entry(stream).or_default().floor = expiry.floor;

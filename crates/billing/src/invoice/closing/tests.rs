@@ -541,7 +541,7 @@ fn the_audit_finds_each_kind_of_difference() {
     let key = |number: &str| (TenantId::PROVIDER, number.to_owned());
 
     let again = Invoice { number: "00000002".into(), ..invoice };
-    provider.state.edit().0.invoices.insert(key("00000002"), again.into());
+    provider.state.common.edit().0.invoices.insert(key("00000002"), again.into());
     let found = provider.differences().join("; ");
     for part in ["charges by 6.00", "00000001 and 00000002 cover", "ledger's by 1.00"] {
         assert!(found.contains(part), "{found}");

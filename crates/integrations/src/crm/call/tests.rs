@@ -16,7 +16,7 @@ fn office() -> State {
     for number in ["101", "102"] {
         let email = format!("{number}@acme.example");
         let extension = Extension { number: number.into(), email, ..Extension::default() };
-        view.edit().0.extensions.insert((ACME, number.to_owned()), Arc::new(extension));
+        view.common.edit().0.extensions.insert((ACME, number.to_owned()), Arc::new(extension));
     }
     view
 }

@@ -166,7 +166,7 @@ fn an_owner_hands_a_connected_call_only_to_a_node_that_takes_calls() {
         run(&mut state, propose(2, 190, hand_over(1, 3))).outcomes[0].is_err(),
         "the proposer is not the owner"
     );
-    state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
     state.calls.active.get_mut(&CallId(1)).unwrap().invite = Some(Invite::from(&b"INVITE"[..]));
     let applied = run(&mut state, propose(1, 196, hand_over(1, 3)));
     assert_eq!(moves(&applied), [(1, 3, moved(2, true))]);
@@ -316,7 +316,7 @@ fn after_a_long_power_cut_calls_end_as_of_their_nodes_loss() {
 #[test]
 fn conference_participants_fail_over_to_the_same_node() {
     let mut state = three_nodes();
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     for id in [1, 3, 4, 5] {
         let Command::CreateCall { node_epoch, call, invite } = create_call_with(id, CallChange::default())
         else {
@@ -357,7 +357,7 @@ fn conference_participants_fail_over_to_the_same_node() {
 fn a_call_leaves_its_site_for_a_node_that_has_its_address_family() {
     let mut state = three_nodes();
     let apply_version = crate::tables::NEWEST_APPLY_VERSION;
-    state.apply_version = apply_version;
+    state.common.apply_version = apply_version;
     for (id, addresses) in [(NodeId(2), "192.0.2.2"), (NodeId(3), "192.0.2.3 2001:db8::3")] {
         let access = PhoneAccess {
             transport: Transport::Udp,

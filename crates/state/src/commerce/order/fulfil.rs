@@ -267,7 +267,9 @@ fn take_back_items(
     }
     state.change_all(step, changes.iter())?;
     for item in &order.items {
-        state.update_handset(&item.mac, |one| one.order = one.order.filter(|by| *by != (tenant, order.id)));
+        state
+            .common
+            .update_handset(&item.mac, |one| one.order = one.order.filter(|by| *by != (tenant, order.id)));
     }
     Ok(())
 }

@@ -5,7 +5,7 @@ use crate::commerce::bank::*;
 
 fn shop() -> Shop {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     shop
 }
 
@@ -86,7 +86,7 @@ fn a_forgotten_transfer_cannot_be_imported_again_and_an_unassigned_one_stays() {
     let old = today(&shop);
     import(&mut shop, TenantId::PROVIDER, (&old, 1), Vec::new()).unwrap();
     import(&mut shop, TenantId::PROVIDER, (&old, 2), vec![part(ACME, "5")]).unwrap();
-    shop.state.time = shop.state.time.plus_ms((KEPT_DAYS + 1) * DAY_MS);
+    shop.state.common.time = shop.state.time.plus_ms((KEPT_DAYS + 1) * DAY_MS);
     let date = today(&shop);
     import(&mut shop, TenantId::PROVIDER, (&date, 1), Vec::new()).unwrap();
     let kept: Vec<u32> =

@@ -13,7 +13,7 @@ impl Shop {
     /// Each tenant has a plan, and acme a DID with a fee. `tenant` is staged from the start of the month.
     fn staging(tenant: TenantId) -> Shop {
         let mut shop = Shop::open();
-        shop.state.apply_version = 5;
+        shop.state.common.apply_version = 5;
         shop.cut_over(tenant, CutoverAction::Stage).unwrap();
         let account = json!({"rate_deck": "retail", "plans": ["office"]});
         let numbers = json!([{"number": OWN, "to": {"extension": "101"}, "product": "did"}]);
@@ -110,11 +110,11 @@ fn a_staged_tenant_reaches_nobody() {
     assert!(matches!(shop.order(ACME, &[product("ivr")]), Err(Refusal::Conflict(_))));
     assert!(matches!(shop.act(ACME, pay(PaymentMethod::Checkout, "10")), Err(Refusal::Conflict(_))));
     let hook = Webhook { name: "all".into(), ..Webhook::default() };
-    shop.state.put_resource(ACME, hook);
+    shop.state.common.put_resource(ACME, hook);
     let (id, calls) = ("a".to_owned(), "101".to_owned());
     let wake_up =
         ScheduledCall { id, calls, to: ScheduledTarget::WakeUp, at: shop.state.time, ..Default::default() };
-    shop.state.put_resource(ACME, wake_up.clone());
+    shop.state.common.put_resource(ACME, wake_up.clone());
     let message = VoicemailMessage { id: "m".into(), extension: "101".into(), ..Default::default() };
     let mail = Mail { message: "m".into(), to: "ann@acme.example".into() };
     shop.run(configure(vec![ConfigChange::put("acme", message), ConfigChange::put("acme", mail)])).unwrap();

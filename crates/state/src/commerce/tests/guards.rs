@@ -15,7 +15,7 @@ impl Shop {
     /// Acme is on probation. Ann has confirmed her address, and the newcomer has not.
     fn on_probation() -> Shop {
         let mut shop = Shop::open();
-        shop.state.apply_version = 5;
+        shop.state.common.apply_version = 5;
         let probation = Probation { until: None, daily_spend: money("5"), numbers: 1 };
         shop.state.commerce.customers.entry(ACME).or_default().probation = Some(probation);
         let users = [user(ANN, false), user(NEWCOMER, true)].map(|one| ConfigChange::put("acme", one));
@@ -103,7 +103,7 @@ fn the_daily_limit_withholds_the_mail_until_the_next_day() {
 #[test]
 fn before_version_5_every_mail_is_queued_and_none_is_counted() {
     let mut shop = Shop::on_probation();
-    shop.state.apply_version = 4;
+    shop.state.common.apply_version = 4;
     assert_eq!(shop.leave_message(NEWCOMER), None);
     assert_eq!(shop.state.commerce.customer(ACME).daily_use, None);
 }

@@ -175,7 +175,7 @@ fn an_invoice_is_collected_from_the_saved_card_and_a_chargeback_reopens_it() {
 /// An account has ordered a number for 2.00, and leaves 5.00 of its invoice of 15.00 unpaid.
 fn in_debt_for_an_order() -> (Shop, u64, String) {
     let mut shop = Shop::open();
-    shop.state.apply_version = 4;
+    shop.state.common.apply_version = 4;
     shop.apply(json!({"products": [{"name": "did", "monthly": "0"}, {"name": "ivr", "monthly": "13"}]}))
         .unwrap();
     shop.order(ACME, &[product("ivr")]).unwrap();
@@ -255,7 +255,7 @@ fn undoing_an_order_refunds_the_share_of_its_fee_that_is_not_credited() {
         TenantAction::IssueCreditNote { invoice, amount, reason: "goodwill".into(), files: Box::new(files) },
     )
     .unwrap();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     undo(&mut shop, order);
     // The note has returned 6 of 15, so 9 fifteenths of the fee of 2.00 are left.
     assert_eq!(shop.ledger.last().unwrap().entry.amount, money("1.20"));
@@ -305,7 +305,7 @@ fn a_backfill_completes_an_invoice_once_and_replaces_no_file() {
     use crate::config::Invoice;
 
     let (mut shop, number) = in_debt();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let stored = |shop: &Shop| shop.state.find::<Invoice>(TenantId::PROVIDER, &number).unwrap().clone();
     let backfill = |file: u8| -> Command {
         let (invoice, file, fault) = (number.clone(), Some(FileHash([file; 32])), "is wrong".to_owned());

@@ -195,7 +195,7 @@ fn a_new_customers_order_waits_for_the_payment_and_then_expires() {
 #[test]
 fn a_failed_order_stores_fixed_words_and_shows_the_reason() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let id = shop.order(ACME, &[number(SUPPLIED)]).unwrap();
     let mut order = shop.state.commerce.order(ACME, id).unwrap().clone();
     order.items[0].line.to = None;

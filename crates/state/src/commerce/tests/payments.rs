@@ -128,7 +128,7 @@ fn a_bank_transfer_is_entered_once() {
 #[test]
 fn references_are_compared_without_case_and_spacing() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 4;
+    shop.state.common.apply_version = 4;
     let is_booked = ["st 1/1", "ST 1/1 ", "St1 / 1", "st 1/2"].map(|reference| {
         let (method, amount, reference) = (PaymentMethod::BankTransfer, money("5"), reference.to_owned());
         let transfer = NewPayment { method, amount, reference, ..NewPayment::default() };
@@ -141,7 +141,7 @@ fn references_are_compared_without_case_and_spacing() {
 fn a_lost_dispute_keeps_the_part_that_did_not_come_back_in_any_order() {
     for amounts in [["20", "12"], ["12", "20"]] {
         let mut shop = Shop::open();
-        shop.state.apply_version = 5;
+        shop.state.common.apply_version = 5;
         let id = shop.act(ACME, pay(PaymentMethod::Checkout, "20")).unwrap();
         for amount in amounts.map(money) {
             let disputes = vec![Dispute { reference: "dp_1".into(), amount, is_reinstated: false }];
@@ -154,7 +154,7 @@ fn a_lost_dispute_keeps_the_part_that_did_not_come_back_in_any_order() {
 #[test]
 fn automatic_top_ups_stop_after_four_declines_in_a_row() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     save_card(&mut shop);
     let auto_top_up = Some(AutoTopUp { below: money("100"), amount: money("10"), daily_limit: money("25") });
     let settings =
@@ -173,7 +173,7 @@ fn automatic_top_ups_stop_after_four_declines_in_a_row() {
 #[test]
 fn a_collection_is_raised_to_the_gateways_minimum_and_step() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let gateway = shop.state.gateway_for(ACME).unwrap().clone();
     for (due, currency, collected) in [
         ("0.02", "GBP", "0.30"),

@@ -9,7 +9,7 @@ const BIG_S: u32 = 1_000 * 60;
 /// `ACME` has 100.00. Beside `office` at 10.00, the plans are `small` at 1.00, and `big` at 30.00 with free minutes.
 pub(super) fn shop() -> Shop {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let plans = json!([
         {"name": "small", "currency": "GBP", "monthly": "1", "public": true},
         {"name": "big", "currency": "GBP", "monthly": "30", "public": true, "free_minutes": 1000},

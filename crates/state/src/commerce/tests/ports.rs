@@ -71,7 +71,7 @@ fn a_ported_out_number_is_neither_billed_nor_sold_again() {
 #[test]
 fn porting_fees_are_reserved_from_the_submission_until_each_number_has_moved_or_stays() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let credit =
         |shop: &Shop| shop.state.billing.available_credit(&shop.state.common, &shop.state.commerce, ACME);
     let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST, SECOND])).unwrap();
@@ -91,7 +91,7 @@ fn porting_fees_are_reserved_from_the_submission_until_each_number_has_moved_or_
 #[test]
 fn a_status_that_staff_set_lasts_until_the_supplier_has_news() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST])).unwrap();
     let poll = |shop: &mut Shop, state| {
         let (number, supplier_ref, reason) = (FIRST.into(), "order-1".into(), String::new());
@@ -111,7 +111,7 @@ fn a_status_that_staff_set_lasts_until_the_supplier_has_news() {
 #[test]
 fn a_partial_port_leaves_the_account_a_billing_number() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let mut is_accepted = |billing: &str, new: &str| {
         let holder =
             json!({"remaining_numbers": "keep", "billing_number": billing, "new_billing_number": new});
@@ -126,7 +126,7 @@ fn a_partial_port_leaves_the_account_a_billing_number() {
 #[test]
 fn a_requirement_is_added_once() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let id = submit(&mut shop, ACME, form(PortDirection::In, &[FIRST])).unwrap();
     let asked = vec![PortRequirement { id: "tax-id".into(), ..PortRequirement::default() }];
     for _ in 0..2 {
@@ -138,7 +138,7 @@ fn a_requirement_is_added_once() {
 #[test]
 fn a_port_order_needs_credit_for_a_month_of_its_numbers_and_later_orders_count_them() {
     let mut shop = Shop::open();
-    shop.state.apply_version = 5;
+    shop.state.common.apply_version = 5;
     let lacks_credit = |outcome: Result<u64, Refusal>| matches!(outcome, Err(Refusal::PaymentRequired(_)));
     // Each number needs 3.00 for its port and 1.00 for a month.
     let three = form(PortDirection::In, &[FIRST, SECOND, "+441134960003"]);

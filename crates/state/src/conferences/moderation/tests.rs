@@ -26,7 +26,7 @@ fn join(id: u64, node: u64, moderates: bool) -> Command {
 
 fn acme() -> State {
     let mut state = started();
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     let room = Conference { name: "board".into(), ..Conference::default() };
     run(&mut state, propose(1, 50, configure(vec![ConfigChange::put("acme", room)])));
     state

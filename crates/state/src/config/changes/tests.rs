@@ -126,7 +126,7 @@ fn a_changed_domain_removes_the_bindings_and_frees_the_old_one() {
 #[test]
 fn an_extension_that_a_number_routes_to_cannot_be_removed() {
     let mut state = started();
-    state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
     outcome(&mut state, 90, vec![put_number("acme", "+4420", "101")]).unwrap();
     let refused = outcome(&mut state, 91, vec![remove_extension("acme", "101")]);
     assert_eq!(refused.unwrap_err().to_string(), "extension acme/101: is referred to by number +4420");
@@ -193,7 +193,7 @@ fn tenant_resources_are_refused_for_the_provider() {
 #[test]
 fn voicemail_and_its_files_are_kept_until_the_extension_is_removed() {
     let mut state = started();
-    state.apply_version = crate::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = crate::tables::NEWEST_APPLY_VERSION;
     let message =
         VoicemailMessage { id: "1a".into(), extension: "101".into(), ..VoicemailMessage::default() };
     let put = |extension: &str| {

@@ -126,7 +126,7 @@ fn passwords_are_hashed_for_the_domain_that_the_tenant_will_have() {
 #[test]
 fn a_desk_phone_gets_a_password_for_a_new_domain_and_keeps_its_former_one_for_a_while() {
     let mut state = started();
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     let phone = r#"{"tenants": [{"name": "acme", "devices": [{"mac": "001565aabbcc", "vendor": "yealink",
         "model": "t54w"}]}]}"#;
     applied(&mut state, &read(phone), false);
@@ -244,11 +244,11 @@ fn provider_resources_are_applied_and_pruned_like_tenants() {
 fn neither_an_earlier_plan_nor_an_earlier_export_switches_a_night_mode() {
     let (mut state, acme) = (started().at_version(5), TenantId(1));
     let off = NightMode { name: "main".into(), active: Some(false), ..NightMode::default() };
-    state.put_resource(acme, off.clone());
+    state.common.put_resource(acme, off.clone());
     let export = state.export_config(true);
     let file = read(r#"{"tenants": [{"name": "acme", "night_modes": [{"name": "main", "code": "*281"}]}]}"#);
     let changes = plan(&file, &state, false, &FakeEnv).unwrap().changes;
-    state.put_resource(acme, off.switched(true, None));
+    state.common.put_resource(acme, off.switched(true, None));
     assert!(run(&mut state, propose(1, 500, configure(changes))).outcomes[0].is_ok());
     let stored = state.find::<NightMode>(acme, "main").unwrap();
     assert_eq!((stored.code.as_str(), stored.active), ("*281", Some(true)));

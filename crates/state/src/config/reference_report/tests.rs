@@ -138,7 +138,7 @@ fn only_an_operator_learns_of_the_providers_users() {
     let mut state = started();
     for (email, extension) in [("ann@provider.example", "102"), ("ben@provider.example", "777")] {
         let user = json!({"email": email, "role": "operator", "tenant": "acme", "extension": extension});
-        state.put_resource(TenantId::PROVIDER, serde_json::from_value::<User>(user).unwrap());
+        state.common.put_resource(TenantId::PROVIDER, serde_json::from_value::<User>(user).unwrap());
     }
     let warning = "user ben@provider.example: extension names 777, which is not an extension";
     assert_eq!(report(&state).dangling(ACME), [warning]);

@@ -98,7 +98,7 @@ fn a_suppliers_did_is_a_task_only_after_a_failure() {
     let mut office = Office::new();
     let supplier =
         NumberSupplier { name: "telnyx".into(), kind: SupplierKind::Telnyx, ..NumberSupplier::default() };
-    office.0.put_resource(TenantId::PROVIDER, supplier);
+    office.0.common.put_resource(TenantId::PROVIDER, supplier);
     office.0.numbers.hold_number(&office.0.common, FIRST, NumberState::InService, ACME).supplier =
         "telnyx".into();
     for stage in [Filed, Sent] {

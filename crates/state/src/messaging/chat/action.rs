@@ -122,7 +122,9 @@ impl State {
             ChatAction::Read { tenant, extension, conversation, number } => {
                 self.chat.mark_read(step, *tenant, extension, conversation, *number);
             }
-            ChatAction::Delivered(tenant, id) => drop(self.take_resource::<InstantMessage>(*tenant, id)),
+            ChatAction::Delivered(tenant, id) => {
+                drop(self.common.take_resource::<InstantMessage>(*tenant, id))
+            }
             ChatAction::Relay(tenant, text) => {
                 relay_to_phones(&mut self.common, &self.commerce, &self.registrations, *tenant, text)?
             }

@@ -148,7 +148,7 @@ mod tests {
         run(&mut state, propose(1, 90, bind("101", 1)));
         let unread = Arc::new(InstantMessage::default());
         for id in 0..OFFLINE_MAX {
-            state.edit().0.texts.insert((TenantId(2), id.to_string()), Arc::clone(&unread));
+            state.common.edit().0.texts.insert((TenantId(2), id.to_string()), Arc::clone(&unread));
         }
         for to in ["101", "102"] {
             let text =

@@ -184,7 +184,7 @@ fn the_size_the_rate_and_the_queue_for_phones_are_limited() {
     assert!(matches!(office.send("101", pair()), Err(Refusal::LimitReached { .. })));
     assert_eq!((office.waiting("102").len(), office.waiting("102")[0].1), (100, "20"));
     office.send("102", pair()).unwrap();
-    office.state.time = office.state.time.plus_ms(60_000);
+    office.state.common.time = office.state.time.plus_ms(60_000);
     office.send("101", pair()).unwrap();
 }
 

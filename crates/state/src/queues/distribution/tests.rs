@@ -20,7 +20,7 @@ fn queue(agents: &[&str]) -> Queue {
 /// A state in which tenant acme has this queue, with all its agents registered.
 fn with_queue(queue: Queue) -> State {
     let mut state = started();
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     for (seq, agent) in (20..).zip(&queue.agents) {
         let command = bind(&agent.extension, 1);
         run(&mut state, propose(1, seq, command)).outcomes[0].clone().unwrap();
@@ -132,12 +132,12 @@ fn callers_are_offered_in_order_to_the_longest_idle_agent() {
 #[test]
 fn an_agent_on_the_old_system_gets_one_caller_at_a_time_and_none_who_has_come_from_there() {
     let mut run = Run::of(queue(&["101"]));
-    run.0.apply_version = 5;
+    run.0.common.apply_version = 5;
     let old = crate::config::Trunk { name: "old".into(), tenant: Some("acme".into()), ..Default::default() };
     let acme = crate::config::Tenant { fallback_trunk: Some("old".into()), ..tenant("acme") };
-    run.0.put_resource(TenantId::PROVIDER, old);
-    run.0.put_resource(TenantId(1), acme);
-    run.0.put_resource(TenantId(1), queue(&["102"]));
+    run.0.common.put_resource(TenantId::PROVIDER, old);
+    run.0.common.put_resource(TenantId(1), acme);
+    run.0.common.put_resource(TenantId(1), queue(&["102"]));
     let mut from_there = caller(11);
     if let Command::CreateCall { call, .. } = &mut from_there {
         call.change.legs = vec![LegRecord { trunk: "old".into(), party: party("+441"), ..leg(1_011, 11) }];
@@ -504,7 +504,7 @@ fn an_agents_time_counts_from_joining_the_first_queue_to_leaving_the_last() {
 fn the_time_of_an_agent_without_any_offer_counts_from_the_upgrade() {
     let mut run = Run::of(queue(&["101"]));
     run.at(10_000, Command::Tick);
-    run.0.apply_version = 5;
+    run.0.common.apply_version = 5;
     run.0.queues.start_available_time(&run.0.common);
     run.at(25_000, Command::Tick);
     assert_eq!(run.agent_stats("101").available_ms, 15_000);
@@ -513,7 +513,7 @@ fn the_time_of_an_agent_without_any_offer_counts_from_the_upgrade() {
 #[test]
 fn the_queues_priority_comes_first_and_then_the_callers() {
     let mut run = Run::of(queue(&["101"]));
-    run.0.apply_version = 5;
+    run.0.common.apply_version = 5;
     let urgent = Queue { name: "urgent".into(), priority: Some(1), ..queue(&["101"]) };
     run.at(2_000, configure(vec![ConfigChange::put("acme", urgent)]));
     let status = |absence| Command::SetAgentStatus { tenant: ACME, number: "101".into(), absence };

@@ -10,7 +10,7 @@ const ALWAYS: &str = "101";
 /// Tenant acme with this recording quota, and with 101 always recorded.
 fn acme(quota: RecordingQuota) -> State {
     let mut state = started();
-    state.apply_version = 2;
+    state.common.apply_version = 2;
     let tenant = config::Tenant { recording: Some(quota), ..tenant("acme") };
     let always = Extension { record: Some(RecordingMode::Always), ..extension(ALWAYS) };
     let changes = vec![ConfigChange::tenant(tenant), ConfigChange::put("acme", always)];

@@ -97,7 +97,7 @@ fn an_erasure_removes_the_entry() {
 #[test]
 fn version_4_keeps_no_list() {
     let mut world = World::new();
-    world.state.apply_version = 4;
+    world.state.common.apply_version = 4;
     let keyword = super::super::opt_out::Keyword::of(&world.state, "STOP");
     assert_eq!(keyword, None);
 }

@@ -74,7 +74,9 @@ fn a_refusal_names_both_sides_of_a_collision() {
 #[test]
 fn a_table_cannot_take_the_code_of_a_night_mode() {
     let mut state = state_with(CodePreset::Tandem, Vec::new());
-    state.put_resource(ACME, NightMode { name: "main".into(), code: "*22".into(), ..NightMode::default() });
+    state
+        .common
+        .put_resource(ACME, NightMode { name: "main".into(), code: "*22".into(), ..NightMode::default() });
     let error = acme(CodePreset::Fusionpbx, &[]).check_against_state(&state, ACME).unwrap_err();
     assert!(error.why.contains("queue_toggle collides with the night mode main (*22)"), "{}", error.why);
     assert_eq!(acme(CodePreset::Freepbx, &[]).check_against_state(&state, ACME), Ok(()));

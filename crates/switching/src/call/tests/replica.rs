@@ -29,7 +29,7 @@ impl Replica {
     /// has PINs, and the tenant may record calls.
     pub(super) fn new() -> Replica {
         let mut state = fixture::state();
-        state.apply_version = 3;
+        state.common.apply_version = 3;
         let queue = json!({"name": "support", "agents": ["102"]});
         let conference = json!({"name": "board", "pin": "4711", "moderator_pin": "0815"});
         let user = |number| {

@@ -13,7 +13,7 @@ pub(crate) const APNS: &str =
 /// A state with an APNs service and a Web Push service.
 pub(crate) fn state() -> State {
     let mut state = fixture::state();
-    state.apply_version = 4;
+    state.common.apply_version = 4;
     let services = [
         json!({"name": "ios", "kind": "apns", "app": "com.example.phone", "team_id": "TEAM", "key_id": "K",
             "private_key": "key"}),

@@ -32,7 +32,7 @@ fn register(state: &mut State, node: u64, call_id: &str, key: &BindingKey, devic
     let (flow, bound) = (flow(node), state.registrations.bindings_of(TenantId(1), "101").collect::<Vec<_>>());
     let key =
         Registration { key: key.clone(), call_id, flow: &flow, is_removal: false }.resolve(state, &bound);
-    state.position += 1;
+    state.common.position += 1;
     let (call_id, device) = (call_id.to_owned(), device.to_owned());
     let spec = NewBinding { key: key.clone(), call_id, flow, device, ..fixture::binding() };
     let binding = Binding { spec, revision: Revision(state.position), since: ClusterTime(0) };

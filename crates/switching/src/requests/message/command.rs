@@ -95,7 +95,7 @@ mod tests {
 
     fn state() -> State {
         let mut state = fixture::state();
-        state.apply_version = 4;
+        state.common.apply_version = 4;
         let group = |name: &str, member: &str| {
             let group = ChatGroup { name: name.into(), members: vec![member.into()], ..ChatGroup::default() };
             ConfigChange::put("acme", group)
@@ -151,7 +151,7 @@ mod tests {
     #[test]
     fn a_cluster_that_is_being_upgraded_only_stores_the_message_for_the_phones() {
         let mut state = fixture::state();
-        state.apply_version = 3;
+        state.common.apply_version = 3;
         assert!(matches!(command(&state, "102", "text/plain", "Hi"), Ok(Command::Configure { .. })));
     }
 }

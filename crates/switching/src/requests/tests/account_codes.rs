@@ -13,7 +13,7 @@ const CLIENT: &str = "+441134960000";
 /// acme requires the code 47.
 fn law_firm() -> Harness {
     let mut harness = Harness::with_a_carrier();
-    harness.state.apply_version = 5;
+    harness.state.common.apply_version = 5;
     let account_codes = AccountCodes { required: true, allowed: vec!["47".into()] }.normalized();
     let acme = Tenant { account_codes, ..harness.state.tenant(ACME).unwrap().clone() };
     apply(&mut harness.state, 2_000, Command::Configure { changes: vec![ConfigChange::tenant(acme)] });

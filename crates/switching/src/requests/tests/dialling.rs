@@ -37,7 +37,7 @@ fn did(tenant: &str, number: &str) -> ConfigChange {
 /// acme pays for its calls, and has the trunk `own` for +49 and the fallback trunk `old`. No phone is registered.
 fn moving() -> Harness {
     let mut harness = Harness::new();
-    harness.state.apply_version = 5;
+    harness.state.common.apply_version = 5;
     let deck =
         json!({"name": "retail", "currency": "GBP", "rates": [{"prefix": "+4", "per_minute": "0.10"}]});
     let acme = json!({"name": "acme", "domain": "acme.example", "currency": "GBP", "fallback_trunk": "old",

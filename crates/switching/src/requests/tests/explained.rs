@@ -49,7 +49,7 @@ fn deck(name: &str, prefix: &str, per_minute: i64, below_cost: bool) -> ConfigCh
 
 fn harness(world: &World) -> Harness {
     let mut harness = Harness::with_a_carrier();
-    harness.state.apply_version = tables::NEWEST_APPLY_VERSION;
+    harness.state.common.apply_version = tables::NEWEST_APPLY_VERSION;
     let limits = SpendLimits { daily: world.daily.map(billing::money::Money), ..SpendLimits::default() };
     let terms = AccountSettings {
         balance: billing::money::Money(world.balance),

@@ -29,7 +29,7 @@ fn change(harness: &mut Harness, changes: Vec<ConfigChange>) {
 /// Both tenants share a host, and have the extension 103 with logins only. acme keeps 101 and 102, and has an alias.
 fn migrated() -> Harness {
     let mut harness = Harness::with_a_carrier();
-    harness.state.apply_version = 5;
+    harness.state.common.apply_version = 5;
     let sharing = |id: u32| Tenant {
         shared_hosts: Some(vec![SHARED.into()]),
         ..harness.state.tenant(TenantId(id)).unwrap().clone()

@@ -28,7 +28,7 @@ fn send(harness: &mut Harness, (method, to): (&str, &str), headers: &str, body: 
 /// A harness with a rule against the old firmware.
 fn harness() -> Harness {
     let mut harness = Harness::with_a_carrier();
-    harness.state.apply_version = 4;
+    harness.state.common.apply_version = 4;
     let (name, model, reason) = ("old".into(), "T46S".into(), "Update to \"66.86\"".into());
     let rule = DeniedPhone { name, model, firmware_max: "66.85".into(), reason, ..DeniedPhone::default() };
     apply(&mut harness.state, 2_000, Command::Configure { changes: vec![ConfigChange::put("", rule)] });

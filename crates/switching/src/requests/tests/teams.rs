@@ -11,7 +11,7 @@ const ANN: &str = "+442079460101";
 #[test]
 fn a_teams_user_makes_an_emergency_call_without_a_quorum() {
     let mut harness = Harness::with_a_carrier();
-    harness.state.apply_version = 4;
+    harness.state.common.apply_version = 4;
     let trunk = json!({"name": "teams", "preset": "teams", "proxy": "sips:192.0.2.50", "from": ["192.0.2.48/28"],
         "teams": {"fqdn": "acme.sbc.example", "tenant": "acme"}});
     let own = harness.state.extension(TenantId(1), "101").unwrap().clone();

@@ -8,7 +8,7 @@ use crate::fixture::{self, apply};
 /// Extensions 101 to 104 with these settings. All but 104 have a registered phone.
 fn office(settings: &[(&str, serde_json::Value)]) -> State {
     let mut state = fixture::state();
-    state.apply_version = 3;
+    state.common.apply_version = 3;
     let plain = state.extension(TenantId(1), "101").unwrap().clone();
     for number in ["101", "102", "103", "104"] {
         let own = settings.iter().find(|(of, _)| *of == number).map_or(json!({}), |(_, own)| own.clone());
@@ -169,7 +169,7 @@ fn an_emergency_callback_rings_the_caller_beside_the_people_behind_a_queue_or_a_
         (json!({"flow": "closed"}), &["101"][..]),
     ] {
         let mut state = office(&[("101", json!({"do_not_disturb": true}))]);
-        state.apply_version = 5;
+        state.common.apply_version = 5;
         let number: Number = serde_json::from_value(json!({"number": DID, "to": to})).unwrap();
         let changes = vec![
             ConfigChange::put("acme", serde_json::from_value::<Queue>(queue.clone()).unwrap()),

@@ -11,7 +11,7 @@ const ANN: &str = "+442079460101";
 /// A state in which acme's 101 is a Teams user.
 fn state() -> State {
     let mut state = fixture::state();
-    state.apply_version = 4;
+    state.common.apply_version = 4;
     let trunk = json!({"name": "teams", "preset": "teams", "proxy": "sips:192.0.2.50", "from": ["192.0.2.48/28"],
         "teams": {"fqdn": "acme.sbc.example", "tenant": "acme"}});
     let ann = Extension { teams_number: ANN.into(), ..state.extension(ACME, "101").unwrap().clone() };

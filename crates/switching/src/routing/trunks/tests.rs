@@ -180,7 +180,7 @@ fn an_inbound_call_goes_to_the_tenant_that_owns_the_did() {
 #[test]
 fn trunks_that_share_an_address_are_distinguished_by_the_called_did() {
     let mut state = state();
-    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let trunk = |name: &str, brings: &[&str]| {
         let ConfigChange::Put { resource: AnyResource::Trunk(known), .. } =
             trunk(name, 5063, &[], "203.0.113.2")
@@ -205,7 +205,7 @@ fn trunks_that_share_an_address_are_distinguished_by_the_called_did() {
 #[test]
 fn a_price_is_the_carriers_plus_markup_unless_the_deck_has_its_own_rate() {
     let mut state = state();
-    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let deck = |text: &str| ConfigChange::put("", serde_json::from_str::<RateDeck>(text).unwrap());
     let acme = state.tenant(TenantId(1)).unwrap().clone();
     let account = serde_json::from_str(r#"{"balance": "5.00", "rate_deck": "retail"}"#).unwrap();
@@ -227,7 +227,7 @@ fn a_price_is_the_carriers_plus_markup_unless_the_deck_has_its_own_rate() {
 /// The tenant pays 0.10 per minute and a connection fee of 0.05. `rates` are the costs of `london` and `world`.
 fn priced(rates: [&str; 2]) -> State {
     let mut state = state();
-    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let deck = |name: &str, rate: &str| {
         let text = format!(r#"{{"name":"{name}","currency":"USD","rates":[{{"prefix":"+4",{rate}}}]}}"#);
         ConfigChange::put("", serde_json::from_str::<RateDeck>(&text).unwrap())
@@ -260,7 +260,7 @@ fn lcr_skips_a_carrier_that_makes_a_loss_on_a_short_or_a_long_call() {
 #[test]
 fn calls_and_pings_fail_over_to_backup_proxies() {
     let mut state = state();
-    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let text = r#"{"name":"world","proxy":"192.0.2.7","backup_proxies":["192.0.2.8:5070"],"prefixes":["+"],
         "auth":{"username":"u","password":"topsecret","register":true}}"#;
     let trunk: Trunk = serde_json::from_str(text).unwrap();
@@ -289,7 +289,7 @@ fn a_nanp_prefix_after_the_country_code_cannot_hide_an_expensive_number() {
 /// Makes `world` the only trunk, with these further fields.
 fn state_with_trunk(fields: &str) -> State {
     let mut state = state();
-    state.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
+    state.common.apply_version = tandem_state::tables::NEWEST_APPLY_VERSION;
     let text =
         format!(r#"{{"name":"world","proxy":"192.0.2.7","prefixes":["+"],"from":["192.0.2.7"],{fields}}}"#);
     let trunk: Trunk = serde_json::from_str(&text).unwrap();

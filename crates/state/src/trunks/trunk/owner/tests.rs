@@ -160,7 +160,7 @@ fn tenants_trunks_do_not_count_against_the_providers_limit() {
     let mut state = state();
     for nth in 2..TRUNKS_MAX {
         let shared = Trunk { name: format!("t{nth}"), proxy: "192.0.2.1".into(), ..Trunk::default() };
-        state.put_resource(TenantId::PROVIDER, shared);
+        state.common.put_resource(TenantId::PROVIDER, shared);
     }
     act(&mut state, configure(vec![trunk("last", json!({})), trunk("new", json!({"tenant": "globex"}))]))
         .unwrap();
