@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use jsonwebtoken::{Algorithm, DecodingKey, Validation};
+use jsonwebtoken::{Algorithm, DecodingKey, crypto};
 use serde_json::Value;
 
 use super::{quoted, text};
@@ -38,8 +38,9 @@ pub(super) fn check_keys(keys: &Value) -> Result<(), RemoteError> {
     Err("the server publishes no RSA or P-256 signing key".into())
 }
 
+/// RFC 7515 forbids padding, but some servers send it.
 fn decode(part: &str) -> Option<Vec<u8>> {
-    URL_SAFE_NO_PAD.decode(part).ok()
+    URL_SAFE_NO_PAD.decode(part.trim_end_matches('=')).ok()
 }
 
 fn signing_keys(keys: &Value) -> impl Iterator<Item = &Value> {
@@ -58,14 +59,18 @@ fn signed_claims(token: &str, keys: &Value) -> Result<Value, RemoteError> {
     let algorithm = algorithm.ok_or_else(|| {
         format!("the ID token is signed with {}; choose RS256, PS256 or ES256", quoted(name))
     })?;
-    // `wrong_claim` checks the claims, more strictly than the library does.
-    let mut validation = Validation::new(algorithm);
-    (validation.validate_exp, validation.validate_aud) = (false, false);
-    validation.required_spec_claims.clear();
+    // The library's `decode` refuses padding, so it only checks the signature, with a key of the algorithm's family.
+    let family = if algorithm == Algorithm::ES256 { "EC" } else { "RSA" };
+    let (signed, signature) = token.trim_end_matches('=').rsplit_once('.').unwrap_or_default();
     let fits = |key: &&Value| ["", text(key, "kid")].contains(&id) && ["", name].contains(&text(key, "alg"));
-    let mut candidates = signing_keys(keys).filter(fits).take(KEYS_TRIED_MAX).filter_map(public_key);
-    let verified = candidates.find_map(|key| jsonwebtoken::decode::<Value>(token, &key, &validation).ok());
-    Ok(verified.ok_or("the ID token's signature matches none of the server's keys")?.claims)
+    let candidates = signing_keys(keys).filter(fits).filter(|key| text(key, "kty") == family);
+    let has_signed =
+        |key: DecodingKey| crypto::verify(signature, signed.as_bytes(), &key, algorithm).unwrap_or(false);
+    if !candidates.take(KEYS_TRIED_MAX).filter_map(public_key).any(has_signed) {
+        return Err("the ID token's signature matches none of the server's keys".into());
+    }
+    let claims = signed.split_once('.').and_then(|(_, part)| serde_json::from_slice(&decode(part)?).ok());
+    Ok(claims.ok_or("the server sent no valid ID token")?)
 }
 
 fn public_key(key: &Value) -> Option<DecodingKey> {
@@ -131,6 +136,22 @@ mod tests {
             "{signed}.{}",
             URL_SAFE_NO_PAD.encode(key.sign(&SystemRandom::new(), signed.as_bytes()).unwrap())
         )
+    }
+
+    #[test]
+    fn a_token_with_base64_padding_is_accepted() {
+        use base64::engine::general_purpose::URL_SAFE;
+        let key = key();
+        let claims = json!({"iss": "https://id", "aud": "pbx", "nonce": "n", "sub": "1", "exp": 1_100});
+        let signed = [json!({"alg": "ES256", "a": 10}), claims]
+            .map(|part| URL_SAFE.encode(part.to_string()))
+            .join(".");
+        let token = format!(
+            "{signed}.{}",
+            URL_SAFE.encode(key.sign(&SystemRandom::new(), signed.as_bytes()).unwrap())
+        );
+        assert!(token.split('.').all(|part| part.ends_with('=')), "{token}");
+        assert_eq!(verify(&token, &published(&key), &EXPECTED).unwrap()["sub"], "1");
     }
 
     #[test]

@@ -39,9 +39,10 @@ fn generate() -> Result<Secret, KeyError> {
     Ok(Secret(pem_block(der.map_err(|_| KeyError::NoRandomness)?.as_ref(), "PRIVATE KEY")))
 }
 
-/// Decodes PEM. A key that was pasted from a JSON file may have `\n` in place of its line breaks.
+/// Decodes PEM. A key that was pasted from a JSON file may have `\n` in place of its line breaks, and one that
+/// format 4 has stored may lack its last line.
 fn der(pem: &Secret) -> Vec<u8> {
-    let blocks = pem_blocks(&pem.0.replace("\\n", "\n"), "PRIVATE KEY");
+    let blocks = pem_blocks(&(pem.0.replace("\\n", "\n") + "\n-----END PRIVATE KEY-----"), "PRIVATE KEY");
     blocks.into_iter().flatten().next().unwrap_or_default()
 }
 
@@ -88,6 +89,12 @@ mod tests {
         let verifier =
             UnparsedPublicKey::new(&ECDSA_P256_SHA256_FIXED, URL_SAFE_NO_PAD.decode(public).unwrap());
         assert!(verifier.verify(input.as_bytes(), &URL_SAFE_NO_PAD.decode(signature).unwrap()).is_ok());
+    }
+
+    #[test]
+    fn a_key_needs_no_end_line() {
+        let key = Secret(generate().unwrap().0.replace("-----END PRIVATE KEY-----", ""));
+        assert!(prepare_keys(PushKind::Apns, &key).is_ok());
     }
 
     #[test]
