@@ -6,11 +6,8 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
-use std::sync::LazyLock;
 
 const ROOT: &str = env!("CARGO_MANIFEST_DIR");
-
-static CURRENT: LazyLock<String> = LazyLock::new(current_surface);
 
 fn current_surface() -> String {
     let output = Command::new("python3")
@@ -24,10 +21,16 @@ fn current_surface() -> String {
 }
 
 #[test]
-fn everything_that_was_released_still_exists() {
+fn all_released_names_exist_and_the_reference_has_every_event_metric_and_label() {
+    let current = current_surface();
+    assert_released_names_exist(&current);
+    assert_documented(&current);
+}
+
+fn assert_released_names_exist(current: &str) {
     let list = Path::new(ROOT).join("tests/data/released/surface.txt");
     let released = std::fs::read_to_string(&list).expect("the list");
-    let [released, current] = [&released, &*CURRENT].map(|text| text.lines().collect::<BTreeSet<_>>());
+    let [released, current] = [released.as_str(), current].map(|text| text.lines().collect::<BTreeSet<_>>());
     let missing: Vec<&str> = released.difference(&current).copied().collect();
     assert!(
         missing.is_empty(),
@@ -46,8 +49,7 @@ fn reference_row(page: &str, name: &str) -> Option<String> {
     page.lines().find(|line| line.starts_with(&format!("| `{name}` |"))).map(str::to_owned)
 }
 
-#[test]
-fn the_reference_has_every_event_metric_and_label() {
+fn assert_documented(current: &str) {
     let is_documented = |entry: &&str| match entry.split(' ').collect::<Vec<_>>()[..] {
         ["event", name] => reference_row("events.md", name).is_some(),
         ["metric", name] => reference_row("metrics.md", name).is_some(),
@@ -56,7 +58,7 @@ fn the_reference_has_every_event_metric_and_label() {
         }),
         _ => true,
     };
-    let missing: Vec<&str> = CURRENT.lines().filter(|entry| !is_documented(entry)).collect();
+    let missing: Vec<&str> = current.lines().filter(|entry| !is_documented(entry)).collect();
     assert!(
         missing.is_empty(),
         "add these to src/metric_catalogue.rs or crates/api/src/views/event/catalogue.rs: {missing:#?}"
