@@ -3,6 +3,7 @@
 pub(crate) mod control;
 pub(crate) mod drain;
 pub(crate) mod hangup;
+mod late_hangup;
 pub(crate) mod media_events;
 pub(crate) mod media_faults;
 pub(crate) mod node_share;

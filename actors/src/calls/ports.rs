@@ -14,6 +14,7 @@ use tandem_switching::features::linked_calls;
 use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
+use super::late_hangup::SignallingPaths;
 use crate::calls::hangup::hang_up_on_owner;
 use crate::calls::quality::{party_media, quality_stats};
 use crate::calls::{Calls, node_share, webhooks};
@@ -32,6 +33,7 @@ pub(crate) struct CallPorts {
     pub(crate) epoch: NodeEpoch,
     pub(crate) media: Session,
     first_sequence: u16,
+    paths: SignallingPaths,
     plans: Arc<PlanOrder>,
     speech: Arc<crate::media::speech::LastSpeech>,
     /// Set after a handover: this node keeps the call's ports open briefly after its machine has ended.
@@ -90,6 +92,7 @@ impl CallPorts {
         let first_sequence = call.first_sequence(calls.node.now());
         let streams = Default::default();
         CallPorts {
+            paths: SignallingPaths::of(&calls.node.cluster.view()),
             calls,
             call: call.id(),
             tenant,
@@ -316,8 +319,12 @@ impl CallPorts {
         let stores_refused = !legacy::predates_refused_sources(&view);
         let has_lost_party =
             view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
+        let paths = self.paths;
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
+            if let Some(input) = counters.as_ref().and_then(|counters| paths.late_hangup(&view, counters)) {
+                slot.answer(input);
+            }
             if let Some(input) =
                 counters.as_ref().and_then(|counters| super::media_faults::evidence(counters, stores_refused))
             {

@@ -324,6 +324,10 @@ impl End {
             strays: self.dropped.strays,
             unmapped: self.dropped.unmapped,
             held: self.dropped.held,
+            silent_ms: self
+                .last_rtp_us
+                .filter(|_| self.may_send)
+                .map_or(0, |last_us| now_us.saturating_sub(last_us) / 1000),
             evidence: self.watch.evidence(&self.latch),
             voip_metrics: self.reports.voip_metrics,
             has_sender_report: self.reports.claimed_packets.is_some(),

@@ -17,6 +17,8 @@ use crate::refusal;
 const RETRY_MS: u64 = 2_000;
 /// The timeout for media statistics.
 const STATS_TIMEOUT_MS: u64 = 5_000;
+/// The most silence before a late BYE that is not billed. A phone may also be silent because it is muted.
+const LATE_HANGUP_MAX_MS: u64 = 4_000;
 
 impl OfferAnswer {
     /// Responds with 487 to the relayed requests that have no final response yet.
@@ -60,6 +62,22 @@ impl Legs {
 }
 
 impl Attempts {
+    /// Moves the end of the attempts that a hangup has just ended back to the time when the RTP stopped.
+    pub(super) fn backdate_hangup(&mut self, legs: &Legs, now: Now, silent_ms: u64) {
+        let is_unproposed = matches!(legs.phase, Phase::Ending { has_stats: false, .. });
+        let hangup =
+            self.current.end.as_ref().filter(|end| is_unproposed && end.cause == Cause::NormalClearing);
+        let Some(ended) = hangup.map(|end| end.at) else { return };
+        let stopped = ClusterTime(now.cluster.0.saturating_sub(silent_ms.min(LATE_HANGUP_MAX_MS)));
+        for attempt in self.all_mut() {
+            if let (Some(answer), Some(end)) = (attempt.answer, &mut attempt.end)
+                && end.at == ended
+            {
+                end.at = stopped.max(answer).min(ended);
+            }
+        }
+    }
+
     /// The cause of a hangup by a party or an administrator that is not committed yet.
     fn uncommitted_hangup(&self, legs: &Legs) -> Option<Cause> {
         let ends = matches!(legs.phase, Phase::Ending { .. }) && !legs.is_end_committed;

@@ -129,6 +129,8 @@ pub enum Input {
     ConferenceHost { at: NodeId },
     /// The media statistics that [`Effect::CloseMedia`] requested.
     MediaStats(Quality),
+    /// A failover may have delayed the BYE, and a party's RTP stopped this long ago. It precedes [`Input::MediaStats`].
+    LateHangup { silent_ms: u64 },
     /// The evidence of media faults at each end. It precedes [`Input::MediaStats`].
     MediaEvidence(Vec<tandem_media::relay::Evidence>),
     /// The measurements of each party of a call that has changed its parties. They precede [`Input::MediaStats`].

@@ -29,6 +29,21 @@ fn a_paid_call_runs_from_the_callees_answer_however_late_the_commits_are() {
     assert!(end.contains("answered 200 ended 5200 NormalClearing"), "{end}");
 }
 
+#[test]
+fn a_bye_that_a_failover_has_delayed_ends_the_call_with_its_rtp_but_at_most_4_s_earlier() {
+    for (bye_ms, silent_ms, ended) in [(10_000, 1_500, 8_500), (10_000, 9_000, 6_000), (1_000, 900, 200)] {
+        let mut harness = Harness::new();
+        play(
+            &mut harness,
+            "0 start sdp carrier paid\n5 log create ok\n200 102a > 200 sdp\n210 log answer ok",
+        );
+        play(&mut harness, &format!("220 101 > ACK\n{bye_ms} 101 > BYE"));
+        harness.input(Input::LateHangup { silent_ms });
+        let end = play(&mut harness, &format!("{bye_ms} media figures"));
+        assert!(end.contains(&format!("answered 200 ended {ended} NormalClearing")), "{end}");
+    }
+}
+
 /// The outputs of a paid call in which the carrier makes the offer, and the caller sends this ACK.
 fn late_offer(offer: &str, ack: &str) -> String {
     let start = format!("0 start carrier paid\n5 log create ok\n200 102a > 200 {offer}\n210 log answer ok");

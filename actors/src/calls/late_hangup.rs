@@ -1,0 +1,50 @@
+//! Finds the hang-ups that a failover has delayed. A BYE cannot pass a lost node or a service address that is moving,
+//! but the RTP of its sender stops at once (decision 0148).
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use tandem_state::State;
+use tandem_switching::call::Input;
+use tandem_transport::rtp::SessionCounters;
+
+/// A shorter silence is jitter, or the way of a BYE that nothing has delayed.
+const SILENT_MIN_MS: u64 = 400;
+
+/// A digest of the nodes' leases and the holders of the service addresses, as of a call's start on this node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct SignallingPaths(u64);
+
+impl SignallingPaths {
+    pub(super) fn of(view: &State) -> SignallingPaths {
+        let mut digest = DefaultHasher::new();
+        view.nodes.records().values().for_each(|node| node.epoch.0.hash(&mut digest));
+        view.nodes.leases().values().for_each(|lease| lease.is_active.hash(&mut digest));
+        view.nodes.service_addresses().values().for_each(|address| address.holder.0.hash(&mut digest));
+        SignallingPaths(digest.finish())
+    }
+
+    /// The input for a call whose media session has closed, if the paths have changed and a party had fallen silent.
+    pub(super) fn late_hangup(self, view: &State, counters: &SessionCounters) -> Option<Input> {
+        let silent_ms = counters.ends.iter().map(|end| end.silent_ms).max()?;
+        (silent_ms >= SILENT_MIN_MS && self != SignallingPaths::of(view))
+            .then_some(Input::LateHangup { silent_ms })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tandem_media::relay::EndCounters;
+
+    use super::*;
+
+    #[test]
+    fn silence_counts_only_after_a_failover() {
+        let view = State::default();
+        let is_late = |paths: SignallingPaths, silent_ms| {
+            let ends = vec![EndCounters::default(), EndCounters { silent_ms, ..EndCounters::default() }];
+            paths.late_hangup(&view, &SessionCounters { ends, former: Vec::new() }).is_some()
+        };
+        let (same, other) = (SignallingPaths::of(&view), SignallingPaths(0));
+        assert_eq!([is_late(other, 1_500), is_late(other, 40), is_late(same, 1_500)], [true, false, false]);
+    }
+}
