@@ -5,7 +5,7 @@
 //! unordered map. The crate does not depend on Raft, disks, sockets, actors or SIP messages.
 //!
 //! Start reading at [`command`], then [`tables`], then [`apply`]. The results are in [`outcome`], [`event`] and
-//! [`archive`]. [`snapshot`], [`invariants`], [`bounds`] and [`ids`] serve all tables. What an earlier state machine
+//! [`archive`]. [`snapshot`], [`invariants`], [`bounds`] and [`ids`] serve all tables. All that an earlier state machine
 //! version does differently is in the module `legacy` of its subject.
 //!
 //! Each subject has a module with its tables, resource types and command handlers:

@@ -13,7 +13,7 @@ use super::placeholders::{FillError, names};
 
 type Names = BTreeSet<String>;
 
-/// What is wrong with a template's login, or with one of its chains.
+/// A fault in a template's login, or in one of its chains.
 #[derive(Debug, thiserror::Error)]
 enum TemplateError {
     #[error("step {number}: {why}")]

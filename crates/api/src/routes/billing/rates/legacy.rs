@@ -1,4 +1,4 @@
-//! What earlier state machine versions cannot store of an imported rate sheet.
+//! The parts that earlier state machine versions cannot store of an imported rate sheet.
 
 use tandem_sheets::rates::{RateSheet, Version};
 use tandem_state::{Refusal, State};
