@@ -77,7 +77,10 @@ pub(crate) fn run(seed: u64, options: Options) -> Result<Report, Failure> {
 
     let faults = with_faults(seed, options, &mut world)?;
     let faults_ended_us = world.network.now_us();
-    recovery::recovers(&mut world, leases::check_no_split_brain).map_err(of("recovery"))?;
+    let recovered = recovery::recovers(&mut world, leases::check_no_split_brain);
+    // The world has stopped at the failure, so an overlap of leases is still there, and gets its own name.
+    leases::check_no_split_brain(&world).map_err(of("leases"))?;
+    recovered.map_err(of("recovery"))?;
     let recovered_ms = (world.network.now_us() - faults_ended_us) / 1_000;
     stop.store(true, Ordering::Relaxed);
     // Let the clients' last proposals finish.
