@@ -3,12 +3,15 @@
 
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use tandem_media::relay::EndCounters;
 use tandem_state::State;
 use tandem_switching::call::Input;
 use tandem_transport::rtp::SessionCounters;
 
 /// A shorter silence is jitter, or the way of a BYE that nothing has delayed.
 const SILENT_MIN_MS: u64 = 400;
+/// The most silence that counts for a party whose RTCP goes on, and that is therefore only muted.
+const MUTED_MAX_MS: u64 = 4_000;
 
 /// A digest of the nodes' leases and the holders of the service addresses, as of a call's start on this node.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,17 +28,30 @@ impl SignallingPaths {
 
     /// The input for a call whose media session has closed, if the paths have changed and a party had fallen silent.
     pub(super) fn late_hangup(self, view: &State, counters: &SessionCounters) -> Option<Input> {
-        let silent_ms = counters.ends.iter().map(|end| end.silent_ms).max()?;
+        let silent_ms = counters.ends.iter().map(gone_ms).max()?;
         (silent_ms >= SILENT_MIN_MS && self != SignallingPaths::of(view))
             .then_some(Input::LateHangup { silent_ms })
     }
 }
 
+/// How long ago a party may have hung up.
+fn gone_ms(end: &EndCounters) -> u64 {
+    end.silent_ms.min(end.evidence.rtcp_silent_ms.map_or(u64::MAX, |ms| ms.max(MUTED_MAX_MS)))
+}
+
 #[cfg(test)]
 mod tests {
-    use tandem_media::relay::EndCounters;
-
     use super::*;
+
+    #[test]
+    fn a_party_has_not_hung_up_while_its_rtcp_goes_on() {
+        let gone = |rtcp_silent_ms| {
+            let mut end = EndCounters { silent_ms: 7_500, ..EndCounters::default() };
+            end.evidence.rtcp_silent_ms = rtcp_silent_ms;
+            gone_ms(&end)
+        };
+        assert_eq!([None, Some(9_000), Some(1_000)].map(gone), [7_500, 7_500, 4_000]);
+    }
 
     #[test]
     fn silence_counts_only_after_a_failover() {

@@ -17,8 +17,8 @@ use crate::refusal;
 const RETRY_MS: u64 = 2_000;
 /// The timeout for media statistics.
 const STATS_TIMEOUT_MS: u64 = 5_000;
-/// The most silence before a late BYE that is not billed. A phone may also be silent because it is muted.
-const LATE_HANGUP_MAX_MS: u64 = 4_000;
+/// The most silence before a late BYE that is not billed. A phone repeats its BYE for this long (Timer F).
+const LATE_HANGUP_MAX_MS: u64 = 32_000;
 
 impl OfferAnswer {
     /// Responds with 487 to the relayed requests that have no final response yet.

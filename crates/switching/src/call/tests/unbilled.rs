@@ -30,8 +30,8 @@ fn a_paid_call_runs_from_the_callees_answer_however_late_the_commits_are() {
 }
 
 #[test]
-fn a_bye_that_a_failover_has_delayed_ends_the_call_with_its_rtp_but_at_most_4_s_earlier() {
-    for (bye_ms, silent_ms, ended) in [(10_000, 1_500, 8_500), (10_000, 9_000, 6_000), (1_000, 900, 200)] {
+fn a_bye_that_a_failover_has_delayed_ends_the_call_with_its_rtp_but_at_most_32_s_earlier() {
+    for (bye_ms, silent_ms, ended) in [(10_000, 7_500, 2_500), (40_000, 39_000, 8_000), (1_000, 900, 200)] {
         let mut harness = Harness::new();
         play(
             &mut harness,
