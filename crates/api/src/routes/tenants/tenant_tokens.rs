@@ -55,7 +55,8 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
 ///
 /// Also creates login links and provisioning URLs. The body may omit `tenant`. The token cannot have more rights than
 /// you have, and you cannot create a login link for yourself. The secret appears only in this response. In a
-/// console session, send your password in base 64 as `X-Tandem-Password`.
+/// console session, send your password in base 64 as `X-Tandem-Password`, unless you logged in with it within the last
+/// 10 minutes.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/tokens", tag = "tokens", params(("tenant" = String, Path)),
     request_body = TokenBody, responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(

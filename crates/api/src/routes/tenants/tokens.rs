@@ -178,7 +178,7 @@ pub(crate) async fn list(list: Listing) -> Listed {
 ///
 /// Also creates one-time login links and provisioning URLs. The secret appears only in this response. Repeating the
 /// request with the same `Idempotency-Key` does not return it again. In a console session, send your password in
-/// base 64 as `X-Tandem-Password`.
+/// base 64 as `X-Tandem-Password`, unless you logged in with it within the last 10 minutes.
 #[utoipa::path(post, path = "/v1/tokens", tag = "tokens", request_body = TokenBody,
     responses((status = 201, body = NewTokenView)))]
 pub(crate) async fn create(
