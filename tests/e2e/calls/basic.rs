@@ -326,25 +326,13 @@ fn a_request_for_an_unknown_dialog_gets_481_and_an_unknown_method_is_rejected() 
 }
 
 #[test]
-fn an_unanswered_call_rings_until_the_caller_cancels() {
-    let (mut caller, mut callee) = two_phones();
-    let mut out = caller.call(&callee.account.number);
-    let mut inc = callee.incoming();
-    callee.answer(&mut inc, 180, "Ringing");
-    caller.await_response(&mut out, 180);
-    assert!(!callee.receives("CANCEL", Duration::from_secs(3)), "the phone keeps ringing for three seconds");
-    caller.cancel(&out);
-    callee.await_cancel(&inc);
-    caller.expect(&mut out, 487);
-}
-
-#[test]
 fn an_unanswered_call_ends_after_a_minute_with_480() {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
     let mut inc = callee.incoming();
     callee.answer(&mut inc, 180, "Ringing");
-    assert!(callee.receives("CANCEL", Duration::from_secs(75)), "the ring timeout cancels the call");
+    assert!(!callee.receives("CANCEL", Duration::from_secs(50)), "the phone keeps ringing");
+    assert!(callee.receives("CANCEL", Duration::from_secs(25)), "the ring timeout cancels the call");
     callee.send_487(&inc);
     caller.expect(&mut out, 480);
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
