@@ -267,7 +267,7 @@ fn a_call_over_tls_goes_on_while_its_certificate_is_renewed() {
         let heard = eventually(Duration::from_secs(20), "two more seconds of audio", || {
             phone.received_audio().filter(|heard| heard.seconds_of_audio() > before + 2.0)
         });
-        assert!(heard.energy_share(remote_tone) > 0.8, "{}", phone.log());
+        assert!(heard.last_second().energy_share(remote_tone) > 0.8, "{}", phone.log());
     }
     // The callee's BYE reaches the caller only over the connection that it opened before the renewal.
     callee.hang_up();

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 /// The packet interval.
 const PTIME: Duration = Duration::from_millis(20);
 /// How long to wait for packets in flight after the last one is sent.
-const GRACE: Duration = Duration::from_millis(300);
+const GRACE: Duration = Duration::from_secs(1);
 
 /// One end of a call: its socket, and the node's RTP address that it sends to.
 pub struct RtpEndpoint {

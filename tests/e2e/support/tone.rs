@@ -105,8 +105,12 @@ impl Recording {
             return 0.0;
         }
         let coefficient = 2.0 * (TAU * hertz / f64::from(self.rate)).cos();
-        let (a, b) = audio.iter().fold((0.0, 0.0), |(a, b), s| (f64::from(*s) + coefficient * a - b, a));
-        (a * a + b * b - coefficient * a * b) / (energy * audio.len() as f64 / 2.0)
+        // A jitter buffer that drops a packet shifts the phase, and the two parts of one block then cancel each other.
+        let amplitudes = audio.chunks(self.rate as usize / 20).map(|block| {
+            let (a, b) = block.iter().fold((0.0, 0.0), |(a, b), s| (f64::from(*s) + coefficient * a - b, a));
+            (a * a + b * b - coefficient * a * b).max(0.0).sqrt()
+        });
+        amplitudes.sum::<f64>().powi(2) / (energy * audio.len() as f64 / 2.0)
     }
 
     /// The last second.

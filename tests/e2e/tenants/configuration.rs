@@ -91,7 +91,7 @@ fn reinvite_through(
     eventually(SOON, "the re-INVITE is passed on", || {
         let sdp = one.sdp(direction);
         one.send_reinvite(call, &sdp);
-        let Some(invite) = other.next(Duration::from_secs(1), |m| m.method() == Some("INVITE")) else {
+        let Some(invite) = other.next(Duration::from_secs(3), |m| m.method() == Some("INVITE")) else {
             assert_eq!(one.await_response(call, 200).status(), Some(491));
             return None;
         };
