@@ -38,8 +38,8 @@ our_seeds() {
 # Installs the usual counterparts and these, and builds the programs and the end-to-end tests.
 prepare() {
     check "installs and console" install_counterparts "$@" || finish
-    develop build --workspace --bins --quiet
     build --workspace --test e2e
+    build_programs
 }
 
 our_tests() {
