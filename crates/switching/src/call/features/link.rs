@@ -67,6 +67,22 @@ impl Leg {
         }
         self.media.local.as_deref().map(str::to_owned)
     }
+
+    /// The answer to a retarget of a held call that our pending re-INVITE resumes. Only an offer can end a hold (RFC
+    /// 3264 section 6.1). If this answer did, the other call would take that offer for a retarget, and not relay it.
+    fn answer_before_resume(&self) -> Option<String> {
+        let (offer, mut answer) = (self.media.remote_sdp()?, self.media.local_sdp()?.clone());
+        let offered = offer.direction(offer.audio()?);
+        if self.refresh == TargetRefresh::Done
+            || answer.direction(answer.audio()?) != Direction::SendRecv
+            || !matches!(offered, Direction::RecvOnly | Direction::Inactive)
+        {
+            return None;
+        }
+        let at = relay::main_line(&answer)?;
+        answer.media.get_mut(at)?.set_direction(offered.reversed());
+        Some(answer.to_string())
+    }
 }
 
 impl OfferAnswer {
@@ -90,6 +106,9 @@ impl OfferAnswer {
         let direction = Sdp::parse(&own).ok().and_then(|own| Some(own.direction(own.audio()?)));
         let direction = direction.unwrap_or(Direction::SendRecv);
         let sdp = leg.answer_retarget(&own, direction);
+        let held_answer = leg.answer_before_resume();
+        let is_resuming = held_answer.is_some();
+        let sdp = sdp.map(|sdp| held_answer.unwrap_or(sdp));
         let Some(message) = sdp.and_then(|sdp| leg.response(offer, 200, None, Some(&sdp), &product)) else {
             return legs.respond_without_body(id, key, offer, 488, None);
         };
@@ -98,7 +117,7 @@ impl OfferAnswer {
         }
         // This answer also gives the other call the current target. Both calls may retarget at once, since neither
         // offer changes the negotiated session.
-        if !matches!(leg.refresh, TargetRefresh::Sent { .. }) {
+        if !is_resuming && !matches!(leg.refresh, TargetRefresh::Sent { .. }) {
             leg.refresh = TargetRefresh::Done;
         }
         legs.emit(Output::Respond { key, message });
