@@ -445,6 +445,7 @@ impl Call {
         if !self.legs.is_moving() {
             self.attempts.outage_ms = 0;
             self.checkpoint(None);
+            self.offers.follow_link_off_hold(&mut self.legs, now);
         }
     }
 }

@@ -86,6 +86,13 @@ impl Leg {
 }
 
 impl OfferAnswer {
+    /// Resumes our party if the other call has ended its hold in the answer to a retarget, which nothing relays.
+    pub(in crate::call) fn follow_link_off_hold(&mut self, legs: &mut Legs, now: Now) {
+        let links = legs.bridged_legs().filter(|leg| leg.is_link() && !legs.is_held());
+        let parties: Vec<LegId> = links.filter_map(|link| legs.peer_of(link.id)).collect();
+        parties.into_iter().for_each(|party| self.take_off_hold(legs, now, party));
+    }
+
     pub(in crate::call) fn on_link_retarget(
         &mut self,
         legs: &mut Legs,
