@@ -119,6 +119,8 @@ impl OfferAnswer {
         let Some(message) = sdp.and_then(|sdp| leg.response(offer, 200, None, Some(&sdp), &product)) else {
             return legs.respond_without_body(id, key, offer, 488, None);
         };
+        // The offer may have dropped the codec that our party sends, which then needs a transcoder.
+        leg.store_negotiated_codec();
         if *offer.method() == Method::Invite {
             leg.await_ack(now.steady_ms, key.clone(), message.clone(), offer.cseq().number);
         }
