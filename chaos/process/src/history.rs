@@ -172,6 +172,17 @@ pub(crate) struct FinalNodeState {
     pub(crate) memory_kb: u64,
 }
 
+impl PhoneGroup {
+    /// The part of a silence in which the phones were sending. A virtual machine can stall as a whole for 100 ms.
+    pub(crate) fn unexcused_ms(&self, silence: &Silence) -> u64 {
+        let overlaps =
+            self.observed.stalls.iter().map(|stall| {
+                stall.end.min(silence.until_ms).saturating_sub(stall.start.max(silence.from_ms))
+            });
+        silence.length_ms().saturating_sub(overlaps.sum())
+    }
+}
+
 impl History {
     /// The phone groups with long calls.
     pub(crate) fn long_call_groups(&self) -> impl Iterator<Item = &PhoneGroup> {
@@ -214,7 +225,7 @@ impl History {
                 && silence.until_ms >= self.from_ms
                 && silence.from_ms <= end
         });
-        silences.max_by_key(|silence| silence.length_ms()).copied()
+        silences.max_by_key(|silence| phones.unexcused_ms(silence)).copied()
     }
 
     /// Lists the observers that recorded nothing. Invariants that depend on them would hold vacuously.

@@ -135,8 +135,8 @@ impl Media {
                 move || receiver.run(&stop)
             }),
             thread::spawn({
-                let (sides, stop) = (Arc::clone(&sides), Arc::clone(&stop));
-                move || send(&sides, &stop, base, run)
+                let (sides, stop, monitor) = (Arc::clone(&sides), Arc::clone(&stop), monitor.clone());
+                move || send(&sides, &stop, base, run, monitor.as_ref())
             }),
         ];
         Ok(Media { sides, commands, browser_events, base, monitor, stop, threads })
@@ -215,13 +215,17 @@ fn nanos(base: Instant) -> u64 {
 }
 
 /// The send loop. Each millisecond, one twentieth of the phones send a packet.
-fn send(sides: &[Side], stop: &AtomicBool, base: Instant, run: u32) {
+fn send(sides: &[Side], stop: &AtomicBool, base: Instant, run: u32, monitor: Option<&Monitor>) {
     let mut counters = vec![0_u32; sides.len()];
     let mut tick = 0_usize;
     let began = Instant::now();
+    let mut woken = began;
     while !stop.load(Ordering::Relaxed) {
         let at = began + Duration::from_millis(tick as u64);
         thread::sleep(at.saturating_duration_since(Instant::now()));
+        if let Some(monitor) = monitor {
+            monitor.record_sender_pause(std::mem::replace(&mut woken, Instant::now()).elapsed());
+        }
         for (index, (side, counter)) in
             sides.iter().zip(&mut counters).enumerate().skip(tick % PACKET_MS).step_by(PACKET_MS)
         {

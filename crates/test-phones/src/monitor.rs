@@ -37,6 +37,8 @@ pub struct Observations {
     pub calls: Vec<Call>,
     /// The silences, ordered by end.
     pub silences: Vec<Silence>,
+    /// The times, in ms, in which the phones sent no RTP because the machine did not run them.
+    pub stalls: Vec<std::ops::Range<u64>>,
     /// RTP packets that a phone received from a sender other than its peer in the call.
     pub crossed: u64,
 }
@@ -185,6 +187,15 @@ impl Monitor {
         let silence = Silence { pair: side / 2, caller: side.is_multiple_of(2), from_ms, until_ms };
         if silence.length_ms() > SILENCE_MS {
             self.lock().silences.push(silence);
+        }
+    }
+
+    /// Records that the phones' sender has not run for this long, if that is a stall.
+    pub(crate) fn record_sender_pause(&self, pause: std::time::Duration) {
+        let pause_ms = u64::try_from(pause.as_millis()).unwrap_or(u64::MAX);
+        if pause_ms > SILENCE_MS {
+            let now_ms = self.now_ms();
+            self.lock().stalls.push(now_ms.saturating_sub(pause_ms)..now_ms);
         }
     }
 

@@ -13,7 +13,7 @@ pub(super) fn check(history: &History) -> CheckResult {
             result.checked += 2;
             for caller in [true, false] {
                 let silence = history.longest_silence(phones, call, caller);
-                let gap_ms = silence.map_or(0, |silence| silence.length_ms());
+                let gap_ms = silence.map_or(0, |silence| phones.unexcused_ms(&silence));
                 longest.push(gap_ms);
                 if gap_ms > history.bounds.audio_gap_ms {
                     let from = history.format_time(silence.map_or(0, |silence| silence.from_ms));
@@ -51,6 +51,14 @@ mod tests {
         let mut history = fixture::history();
         history.phones[0].observed.silences[0].until_ms += 1_000;
         assert_eq!(check(&history).violations, ["town: 1400 heard nothing for 1700 ms from 3.000 s"]);
+    }
+
+    #[test]
+    fn only_a_stall_of_the_phones_within_a_silence_is_taken_off() {
+        let mut history = fixture::history();
+        history.phones[0].observed.silences[0].until_ms += 1_000;
+        history.phones[0].observed.stalls = vec![1_000..3_000, 3_950..4_050];
+        assert_eq!(check(&history).violations, ["town: 1400 heard nothing for 1650 ms from 3.000 s"]);
     }
 
     #[test]

@@ -48,6 +48,7 @@ fn phones() -> PhoneGroup {
         ],
         calls: vec![call],
         silences: vec![Silence { pair: 0, caller: false, from_ms: 4_000, until_ms: 4_700 }],
+        stalls: Vec::new(),
         crossed: 0,
     };
     PhoneGroup {
