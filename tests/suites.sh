@@ -107,7 +107,7 @@ suite_package() {
     ! is_ours || check "the Debian package and Ansible" try_package "$program"
     ! is_ours || check "the release and its image" env MANUAL="$CARGO_TARGET_DIR/docs" \
         deploy/release/try.sh "$program" "$debug/tandem-phones"
-    ! is_ours || lint_release
+    ! is_ours || check "the linters find planted faults" tests/lint/self-test
     ! is_ours || check "doc tests" develop test --workspace --doc --quiet
 }
 
