@@ -98,7 +98,9 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         .with_context(|| format!("api.listen {}", config.api))?;
     let cluster = Cluster::start(node_config(config)).await;
     let cluster = cluster.map_err(|error| match error {
-        StartError::Removed(_) => for_good(error.to_string(), start_hint(config, &error)),
+        StartError::Removed(_) | StartError::Refused(_) => {
+            for_good(error.to_string(), start_hint(config, &error))
+        }
         _ => refused(error.to_string(), start_hint(config, &error)),
     })?;
     logs::incidents::raise_alerts(cluster.clone(), incidents);
@@ -273,6 +275,7 @@ fn start_hint(config: &Config, error: &StartError) -> String {
         StartError::InUse(_) => {
             format!("its pid is in tandem.pid: in /run/tandem if systemd started it, else beside {file}")
         }
+        StartError::Refused(_) => "see `tandem runbook state-diverged`".to_owned(),
         StartError::Listen { .. } => format!("free the address, or change cluster.listen in {file}"),
         StartError::Format0(_) | StartError::Newer(_) => "see docs/operations/upgrades.md".to_owned(),
         // Raft passes on the state machine's refusal only as text.

@@ -91,6 +91,9 @@ pub enum StartError {
         "{0} belongs to a node that was removed from the cluster: join as a new node, in an empty directory"
     )]
     Removed(String),
+    /// A member has refused the directory as an older copy.
+    #[error("another member has refused this node: {0}")]
+    Refused(String),
     /// The node's secrets are accessible to other users, or belong to another node.
     #[error("{0}")]
     Secrets(String),

@@ -13,6 +13,7 @@ mod diagnostics;
 mod emergency_outbox;
 mod feed;
 mod files;
+mod integrity;
 mod leadership;
 mod legacy;
 mod membership;

@@ -9,3 +9,4 @@ pub(crate) mod member;
 pub(crate) mod names;
 pub(crate) mod newest_seen;
 pub(crate) mod setup;
+pub(crate) mod starts;

@@ -1,6 +1,7 @@
 //! The node behind the [`Cluster`](crate::Cluster) handle.
 
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -17,6 +18,7 @@ use crate::config::Timing;
 use crate::diagnostics::doctor::Warnings;
 use crate::diagnostics::reconciliation::ReconciliationResult;
 use crate::diagnostics::status::{JoinStep, Joining};
+use crate::integrity::history::Refusals;
 use crate::leadership::clock::wall_ms;
 use crate::leadership::election::SharedLossReports;
 use crate::leadership::leader::Submission;
@@ -25,6 +27,7 @@ use crate::membership::identity::Identity;
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::Forks;
 use crate::membership::newest_seen::NewestSeen;
+use crate::membership::starts::Starts;
 use crate::proposals::propose::Proposer;
 use crate::raft::log::Log;
 use crate::raft::snapshot::{IncomingSnapshot, SnapshotFiles};
@@ -83,8 +86,10 @@ pub(crate) struct Node {
     pub(crate) start: ProcessStart,
     /// Used to read the durable log position.
     pub(crate) log: Log,
-    /// Set to the reason when a peer rejects this node as a stale copy or as removed.
-    pub(crate) rejection: watch::Receiver<Option<String>>,
+    pub(crate) starts: Arc<Starts>,
+    pub(crate) refusals: Arc<Refusals>,
+    /// Set before this node stops Raft on purpose, and keeps running.
+    pub(crate) has_left_raft: AtomicBool,
     /// Members removed since startup, whose connections must be closed.
     pub(crate) removed: watch::Sender<Vec<NodeId>>,
     pub(crate) stop: watch::Sender<bool>,
@@ -113,7 +118,19 @@ impl Node {
     /// The presumed leader, to try first. Grants no authority.
     pub(crate) fn leader_hint(&self) -> Option<NodeId> {
         use openraft::async_runtime::WatchReceiver;
-        self.raft().metrics().borrow_watched().current_leader.map(NodeId)
+        self.raft().metrics().borrow_watched().current_leader.map(NodeId).filter(|_| !self.has_left_raft())
+    }
+
+    /// Stops Raft for the rest of this process's life: the node neither votes nor applies entries.
+    pub(crate) async fn leave_raft(&self) {
+        self.has_left_raft.store(true, Ordering::Relaxed);
+        if let Err(error) = self.raft().shutdown().await {
+            tracing::warn!(%error, "raft did not shut down cleanly");
+        }
+    }
+
+    pub(crate) fn has_left_raft(&self) -> bool {
+        self.has_left_raft.load(Ordering::Relaxed)
     }
 
     /// All members but this node.
@@ -208,15 +225,8 @@ impl Node {
 
     /// See `Cluster::failed`.
     pub(crate) async fn failed(&self) -> String {
-        let mut rejection = self.rejection.clone();
-        let rejection = async {
-            match rejection.wait_for(Option::is_some).await.map(|why| why.clone()) {
-                Ok(Some(why)) => format!("another member refuses this node: {why}"),
-                Ok(None) | Err(_) => std::future::pending().await,
-            }
-        };
         tokio::select! {
-            why = rejection => why,
+            why = self.refusals.fatal() => format!("another member refuses this node: {why}"),
             why = self.raft_failed() => why,
             generation = self.peers.superseded() => format!(
                 "generation {generation} of this cluster was forced without this node, which is of generation {}: \
@@ -232,7 +242,7 @@ impl Node {
         use openraft::async_runtime::WatchReceiver;
         let mut server = self.raft().server_metrics();
         while server.changed().await.is_ok() {}
-        if self.stopping() {
+        if self.stopping() || self.has_left_raft() {
             std::future::pending::<()>().await;
         }
         match &self.raft().metrics().borrow_watched().running_state {
@@ -244,7 +254,7 @@ impl Node {
     /// Updates the Prometheus gauges.
     pub(crate) fn gauge(&self) {
         let metrics = self.metrics();
-        let leads = metrics.current_leader == Some(self.id().0);
+        let leads = self.leader_hint() == Some(self.id());
         metrics::gauge!("tandem_raft_term").set(metrics.current_term as f64);
         metrics::gauge!("tandem_raft_last_log").set(metrics.last_log_index.unwrap_or(0) as f64);
         metrics::gauge!("tandem_raft_applied").set(*self.shared.applied.borrow() as f64);

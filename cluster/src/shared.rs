@@ -11,6 +11,7 @@ use tokio::sync::{broadcast, watch};
 
 use crate::diagnostics::status::Joining;
 use crate::feed::FeedItem;
+use crate::integrity::halt::Halt;
 use crate::leadership::clock::{Clock, IN_STEP_MS, boot_us, wall_ms};
 use crate::leadership::lease::Leases;
 use crate::membership::names::Names;
@@ -28,6 +29,7 @@ pub(crate) struct Shared {
     pub(crate) pending: Pending,
     pub(crate) call_metrics: tandem_reports::call_metrics::CallMetrics,
     pub(crate) leases: Arc<Leases>,
+    pub(crate) halt: Halt,
     pub(crate) alerts: crate::AlertBoard,
     pub(crate) state_alerts: crate::alerts::StateAlerts,
     pub(crate) emergency_outbox: crate::EmergencyOutbox,
@@ -64,6 +66,7 @@ impl Shared {
             state_alerts: Default::default(),
             emergency_outbox: Default::default(),
             leases: Arc::new(Leases::new(node, incarnation, terms)),
+            halt: Halt::default(),
             joining: Mutex::default(),
             refused: Mutex::default(),
             deaths: Mutex::default(),

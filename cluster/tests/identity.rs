@@ -13,7 +13,7 @@ use tokio::net::TcpSocket;
 const MINUTE: Duration = Duration::from_secs(60);
 
 /// Copies a directory. Existing top-level files are overwritten in place, as `cp` does, so they keep their inodes.
-fn copy(from: &Path, to: &Path) {
+pub(crate) fn copy(from: &Path, to: &Path) {
     std::fs::create_dir_all(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {
         let entry = entry.unwrap();

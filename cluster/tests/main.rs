@@ -3,5 +3,6 @@
 
 mod cluster;
 mod damage;
+mod histories;
 mod identity;
 mod world;

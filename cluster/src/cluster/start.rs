@@ -15,6 +15,8 @@ use super::{StartError, tasks};
 use crate::config::{NodeConfig, Timing};
 use crate::diagnostics::reconciliation::{self, ReconciliationResult};
 use crate::files;
+use crate::integrity::halt;
+use crate::integrity::history::{self, Refusals};
 use crate::leadership::election::{self, SharedLossReports};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::LastContact;
@@ -23,6 +25,7 @@ use crate::membership::identity::{DirectoryLock, Identity, IdentityError, has_ru
 use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
 use crate::membership::newest_seen::NewestSeen;
+use crate::membership::starts::Starts;
 use crate::membership::{member, names};
 use crate::node::{Node, PeerFetch, sync_addresses};
 use crate::proposals::propose;
@@ -83,6 +86,10 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     }
     let lock = take_lock(data).await?;
     let identity = Identity::load(data)?;
+    let starts = Arc::new(Starts::open(data)?);
+    if let Some(why) = starts.refusal() {
+        return Err(StartError::Refused(why));
+    }
     let encryption = Encryption::open(data, &config.storage_key)?;
     let secrets = Arc::new(Secrets::open(data, identity.cluster, identity.node)?);
     renewal::renew_at_start(&secrets, config.timing.certificate)?;
@@ -108,14 +115,14 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let stop = watch::Sender::new(false);
     let shared = Arc::new(Shared::new(identity.node, incarnation, config.timing.terms()));
     shared.learn_names(names::Cache::load(data).names());
-    let newest_seen = Arc::new(NewestSeen::new(Arc::clone(&shared)));
+    shared.halt.load(data)?;
+    let newest_seen = Arc::new(NewestSeen::new(Arc::clone(&shared), Arc::clone(&starts)));
     let (term, position) = stores.log.end();
     let start = ProcessStart { incarnation, process: random_process_id(data)?, term, position };
-    let rejection = watch::Sender::new(None);
-    let rejection_rx = rejection.subscribe();
+    let refusals = Arc::new(Refusals::default());
     let caller = Connector {
-        identity: client_identity(&identity, start, &record),
-        rejection,
+        identity: client_identity(&identity, (start, starts.add(start)?), &record),
+        refusals: Arc::clone(&refusals),
         secrets: Arc::clone(&secrets),
         newest_seen: Arc::clone(&newest_seen),
     };
@@ -154,7 +161,9 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         start,
         log: stores.log.clone(),
         encryption,
-        rejection: rejection_rx,
+        starts,
+        refusals,
+        has_left_raft: Default::default(),
         removed: watch::Sender::new(Vec::new()),
         stop,
         identity,
@@ -163,7 +172,10 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let (archive, log) = (stores.archive.sync_handle(), stores.log.clone());
     let raft = start_raft(&node, stores).await?;
     let _ = node.raft.set(raft);
-    bootstrap_cluster(&node).await?;
+    match shared.halt.is_on() {
+        true => node.leave_raft().await,
+        false => bootstrap_cluster(&node).await?,
+    }
 
     let serving = serve(listener, Arc::clone(&node), secrets, node.stop.subscribe());
     tasks::abort_on_panic("rpc", serving);
@@ -172,6 +184,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         "gather",
         leader::run_batcher(Arc::clone(&node), Lanes { leases, submissions: submissions_rx }),
     );
+    tasks::critical(&node, "halt", halt::run(Arc::clone(&node)));
+    tasks::critical(&node, "refusals", history::follow_refusals(Arc::clone(&node)));
     tasks::critical(&node, "proposals", propose::forward(Arc::clone(&node), queued));
     tasks::critical(&node, "lease", lease::run(Arc::clone(&node)));
     tasks::critical(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
@@ -215,9 +229,7 @@ impl Running {
             return;
         }
         self.node.health.stop();
-        if let Err(error) = self.node.raft().shutdown().await {
-            tracing::warn!(%error, "raft did not shut down cleanly");
-        }
+        self.node.leave_raft().await;
         self.log.close().await;
         self.archive.close().await;
         self.lock.lock().unwrap_or_else(PoisonError::into_inner).take();
@@ -297,7 +309,11 @@ fn record(
     }
 }
 
-fn client_identity(identity: &Identity, start: ProcessStart, record: &NodeRecord) -> Client {
+fn client_identity(
+    identity: &Identity,
+    (start, earlier): (ProcessStart, Vec<ProcessStart>),
+    record: &NodeRecord,
+) -> Client {
     Client {
         cluster: identity.cluster,
         generation: identity.generation,
@@ -306,6 +322,7 @@ fn client_identity(identity: &Identity, start: ProcessStart, record: &NodeRecord
         start,
         address: record.cluster_address.clone(),
         name: record.name.clone(),
+        earlier,
     }
 }
 

@@ -135,7 +135,9 @@ impl Node {
                 .as_ref()
                 .filter(|_| state == MemberState::Joining)
                 .map(|pong| pong.joining(leadership.last_log)),
-            refused: pong.as_ref().and_then(|pong| pong.refused.clone()),
+            refused: pong
+                .as_ref()
+                .map_or_else(|| self.newest_seen.refusal_of(id), |pong| pong.refused.clone()),
             drain_reason: view
                 .nodes
                 .records()

@@ -236,7 +236,7 @@ impl Node {
 
     /// Releases the lease at shutdown, so that peers need not wait for it to expire.
     pub(crate) async fn release_lease(&self) {
-        let Some(goodbye) = self.shared.leases.leave() else { return };
+        let Some(goodbye) = self.shared.leases.leave().filter(|_| !self.has_left_raft()) else { return };
         let release = async {
             while self.send_lease(goodbye.clone()).await.is_err() {
                 tokio::time::sleep(Duration::from_millis(50)).await;

@@ -80,7 +80,7 @@ impl Node {
         let metrics = metrics.borrow_watched();
         let is_non_voting =
             self.identity.non_voting && !metrics.membership_config.voter_ids().any(|id| id == metrics.id);
-        if is_non_voting && !self.lease().holds() {
+        if self.has_left_raft() || (is_non_voting && !self.lease().holds()) {
             return false;
         }
         is_alone(&metrics) || is_recent(max_age, [acknowledged(&metrics), self.last_contact.age()])

@@ -102,6 +102,9 @@ impl Node {
 /// Runs at startup: joins as a learner if necessary, then proposes `NodeStarted` until the cluster accepts it. A node
 /// whose name is taken is accepted once the other node is removed.
 pub(crate) async fn announce(node: Arc<Node>) {
+    if node.has_left_raft() {
+        return;
+    }
     join_as_learner(&node).await;
     let active = || node.shared.view.load().apply_version;
     let mut proposed_under = active();
@@ -129,7 +132,7 @@ fn lacks_phone_access(node: &Node) -> bool {
 
 async fn propose_start(node: &Node) {
     let me = Principal::Node(node.id());
-    while !node.stopping() {
+    while !node.stopping() && !node.has_left_raft() {
         let command = Command::NodeStarted { node: node.record.clone() };
         match node.propose(me.clone(), None, command).await {
             Ok(committed) => {
@@ -145,6 +148,8 @@ async fn propose_start(node: &Node) {
                     }
                 }
                 if refused.is_none() {
+                    let (starts, incarnation) = (Arc::clone(&node.starts), node.shared.incarnation);
+                    let _ = tokio::task::spawn_blocking(move || starts.note_served(incarnation)).await;
                     return;
                 }
                 tokio::time::sleep(REFUSED_RETRY).await;

@@ -2,13 +2,16 @@
 //!
 //! This detects a removed node, a superseded process, a data directory restored from an older copy, and a node that
 //! lost entries it had acknowledged to this leader. Both sides of a connection check. The side that detects a stale
-//! peer neither accepts votes and writes from it nor requests any.
+//! peer neither accepts votes and writes from it nor requests any. An older copy stays refused, whichever side restarts
+//! ([`super::starts`]).
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_state::{Incarnation, NodeId, State};
 
+use super::starts::Starts;
 use crate::rpc::handshake::{ProcessStart, Refused};
 use crate::shared::Shared;
 
@@ -17,6 +20,9 @@ pub(crate) struct NewestSeen {
     shared: Arc<Shared>,
     /// Only authenticated nodes are entered, so the map stays small.
     processes: Mutex<BTreeMap<NodeId, SeenProcess>>,
+    starts: Arc<Starts>,
+    /// The peers whose last handshake showed an older copy.
+    refused: Mutex<BTreeMap<NodeId, Refused>>,
 }
 
 /// The newest process of a node that this process has seen.
@@ -40,13 +46,54 @@ impl SeenProcess {
 const REMOVED: Incarnation = Incarnation(u64::MAX);
 
 impl NewestSeen {
-    pub(crate) fn new(shared: Arc<Shared>) -> NewestSeen {
-        NewestSeen { shared, processes: Mutex::default() }
+    pub(crate) fn new(shared: Arc<Shared>, starts: Arc<Starts>) -> NewestSeen {
+        NewestSeen { shared, processes: Mutex::default(), starts, refused: Mutex::default() }
     }
 
-    /// Checks and records the start state that a node presents.
-    pub(crate) fn check_peer(&self, node: NodeId, presented: ProcessStart) -> Result<(), Refused> {
-        check(&self.shared.view.load(), node, presented)?;
+    /// Checks and records the start state that a node presents, with its earlier starts.
+    pub(crate) fn check_peer(
+        &self,
+        node: NodeId,
+        presented: ProcessStart,
+        earlier: &[ProcessStart],
+    ) -> Result<(), Refused> {
+        let checked =
+            self.check_disk(node, presented, earlier).and_then(|()| self.check_process(node, presented));
+        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        match &checked {
+            Ok(()) => drop(refused.remove(&node)),
+            Err(why @ Refused::Behind { .. }) => {
+                refused.insert(node, why.clone());
+                drop(refused);
+                self.starts.note_refused_peer(node, presented.process, why);
+            }
+            // The exit notice of a process can arrive after its successor has connected.
+            Err(_) => {}
+        }
+        checked
+    }
+
+    /// Why this node refuses a peer as an older copy, if it does.
+    pub(crate) fn refusal_of(&self, node: NodeId) -> Option<String> {
+        self.refused.lock().unwrap_or_else(PoisonError::into_inner).get(&node).map(Refused::to_string)
+    }
+
+    fn check_disk(
+        &self,
+        node: NodeId,
+        presented: ProcessStart,
+        earlier: &[ProcessStart],
+    ) -> Result<(), Refused> {
+        let view = self.shared.view.load();
+        check_removed(&view, node)?;
+        if let Some(why) = self.starts.refusal_of(node, &[earlier, &[presented]].concat()) {
+            return Err(why);
+        }
+        earlier.iter().try_for_each(|start| check_mark(&view, node, *start))?;
+        check(&view, node, presented)
+    }
+
+    fn check_process(&self, node: NodeId, presented: ProcessStart) -> Result<(), Refused> {
         let mut processes = self.processes.lock().unwrap_or_else(PoisonError::into_inner);
         let known = processes.entry(node).or_insert(SeenProcess { start: presented, acknowledged: None });
         let seen = known.start;
@@ -90,12 +137,17 @@ fn check(view: &State, node: NodeId, presented: ProcessStart) -> Result<(), Refu
     if seen > presented.incarnation {
         return Err(Refused::Incarnation { node, shown: presented.incarnation, seen });
     }
+    check_mark(view, node, presented)
+}
+
+/// Compares a start with the newest log position that the node has reported as durable.
+fn check_mark(view: &State, node: NodeId, presented: ProcessStart) -> Result<(), Refused> {
     let mark = view.nodes.leases().get(&node).map(|lease| lease.mark).unwrap_or_default();
-    let is_current = if presented.incarnation > mark.incarnation {
-        presented.term >= mark.term && presented.position >= mark.position
-    } else {
+    let is_current = match presented.incarnation.cmp(&mark.incarnation) {
+        Ordering::Less => true,
         // Require the same process that wrote the mark: a restored directory can reach the same incarnation again.
-        presented.process == mark.process
+        Ordering::Equal => presented.process == mark.process,
+        Ordering::Greater => presented.term >= mark.term && presented.position >= mark.position,
     };
     if is_current { Ok(()) } else { Err(behind(node, presented, (mark.term, mark.position))) }
 }
@@ -107,7 +159,6 @@ fn behind(node: NodeId, presented: ProcessStart, seen: (u64, u64)) -> Refused {
 #[cfg(test)]
 mod tests {
     use tandem_state::nodes::DedupWindow;
-    use tandem_state::nodes::lease::LeaseTiming;
     use tandem_state::{DiskProgress, LeaseRecord};
 
     use super::*;
@@ -117,6 +168,12 @@ mod tests {
 
     fn start(incarnation: u64, term: u64, position: u64) -> ProcessStart {
         ProcessStart { incarnation: Incarnation(incarnation), process: incarnation, term, position }
+    }
+
+    fn started(data: &std::path::Path, view: State) -> NewestSeen {
+        let shared = Arc::new(Shared::new(NodeId(1), Incarnation(1), Timing::test().terms()));
+        shared.view.store(Arc::new(view));
+        NewestSeen::new(shared, Arc::new(Starts::open(data).unwrap()))
     }
 
     /// Node 2 was seen in incarnation 3, with term 5 and position 100 durable.
@@ -165,38 +222,63 @@ mod tests {
 
     #[test]
     fn a_superseded_process_is_rejected_before_the_raft_log_knows_the_newer_one() {
-        let terms: LeaseTiming = Timing::test().terms();
-        let shared = Arc::new(Shared::new(NodeId(1), Incarnation(1), terms));
-        let newest_seen = NewestSeen::new(shared);
-        assert_eq!(newest_seen.check_peer(NODE, start(1, 0, 0)), Ok(()));
-        assert_eq!(newest_seen.check_peer(NODE, start(2, 0, 0)), Ok(()));
-        assert_eq!(newest_seen.check_peer(NODE, start(2, 0, 0)), Ok(()));
+        let data = tempfile::tempdir().unwrap();
+        let newest_seen = started(data.path(), State::default());
+        assert_eq!(newest_seen.check_peer(NODE, start(1, 0, 0), &[]), Ok(()));
+        assert_eq!(newest_seen.check_peer(NODE, start(2, 0, 0), &[]), Ok(()));
+        assert_eq!(newest_seen.check_peer(NODE, start(2, 0, 0), &[]), Ok(()));
         let older = Refused::Incarnation { node: NODE, shown: Incarnation(1), seen: Incarnation(2) };
-        assert_eq!(newest_seen.check_peer(NODE, start(1, 0, 0)), Err(older));
+        assert_eq!(newest_seen.check_peer(NODE, start(1, 0, 0), &[]), Err(older));
         let another_process = ProcessStart { process: 3, ..start(2, 0, 1) };
         let behind = Refused::Behind { node: NODE, shown: (0, 1), seen: (0, 0) };
-        assert_eq!(newest_seen.check_peer(NODE, another_process), Err(behind));
+        assert_eq!(newest_seen.check_peer(NODE, another_process, &[]), Err(behind));
         assert_eq!(newest_seen.may_join(NODE), Ok(()));
     }
 
     #[test]
     fn a_node_that_lost_acknowledged_entries_is_rejected_after_its_restart() {
-        let shared = Arc::new(Shared::new(NodeId(1), Incarnation(1), Timing::test().terms()));
-        let newest_seen = NewestSeen::new(shared);
-        assert_eq!(newest_seen.check_peer(NODE, start(1, 4, 10)), Ok(()));
+        let data = tempfile::tempdir().unwrap();
+        let newest_seen = started(data.path(), State::default());
+        assert_eq!(newest_seen.check_peer(NODE, start(1, 4, 10), &[]), Ok(()));
         newest_seen.record_ack(NODE, 5, 40);
         newest_seen.record_ack(NODE, 5, 39);
         assert_eq!(
-            newest_seen.check_peer(NODE, start(1, 4, 10)),
+            newest_seen.check_peer(NODE, start(1, 4, 10), &[]),
             Ok(()),
             "another connection from the same process"
         );
         for presented in [start(2, 5, 39), start(2, 4, 40)] {
             let behind =
                 Refused::Behind { node: NODE, shown: (presented.term, presented.position), seen: (5, 40) };
-            assert_eq!(newest_seen.check_peer(NODE, presented), Err(behind));
+            assert_eq!(newest_seen.check_peer(NODE, presented, &[]), Err(behind));
         }
-        assert_eq!(newest_seen.check_peer(NODE, start(2, 5, 40)), Ok(()));
-        assert_eq!(newest_seen.check_peer(NODE, start(3, 6, 30)), Ok(()), "a later leader had a shorter log");
+        assert_eq!(newest_seen.check_peer(NODE, start(2, 5, 40), &[]), Ok(()));
+        assert_eq!(
+            newest_seen.check_peer(NODE, start(3, 6, 30), &[]),
+            Ok(()),
+            "a later leader had a shorter log"
+        );
+    }
+
+    #[test]
+    fn an_older_copy_is_recognised_after_its_log_has_grown() {
+        let data = tempfile::tempdir().unwrap();
+        let (earlier, grown) = ([start(2, 1, 5), start(3, 2, 40), start(4, 5, 60)], start(5, 7, 900));
+        let behind = Refused::Behind { node: NODE, shown: (5, 60), seen: (5, 100) };
+        assert_eq!(started(data.path(), view()).check_peer(NODE, grown, &earlier), Err(behind));
+    }
+
+    #[test]
+    fn a_refusal_outlasts_restarts_of_both_sides_and_spares_the_original_disk() {
+        let data = tempfile::tempdir().unwrap();
+        let copy = ProcessStart { process: 77, ..start(4, 5, 60) };
+        let refused = started(data.path(), view()).check_peer(NODE, copy, &[]);
+        assert!(refused.is_err());
+        // This node has not replayed its log yet.
+        let restarted = started(data.path(), State::default());
+        assert_eq!(restarted.check_peer(NODE, start(5, 7, 900), &[copy]), refused);
+        assert!(restarted.refusal_of(NODE).is_some());
+        assert_eq!(restarted.check_peer(NODE, start(4, 5, 100), &[start(3, 2, 40)]), Ok(()));
+        assert_eq!(restarted.refusal_of(NODE), None);
     }
 }

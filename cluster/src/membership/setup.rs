@@ -211,6 +211,7 @@ async fn request_grant(
         start: ProcessStart::default(),
         address: String::new(),
         name: name.to_owned(),
+        earlier: Vec::new(),
     };
     let handshake = tokio::time::timeout(TIMEOUT, async {
         let stream = net::connect(address).await?;

@@ -68,6 +68,12 @@ impl LogIndex {
         self.slots.back().map(|slot| slot.log_id).or(self.purged)
     }
 
+    /// The ID of the entry at this index, unless it was purged.
+    pub(crate) fn id_at(&self, index: u64) -> Option<LogId> {
+        let offset = usize::try_from(index.checked_sub(self.first_index()?)?).ok()?;
+        self.slots.get(offset).map(|slot| slot.log_id)
+    }
+
     /// The last entry that is on disk and was not purged.
     pub(crate) fn durable(&self) -> Option<LogId> {
         self.slots.iter().rev().find(|slot| slot.location.is_some()).map(|slot| slot.log_id)

@@ -140,6 +140,22 @@ impl Log {
         self.index().durable().map_or((0, 0), |last| (last.leader_id.term, last.index))
     }
 
+    /// The first position up to `applied` at which this log has another entry than `ids`, which are those of the leader
+    /// with this vote. Only a leader whose vote is current must have all committed entries.
+    pub(crate) fn contradiction(
+        &self,
+        vote: Vote,
+        ids: impl Iterator<Item = LogId>,
+        applied: u64,
+    ) -> Option<u64> {
+        let index = self.index();
+        let is_current = index.vote.is_none_or(|own| own.leader_id <= vote.leader_id);
+        // Right after a snapshot is installed, the log can still have uncommitted entries from before it.
+        let reaches_applied = index.last_log_id().is_some_and(|last| last.index >= applied);
+        let mut ids = ids.take_while(|id| is_current && reaches_applied && id.index <= applied);
+        ids.find(|id| index.id_at(id.index).is_some_and(|own| own != *id)).map(|id| id.index)
+    }
+
     /// Inspects the summary of the files.
     pub(crate) fn files<T>(&self, inspect: impl FnOnce(&LogFiles) -> T) -> T {
         inspect(&self.index().files)

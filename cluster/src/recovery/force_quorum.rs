@@ -20,8 +20,10 @@ use tokio::net::TcpStream;
 
 use crate::cluster::StartError;
 use crate::config::Timing;
+use crate::integrity::halt;
 use crate::legacy;
 use crate::membership::identity::{DirectoryLock, Fork, Identity, LostVoter};
+use crate::membership::starts::Starts;
 use crate::raft::log::Log;
 use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{Entry, LogId, Vote};
@@ -261,6 +263,8 @@ impl OfflineNode {
             ..self.identity.clone()
         };
         identity.store(data)?;
+        Starts::clear(data)?;
+        halt::forget(data)?;
         let me = self.identity.node.0;
         let raft = |e: &dyn std::fmt::Display| StartError::Raft(e.to_string());
         let vote = self.log.read_vote().await.map_err(|e| raft(&e))?;

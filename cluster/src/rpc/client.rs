@@ -15,6 +15,7 @@ use tokio::time::Instant;
 use super::handshake::{Client, HandshakeError, Refused};
 use super::wire::{FRAME_MAX, Frame, Kind, read};
 use super::{Lane, Link, Method};
+use crate::integrity::history::Refusals;
 use crate::membership::newest_seen::NewestSeen;
 use crate::rpc::net;
 use crate::rpc::peer::PeerError;
@@ -35,8 +36,7 @@ pub(crate) struct Connector {
     pub(crate) identity: Client,
     pub(crate) secrets: Arc<Secrets>,
     pub(crate) newest_seen: Arc<NewestSeen>,
-    /// Set to the reason when a peer rejects this node permanently.
-    pub(crate) rejection: watch::Sender<Option<String>>,
+    pub(crate) refusals: Arc<Refusals>,
 }
 
 #[derive(Default)]
@@ -350,7 +350,7 @@ impl LaneTask {
 }
 
 impl Connector {
-    /// Like [`Connector::connect`], and stops this node if the peer rejects it as a stale copy or as removed.
+    /// Like [`Connector::connect`], and notes whether the peer rejects this node as a stale copy or as removed.
     async fn dial(&self, address: &str, lane: Lane, node: NodeId) -> Result<Box<dyn Link>, HandshakeError> {
         let dialed = self.connect(address, lane, node).await;
         if let Err(HandshakeError::Refused(why)) = &dialed
@@ -361,7 +361,9 @@ impl Connector {
             {
                 tracing::error!(%error, "cannot record on disk that this node was removed");
             }
-            self.rejection.send_replace(Some(why.to_string()));
+            self.refusals.refused_by(node, why);
+        } else if dialed.is_ok() {
+            self.refusals.accepted_by(node);
         }
         dialed
     }
@@ -380,8 +382,8 @@ impl Connector {
         let stream = super::faults::wrap(stream, super::faults::LinkPeer::of(node));
         let ends = self.secrets.tls();
         let mut link = ends.connect(stream, self.identity.cluster, node).await?;
-        let peer = self.identity.open(&mut link, lane, node).await?;
-        self.newest_seen.check_peer(node, peer).map_err(HandshakeError::Refusing)?;
+        let (start, earlier) = self.identity.open(&mut link, lane, node).await?;
+        self.newest_seen.check_peer(node, start, &earlier).map_err(HandshakeError::Refusing)?;
         Ok(link)
     }
 }

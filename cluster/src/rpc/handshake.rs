@@ -79,6 +79,9 @@ pub(crate) struct Hello {
     /// The name that a joining node will have.
     #[n(8)]
     pub(crate) name: String,
+    /// The client's starts before `start`, oldest first.
+    #[n(9)]
+    pub(crate) earlier: Vec<ProcessStart>,
 }
 
 /// The purpose of a connection.
@@ -117,6 +120,8 @@ enum Welcome {
         nonce: [u8; 32],
         #[n(5)]
         fork: Fork,
+        #[n(6)]
+        earlier: Vec<ProcessStart>,
     },
     #[n(2)]
     Refused(#[n(1)] Refused),
@@ -272,7 +277,7 @@ pub(crate) enum Refused {
 }
 
 impl Refused {
-    /// Whether the refusal is permanent for node `me`, which must then stop: it is a stale copy or was removed.
+    /// Whether the refusal is permanent for node `me`: it is a stale copy or was removed.
     pub(crate) fn is_fatal_for(&self, me: NodeId) -> bool {
         match self {
             Refused::Incarnation { node, .. } | Refused::Behind { node, .. } | Refused::Removed(node) => {
@@ -309,6 +314,10 @@ pub(crate) enum HandshakeError {
 pub(crate) trait Admission: Send + Sync {
     /// This node's cluster, ID and process.
     fn me(&self) -> (ClusterId, NodeId, ProcessStart);
+    /// This node's starts before the current one, oldest first.
+    fn earlier_starts(&self) -> Vec<ProcessStart> {
+        Vec::new()
+    }
     /// The cluster's fork ID.
     fn fork(&self) -> Fork;
     /// Checks a hello. For a lane, the certificate has already been matched to it. For a join, returns the secret that
@@ -335,6 +344,8 @@ pub(crate) struct Client {
     pub(crate) address: String,
     #[n(7)]
     pub(crate) name: String,
+    #[n(8)]
+    pub(crate) earlier: Vec<ProcessStart>,
 }
 
 /// The server's identity and nonce from an accepting `Welcome`.
@@ -343,6 +354,7 @@ struct ServerHello {
     start: ProcessStart,
     nonce: [u8; 32],
     fork: Fork,
+    earlier: Vec<ProcessStart>,
 }
 
 impl Client {
@@ -356,16 +368,17 @@ impl Client {
             purpose,
             fork: self.fork,
             name: self.name.clone(),
+            earlier: self.earlier.clone(),
         }
     }
 
-    /// Opens a lane to a node, and returns the [`ProcessStart`] of its process.
+    /// Opens a lane to a node, and returns the start of its process and the earlier ones.
     pub(crate) async fn open(
         &self,
         link: &mut dyn Link,
         lane: Lane,
         target: NodeId,
-    ) -> Result<ProcessStart, HandshakeError> {
+    ) -> Result<(ProcessStart, Vec<ProcessStart>), HandshakeError> {
         let (_, called) = self.send_hello(link, Purpose::Lane { lane, target }).await?;
         if called.node != target {
             return Err(HandshakeError::Refusing(Refused::Node { wanted: target, called: called.node }));
@@ -375,7 +388,7 @@ impl Client {
             let (generation, calling, called) = (self.generation, self.fork, called.fork);
             return Err(HandshakeError::Refusing(Refused::Fork { generation, calling, called }));
         }
-        Ok(called.start)
+        Ok((called.start, called.earlier))
     }
 
     /// Joins the cluster with an invitation.
@@ -402,8 +415,8 @@ impl Client {
         write_plain(link, &Opening::OURS).await?;
         write_plain(link, &hello).await?;
         match read_plain::<Welcome>(link).await? {
-            Welcome::Accepted { node, start, nonce, fork, .. } => {
-                Ok((encode(&hello), ServerHello { node, start, nonce, fork }))
+            Welcome::Accepted { node, start, nonce, fork, earlier, .. } => {
+                Ok((encode(&hello), ServerHello { node, start, nonce, fork, earlier }))
             }
             Welcome::Refused(why) => Err(HandshakeError::Refused(why)),
         }
@@ -429,7 +442,8 @@ pub(crate) async fn receive(
     };
     let (_, node, start) = admission.me();
     let nonce = random()?;
-    write_plain(link, &Welcome::Accepted { version, node, start, nonce, fork: admission.fork() }).await?;
+    let (fork, earlier) = (admission.fork(), admission.earlier_starts());
+    write_plain(link, &Welcome::Accepted { version, node, start, nonce, fork, earlier }).await?;
     let Some(secret) = secret else { return Ok(hello) };
     let Proof(proof) = read_plain(link).await?;
     let verified = mac(&secret, &hello_bytes, &nonce).verify_slice(&proof).map_err(|_| Refused::Secret);

@@ -104,6 +104,10 @@ impl Admission for Node {
         (self.identity.cluster, self.id(), self.start)
     }
 
+    fn earlier_starts(&self) -> Vec<ProcessStart> {
+        self.peers.identity().earlier.clone()
+    }
+
     fn fork(&self) -> Fork {
         self.identity.fork
     }
@@ -136,7 +140,7 @@ impl Admission for Node {
                 Err(Refused::Fork { generation, calling, called })
             }
             Purpose::Lane { .. } => {
-                self.newest_seen.check_peer(hello.node, hello.start)?;
+                self.newest_seen.check_peer(hello.node, hello.start, &hello.earlier)?;
                 self.peers.set_address(hello.node, &hello.address);
                 Ok(None)
             }
@@ -273,7 +277,9 @@ impl Node {
     }
 
     async fn append(&self, payload: &[u8]) -> Result<Bytes, String> {
-        let response = self.raft().append_entries(decode::<Append>(payload)?.into()).await.map_err(text)?;
+        let request = decode::<Append>(payload)?.into();
+        self.check_history(&request)?;
+        let response = self.raft().append_entries(request).await.map_err(text)?;
         self.last_contact.on_append(&response);
         encode(&Appended::from(response))
     }
@@ -304,7 +310,7 @@ impl Node {
             term: metrics.current_term,
             last_log: metrics.last_log_index.unwrap_or(0),
             applied: *self.shared.applied.borrow(),
-            leader: metrics.current_leader.map(NodeId),
+            leader: self.leader_hint(),
             version: self.record.version.clone(),
             wall_ms: wall_ms(),
             storage,

@@ -161,10 +161,14 @@ impl World {
         .await;
     }
 
+    /// Starts a stopped node, and does not wait for the cluster to accept it.
+    pub(crate) async fn start(&mut self, at: usize) {
+        self.nodes[at] = Some(self.start_as(at, &self.data(at), self.addresses[at]).await.unwrap());
+    }
+
     pub(crate) async fn restart(&mut self, at: usize) {
-        let node = self.start_as(at, &self.data(at), self.addresses[at]).await.unwrap();
-        let incarnation = node.incarnation();
-        self.nodes[at] = Some(node);
+        self.start(at).await;
+        let incarnation = self.node(at).incarnation();
         self.until("the restarted node has announced itself", |world| {
             let view = world.node(at).view();
             view.nodes.records().get(&world.node(at).node_id()).is_some_and(|n| n.incarnation == incarnation)

@@ -74,6 +74,7 @@ fn client() -> Client {
         start: HERE,
         address: "127.0.0.1:1".into(),
         name: "n2".into(),
+        earlier: Vec::new(),
     }
 }
 
@@ -92,7 +93,7 @@ async fn handshake(
     let (mut here, mut there) = tokio::io::duplex(4096);
     let client_side = client.open(&mut here, Lane::Raft, NodeId(target));
     let (client_result, received) = tokio::join!(client_side, receive(&mut there, &presented, server));
-    (client_result.map_err(|e| e.to_string()), received.map_err(|e| e.to_string()))
+    (client_result.map(|(start, _)| start).map_err(|e| e.to_string()), received.map_err(|e| e.to_string()))
 }
 
 async fn join_with(secret: Key) -> (Result<Grant, String>, Result<Hello, String>) {

@@ -114,6 +114,8 @@ kinds! {
         "Balances, invoices, ledger and CDRs do not agree",
     ClusterForked "cluster_forked" "TandemTwoForks" Page 0 "quorum-lost"
         "Two survivors were forced apart, and both run",
+    StateDiverged "state_diverged" "TandemStateDiverged" Page 0 "state-diverged"
+        "The nodes' replicated states differ, or nodes run on older copies of their disks",
     ErasureStalled "erasure_stalled" "TandemErasureStalled" Ticket 0 "erasure-stalled"
         "An erased person's data is still on a disk after 12 hours",
     MoveStuck "move_stuck" "TandemMoveStuck" Escalating 0 "move-stuck"

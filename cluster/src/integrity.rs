@@ -1,0 +1,4 @@
+//! Keeps a node whose state cannot be trusted from acting on it. Each check ends in a [`halt`].
+
+pub(crate) mod halt;
+pub(crate) mod history;
