@@ -566,6 +566,12 @@ const STORAGE: &[Metric] = &[
         "Seconds to write a batch to the Raft log and flush it to disk.",
     ),
     histogram("tandem_raft_log_merged", "Raft log writes that shared one disk flush."),
+    counter(
+        "tandem_state_comparisons_total",
+        "Comparisons of this node's state hash with those of its peers. `result` is `equal` or `different`.",
+    )
+    .by(&["result"]),
+    histogram("tandem_state_hash_seconds", "The time that this node took to hash its state."),
     counter("tandem_raft_snapshots_built_total", "Raft snapshots that this node has written."),
     counter(
         "tandem_raft_snapshots_installed_total",

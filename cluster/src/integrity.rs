@@ -1,4 +1,5 @@
 //! Keeps a node whose state cannot be trusted from acting on it. Each check ends in a [`halt`].
 
+pub(crate) mod comparison;
 pub(crate) mod halt;
 pub(crate) mod history;

@@ -18,6 +18,7 @@ use crate::config::Timing;
 use crate::diagnostics::doctor::Warnings;
 use crate::diagnostics::reconciliation::ReconciliationResult;
 use crate::diagnostics::status::{JoinStep, Joining};
+use crate::integrity::comparison::Hashes;
 use crate::integrity::history::Refusals;
 use crate::leadership::clock::wall_ms;
 use crate::leadership::election::SharedLossReports;
@@ -77,6 +78,7 @@ pub(crate) struct Node {
     pub(crate) loss_reports: SharedLossReports,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
+    pub(crate) hashes: Hashes,
     pub(crate) reconciliation: ReconciliationResult,
     pub(crate) warnings: Warnings,
     pub(crate) secrets: Arc<Secrets>,

@@ -49,7 +49,7 @@ pub(crate) struct Shared {
 /// How many feed items a reader may lag.
 const FEED_ITEMS: usize = 8192;
 /// States kept for comparison.
-const RETAINED_MAX: usize = 8;
+pub(crate) const RETAINED_MAX: usize = 8;
 
 impl Shared {
     pub(crate) fn new(node: NodeId, incarnation: Incarnation, terms: LeaseTiming) -> Shared {

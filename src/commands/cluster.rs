@@ -233,9 +233,7 @@ pub(super) async fn hash(client: Client, format: Format) -> anyhow::Result<()> {
         report.nodes.iter().filter(|node| node.hash.is_none()).map(|node| node.name.as_str()).collect();
     match (report.equal, missing.is_empty()) {
         (true, _) => Ok(()),
-        (false, true) => {
-            Err(refused("the nodes' states differ", "keep all data directories and report this"))
-        }
+        (false, true) => Err(refused("the nodes' states differ", "see `tandem runbook state-diverged`")),
         (false, false) => {
             let what = format!("no hash from {}", missing.join(", "));
             Err(refused(what, "start the missing nodes, or check their logs"))

@@ -15,8 +15,8 @@ use super::{StartError, tasks};
 use crate::config::{NodeConfig, Timing};
 use crate::diagnostics::reconciliation::{self, ReconciliationResult};
 use crate::files;
-use crate::integrity::halt;
 use crate::integrity::history::{self, Refusals};
+use crate::integrity::{comparison, halt};
 use crate::leadership::election::{self, SharedLossReports};
 use crate::leadership::lease::{self, LANE_MAX, Lanes};
 use crate::leadership::quorum::LastContact;
@@ -154,6 +154,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         loss_reports: SharedLossReports::default(),
         newest_seen,
         forks: Forks::default(),
+        hashes: Default::default(),
         reconciliation: ReconciliationResult::default(),
         warnings: Default::default(),
         secrets: Arc::clone(&secrets),
@@ -199,6 +200,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "membership", member::maintain_membership);
     tasks::restarted(&node, "file-replication", files::run);
     tasks::restarted(&node, "damage-repair", crate::repair::run);
+    tasks::restarted(&node, "state-comparison", comparison::compare_regularly);
+    tasks::restarted(&node, "state-hashes", comparison::judge_hashes);
     tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);

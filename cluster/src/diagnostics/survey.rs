@@ -1,21 +1,15 @@
-//! Collects the status and state hashes of all members.
+//! Collects the status of all members.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use tandem_encoding::encode;
-use tandem_state::{ClusterTime, Command, DiskProgress, NodeId, Principal, Role, State};
+use tandem_state::{ClusterTime, DiskProgress, NodeId, Role, State};
 use tokio::time::Instant;
 
 use crate::alerts::PeerAlert;
-use crate::cluster::HashError;
-use crate::diagnostics::status::{
-    HashReport, MemberState, NodeHash, NodeStatus, RaftRole, Status, StorageState, Survives,
-};
-use crate::membership::identity::{Fork, to_hex};
+use crate::diagnostics::status::{MemberState, NodeStatus, RaftRole, Status, StorageState, Survives};
+use crate::membership::identity::Fork;
 use crate::node::Node;
-use crate::rpc::Method;
 use crate::rpc::service::Pong;
-use crate::version::read_message;
 
 impl Node {
     /// See `Cluster::status`.
@@ -171,41 +165,6 @@ impl Node {
             return self.record.name.clone();
         }
         view.nodes.records().get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
-    }
-
-    /// See `Cluster::hash`.
-    pub(crate) async fn hash_report(&self) -> Result<HashReport, HashError> {
-        // A `Tick` creates a log position at which every node retains its state for hashing.
-        let tick = self.propose(Principal::Node(self.id()), None, Command::Tick).await;
-        let position = tick.map_err(|_| HashError::NoQuorum)?.position;
-        let view = self.shared.view.load_full();
-        let mut ids = self.others();
-        ids.push(self.id());
-        let requests = ids.into_iter().map(|id| async move { (id, self.hash_of(id, position).await) });
-        let answers = futures_util::future::join_all(requests).await;
-        let first = answers.iter().find_map(|(_, hash)| hash.as_ref().ok().copied());
-        let equal = answers.iter().all(|(_, hash)| hash.is_ok() && hash.as_ref().ok().copied() == first);
-        let mut nodes: Vec<NodeHash> = answers
-            .into_iter()
-            .map(|(id, hash)| NodeHash {
-                name: self.name_of(&view, id),
-                id,
-                hash: hash.as_ref().ok().map(|hash| to_hex(hash)),
-                error: hash.err(),
-            })
-            .collect();
-        nodes.sort_by(|a, b| (&a.name, a.id).cmp(&(&b.name, b.id)));
-        Ok(HashReport { position, equal, nodes })
-    }
-
-    async fn hash_of(&self, id: NodeId, position: u64) -> Result<[u8; 32], String> {
-        const TIMEOUT: std::time::Duration = std::time::Duration::from_secs(8);
-        if id == self.id() {
-            return self.hash_at(position).await;
-        }
-        let answer = self.peers.call(id, Method::Hash, encode(&position).into(), TIMEOUT).await;
-        let answer = answer.map_err(|e| e.to_string())?;
-        read_message::<Result<[u8; 32], String>>(&answer).map_err(|e| e.to_string())?
     }
 }
 

@@ -4,7 +4,6 @@ use std::future::Future;
 use std::net::IpAddr;
 use std::pin::Pin;
 use std::sync::{Arc, PoisonError};
-use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::ServerState;
@@ -96,8 +95,6 @@ impl Pong {
 const RECORDS_BYTES: usize = 2 * 1024 * 1024;
 /// The maximum size of a received snapshot.
 const SNAPSHOT_MAX: u64 = 8 * 1024 * 1024 * 1024;
-/// How long a hash request waits for its position to be applied.
-const HASH_WAIT: Duration = Duration::from_secs(5);
 
 impl Admission for Node {
     fn me(&self) -> (ClusterId, NodeId, ProcessStart) {
@@ -336,19 +333,6 @@ impl Node {
         held.map(|(address, _)| *address)
             .filter(|address| std::net::UdpSocket::bind((*address, 0)).is_err())
             .collect()
-    }
-
-    /// The hash of the state retained at `position`. It stands for the files and the archive too, so a node that knows
-    /// of damage has none.
-    pub(crate) async fn hash_at(&self, position: u64) -> Result<[u8; 32], String> {
-        if let Some(damage) = crate::repair::describe(self) {
-            return Err(format!("{}: {damage}", crate::HAS_DAMAGE));
-        }
-        if !self.wait_applied(position, HASH_WAIT).await {
-            return Err(format!("has not applied position {position} in time"));
-        }
-        let state = self.shared.retained(position).ok_or("has not retained the state at this position")?;
-        tokio::task::spawn_blocking(move || state.hash()).await.map_err(text)
     }
 
     async fn records(&self, (stream, seq): (Stream, u64)) -> Result<Bytes, String> {
