@@ -258,13 +258,16 @@ pub(crate) enum Command {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Back up a running cluster's state and archive to an encrypted file. The passphrase comes from TANDEM_PASSPHRASE
+    /// Back up the cluster's state and archive to an encrypted file. The passphrase comes from TANDEM_PASSPHRASE
     /// or standard input
     #[command(after_help = "Example:\n  TANDEM_PASSPHRASE=... tandem backup /mnt/backup/tandem-2026-11-25")]
     Backup {
         /// The file to write; it must not exist
         #[arg(value_name = "FILE")]
         file: PathBuf,
+        /// Read the data directory of the stopped node with this configuration file, and use no API
+        #[arg(long, value_name = "FILE")]
+        config: Option<PathBuf>,
         #[command(flatten)]
         remote: Remote,
     },

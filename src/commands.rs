@@ -32,6 +32,7 @@ mod people;
 mod quality;
 mod rates;
 mod reconcile;
+mod refuse_entry;
 mod registrations;
 mod resources;
 mod runbook;
@@ -76,6 +77,9 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
             with_client(&remote, |client| drain::undrain(client, node, remote.format()))
         }
         Command::Node(NodeCommand::MoveData { from, to }) => move_data::run(&from, &to),
+        Command::Node(NodeCommand::RefuseEntry { position, config }) => {
+            wait(refuse_entry::run(&config, position))
+        }
         Command::Import(command) => import::run(command),
         Command::Cluster(command) => run_cluster(command),
         Command::Apply { file, dry_run, prune, remote } => {
@@ -183,7 +187,10 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         }
         Command::Objects(command) => run_objects(command),
         Command::Token(command) => run_token(command),
-        Command::Backup { file, remote } => with_client(&remote, |client| backup::backup(client, file)),
+        Command::Backup { file, config: Some(config), .. } => backup::backup_stopped(&config, &file),
+        Command::Backup { file, config: None, remote } => {
+            with_client(&remote, |client| backup::backup(client, file))
+        }
         Command::Restore { file, s3_url, s3_region, config } => {
             wait(backup::restore(&file, s3_url, s3_region, &config))
         }

@@ -44,12 +44,14 @@ pub use diagnostics::status::{
 pub use emergency_outbox::EmergencyOutbox;
 pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::{RemoteFiles, StoreFileError};
+pub use integrity::failed_entry::FailedEntry;
 pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};
 pub use leadership::lease::Lease;
 pub use leadership::time_steps::TimeReport;
 pub use membership::invitation::{invited_node, invited_role, inviting_addresses, inviting_cluster};
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
+pub use recovery::backup::stopped::{StoppedBackupError, backup_stopped};
 pub use recovery::backup::tenant::{
     ArchiveTotals, Copied, TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part,
     export_tenant_of_backup, install_part,
@@ -58,6 +60,7 @@ pub use recovery::backup::{BackupError, BackupHead, RestoreError, Restored, rest
 pub use recovery::force_quorum::{
     ForceQuorumError, ForcedQuorum, OtherVoter, SurvivorInfo, examine, force_quorum,
 };
+pub use recovery::offline::{RefuseEntryError, refuse_entry};
 pub use recovery::relocate::{MoveError, move_data};
 pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
 pub use repair::{DAMAGE_CHECK, HAS_DAMAGE};

@@ -3,5 +3,6 @@
 pub(crate) mod backup;
 pub(crate) mod directory;
 pub(crate) mod force_quorum;
+pub(crate) mod offline;
 pub(crate) mod relocate;
 pub(crate) mod salvage;

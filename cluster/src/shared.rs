@@ -137,6 +137,13 @@ impl Shared {
         self.view.store(Arc::new(view));
     }
 
+    /// The state that was published last.
+    pub(crate) fn last_state(&self) -> State {
+        let mut state = State::clone(&self.view.load());
+        state.nodes.set_names(Names::new());
+        state
+    }
+
     /// Adds names from the archive to the view.
     pub(crate) fn learn_names(&self, found: Names) {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);

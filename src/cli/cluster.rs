@@ -47,6 +47,18 @@ pub(crate) enum NodeCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Make this stopped node refuse an entry of the Raft log that panics. Run it on every node
+    #[command(
+        after_help = "Example (`tandem runbook apply-failed` has the full procedure):\n  tandem node refuse-entry \
+            48211 --config /etc/tandem/tandem.toml"
+    )]
+    RefuseEntry {
+        /// The entry's position, from the alert `apply_failed`
+        position: u64,
+        /// The node's configuration file
+        #[arg(long, value_name = "FILE")]
+        config: PathBuf,
+    },
     /// Move a stopped node's data directory, for example to another disk; run it again after an interruption
     #[command(after_help = "Example:\n  tandem node move-data /var/lib/tandem/data /mnt/new-disk/tandem")]
     MoveData {

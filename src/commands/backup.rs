@@ -5,7 +5,7 @@ use std::io::{self, BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
-use tandem_api::BACKUP_FAILED;
+use tandem_api::{BACKUP_FAILED, PASSPHRASE_MIN};
 use tandem_cluster::{BackupHead, RestoreError, Restored};
 
 use super::owner::switch_to_owner;
@@ -19,6 +19,32 @@ pub(super) async fn backup(client: Client, file: PathBuf) -> anyhow::Result<()> 
     let passphrase = passphrase()?;
     let (new, body) = (NewFile::create(&file)?, json!({ "passphrase": passphrase }));
     let bytes = client.post_download("/v1/cluster/backup", &body, &mut Download::new(&new.file)).await?;
+    new.keep()?;
+    print(&format!("{}: {bytes} bytes\n", file.display()))
+}
+
+/// Writes a backup of a stopped node's data directory.
+pub(super) fn backup_stopped(config: &Path, file: &Path) -> anyhow::Result<()> {
+    let (config, passphrase) = (Config::load(config)?, passphrase()?);
+    if passphrase.chars().count() < PASSPHRASE_MIN {
+        return Err(refused(format!("the passphrase must have at least {PASSPHRASE_MIN} characters"), ""));
+    }
+    let new = NewFile::create(file)?;
+    // Only this thread becomes the data's owner, who may have no right to the backup's folder.
+    let write = || {
+        switch_to_owner(&config.data)?;
+        super::wait(async {
+            let written =
+                tandem_cluster::backup_stopped(&config.data_directory(), &passphrase, &new.file).await;
+            let hint = "the node must be stopped; for a running one, leave out --config";
+            let head = written.map_err(|error| refused(error.to_string(), hint))?;
+            progress(&format!("the backup has the state at Raft log position {}", head.position));
+            Ok(())
+        })
+    };
+    std::thread::scope(|scope| scope.spawn(write).join())
+        .map_err(|_| refused("the backup has panicked", ""))??;
+    let bytes = new.file.metadata()?.len();
     new.keep()?;
     print(&format!("{}: {bytes} bytes\n", file.display()))
 }

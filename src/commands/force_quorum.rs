@@ -66,6 +66,7 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
             "put the key in place, or set node.storage_key"
         }
         ForceQuorumError::Directory(_) => "the node must be stopped, and its data directory intact",
+        ForceQuorumError::FailedEntry(_) => "refuse that entry first: see `tandem runbook apply-failed`",
         ForceQuorumError::NotAVoter(_) => "use the directory of a voter",
         ForceQuorumError::NoSuchVoter { .. } | ForceQuorumError::NotNamed(_) => {
             "name every other voter with --lost"

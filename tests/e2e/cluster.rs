@@ -2,6 +2,7 @@
 
 mod addresses;
 mod alerts;
+mod apply_failure;
 mod clock;
 mod cloud_scripts;
 mod doctor;

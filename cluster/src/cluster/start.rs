@@ -15,6 +15,7 @@ use super::{StartError, tasks};
 use crate::config::{NodeConfig, Timing};
 use crate::diagnostics::reconciliation::{self, ReconciliationResult};
 use crate::files;
+use crate::integrity::failed_entry::{self, RefusedEntries};
 use crate::integrity::history::{self, Refusals};
 use crate::integrity::{comparison, halt};
 use crate::leadership::election::{self, SharedLossReports};
@@ -171,7 +172,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     });
     ca_replacement::warn_if_incomplete(&node);
     let (archive, log) = (stores.archive.sync_handle(), stores.log.clone());
-    let raft = start_raft(&node, stores).await?;
+    let refused = RefusedEntries::load(data)?;
+    let raft = start_raft(&node, stores, refused.clone()).await?;
     let _ = node.raft.set(raft);
     match shared.halt.is_on() {
         true => node.leave_raft().await,
@@ -186,6 +188,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         leader::run_batcher(Arc::clone(&node), Lanes { leases, submissions: submissions_rx }),
     );
     tasks::critical(&node, "halt", halt::run(Arc::clone(&node)));
+    tasks::critical(&node, "refused-entries", failed_entry::purge_refused(Arc::clone(&node), refused));
     tasks::critical(&node, "refusals", history::follow_refusals(Arc::clone(&node)));
     tasks::critical(&node, "proposals", propose::forward(Arc::clone(&node), queued));
     tasks::critical(&node, "lease", lease::run(Arc::clone(&node)));
@@ -329,14 +332,15 @@ fn client_identity(
     }
 }
 
-async fn start_raft(node: &Arc<Node>, stores: Stores) -> Result<Raft, StartError> {
+async fn start_raft(node: &Arc<Node>, stores: Stores, refused: RefusedEntries) -> Result<Raft, StartError> {
     let raft_error = |e: &dyn std::fmt::Display| StartError::Raft(e.to_string());
     let fetch: Arc<dyn Fetch> = Arc::new(PeerFetch::of(node));
     let (shared, health) = (Arc::clone(&node.shared), Arc::clone(&node.health));
     stores.snapshots.check_covers(stores.log.begins_after())?;
-    let machine = Machine::open(stores.archive, stores.snapshots, shared, fetch, health).map_err(|e| {
-        e.downcast::<SegmentError>().map_or_else(|e| StartError::Damaged(e.to_string()), Into::into)
-    })?;
+    let machine =
+        Machine::open(stores.archive, stores.snapshots, shared, fetch, health, refused).map_err(|e| {
+            e.downcast::<SegmentError>().map_or_else(|e| StartError::Damaged(e.to_string()), Into::into)
+        })?;
     let config = raft_config(node.identity.cluster.to_string(), node.id().0, node.timing);
     let config = Arc::new(config.validate().map_err(|e| raft_error(&e))?);
     let part_bytes = node.timing.snapshot_part_bytes;

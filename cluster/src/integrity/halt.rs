@@ -9,6 +9,7 @@ use std::sync::Arc;
 use tandem_state::alerts::{Alert, AlertKind};
 use tokio::sync::watch;
 
+use super::failed_entry::FailedEntry;
 use crate::node::Node;
 use crate::storage::segment::{SegmentError, replace_file};
 
@@ -20,6 +21,8 @@ const DIVERGED_FILE: &str = "diverged";
 pub(crate) enum Reason {
     /// Its state is not that of the cluster.
     Diverged(String),
+    /// This ends with the process, because another release may apply the entry.
+    ApplyFailed(FailedEntry),
 }
 
 /// Whether this node has halted. The first reason stays.
@@ -64,6 +67,9 @@ impl Reason {
     fn alert(&self, node: &str) -> Alert {
         let (kind, what) = match self {
             Reason::Diverged(why) => (AlertKind::StateDiverged, format!("has diverged: {why}")),
+            Reason::ApplyFailed(entry) => {
+                (AlertKind::ApplyFailed, format!("has stopped applying changes, because {entry}"))
+            }
         };
         let message = format!("Node {node} {what}. It takes only emergency calls, and keeps its data.");
         Alert::critical(kind, node, message)
@@ -74,7 +80,7 @@ impl Reason {
 pub(crate) async fn run(node: Arc<Node>) {
     let Some(reason) = node.shared.halt.reason().await else { return };
     let alert = reason.alert(&node.record.name);
-    tracing::error!(alert = "state_diverged", "{}", alert.message);
+    tracing::error!(alert = alert.kind.name(), "{}", alert.message);
     node.shared.alerts.set("halt", [alert]);
     tokio::join!(store(&node, reason), async {
         node.release_lease().await;
@@ -83,7 +89,7 @@ pub(crate) async fn run(node: Arc<Node>) {
 }
 
 async fn store(node: &Node, reason: Reason) {
-    let Reason::Diverged(why) = reason;
+    let Reason::Diverged(why) = reason else { return };
     let path = node.data.join(DIVERGED_FILE);
     if let Ok(Err(error)) = tokio::task::spawn_blocking(move || replace_file(&path, why.as_bytes())).await {
         tracing::error!(%error, "cannot record on disk that this node has diverged: do not restart it");

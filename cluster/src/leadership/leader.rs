@@ -45,6 +45,7 @@ const PROPOSALS_MAX: usize = 1024;
 const ENTRY_BYTES_MAX: usize = 256 * 1024;
 /// After the peers' clocks did not confirm a step, the leader waits this long before it asks again.
 const STEP_PAUSE: Duration = Duration::from_secs(10);
+const HALTED_PAUSE: Duration = Duration::from_secs(2);
 
 type Written = oneshot::Receiver<ClientWriteResult<Types>>;
 
@@ -67,6 +68,10 @@ pub(crate) async fn run_batcher(node: Arc<Node>, mut lanes: Lanes) {
             entry.proposals.splice(0..0, step);
         }
         write(&node, permit, entry).await;
+        // A halted node still takes itself for the leader, and would fill its log with failed retries.
+        if node.shared.halt.is_on() {
+            tokio::time::sleep(HALTED_PAUSE).await;
+        }
     }
 }
 

@@ -13,6 +13,8 @@ use tandem_state::{Batch, Command, Refusal, State};
 
 use super::snapshot::{SnapshotFile, SnapshotFiles};
 use super::{LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
+use crate::integrity::failed_entry::RefusedEntries;
+use crate::integrity::halt::Reason;
 use crate::leadership::clock::boot_us;
 use crate::shared::Shared;
 use crate::storage::archive::ArchiveError;
@@ -32,6 +34,9 @@ pub(crate) struct Machine {
     shared: Arc<Shared>,
     fetch: Arc<dyn Fetch>,
     health: Arc<Health>,
+    refused: RefusedEntries,
+    /// An entry has panicked, so no later one is applied.
+    has_failed: bool,
     applied_total: metrics::Counter,
     apply_seconds: metrics::Histogram,
 }
@@ -44,6 +49,7 @@ impl Machine {
         shared: Arc<Shared>,
         fetch: Arc<dyn Fetch>,
         health: Arc<Health>,
+        refused: RefusedEntries,
     ) -> io::Result<Machine> {
         let mut machine = Machine {
             state: State::default(),
@@ -54,6 +60,8 @@ impl Machine {
             shared,
             fetch,
             health,
+            refused,
+            has_failed: false,
             applied_total: metrics::counter!("tandem_raft_applied_total"),
             apply_seconds: metrics::histogram!("tandem_raft_apply_seconds"),
         };
@@ -85,9 +93,18 @@ impl Machine {
         );
     }
 
-    fn apply_batch(&mut self, position: u64, batch: &Batch, received_us: u64) -> io::Result<()> {
-        let started = Instant::now();
-        let applied = self.state.apply(position, batch);
+    fn apply_batch(&mut self, id: LogId, batch: &Batch, received_us: u64) -> io::Result<()> {
+        let (position, started) = (id.index, Instant::now());
+        let applied =
+            match self.refused.apply(&mut self.state, (position, batch), || self.shared.last_state()) {
+                Ok(applied) => applied,
+                Err(entry) => {
+                    self.has_failed = true;
+                    self.shared.halt.begin(Reason::ApplyFailed(entry));
+                    return Ok(());
+                }
+            };
+        self.applied = Some(id);
         self.archive.append(&applied.archive).map_err(io::Error::other)?;
         self.check_archive(&applied.archive).map_err(io::Error::other)?;
         // Retain the state before publishing, so that a task waiting for this position finds it.
@@ -171,21 +188,26 @@ impl RaftStateMachine<Types> for Machine {
     {
         while let Some(next) = entries.next().await {
             let (entry, responder) = next?;
-            self.applied = Some(entry.log_id);
             match entry.payload {
-                EntryPayload::Blank => self.publish(),
+                // An error would keep Raft from starting, and the node from taking emergency calls.
+                _ if self.has_failed => {}
+                EntryPayload::Blank => {
+                    self.applied = Some(entry.log_id);
+                    self.publish();
+                }
                 EntryPayload::Normal(batch) => {
                     // Check first, because an older release may not even be able to decode the entry.
                     self.check_apply_version().map_err(io::Error::other)?;
                     let decoded = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
-                    self.apply_batch(entry.log_id.index, decoded, batch.received_us)?;
+                    self.apply_batch(entry.log_id, decoded, batch.received_us)?;
                 }
                 EntryPayload::Membership(membership) => {
+                    self.applied = Some(entry.log_id);
                     self.membership = StoredMembership::new(Some(entry.log_id), membership);
                     self.publish();
                 }
             }
-            if let Some(responder) = responder {
+            if let Some(responder) = responder.filter(|_| !self.has_failed) {
                 responder.send(());
             }
         }

@@ -41,7 +41,8 @@ impl StoreBuilder<Types, Log, Machine, TempDir> for Builder {
         let archive = ArchiveStore::open(&disk, &health, &dir.path().join("archive"), 4096).unwrap();
         let snapshots = SnapshotFiles::open(&disk, &dir.path().join("snapshots")).unwrap();
         let shared = Arc::new(Shared::new(NodeId(1), Incarnation(1), Timing::test().terms()));
-        let machine = Machine::open(archive, snapshots, shared, Arc::new(NoPeers), health).unwrap();
+        let machine =
+            Machine::open(archive, snapshots, shared, Arc::new(NoPeers), health, Default::default()).unwrap();
         Ok((dir, log, machine))
     }
 }

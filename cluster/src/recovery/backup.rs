@@ -1,4 +1,4 @@
-//! Takes an online backup of the whole cluster from any node, and restores one as a new cluster.
+//! Takes a backup of the whole cluster from any node, and restores one as a new cluster.
 //!
 //! A backup holds the state at one log position, the archive up to that position, prompts and messages, and the cluster
 //! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]). Of a file in
@@ -9,6 +9,7 @@
 
 mod encryption;
 mod format0;
+pub(crate) mod stopped;
 pub(crate) mod tenant;
 
 use std::collections::BTreeSet;
@@ -39,6 +40,7 @@ use crate::raft::{LogId, SnapshotMeta, StoredMembership};
 use crate::rpc::handshake::Key;
 use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
+use crate::storage::archive::Archive;
 use crate::storage::archive::record::{STREAMS, StoredRecord};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
@@ -148,34 +150,63 @@ impl Node {
     ) -> Result<BackupHead, BackupError> {
         let pinned = self.archive.pin(&self.shared.view);
         let (_pin, state) = pinned.map_err(|e| BackupError::Archive(e.to_string()))?;
-        let count = |stream| state.archive.count(stream);
-        let head = BackupHead {
+        let source = Source {
             cluster_id: self.identity.cluster,
+            keys: self.secrets.current().keys,
+            state: &state,
+            archive: &self.archive,
+            unarchived: Vec::new(),
+            read_file: &|hash| Ok(self.files.read(hash)?.or_else(|| self.read_elsewhere(hash))),
+        };
+        source.write(passphrase, to)
+    }
+
+    /// The local copy may be damaged, a witness stores no audio, and a file can move to an object store meanwhile.
+    fn read_elsewhere(self: &Arc<Self>, hash: FileHash) -> Option<Vec<u8>> {
+        tokio::runtime::Handle::try_current().ok()?.block_on(self.file(hash)).ok()?
+    }
+}
+
+/// What a backup is made from: a running node, or a stopped one.
+struct Source<'a> {
+    cluster_id: ClusterId,
+    keys: Vec<Key>,
+    state: &'a State,
+    archive: &'a Archive,
+    /// The newest records that the state counts, if `archive` lacks them.
+    unarchived: Vec<(Stream, StoredRecord)>,
+    read_file: &'a dyn Fn(FileHash) -> io::Result<Option<Vec<u8>>>,
+}
+
+impl Source<'_> {
+    fn write(&self, passphrase: &str, to: impl Write) -> Result<BackupHead, BackupError> {
+        let state = self.state;
+        let head = BackupHead {
+            cluster_id: self.cluster_id,
             position: state.position,
             time: state.time,
-            records: STREAMS.map(count).to_vec(),
+            records: STREAMS.map(|stream| state.archive.count(stream)).to_vec(),
         };
         let mut encryptor = Encryptor::new(to, passphrase)?;
         put(&mut encryptor, &BackupPart::Head(head.clone()))?;
-        put(&mut encryptor, &BackupPart::Keys(self.secrets.current().keys))?;
-        let checksum = put_state(&mut encryptor, &state)?;
+        put(&mut encryptor, &BackupPart::Keys(self.keys.clone()))?;
+        let checksum = put_state(&mut encryptor, state)?;
         for stream in STREAMS {
-            self.put_records(&mut encryptor, stream, count(stream))?;
+            self.put_stream(&mut encryptor, stream)?;
         }
         for hash in state.local_files().collect::<BTreeSet<FileHash>>() {
             self.put_file(&mut encryptor, hash)?;
         }
-        if !legacy::keeps_names_local(&state) {
-            put(&mut encryptor, &BackupPart::Names(names::listed(&state)))?;
+        if !legacy::keeps_names_local(state) {
+            put(&mut encryptor, &BackupPart::Names(names::listed(state)))?;
         }
         put(&mut encryptor, &BackupPart::End(checksum))?;
         encryptor.finish()?;
         Ok(head)
     }
 
-    fn put_file(self: &Arc<Self>, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
-        let bytes = self.files.read(hash)?.or_else(|| self.read_elsewhere(hash));
-        let bytes = bytes.ok_or(BackupError::File(hash))?;
+    fn put_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
+        let bytes = (self.read_file)(hash)?.ok_or(BackupError::File(hash))?;
         let mut chunks = bytes.chunks(PART_BYTES);
         let last = chunks.next_back().unwrap_or_default();
         for chunk in chunks {
@@ -184,9 +215,11 @@ impl Node {
         Ok(put(to, &BackupPart::File(hash, last.to_vec(), true))?)
     }
 
-    /// The local copy may be damaged, a witness stores no audio, and a file can move to an object store meanwhile.
-    fn read_elsewhere(self: &Arc<Self>, hash: FileHash) -> Option<Vec<u8>> {
-        tokio::runtime::Handle::try_current().ok()?.block_on(self.file(hash)).ok()?
+    fn put_stream(&self, to: &mut impl Write, stream: Stream) -> Result<(), BackupError> {
+        let mut newest = self.unarchived.iter().filter(|(of, _)| *of == stream);
+        self.put_records(to, stream, self.state.archive.count(stream) - newest.clone().count() as u64)?;
+        Ok(newest
+            .try_for_each(|(_, stored)| put(to, &BackupPart::Records(stream, vec![stored.0.clone()])))?)
     }
 
     fn put_records(&self, to: &mut impl Write, stream: Stream, count: u64) -> Result<(), BackupError> {

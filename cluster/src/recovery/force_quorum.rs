@@ -7,30 +7,25 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::sync::Arc;
 use std::time::Duration;
 
 use openraft::storage::{RaftLogReader, RaftLogStorage, RaftLogStorageExt};
 use openraft::vote::RaftLeaderId;
-use openraft::{BasicNode, EntryPayload, Membership};
+use openraft::{EntryPayload, Membership};
 use tandem_state::IntegrationAction;
-use tandem_state::archive::Archived;
-use tandem_state::{Batch, ClusterId, ClusterTime, Incarnation, NodeId, Origin, Principal, Proposal, State};
+use tandem_state::{Batch, ClusterId, ClusterTime, Incarnation, NodeId, Origin, Principal, Proposal};
 use tokio::net::TcpStream;
 
+use super::offline::OfflineNode;
 use crate::cluster::StartError;
-use crate::config::Timing;
+use crate::integrity::failed_entry::FailedEntry;
 use crate::integrity::halt;
 use crate::legacy;
-use crate::membership::identity::{DirectoryLock, Fork, Identity, LostVoter};
+use crate::membership::identity::{Fork, Identity, LostVoter};
 use crate::membership::starts::Starts;
-use crate::raft::log::Log;
-use crate::raft::snapshot::SnapshotFiles;
 use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
-use crate::security::encryption::Encryption;
 use crate::security::storage_key::DataDirectory;
-use crate::storage::segment::SegmentError;
 
 /// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -73,6 +68,9 @@ pub enum ForceQuorumError {
     /// The directory can't be used.
     #[error(transparent)]
     Directory(#[from] StartError),
+    /// The node could not apply its own log.
+    #[error(transparent)]
+    FailedEntry(FailedEntry),
     /// The node is not a voter, so it may lack acknowledged entries.
     #[error("{0} is not a voter: a quorum can be forced only on a voter")]
     NotAVoter(String),
@@ -130,58 +128,7 @@ pub async fn force_quorum(
     forced
 }
 
-/// A stopped node's data directory, or a copy of it, opened offline.
-pub(crate) struct OfflineNode {
-    pub(crate) identity: Identity,
-    state: State,
-    membership: Membership<u64, BasicNode>,
-    last: LogId,
-    /// The archive records produced by replaying its Raft log.
-    pub(crate) replayed: Vec<Archived>,
-    pub(crate) log: Log,
-    _lock: DirectoryLock,
-}
-
 impl OfflineNode {
-    pub(crate) async fn open(directory: &DataDirectory) -> Result<OfflineNode, StartError> {
-        let data = directory.path.as_path();
-        let (identity, lock) = super::directory::lock(data)?;
-        let encryption = Encryption::open(data, &directory.storage_key)?;
-        let (disk, health) = (crate::storage::disk::system(), Arc::default());
-        let mut log = Log::of_node(&disk, &health, &encryption, data, Timing::default().segment_bytes)?;
-        let damaged = |e: &dyn std::fmt::Display| StartError::Damaged(e.to_string());
-        let (mut state, mut applied, mut membership) = (State::default(), None, Membership::default());
-        let snapshots = SnapshotFiles::open(&disk, &data.join("snapshots"))?.with(&encryption);
-        snapshots.check_covers(log.begins_after())?;
-        if let Some(found) = snapshots.newest()? {
-            state = found.snapshot.read()?.1;
-            applied = found.meta.last_log_id;
-            membership = found.meta.last_membership.membership().clone();
-        }
-        let mut replayed = Vec::new();
-        let next = applied.map_or(0, |id: LogId| id.index + 1);
-        for entry in log.try_get_log_entries(next..).await.map_err(|e| damaged(&e))? {
-            match entry.payload {
-                EntryPayload::Blank => {}
-                EntryPayload::Normal(batch) => {
-                    let batch =
-                        batch.batch().map_err(|e| SegmentError::unreadable(&data.join("raft"), 0, &e))?;
-                    replayed.extend(state.apply_unchecked(entry.log_id.index, batch).archive);
-                    if state.apply_version > crate::version::newest() {
-                        let what = format!("state machine version {} is active", state.apply_version);
-                        return Err(SegmentError::newer(data, what).into());
-                    }
-                }
-                EntryPayload::Membership(newer) => membership = newer,
-            }
-            applied = Some(entry.log_id);
-        }
-        let last = applied.ok_or_else(|| {
-            StartError::Damaged("the Raft log is empty: there is no state to recover".into())
-        })?;
-        Ok(OfflineNode { identity, state, membership, last, replayed, log, _lock: lock })
-    }
-
     fn name_of(&self, id: NodeId) -> String {
         self.state.nodes.records().get(&id).map_or_else(|| id.to_string(), |record| record.name.clone())
     }
@@ -231,6 +178,9 @@ impl OfflineNode {
     }
 
     async fn check(&self, lost: &[String]) -> Result<(), ForceQuorumError> {
+        if let Some(entry) = &self.failed {
+            return Err(ForceQuorumError::FailedEntry(entry.clone()));
+        }
         let me = self.identity.node;
         if !self.membership.voter_ids().any(|id| id == me.0) {
             return Err(ForceQuorumError::NotAVoter(self.name_of(me)));

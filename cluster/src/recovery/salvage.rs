@@ -11,7 +11,7 @@ use tandem_state::{Cdr, ClusterId};
 use crate::cluster::StartError;
 use crate::config::Timing;
 use crate::membership::identity::{from_hex, to_hex};
-use crate::recovery::force_quorum::OfflineNode;
+use crate::recovery::offline::OfflineNode;
 use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::store::ArchiveStore;
 use crate::version::read_stored;

@@ -11,6 +11,7 @@ pub mod carrier;
 pub mod chat;
 pub mod demo;
 pub mod disk_search;
+pub mod emergency;
 pub mod ivr;
 pub mod linphone;
 pub mod lossy_link;

@@ -2,22 +2,10 @@
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
+use crate::support::emergency::caller_and_psap;
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
-use serde_json::json;
-use std::net::{Ipv4Addr, SocketAddrV4};
 use tandem_state::alerts::AlertKind;
-
-/// A caller at this node, and the public safety answering point (PSAP) behind the only trunk.
-fn caller_and_psap(demo: &Demo, node: u8) -> (Phone, Phone) {
-    let carrier = SocketAddrV4::new(Ipv4Addr::new(127, 0, demo.net, 91), 5060);
-    demo.apply(&json!({
-        "trunks": [{"name": "a", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
-        "tenants": [{"name": "acme", "dial_rules": {"country": "44", "emergency": ["999"]}}],
-    }));
-    let account = demo.account_of("acme", "101");
-    (Phone::registered(demo, &account, node), Phone::at(&account, carrier, demo.sip(node)))
-}
 
 fn await_replicated_call(demo: &Demo) {
     eventually(SOON, "the call is replicated", || demo.items(1, "/v1/calls").pop());

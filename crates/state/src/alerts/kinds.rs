@@ -116,6 +116,8 @@ kinds! {
         "Two survivors were forced apart, and both run",
     StateDiverged "state_diverged" "TandemStateDiverged" Page 0 "state-diverged"
         "The nodes' replicated states differ, or nodes run on older copies of their disks",
+    ApplyFailed "apply_failed" "TandemApplyFailed" Page 0 "apply-failed"
+        "An entry of the Raft log panics, so a node takes only emergency calls",
     ErasureStalled "erasure_stalled" "TandemErasureStalled" Ticket 0 "erasure-stalled"
         "An erased person's data is still on a disk after 12 hours",
     MoveStuck "move_stuck" "TandemMoveStuck" Escalating 0 "move-stuck"

@@ -33,7 +33,7 @@ pub(crate) struct BackupBody {
 }
 
 /// Minimum passphrase length, against brute-force attacks.
-const PASSPHRASE_MIN: usize = 12;
+pub const PASSPHRASE_MIN: usize = 12;
 /// Chunks that are buffered for a slow client.
 const CHUNKS_MAX: usize = 4;
 /// A backup is aborted if its client reads nothing for this long, so that it does not keep others from starting.

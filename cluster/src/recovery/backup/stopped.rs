@@ -1,0 +1,70 @@
+//! A backup from a stopped node, for when no node can run.
+
+use std::io::Write;
+
+use tandem_state::archive::{Archived, Stream};
+
+use super::{BackupError, BackupHead, Source};
+use crate::cluster::StartError;
+use crate::membership::names;
+use crate::recovery::offline::{OfflineNode, damaged, open_archive};
+use crate::security::secrets::Secrets;
+use crate::security::storage_key::DataDirectory;
+use crate::storage::archive::record::{STREAMS, StoredRecord};
+use crate::storage::archive::store::ArchiveStore;
+use crate::storage::files::Files;
+
+/// Why a stopped node gave no backup.
+#[derive(Debug, thiserror::Error)]
+pub enum StoppedBackupError {
+    /// The directory can't be used.
+    #[error(transparent)]
+    Directory(#[from] StartError),
+    /// The backup could not be written.
+    #[error(transparent)]
+    Backup(#[from] BackupError),
+}
+
+/// Writes a backup of all that a stopped node has in its Raft log, up to an entry that panics.
+pub async fn backup_stopped(
+    directory: &DataDirectory,
+    passphrase: &str,
+    to: impl Write,
+) -> Result<BackupHead, StoppedBackupError> {
+    let data = directory.path.as_path();
+    let mut node = OfflineNode::open(directory).await?;
+    node.log.close().await;
+    let secrets = Secrets::open(data, node.identity.cluster, node.identity.node).map_err(StartError::from)?;
+    let files = Files::open(&crate::storage::disk::system(), data.join("files")).map_err(damaged)?;
+    let mut names = names::Cache::load(data).names();
+    names.extend(node.state.nodes.records().values().map(|record| (record.id, record.name.clone())));
+    node.state.nodes.set_names(names);
+    let archive = open_archive(directory)?;
+    archive.follow(&node.state);
+    let source = Source {
+        cluster_id: node.identity.cluster,
+        keys: secrets.current().keys,
+        state: &node.state,
+        archive: &archive.reader(),
+        unarchived: STREAMS
+            .into_iter()
+            .flat_map(|stream| unarchived(&archive, stream, &node.replayed))
+            .collect(),
+        read_file: &|hash| files.read(hash),
+    };
+    let written = source.write(passphrase, to);
+    archive.sync_handle().close().await;
+    Ok(written?)
+}
+
+/// The replayed records that the archive lacks. They are not added to it, because their entries may be uncommitted.
+fn unarchived(archive: &ArchiveStore, stream: Stream, replayed: &[Archived]) -> Vec<(Stream, StoredRecord)> {
+    let mut head = archive.head(stream);
+    let first = head.count;
+    let missing = replayed.iter().filter(|one| one.record.stream == stream && one.record.seq >= first);
+    let chained = |one: &Archived| {
+        head = head.after(&one.bytes);
+        (stream, StoredRecord::new(head.chain, &one.bytes))
+    };
+    missing.map(chained).collect()
+}
