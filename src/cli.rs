@@ -293,7 +293,7 @@ pub(crate) enum Command {
         #[arg(long, value_name = "FILE")]
         config: PathBuf,
     },
-    /// Import the CDRs that the cluster lacks from a lost node's data directory
+    /// Import the CDRs and payments that the cluster lacks from a lost or diverged node's data directory
     #[command(after_help = "Example, after `cluster force-quorum`:\n  tandem salvage /mnt/n1/var/lib/tandem")]
     Salvage {
         /// The data directory of a permanently stopped node, or a copy of it; it must be writable

@@ -62,7 +62,7 @@ pub use recovery::force_quorum::{
 };
 pub use recovery::offline::{RefuseEntryError, refuse_entry};
 pub use recovery::relocate::{MoveError, move_data};
-pub use recovery::salvage::{Salvaged, cdr_from_text, cdr_to_text, salvage};
+pub use recovery::salvage::{Salvaged, salvage, salvaged_from_text, salvaged_to_text};
 pub use repair::{DAMAGE_CHECK, HAS_DAMAGE};
 #[cfg(any(test, feature = "faults"))]
 pub use rpc::faults::{LinkFault, heal_links, set_link_fault};

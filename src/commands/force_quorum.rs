@@ -32,7 +32,8 @@ pub(super) async fn force_quorum(config: &Path, lost: &[String]) -> anyhow::Resu
     progress(&format!(
         "next: tandem node run --config {}; then `tandem cluster invite` for two new nodes with empty data \
          directories.\n\
-         Never start a lost node again. If you recover its data directory, `tandem salvage DIR` imports its CDRs.",
+         Never start a lost node again. If you recover its data directory, `tandem salvage DIR` imports its CDRs and \
+         payments.",
         config.path.display()
     ));
     Ok(())

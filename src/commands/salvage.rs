@@ -1,20 +1,21 @@
-//! `tandem salvage`: imports the CDRs that exist only in a lost node's data directory.
+//! `tandem salvage`: imports the CDRs and payments that exist only in one node's data directory.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde_json::json;
 use tandem_api::views::{SalvageView, StatusView};
-use tandem_cluster::{DataDirectory, KeyLocation, StartError};
+use tandem_cluster::{DataDirectory, KeyLocation, Salvaged, StartError, salvaged_to_text};
 
 use crate::cli::Format;
 use crate::client::Client;
 use crate::failure::refused;
-use crate::output::show;
+use crate::output::{escape_controls, progress, show};
 
-/// The number of CDRs per request.
+/// The number of records per request.
 const BATCH: usize = 100;
 
-/// Sends the CDRs of a stopped node's data directory to the cluster.
+/// Sends the CDRs and payments of a stopped node's data directory to the cluster.
 pub(super) async fn run(
     client: Client,
     path: PathBuf,
@@ -31,25 +32,49 @@ pub(super) async fn run(
         return Err(refused(what, "point --api at the lost node's cluster"));
     }
     let mut totals = SalvageView::default();
-    for batch in found.cdrs.chunks(BATCH) {
-        let cdrs: Vec<String> = batch.iter().map(tandem_cluster::cdr_to_text).collect();
-        let body = json!({ "cdrs": cdrs });
+    for body in requests(&found) {
         let one: SalvageView = client.post("/v1/cluster/salvage", &[], &body).await?;
         totals.imported += one.imported;
         totals.known += one.known;
         totals.different.extend(one.different);
         totals.of_no_tenant.extend(one.of_no_tenant);
+        totals.payments_imported += one.payments_imported;
+        totals.payments_known += one.payments_known;
+        totals.payments_left.extend(one.payments_left);
     }
     show(format, &totals, format_totals)?;
+    if format == Format::Table {
+        progress(&format!(
+            "{} payments brought over, {} were known",
+            totals.payments_imported, totals.payments_known
+        ));
+    }
     if let Some(why) = found.key_error {
-        let hint =
-            "only archived CDRs were read, so the node's last ones may be missing: repeat with --storage-key";
+        let hint = "only archived records were read, so the node's last ones may be missing: repeat with --storage-key";
         return Err(refused(why, hint));
     }
-    match totals.different.is_empty() && totals.of_no_tenant.is_empty() {
+    match [&totals.different, &totals.of_no_tenant, &totals.payments_left].iter().all(|list| list.is_empty())
+    {
         true => Ok(()),
-        false => Err(refused("not all CDRs could be imported", "compare the listed CDRs manually")),
+        false => {
+            Err(refused("not all records could be imported", "compare the listed CDRs and payments manually"))
+        }
     }
+}
+
+/// Payments come first, as they did before the calls that they paid for.
+fn requests(found: &Salvaged) -> impl Iterator<Item = serde_json::Value> {
+    let names = |ids: &mut dyn Iterator<Item = tandem_state::TenantId>| -> BTreeMap<String, &String> {
+        ids.filter_map(|id| Some((id.to_string(), found.tenants.get(&id)?))).collect()
+    };
+    let payments = found.payments.chunks(BATCH).map(move |batch| {
+        let payments: Vec<String> = batch.iter().map(salvaged_to_text).collect();
+        json!({ "cdrs": [], "payments": payments, "tenants": names(&mut batch.iter().map(|one| one.tenant)) })
+    });
+    payments.chain(found.cdrs.chunks(BATCH).map(move |batch| {
+        let cdrs: Vec<String> = batch.iter().map(salvaged_to_text).collect();
+        json!({ "cdrs": cdrs, "tenants": names(&mut batch.iter().map(|one| one.tenant)) })
+    }))
 }
 
 fn advice(error: &StartError) -> &'static str {
@@ -61,9 +86,11 @@ fn advice(error: &StartError) -> &'static str {
 }
 
 fn format_totals(totals: &SalvageView) -> String {
-    let list =
-        |what: &str, ids: &[String]| ids.iter().map(|id| format!("{what}  {id}\n")).collect::<String>();
+    let list = |what: &str, ids: &[String]| {
+        ids.iter().map(|id| format!("{what}  {}\n", escape_controls(id))).collect::<String>()
+    };
     format!("{} CDRs brought over, {} were known\n", totals.imported, totals.known)
         + &list("differs from the cluster's CDR:", &totals.different)
         + &list("belongs to a deleted tenant:", &totals.of_no_tenant)
+        + &list("was not booked:", &totals.payments_left)
 }

@@ -1,17 +1,17 @@
-//! Recovers CDRs that the cluster may lack from a lost node's data directory.
+//! Recovers the CDRs and payments that the cluster may lack from a lost or diverged node's data directory.
 //!
-//! These are the CDRs in its archive, plus those that its Raft log produces but that it had not yet archived.
+//! These are the records in its archive, plus those that its Raft log produces but that it had not yet archived.
 
-use std::path::Path;
+use std::collections::BTreeMap;
 
-use tandem_encoding::encode;
-use tandem_state::archive::{ArchivePayload, ArchiveRecord, Archived, Stream};
-use tandem_state::{Cdr, ClusterId};
+use tandem_encoding::{Record, encode};
+use tandem_state::archive::{ArchivePayload, Archived, Stream};
+use tandem_state::billing::EntryKind;
+use tandem_state::{Cdr, ClusterId, LedgerEntry, TenantId};
 
+use super::offline::{OfflineNode, damaged, open_archive};
 use crate::cluster::StartError;
-use crate::config::Timing;
-use crate::membership::identity::{from_hex, to_hex};
-use crate::recovery::offline::OfflineNode;
+use crate::membership::identity::{Identity, from_hex, to_hex};
 use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::store::ArchiveStore;
 use crate::version::read_stored;
@@ -25,78 +25,98 @@ pub struct Salvaged {
     pub generation: u64,
     /// All its CDRs, oldest first.
     pub cdrs: Vec<Cdr>,
-    /// Set if the storage key is missing. `cdrs` then lacks those that were only in the Raft log.
+    /// Its ledger entries that no CDR or invoice brings back, oldest first.
+    pub payments: Vec<LedgerEntry>,
+    /// The names of its tenants. Two histories can give one ID to different tenants.
+    pub tenants: BTreeMap<TenantId, String>,
+    /// Set if the storage key is missing. The records that were only in the Raft log are then left out.
     pub key_error: Option<String>,
 }
 
 /// Bytes read at once.
 const CHUNK_BYTES: usize = 4 * 1024 * 1024;
 
-/// Reads the CDRs in a stopped node's data directory. The directory is opened as the node would open it: this locks it,
-/// truncates torn tails, writes durable marks and updates the index. It must therefore be writable, and may be a copy.
-/// No acknowledged record is removed.
+/// Reads a stopped node's data directory. The directory is opened as the node would open it: this locks it, truncates
+/// torn tails, writes durable marks and updates the index. It must therefore be writable, and may be a copy. No
+/// acknowledged record is removed.
 pub async fn salvage(directory: &DataDirectory) -> Result<Salvaged, StartError> {
-    let data = directory.path.as_path();
-    let (identity, cdrs, key_error) = match OfflineNode::open(directory).await {
+    match OfflineNode::open(directory).await {
         Ok(node) => {
-            let cdrs = all_cdrs(data, &node.replayed).await;
             node.log.close().await;
-            (node.identity, cdrs?, None)
+            let tenants =
+                node.state.index().by_name.iter().map(|(name, id)| (*id, name.to_string())).collect();
+            Ok(Salvaged { tenants, ..read(directory, &node.identity, &node.replayed).await? })
         }
         // The archive is not encrypted, and the key may have been lost with the machine.
         Err(StartError::StorageKey(why)) => {
-            let (identity, _lock) = super::directory::lock(data)?;
-            (identity, all_cdrs(data, &[]).await?, Some(why))
+            let (identity, _lock) = super::directory::lock(&directory.path)?;
+            Ok(Salvaged { key_error: Some(why), ..read(directory, &identity, &[]).await? })
         }
-        Err(error) => return Err(error),
-    };
-    Ok(Salvaged { cluster_id: identity.cluster, generation: identity.generation, cdrs, key_error })
+        Err(error) => Err(error),
+    }
 }
 
-/// The CDRs of the archive, and then the later ones among `replayed`.
-async fn all_cdrs(data: &Path, replayed: &[Archived]) -> Result<Vec<Cdr>, StartError> {
-    let damaged = |e: &dyn std::fmt::Display| StartError::Damaged(e.to_string());
-    let (disk, health) = (crate::storage::disk::system(), std::sync::Arc::default());
-    let bytes = Timing::default().segment_bytes;
-    let archive =
-        ArchiveStore::open(&disk, &health, &data.join("archive"), bytes).map_err(|e| damaged(&e))?;
-    let mut cdrs = Vec::new();
-    let count = archive.head(Stream::Cdrs).count;
-    let mut seq = archive.reader().first_retained(Stream::Cdrs);
+async fn read(
+    directory: &DataDirectory,
+    of: &Identity,
+    replayed: &[Archived],
+) -> Result<Salvaged, StartError> {
+    let (archive, mut cdrs, mut payments) = (open_archive(directory)?, Vec::new(), Vec::new());
+    let read = [Stream::Cdrs, Stream::Ledger].into_iter().try_for_each(|stream| {
+        visit(&archive, stream, replayed, &mut |payload| match payload {
+            ArchivePayload::Cdr(cdr) => cdrs.push(*cdr),
+            ArchivePayload::Entry(entry) if is_payment(entry.entry.kind) => payments.push(*entry),
+            _ => {}
+        })
+    });
+    archive.sync_handle().close().await;
+    let (cluster_id, generation) = (of.cluster, of.generation);
+    read.map(|()| Salvaged {
+        cluster_id,
+        generation,
+        cdrs,
+        payments,
+        tenants: BTreeMap::new(),
+        key_error: None,
+    })
+}
+
+fn is_payment(kind: EntryKind) -> bool {
+    matches!(kind, EntryKind::TopUp | EntryKind::PaymentReversal | EntryKind::Refund | EntryKind::Adjustment)
+}
+
+/// Visits a stream's records in the archive, and then the later ones among `replayed`.
+fn visit(
+    archive: &ArchiveStore,
+    stream: Stream,
+    replayed: &[Archived],
+    visit: &mut dyn FnMut(ArchivePayload),
+) -> Result<(), StartError> {
+    let count = archive.head(stream).count;
+    let mut seq = archive.reader().first_retained(stream);
     while seq < count {
-        let found =
-            archive.reader().shared.stored_from(Stream::Cdrs, seq, CHUNK_BYTES).map_err(|e| damaged(&e))?;
+        let found = archive.reader().shared.stored_from(stream, seq, CHUNK_BYTES).map_err(damaged)?;
         if found.is_empty() {
-            return Err(StartError::Damaged(format!("CDR {seq} of {count} is missing")));
+            return Err(damaged(format!("record {seq} of {count} {stream:?} is missing")));
         }
         seq += found.len() as u64;
         for stored in found {
-            cdrs.extend(cdr_of(stored.decode().map_err(|e| damaged(&e))?));
+            visit(stored.decode().map_err(damaged)?.payload);
         }
     }
     let later = replayed.iter().map(|archived| &archived.record);
-    let later = later.filter(|record| record.stream == Stream::Cdrs && record.seq >= count);
-    cdrs.extend(later.cloned().filter_map(cdr_of));
-    archive.sync_handle().close().await;
-    Ok(cdrs)
+    later
+        .filter(|record| record.stream == stream && record.seq >= count)
+        .for_each(|one| visit(one.payload.clone()));
+    Ok(())
 }
 
-/// Encodes a CDR as text, for import into another cluster.
-pub fn cdr_to_text(cdr: &Cdr) -> String {
-    to_hex(&encode(cdr))
+/// Encodes a salvaged record as text, for the API.
+pub fn salvaged_to_text(record: &impl Record) -> String {
+    to_hex(&encode(record))
 }
 
-/// Decodes the output of [`cdr_to_text`]. `None` if the text is invalid.
-pub fn cdr_from_text(text: &str) -> Option<Cdr> {
+/// Decodes the output of [`salvaged_to_text`]. `None` if the text is invalid.
+pub fn salvaged_from_text<T: Record>(text: &str) -> Option<T> {
     read_stored(&from_hex(text)?).ok()
-}
-
-fn cdr_of(record: ArchiveRecord) -> Option<Cdr> {
-    match record.payload {
-        ArchivePayload::Cdr(cdr) => Some(*cdr),
-        ArchivePayload::Event(_)
-        | ArchivePayload::Audit(_)
-        | ArchivePayload::Entry(_)
-        | ArchivePayload::Chat(_) => None,
-    }
 }

@@ -422,7 +422,7 @@ async fn the_openapi_3_1_document_defines_every_referenced_schema() {
 /// A CDR of a call that this cluster never handled, encoded for the salvage route.
 fn lost_cdr(tenant: TenantId) -> String {
     let call = CallId(7);
-    tandem_cluster::cdr_to_text(&Cdr {
+    tandem_cluster::salvaged_to_text(&Cdr {
         id: format!("{call}-1"),
         interaction: InteractionId(7),
         call,

@@ -1,7 +1,11 @@
-//! Imports the CDRs that `tandem salvage` recovers from a lost node's data directory.
+//! Imports the CDRs and payments that `tandem salvage` recovers from a node's data directory.
+
+mod payments;
+
+use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tandem_state::{Cdr, Command, Refusal};
+use tandem_state::{Cdr, Command, LedgerEntry, Record, Refusal, TenantId};
 use utoipa::ToSchema;
 
 use crate::api::Api;
@@ -13,14 +17,14 @@ use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::SalvageView;
 
-/// Maximum number of CDRs per request.
-const CDRS_MAX: usize = 256;
+/// Maximum number of CDRs, and of payments, per request.
+const RECORDS_MAX: usize = 256;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(salvage), Access::OPERATOR, BodyLimit::Bulk, ListKind::No);
 }
 
-/// CDRs that were recovered from a lost node.
+/// Records that were recovered from a lost or diverged node.
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = Salvage)]
@@ -28,28 +32,60 @@ pub(crate) struct SalvageBody {
     /// CDRs. Up to 256 CDRs in their stored binary form, in hexadecimal, as `tandem salvage` sends them. The example is
     /// shortened. Example: `["b201782235663063"]`.
     cdrs: Vec<String>,
+    /// Payments. Up to 256 ledger entries of payments, refunds and adjustments, in the same form. Example: `[]`.
+    #[serde(default)]
+    payments: Vec<String>,
+    /// Tenants. The node's name for each tenant ID in the records. A record is not imported if its ID has another name
+    /// here. Example: `{"1": "acme"}`.
+    #[serde(default)]
+    tenants: BTreeMap<String, String>,
 }
 
-/// Import salvaged CDRs
+/// Import salvaged CDRs and payments
 ///
-/// Adds recovered CDRs that are missing from the archive. Existing CDRs are never changed; the response lists those
-/// that differ. `tandem salvage` uses this route.
+/// Adds recovered CDRs and payments that are missing from the archive. Existing records are never changed; the response
+/// lists what has to be compared by hand. `tandem salvage` uses this route.
 #[utoipa::path(post, path = "/v1/cluster/salvage", tag = "cluster", request_body = SalvageBody,
     responses((status = 200, body = SalvageView)))]
 pub(crate) async fn salvage(
     api: Shared,
     change: JsonRequest<SalvageBody>,
 ) -> Result<JsonResponse<SalvageView>, Problem> {
-    if change.body.cdrs.len() > CDRS_MAX {
-        return Err(Problem::invalid("cdrs", format!("a request may have at most {CDRS_MAX} CDRs")));
-    }
+    let (body, session) = (&change.body, &change.session);
+    let (cdrs, entries) =
+        (decode::<Cdr>("cdrs", &body.cdrs)?, decode::<LedgerEntry>("payments", &body.payments)?);
+    let name_there = |id: TenantId| body.tenants.get(&id.to_string());
+    let is_other =
+        |id: TenantId| name_there(id).zip(session.view.tenant(id)).is_some_and(|(name, it)| *name != it.name);
     let mut report = SalvageView::default();
-    for (at, text) in change.body.cdrs.iter().enumerate() {
-        let cdr = tandem_cluster::cdr_from_text(text)
-            .ok_or_else(|| Problem::invalid("cdrs", format!("item {at} is not a stored CDR")))?;
-        import_if_new(&api, &change.session, cdr, &mut report).await?;
+    for cdr in cdrs {
+        match is_other(cdr.tenant) {
+            true => report.of_no_tenant.push(cdr.id),
+            false => import_if_new(&api, session, cdr, &mut report).await?,
+        }
+    }
+    for entry in entries {
+        let tenant =
+            name_there(entry.tenant).cloned().unwrap_or_else(|| session.view.tenant_name(entry.tenant));
+        let outcome = match is_other(entry.tenant) {
+            true => payments::Outcome::Left("its tenant does not exist here".to_owned()),
+            false => payments::book_if_new(&api, session, &entry).await?,
+        };
+        outcome.add_to(&mut report, &tenant, &entry);
     }
     Ok(JsonResponse::ok(api.cluster.applied(), report))
+}
+
+fn decode<T: Record>(field: &'static str, texts: &[String]) -> Result<Vec<T>, Problem> {
+    if texts.len() > RECORDS_MAX {
+        return Err(Problem::invalid(field, format!("a request may have at most {RECORDS_MAX} of them")));
+    }
+    let invalid = |at: usize| Problem::invalid(field, format!("item {at} is not a stored record"));
+    texts
+        .iter()
+        .enumerate()
+        .map(|(at, text)| tandem_cluster::salvaged_from_text(text).ok_or_else(|| invalid(at)))
+        .collect()
 }
 
 async fn import_if_new(

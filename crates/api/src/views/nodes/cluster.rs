@@ -321,7 +321,7 @@ impl From<HashReport> for HashView {
     }
 }
 
-/// The result of importing salvaged CDRs.
+/// The result of importing salvaged CDRs and payments.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize, ToSchema)]
 pub struct SalvageView {
     /// Imported. The number of CDRs that were added to the archive. Example: `12`.
@@ -334,4 +334,15 @@ pub struct SalvageView {
     /// CDRs without a tenant. The IDs of CDRs that were not imported because their tenant does not exist.
     /// Example: `["9b8a7c6d5e4f40318273645546372819-1"]`.
     pub of_no_tenant: Vec<String>,
+    /// Payments booked. The number of payments that were added to the ledger. Example: `1`.
+    #[serde(default)]
+    pub payments_imported: u64,
+    /// Payments already present. The number of payments, refunds and adjustments that the ledger already had.
+    /// Example: `31`.
+    #[serde(default)]
+    pub payments_known: u64,
+    /// Payments left to staff. The entries that the ledger lacks and that were not booked, each with the reason.
+    /// Example: `["acme: -20.00 at 2026-03-02T09:00:00Z (goodwill): it is a refund or a correction"]`.
+    #[serde(default)]
+    pub payments_left: Vec<String>,
 }

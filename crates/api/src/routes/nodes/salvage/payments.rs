@@ -1,0 +1,110 @@
+//! Books the payments that only a salvaged node has. A payment that the cluster may get in another way is left to staff.
+
+use tandem_cluster::Archive;
+use tandem_state::billing::{EntryKind, NewEntry};
+use tandem_state::bounds::{ACTION_MAX, truncate};
+use tandem_state::commerce::PaymentState;
+use tandem_state::{Command, LedgerEntry};
+
+use crate::api::Api;
+use crate::change::internal_key;
+use crate::problem::Problem;
+use crate::routes::blocking;
+use crate::session::Session;
+use crate::time::rfc3339;
+use crate::views::SalvageView;
+
+/// Ledger entries read at once.
+const PAGE: usize = 500;
+
+pub(super) enum Outcome {
+    Booked,
+    Known,
+    /// With the reason.
+    Left(String),
+}
+
+impl Outcome {
+    pub(super) fn add_to(self, report: &mut SalvageView, tenant: &str, salvaged: &LedgerEntry) {
+        let (NewEntry { amount, reason, .. }, at) = (&salvaged.entry, rfc3339(salvaged.at));
+        match self {
+            Outcome::Booked => report.payments_imported += 1,
+            Outcome::Known => report.payments_known += 1,
+            Outcome::Left(why) => {
+                report.payments_left.push(format!("{tenant}: {amount} at {at} ({reason}): {why}"))
+            }
+        }
+    }
+}
+
+pub(super) async fn book_if_new(
+    api: &Api,
+    session: &Session,
+    salvaged: &LedgerEntry,
+) -> Result<Outcome, Problem> {
+    let (archive, wanted) = (api.cluster.archive(), salvaged.clone());
+    if let Some(outcome) = blocking(move || look_up(&archive, &wanted)).await?? {
+        return Ok(outcome);
+    }
+    let (tenant, amount) = (salvaged.tenant, salvaged.entry.amount);
+    if salvaged.entry.kind != EntryKind::TopUp {
+        return Ok(Outcome::Left("it is a refund or a correction".to_owned()));
+    }
+    let mut payments = session.view.commerce.payments_of(tenant);
+    if payments.any(|payment| payment.state == PaymentState::Pending && payment.request.amount == amount) {
+        return Ok(Outcome::Left(
+            "a payment of this amount is pending, and its gateway may report it".to_owned(),
+        ));
+    }
+    let entry = NewEntry { reason: reason_of(salvaged), ..salvaged.entry.clone() };
+    // The key makes concurrent salvages of the same directory book each payment once.
+    let key = internal_key(&format!("salvage payment {tenant} {} {}", salvaged.number, salvaged.at.0));
+    let committed =
+        api.cluster.propose(session.principal(), Some(key), Command::PostEntry { tenant, entry }).await?;
+    Ok(committed.outcome.map_or_else(|refusal| Outcome::Left(refusal.to_string()), |_| Outcome::Booked))
+}
+
+/// The reason under which a payment is booked here. A repeated salvage recognises it.
+fn reason_of(salvaged: &LedgerEntry) -> String {
+    let LedgerEntry { number, at, entry, .. } = salvaged;
+    truncate(&format!("salvaged entry {number} of {}: {}", rfc3339(*at), entry.reason), ACTION_MAX).to_owned()
+}
+
+/// `None` if the ledger has nothing that could be this entry.
+fn look_up(archive: &Archive, salvaged: &LedgerEntry) -> Result<Option<Outcome>, Problem> {
+    let newest_up_to = |number: u64| {
+        let page = archive.ledger(salvaged.tenant, Some(&number.saturating_add(1).to_string()), 1);
+        page.map(|page| page.items.into_iter().next())
+    };
+    let is_known = match newest_up_to(salvaged.number)? {
+        Some(own) => (own.number, own.at, &own.entry) == (salvaged.number, salvaged.at, &salvaged.entry),
+        // The ledger begins after it, so it has expired.
+        None => newest_up_to(u64::MAX)?.is_some(),
+    };
+    if is_known { Ok(Some(Outcome::Known)) } else { look_up_later(archive, salvaged) }
+}
+
+fn look_up_later(archive: &Archive, salvaged: &LedgerEntry) -> Result<Option<Outcome>, Problem> {
+    let (reason, mut cursor, mut similar) = (reason_of(salvaged), None, None);
+    loop {
+        let page = archive.ledger(salvaged.tenant, cursor.as_deref(), PAGE)?;
+        let is_last = page.next_cursor.is_none() || page.items.last().is_none_or(|own| own.at < salvaged.at);
+        let is_alike = |own: &&LedgerEntry| {
+            own.at >= salvaged.at
+                && (own.entry.kind, own.entry.amount) == (salvaged.entry.kind, salvaged.entry.amount)
+        };
+        for own in page.items.iter().filter(is_alike) {
+            if own.entry.reason == reason {
+                return Ok(Some(Outcome::Known));
+            }
+            if !own.entry.reason.starts_with("salvaged entry ") {
+                similar =
+                    Some(Outcome::Left(format!("entry {} of the ledger has the same amount", own.number)));
+            }
+        }
+        if is_last {
+            return Ok(similar);
+        }
+        cursor = page.next_cursor;
+    }
+}
