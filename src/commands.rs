@@ -240,6 +240,9 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Time { set, remote } => {
             with_client(&remote, |client| cluster::time::time(client, set, remote.format()))
         }
+        ClusterCommand::Version { hold, raise, remote } => with_client(&remote, |client| {
+            cluster::version::version(client, (hold || raise).then_some(hold), remote.format())
+        }),
         ClusterCommand::RotateCa { remote } => {
             with_client(&remote, |client| cluster::rotate_ca(client, remote.format()))
         }

@@ -252,6 +252,8 @@ pub(crate) fn node_config(config: &Config) -> NodeConfig {
         api_url: config.api_url(),
         phone_access: config.phone_access(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
+        holds_version: std::env::var("TANDEM_HOLD_VERSION")
+            .is_ok_and(|value| !matches!(value.as_str(), "" | "0")),
         timing: Timing { lease: config.lease, ..Timing::default() },
     }
 }

@@ -32,6 +32,8 @@ pub struct NodeConfig {
     pub phone_access: Option<PhoneAccess>,
     /// The release version.
     pub version: String,
+    /// Holds the state machine version from this start on, until an operator ends the hold.
+    pub holds_version: bool,
     /// Intervals and limits.
     pub timing: Timing,
 }
@@ -50,6 +52,7 @@ impl NodeConfig {
             api_url: "http://127.0.0.1:1".into(),
             phone_access: None,
             version: "0.1.0".into(),
+            holds_version: false,
             timing: Timing::test(),
         }
     }

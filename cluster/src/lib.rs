@@ -51,6 +51,7 @@ pub use leadership::lease::Lease;
 pub use leadership::time_steps::TimeReport;
 pub use membership::invitation::{invited_node, invited_role, inviting_addresses, inviting_cluster};
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
+pub use membership::version_hold::MemberVersion;
 pub use recovery::backup::stopped::{StoppedBackupError, backup_stopped};
 pub use recovery::backup::tenant::{
     ArchiveTotals, Copied, TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part,

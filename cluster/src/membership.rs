@@ -10,3 +10,4 @@ pub(crate) mod names;
 pub(crate) mod newest_seen;
 pub(crate) mod setup;
 pub(crate) mod starts;
+pub(crate) mod version_hold;

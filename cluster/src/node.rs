@@ -29,6 +29,7 @@ use crate::membership::invitation::Invitations;
 use crate::membership::lost::Forks;
 use crate::membership::newest_seen::NewestSeen;
 use crate::membership::starts::Starts;
+use crate::membership::version_hold::VersionHold;
 use crate::proposals::propose::Proposer;
 use crate::raft::log::Log;
 use crate::raft::snapshot::{IncomingSnapshot, SnapshotFiles};
@@ -78,6 +79,7 @@ pub(crate) struct Node {
     pub(crate) loss_reports: SharedLossReports,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
+    pub(crate) version_hold: VersionHold,
     pub(crate) hashes: Hashes,
     pub(crate) reconciliation: ReconciliationResult,
     pub(crate) warnings: Warnings,

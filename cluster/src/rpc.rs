@@ -70,6 +70,8 @@ pub(crate) enum Method {
     ReplaceCa,
     /// Returns the notices about alerts that recipients have been sent.
     SentAlerts,
+    /// Holds the state machine version, or ends the hold.
+    HoldVersion,
 }
 
 impl Method {
@@ -99,11 +101,12 @@ impl Method {
             Method::File => 21,
             Method::ReplaceCa => 22,
             Method::SentAlerts => 24,
+            Method::HoldVersion => 25,
         }
     }
 
     pub(crate) fn of(byte: u8) -> Option<Method> {
-        const ALL: [Method; 24] = [
+        const ALL: [Method; 25] = [
             Method::Append,
             Method::Vote,
             Method::PreVote,
@@ -128,6 +131,7 @@ impl Method {
             Method::File,
             Method::ReplaceCa,
             Method::SentAlerts,
+            Method::HoldVersion,
         ];
         ALL.into_iter().find(|method| method.byte() == byte)
     }

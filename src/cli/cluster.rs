@@ -201,6 +201,21 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Show the state machine version, hold it during an upgrade, or raise it
+    #[command(
+        after_help = "Example:\n  tandem cluster version --hold     # during the upgrade\n  tandem cluster \
+        version --raise    # days later"
+    )]
+    Version {
+        /// Keep the active version, so that the nodes can go back to the previous release
+        #[arg(long)]
+        hold: bool,
+        /// End the hold, and activate the newest version that all nodes support. This cannot be undone
+        #[arg(long, conflicts_with = "hold")]
+        raise: bool,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Replace the cluster's CA and all node certificates, while calls go on; refused while a member is unreachable
     #[command(after_help = "Example:\n  tandem cluster rotate-ca")]
     RotateCa {

@@ -3,6 +3,7 @@
 
 pub(super) mod dns;
 pub(super) mod time;
+pub(super) mod version;
 mod watch;
 
 use std::io::ErrorKind;

@@ -53,6 +53,7 @@ def maintenance(api: Api) -> None:
     api.call("post_cluster_nodes_node_undrain", "n3")
     api.call("post_cluster_key")
     api.call("post_cluster_time", body={})
+    api.call("post_cluster_version", body={"held": False})
     api.call("post_cluster_ca")
     api.call("post_cluster_nodes_node_lead", "n1")
     eventually("n1 to lead", lambda: api.call("get_cluster").get("leader") == "n1")

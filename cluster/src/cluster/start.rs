@@ -27,6 +27,7 @@ use crate::membership::invitation::Invitations;
 use crate::membership::lost::{self, Forks};
 use crate::membership::newest_seen::NewestSeen;
 use crate::membership::starts::Starts;
+use crate::membership::version_hold::VersionHold;
 use crate::membership::{member, names};
 use crate::node::{Node, PeerFetch, sync_addresses};
 use crate::proposals::propose;
@@ -109,6 +110,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     // A new key must not be created if the snapshot needs another one.
     stores.snapshots.newest()?;
     encryption.start(identity.is_bootstrap && !has_run(data))?;
+    let version_hold = VersionHold::open(data, config.holds_version, !has_run(data))?;
     // Only after the log is created: a node that has ever run must have a log.
     let incarnation = increment_incarnation(data, &lock)?;
     let record = record(&config, &identity, incarnation, address);
@@ -155,6 +157,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         loss_reports: SharedLossReports::default(),
         newest_seen,
         forks: Forks::default(),
+        version_hold,
         hashes: Default::default(),
         reconciliation: ReconciliationResult::default(),
         warnings: Default::default(),

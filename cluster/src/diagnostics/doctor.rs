@@ -121,7 +121,7 @@ impl Node {
         let is_in_step = self.shared.now().0.abs_diff(wall_ms()) <= CLOCK_BAD_MS;
         found.push(clock(&clock_offsets(&answers), is_in_step));
         found.push(cluster_time(self.shared.now().0, wall_ms(), status.quorum));
-        found.push(versions(&self.record.version, &answers, view.apply_version));
+        found.push(versions(&self.record.version, &answers, view.apply_version, self.version_hold.is_held()));
         found.push(self.lease_finding());
         found.extend(non_voting(&status.nodes));
         found.push(self.reconciliation.finding());
@@ -285,7 +285,12 @@ fn cluster_time(cluster_ms: u64, wall_ms: u64, has_quorum: bool) -> Finding {
     }
 }
 
-fn versions(own: &str, answers: &[(&NodeRecord, Option<PeerProbe>)], in_force: u16) -> Finding {
+fn versions(
+    own: &str,
+    answers: &[(&NodeRecord, Option<PeerProbe>)],
+    in_force: u16,
+    is_held: bool,
+) -> Finding {
     let others =
         answers.iter().filter_map(|(peer, answer)| Some((&peer.name, &answer.as_ref()?.pong.version)));
     let mismatched: Vec<String> = others
@@ -299,12 +304,13 @@ fn versions(own: &str, answers: &[(&NodeRecord, Option<PeerProbe>)], in_force: u
         true => format!("state machine version {in_force} is active, this release has {}", version::newest()),
         false => format!("this node runs {own}, {}", mismatched.join(", ")),
     };
-    Finding::bad(
-        "versions",
-        Level::Warning,
-        what,
-        "finish the upgrade: the new version is activated once every node supports it",
-    )
+    let holds =
+        |(_, answer): &(_, Option<PeerProbe>)| answer.as_ref().is_some_and(|one| one.pong.holds_version);
+    let todo = match is_held || answers.iter().any(holds) {
+        true => "the version is held: once you keep this release, run `tandem cluster version --raise`",
+        false => "finish the upgrade: the new version is activated once every node runs and supports it",
+    };
+    Finding::bad("versions", Level::Warning, what, todo)
 }
 
 /// Lists the trunks that were automatically demoted for poor quality.

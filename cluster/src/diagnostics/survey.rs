@@ -278,6 +278,8 @@ mod tests {
             timestamp: None,
             alerts: Vec::new(),
             joining: None,
+            accepts_version: 0,
+            holds_version: false,
             index_percent: None,
             has_quorum: None,
             refused: None,

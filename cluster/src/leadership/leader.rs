@@ -227,7 +227,7 @@ pub(crate) async fn run(node: Arc<Node>) {
 /// The retry interval for `RaiseApplyVersion`.
 const RAISE_PAUSE: Duration = Duration::from_secs(2);
 
-/// Raises the state machine version once every member has announced support for a newer one.
+/// Raises the state machine version once every member has announced support for a newer one, and none holds it.
 fn raise_apply_version(node: &Arc<Node>, raised: &mut Option<Instant>) {
     let view = node.shared.view.load();
     let membership = node.shared.membership.load();
@@ -238,14 +238,14 @@ fn raise_apply_version(node: &Arc<Node>, raised: &mut Option<Instant>) {
         return;
     }
     *raised = Some(Instant::now());
-    tracing::info!(
-        from = view.apply_version,
-        to,
-        "all members support a newer state machine version; activating it"
-    );
-    let node = Arc::clone(node);
-    let raise = Command::RaiseApplyVersion { to };
-    tokio::spawn(async move { node.propose(Principal::Node(node.id()), None, raise).await });
+    let (node, from) = (Arc::clone(node), view.apply_version);
+    tokio::spawn(async move {
+        let to = to.min(node.accepted_version().await);
+        if to > from {
+            tracing::info!(from, to, "all members support a newer state machine version; activating it");
+            let _ = node.propose(Principal::Node(node.id()), None, Command::RaiseApplyVersion { to }).await;
+        }
+    });
 }
 
 #[cfg(test)]

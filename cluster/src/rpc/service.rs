@@ -82,6 +82,12 @@ pub(crate) struct Pong {
     /// The alerts that it has raised itself.
     #[n(21)]
     pub(crate) alerts: Vec<crate::alerts::PeerAlert>,
+    /// The newest state machine version that it agrees to activate.
+    #[n(22)]
+    pub(crate) accepts_version: u16,
+    /// An operator holds the version.
+    #[n(23)]
+    pub(crate) holds_version: bool,
 }
 
 impl Pong {
@@ -207,6 +213,7 @@ impl Service for Node {
                 Method::ProcessExited => encode(&self.on_exit_notice(from, decode(&payload)?).await?),
                 Method::Ping => encode(&self.pong()),
                 Method::SentAlerts => encode(&self.shared.alerts.sent().page(decode(&payload)?)),
+                Method::HoldVersion => encode(&self.store_version_hold(decode(&payload)?).await?),
                 Method::Hash => encode(&self.hash_at(decode(&payload)?).await),
                 Method::Records => self.records(decode(&payload)?).await,
                 Method::ArchiveHeads => encode(&self.local_archive_heads(decode(&payload)?).await),
@@ -324,6 +331,8 @@ impl Node {
             overload: self.warnings.text_of(crate::OVERLOAD_CHECK),
             timestamp: self.shared.running_timestamp(),
             alerts: self.shared.alerts.report(self.shared.now()),
+            accepts_version: self.version_hold.accepted(),
+            holds_version: self.version_hold.is_held(),
         }
     }
 

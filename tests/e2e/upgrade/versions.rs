@@ -120,3 +120,34 @@ fn the_apply_version_advances_after_the_last_upgrade_and_then_rejects_older_node
     await_apply_version(&demo, 3, NEWER);
     assert_service_works(&demo, ["442070000005", "442070000006"]);
 }
+
+#[test]
+fn a_held_version_lets_the_nodes_go_back_to_the_previous_release_until_it_is_raised() {
+    let previous = release_with_apply_version(NEWER - 1);
+    let demo = Demo::start_new_with_env(subnet(), &previous);
+    let replace = |node: u8, settings: &[String]| {
+        stop(&demo, node);
+        demo.restart_with_env(node, &settings.to_vec());
+        await_rejoined(&demo, node % 3 + 1, node);
+    };
+    let version = |flags: &[&str]| {
+        let shown = demo.json(1, &[&["cluster", "version"], flags].concat());
+        (shown["active"].as_u64().and_then(|active| u16::try_from(active).ok()), shown["held"] == true)
+    };
+    replace(1, &["TANDEM_HOLD_VERSION=1".to_owned()]);
+    (2..=3).for_each(|node| replace(node, &[]));
+    // The hold outlasts the variable, and is not the leader's alone.
+    replace(1, &[]);
+    assert_service_works(&demo, ["442079460001", "442079460002"]);
+    assert_eq!(version(&[]), (Some(NEWER - 1), true));
+    assert_eq!(version(&["--hold"]), (Some(NEWER - 1), true));
+    assert_eq!(demo.json(2, &["cluster", "version"])["nodes"][2]["holds"], true);
+
+    replace(3, &previous);
+    stop(&demo, 3);
+    let (code, _, error) = demo.cli(1, &["cluster", "version", "--raise"]);
+    assert!(code == 1 && error.contains("node n3 does not answer"), "{error}");
+    demo.restart(3);
+    await_rejoined(&demo, 1, 3);
+    assert_eq!(version(&["--raise"]), (Some(NEWER), false));
+}

@@ -6,6 +6,7 @@ pub(crate) mod backup;
 pub(crate) mod certificates;
 pub(crate) mod cluster;
 pub(crate) mod cluster_time;
+pub(crate) mod cluster_version;
 pub(crate) mod health;
 pub(crate) mod members;
 pub(crate) mod salvage;
@@ -21,6 +22,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     certificates::add_to(table);
     cluster::add_to(table);
     cluster_time::add_to(table);
+    cluster_version::add_to(table);
     health::add_to(table);
     members::add_to(table);
     salvage::add_to(table);

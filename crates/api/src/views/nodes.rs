@@ -5,5 +5,6 @@ pub(super) mod audit;
 pub mod certificate;
 pub(super) mod cluster;
 pub mod cluster_time;
+pub mod cluster_version;
 pub mod task;
 pub(super) mod trace;
