@@ -23,6 +23,7 @@ mod history;
 pub(crate) mod import;
 mod invoices;
 mod line_test;
+mod local;
 mod manual;
 mod move_data;
 mod move_tenant;
@@ -76,6 +77,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Node(NodeCommand::Undrain { node, remote }) => {
             with_client(&remote, |client| drain::undrain(client, node, remote.format()))
         }
+        Command::Node(NodeCommand::Token { config }) => local::token(&config),
+        Command::Node(NodeCommand::Peers { addresses, config }) => local::peers(&config, addresses),
         Command::Node(NodeCommand::MoveData { from, to }) => move_data::run(&from, &to),
         Command::Node(NodeCommand::RefuseEntry { position, config }) => {
             wait(refuse_entry::run(&config, position))

@@ -20,6 +20,7 @@ mod metrics_access;
 mod nat_check;
 mod notify;
 pub(crate) mod pid;
+pub(crate) mod requests;
 mod rtp_check;
 mod secret_file;
 pub(crate) mod signals;
@@ -183,6 +184,8 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
         let (node, config) = (cluster.clone(), config.clone());
         services.spawn("nat-check", move || nat_check::serve(node.clone(), config.clone()));
     }
+    let (node, data) = (cluster.clone(), config.data.clone());
+    services.spawn("local-requests", move || requests::serve(node.clone(), data.clone()));
     let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_addresses());
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::commit(config.clone(), node.clone()));

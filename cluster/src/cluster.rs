@@ -480,6 +480,21 @@ impl Cluster {
         self.node().change_membership(MemberRequest::Promote(node)).await
     }
 
+    /// Connects to these nodes, by name, at other addresses than the state has. Each then announces its address.
+    pub fn set_peer_addresses(&self, addresses: &[(String, std::net::SocketAddr)]) -> Result<(), String> {
+        let view = self.view();
+        let find = |(name, address): &(String, _)| {
+            let record = view.nodes.records().values().find(|record| record.name == *name);
+            record.map(|record| (record.id, *address)).ok_or_else(|| format!("no node is named {name}"))
+        };
+        for (id, address) in
+            addresses.iter().map(find).collect::<Result<Vec<(_, std::net::SocketAddr)>, _>>()?
+        {
+            self.node().peers.set_address(id, &address.to_string());
+        }
+        Ok(())
+    }
+
     /// Removes a node from the cluster.
     pub async fn remove(&self, node: NodeId) -> Result<(), MemberError> {
         self.node().change_membership(MemberRequest::Remove(node)).await

@@ -1,5 +1,6 @@
 //! The `tandem node` and `tandem cluster` commands.
 
+use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use clap::Subcommand;
@@ -47,6 +48,26 @@ pub(crate) enum NodeCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Print a new operator token, when all are lost. Run it as root or the node's user, while the node has a quorum
+    #[command(after_help = "Example:\n  tandem node token --config /etc/tandem/tandem.toml")]
+    Token {
+        /// The node's configuration file
+        #[arg(long, value_name = "FILE")]
+        config: PathBuf,
+    },
+    /// Give this running node the cluster addresses of the others, after all of them have changed at once
+    #[command(
+        after_help = "Example, on n1:\n  tandem node peers n2=10.9.0.2:7400 n3=10.9.0.3:7400 --config \
+            /etc/tandem/tandem.toml"
+    )]
+    Peers {
+        /// A node's name, and its `cluster.listen`
+        #[arg(value_name = "NODE=ADDRESS", required = true, value_parser = peer_address)]
+        addresses: Vec<(String, SocketAddr)>,
+        /// The node's configuration file
+        #[arg(long, value_name = "FILE")]
+        config: PathBuf,
+    },
     /// Make this stopped node refuse an entry of the Raft log that panics. Run it on every node
     #[command(
         after_help = "Example (`tandem runbook apply-failed` has the full procedure):\n  tandem node refuse-entry \
@@ -67,6 +88,12 @@ pub(crate) enum NodeCommand {
         /// An empty or new directory
         to: PathBuf,
     },
+}
+
+fn peer_address(text: &str) -> Result<(String, SocketAddr), &'static str> {
+    let parsed =
+        text.split_once('=').and_then(|(name, address)| Some((name.to_owned(), address.parse().ok()?)));
+    parsed.ok_or("give a node's name, an IP address and a port, such as n2=10.9.0.2:7400")
 }
 
 #[derive(Debug, Subcommand)]

@@ -10,6 +10,7 @@ mod doctor;
 mod force_quorum;
 mod install;
 mod leases;
+mod local_requests;
 mod manual;
 mod members;
 mod new_ca;
