@@ -567,6 +567,10 @@ const STORAGE: &[Metric] = &[
     ),
     histogram("tandem_raft_log_merged", "Raft log writes that shared one disk flush."),
     counter(
+        "tandem_log_lines_dropped_total",
+        "Log lines that this node dropped, because the reader of its standard error was too slow.",
+    ),
+    counter(
         "tandem_state_comparisons_total",
         "Comparisons of this node's state hash with those of its peers. `result` is `equal` or `different`.",
     )

@@ -57,7 +57,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     watchdog::bind_to_watchdog(watchdog_pid)?;
     check_unwinding();
     let config = Config::load(config)?;
-    logs::start(log_json);
+    logs::start(log_json)?;
     let files = limits::raise_open_files();
     descriptor_table::grow(files);
     tracing::info!(
@@ -72,6 +72,7 @@ pub(crate) fn run(config: &Path, log_json: bool, guarded_by: Option<u32>) -> any
     runtime.spawn(huge_pages::allow_when_grown());
     let done = runtime.block_on(serve(&config, FileBudget::of(files, config.rtp_addresses().len())));
     runtime.shutdown_timeout(Duration::from_secs(1));
+    logs::flush();
     done
 }
 

@@ -92,6 +92,7 @@ async fn answer(
 fn power_cut(disk: &Faults, torn: u64) -> ! {
     let cut = disk.cut_power(torn);
     tracing::warn!(?cut, "injected a power cut");
+    super::logs::flush();
     std::process::exit(86)
 }
 

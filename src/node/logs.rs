@@ -3,11 +3,13 @@
 
 mod changes;
 pub(super) mod incidents;
+mod queue;
 
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::fmt;
 use std::io::IsTerminal;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{PoisonError, RwLock};
+use std::sync::{OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use tandem_cluster::Cluster;
@@ -20,13 +22,44 @@ use tracing_subscriber::registry::LookupSpan;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, field::RecordFields};
 
+use self::queue::Queue;
 use crate::output::{escape_controls, escape_controls_multiline};
 
-/// Installs the logger.
-pub(super) fn start(json: bool) {
+static QUEUE: OnceLock<Queue> = OnceLock::new();
+
+/// Installs the logger. Call [`flush`] before the process exits.
+pub(super) fn start(json: bool) -> std::io::Result<()> {
     let filter = EnvFilter::try_from_default_env()
         .unwrap_or_else(|_| EnvFilter::new("info,openraft=error,ractor=warn"));
-    log(json, filter, std::io::stderr().is_terminal(), std::io::stderr).init();
+    let queue = Queue::start(std::io::stderr())?;
+    log(json, filter, std::io::stderr().is_terminal(), QUEUE.get_or_init(|| queue.clone()).clone()).init();
+    // The default hook writes to standard error itself, and so could block a call's thread.
+    std::panic::set_hook(Box::new(move |panic| {
+        let (thread, trace) = (std::thread::current(), Backtrace::capture());
+        let trace =
+            if trace.status() == BacktraceStatus::Captured { trace.to_string() } else { String::new() };
+        queue
+            .push(format!("thread '{}' {panic}\n{trace}", thread.name().unwrap_or("<unnamed>")).into_bytes());
+        queue.flush();
+    }));
+    Ok(())
+}
+
+pub(super) fn flush() {
+    QUEUE.get().into_iter().for_each(Queue::flush);
+}
+
+/// Counts the lines that were dropped, and raises an alert for new ones.
+fn report_dropped(reported: &mut u64) {
+    let dropped = QUEUE.get().map_or(0, Queue::dropped);
+    metrics::counter!("tandem_log_lines_dropped_total").absolute(dropped);
+    if std::mem::replace(reported, dropped) < dropped {
+        tracing::warn!(
+            alert = "internal_error",
+            dropped,
+            "log lines are dropped, because their reader is too slow"
+        );
+    }
 }
 
 static IS_RAFT_STOPPING: AtomicBool = AtomicBool::new(false);
@@ -63,8 +96,9 @@ const REFRESH_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Keeps the table of node names up to date, and logs the cluster's [`changes`].
 pub(super) async fn name_nodes(cluster: Cluster) {
-    let mut before = changes::Sample::default();
+    let (mut before, mut dropped) = (changes::Sample::default(), 0);
     loop {
+        report_dropped(&mut dropped);
         let view = cluster.view();
         let names =
             view.nodes.records().values().map(|node| (node.id.to_string(), node.name.clone())).collect();

@@ -29,6 +29,7 @@ impl Signals {
     pub(crate) async fn exit_on_next(mut self) {
         self.next().await;
         tracing::warn!("stopped at once by a second signal");
+        super::logs::flush();
         std::process::exit(1);
     }
 }

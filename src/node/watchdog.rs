@@ -45,10 +45,12 @@ const REPORT_INTERVAL: Duration = Duration::from_millis(200);
 /// Runs a node's worker and exits with its status.
 pub(super) fn run(path: &Path, log_json: bool) -> anyhow::Result<()> {
     let config = Config::load(path)?;
-    logs::start(log_json);
+    logs::start(log_json)?;
     // Use only the main thread: the parent-death signal is tied to the thread that spawns the worker.
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let status = runtime.block_on(supervise(&config, log_json))?;
+    let status = runtime.block_on(supervise(&config, log_json));
+    logs::flush();
+    let status = status?;
     std::process::exit(status.code().unwrap_or_else(|| 128 + status.signal().unwrap_or(0)))
 }
 

@@ -23,4 +23,5 @@ mod request_memory;
 mod sample_data;
 mod service;
 mod setup;
+mod stalled_log;
 mod witness;
