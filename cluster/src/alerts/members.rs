@@ -4,7 +4,7 @@ use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::nodes::clock::span;
 use tandem_state::{Role, State};
 
-use crate::diagnostics::status::{MemberState, NodeStatus, Status};
+use crate::diagnostics::status::{MemberState, NodeStatus, Status, StorageState};
 
 /// A clock or cluster time that is further off raises an alert.
 const SKEW_MAX_MS: u64 = 3_000;
@@ -44,7 +44,8 @@ fn of_node(view: &State, node: &NodeStatus) -> [Option<Alert>; 4] {
             node.refused.as_ref().map(|why| format!(" The cluster refuses it: {why}")).unwrap_or_default();
         Alert { since, ..Alert::critical(AlertKind::NodeDown, name, format!("Node {name} is down.{why}")) }
     });
-    let disk = node.storage_error.as_ref().map(|error| {
+    let slow = (node.storage == StorageState::Slow).then_some("it is slow, and its flushes delay commits");
+    let disk = node.storage_error.as_deref().or(slow).map(|error| {
         Alert::warning(AlertKind::NodeDisk, name, format!("Node {name} has a disk problem: {error}"))
     });
     let audio = node.audio_alarm.as_ref().map(|cause| {

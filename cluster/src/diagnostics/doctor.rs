@@ -100,6 +100,8 @@ const CLOCK_BAD_MS: u64 = 2_000;
 const FLUSH_GOOD: Duration = Duration::from_millis(20);
 /// A flush this slow uses up the whole p99 target for commit latency.
 const FLUSH_BAD: Duration = Duration::from_millis(250);
+/// The measurement of the disk starts no flush after half of this time, and a disk that hangs is reported after it.
+const DISK_TIMEOUT: Duration = Duration::from_secs(3);
 /// Each call uses two sockets, and each TCP phone one.
 const FILES_GOOD: u64 = 65_536;
 /// The limit on open files that the packaged systemd unit sets.
@@ -151,7 +153,12 @@ impl Node {
         let data = self.data.clone();
         let measured =
             tokio::task::spawn_blocking(move || [flush(&measure_flush(&data)), space(&data), files()]);
-        found.extend(measured.await.into_iter().flatten());
+        match tokio::time::timeout(DISK_TIMEOUT, measured).await {
+            Ok(measured) => found.extend(measured.into_iter().flatten()),
+            Err(_) => {
+                found.push(flush(&Err(io::Error::other(format!("the disk hangs for over {DISK_TIMEOUT:?}")))))
+            }
+        }
         found.extend(of_alerts(&status.alerts));
         found
     }
@@ -442,7 +449,8 @@ fn measure_flush(data: &Path) -> io::Result<Vec<Duration>> {
     let mut file: File = OpenOptions::new().create(true).truncate(true).write(true).open(&path)?;
     // Unlink at once: the file needs no name. A concurrent check may already have removed it.
     let _ = std::fs::remove_file(&path);
-    let took = (0..TIMES).map(|_| {
+    let began = Instant::now();
+    let took = (0..TIMES).take_while(|_| began.elapsed() < DISK_TIMEOUT / 2).map(|_| {
         let started = Instant::now();
         file.write_all(&[0; 4096])?;
         file.sync_data()?;

@@ -139,8 +139,11 @@ fn a_leader_with_a_slow_disk_steps_down_and_only_persistent_io_errors_stop_a_nod
     assert_eq!(demo.fault(2, "disk slow 300"), "done");
     eventually(LONG, "n2 reports a slow disk", || (storage(&demo, 1)? == "slow").then_some(()));
     assert_another_node_leads(&demo);
+    let alert = await_raised(&demo, 1, AlertKind::NodeDisk);
+    assert!(alert["subject"] == "n2" && alert["message"].to_string().contains("slow"), "{alert}");
     assert_eq!(demo.fault(2, "disk ok"), "done");
     await_recovered(&demo);
+    await_cleared(&demo, 1, AlertKind::NodeDisk);
 
     // A few failed syncs: the affected records are rewritten to new files.
     assert_eq!(demo.fault(2, "disk eio 4"), "done");
