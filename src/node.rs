@@ -13,6 +13,7 @@ mod fax_check;
 pub(crate) mod first_token;
 mod huge_pages;
 mod importer;
+mod last_addresses;
 mod limits;
 mod logs;
 pub(crate) mod mailer;
@@ -106,6 +107,7 @@ async fn serve(config: &Config, shares: FileBudget) -> anyhow::Result<()> {
         _ => refused(error.to_string(), start_hint(config, &error)),
     })?;
     logs::incidents::raise_alerts(cluster.clone(), incidents);
+    last_addresses::load(&config.data);
     let pid_file = pid::PidFile::write(config);
     if let Some(warning) = config.role_warning(cluster.role()) {
         tracing::warn!("{warning}");
@@ -187,6 +189,8 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     }
     let (node, data) = (cluster.clone(), config.data.clone());
     services.spawn("local-requests", move || requests::serve(node.clone(), data.clone()));
+    let (node, data) = (cluster.clone(), config.data.clone());
+    services.spawn("last-addresses", move || last_addresses::serve(node.clone(), data.clone()));
     let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_addresses());
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::commit(config.clone(), node.clone()));

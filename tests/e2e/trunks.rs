@@ -3,6 +3,7 @@
 mod carriers;
 mod dial_rules;
 mod dialects;
+mod dns_outage;
 mod emergency;
 mod faulty_carriers;
 mod lcr;

@@ -1,5 +1,5 @@
 //! The DNS cache for trunks' proxies. Names are resolved in advance and refreshed periodically, so no call waits for
-//! DNS.
+//! DNS. Until a name is resolved, also after a restart, its last known addresses are used.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -11,7 +11,7 @@ use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::{Proxy, Trunk};
 use tandem_switching::endpoint::transport::{to_sip, to_state};
 use tandem_switching::routing::trunks::Hop;
-use tandem_transport::dns::{DnsError, SipHostQuery, SipResolver, SipServerAddress};
+use tandem_transport::dns::{DnsError, SipHostQuery, SipResolver, SipServerAddress, last_known};
 
 use crate::node::{LocalNode, random};
 
@@ -47,6 +47,12 @@ impl Hops {
             self.resolved.write().unwrap_or_else(PoisonError::into_inner).insert(of.clone(), hops.clone());
         if former.is_none_or(|former| former.is_empty()) {
             tracing::info!(host = of.host, first = ?hops.first().map(|hop| hop.address), "resolved a trunk's proxy");
+        }
+    }
+
+    fn begin_with(&self, of: &SipHostQuery, known: Vec<SipServerAddress>) {
+        if !known.is_empty() {
+            self.store(of, known);
         }
     }
 
@@ -117,6 +123,9 @@ pub(crate) async fn serve(node: Arc<LocalNode>, hops: Arc<Hops>) {
         last_lookup.retain(|host_query, _| names.contains(host_query));
         hops.retain(&last_lookup);
         for name in names {
+            if !last_lookup.contains_key(&name) {
+                hops.begin_with(&name, last_known::servers(&name));
+            }
             if last_lookup.get(&name).is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL) {
                 last_lookup.insert(name.clone(), Instant::now());
                 tokio::spawn(resolve(Arc::clone(&hops), name));
@@ -133,7 +142,10 @@ async fn resolve(hops: Arc<Hops>, name: SipHostQuery) {
         names.locate(&name, random_below).await
     });
     match answer.await {
-        Ok(Ok(targets)) => hops.store(&name, targets),
+        Ok(Ok(targets)) => {
+            last_known::remember_servers(&name, &targets);
+            hops.store(&name, targets);
+        }
         Ok(Err(error @ DnsError::NoAddress)) => {
             tracing::warn!(host = name.host, %error, "trunk proxy not found; check its name and DNS records");
         }

@@ -100,7 +100,12 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
     let ctx = pings.client.env.context(&view);
     let Some(lease_epoch) = ctx.lease.epoch else { return };
     let best_status = Arc::new(AtomicU16::new(NO_RESPONSE));
-    for (dialog, message, flow) in trunks::pings(&ctx, trunk, &pings.client.product) {
+    let requests = trunks::pings(&ctx, trunk, &pings.client.product);
+    // Without an address, the cause is DNS or the configuration, and not the carrier.
+    let unsent = trunks::unavailable_reason(&ctx, trunk)
+        .filter(|_| requests.is_empty())
+        .map(|why| format!("it {why}"));
+    for (dialog, message, flow) in requests {
         let address = flow.remote;
         pings.with(|open| open.insert(dialog, OpenPing { address, best_status: Arc::clone(&best_status) }));
         pings.client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
@@ -113,13 +118,25 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
         });
     }
     if trunk.teams.is_some() || pings.client.node.cluster.is_leader() {
-        tokio::spawn(report(pings.egress.clone(), trunk.name.clone(), trunk.teams.is_some(), best_status));
+        tokio::spawn(report(
+            pings.egress.clone(),
+            trunk.name.clone(),
+            trunk.teams.is_some(),
+            best_status,
+            unsent,
+        ));
     }
 }
 
 /// Stores the result as the trunk's last error, which raises an alert. A carrier may respond with any status, but Teams
 /// carries no calls for an SBC whose pings it refuses.
-async fn report(egress: Egress, trunk: String, is_teams: bool, best_status: Arc<AtomicU16>) {
+async fn report(
+    egress: Egress,
+    trunk: String,
+    is_teams: bool,
+    best_status: Arc<AtomicU16>,
+    unsent: Option<String>,
+) {
     tokio::time::sleep(PING_TIMEOUT).await;
     // If the pings were turned off meanwhile, nothing would ever end the error.
     let view = egress.cluster().view();
@@ -127,6 +144,7 @@ async fn report(egress: Egress, trunk: String, is_teams: bool, best_status: Arc<
         return;
     }
     let error = match best_status.load(Ordering::Relaxed) {
+        NO_RESPONSE if unsent.is_some() && !is_teams => unsent,
         NO_RESPONSE if !is_teams => Some("none of its addresses responds to OPTIONS".to_owned()),
         status if status < 300 || !is_teams => None,
         NO_RESPONSE => {

@@ -1,5 +1,7 @@
 //! Locates SIP servers (RFC 3263) through NAPTR, SRV and address records, in the domain's order of preference.
 
+pub mod last_known;
+
 use std::net::{IpAddr, SocketAddr};
 
 use hickory_resolver::TokioResolver;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use reqwest::dns::{Addrs, Name, Resolve, Resolving};
 use reqwest::{Client, Method, RequestBuilder, Url};
 
+use crate::dns::last_known;
 use crate::redirect::{self, Follow};
 
 /// The addresses that a request may reach, and the redirects that it follows.
@@ -68,7 +69,8 @@ const OUTLOOK_AGENT: &str = concat!("Mozilla/5.0 (Linux) Chrome/139 Tandem/", en
 impl HttpClient {
     /// `allow_private` grants tenants exceptions for non-public addresses.
     pub fn new(allow_private: impl Fn(IpAddr) -> bool + Send + Sync + 'static) -> HttpClient {
-        HttpClient { filter: SsrfFilter(Arc::new(allow_private)), pools: Arc::default() }
+        let filter = SsrfFilter { allows_private: Arc::new(allow_private), is_providers: false };
+        HttpClient { filter, pools: Arc::default() }
     }
 
     /// The connections of a policy. The first use blocks for a moment, because it loads the system's CA certificates.
@@ -86,7 +88,9 @@ impl HttpClient {
 
     fn filter(&self, policy: Policy) -> SsrfFilter {
         match policy {
-            Policy::Provider | Policy::Bucket => SsrfFilter(Arc::new(|_| true)),
+            Policy::Provider | Policy::Bucket => {
+                SsrfFilter { allows_private: Arc::new(|_| true), is_providers: true }
+            }
             Policy::Tenant | Policy::Calendar | Policy::Untrusted => self.filter.clone(),
         }
     }
@@ -113,9 +117,8 @@ impl HttpClient {
         port: u16,
     ) -> Result<tokio::net::TcpStream, HttpClientError> {
         let failed = |error: std::io::Error| connection_error(&error);
-        let found = tokio::net::lookup_host((host.trim_matches(['[', ']']), port)).await.map_err(failed)?;
-        let allowed: Vec<SocketAddr> =
-            found.filter(|address| self.filter(policy).allows(address.ip())).collect();
+        let allowed =
+            self.filter(policy).lookup(host.trim_matches(['[', ']']), port).await.map_err(failed)?;
         if allowed.is_empty() {
             return Err(HttpClientError::PrivateAddress);
         }
@@ -211,11 +214,15 @@ fn connection_error(cause: &dyn std::error::Error) -> HttpClientError {
 }
 
 #[derive(Clone)]
-struct SsrfFilter(Arc<dyn Fn(IpAddr) -> bool + Send + Sync>);
+struct SsrfFilter {
+    allows_private: Arc<dyn Fn(IpAddr) -> bool + Send + Sync>,
+    /// The provider has configured the names, so their last known addresses are kept.
+    is_providers: bool,
+}
 
 impl Default for SsrfFilter {
     fn default() -> SsrfFilter {
-        SsrfFilter(Arc::new(|_| false))
+        SsrfFilter { allows_private: Arc::new(|_| false), is_providers: false }
     }
 }
 
@@ -226,7 +233,16 @@ struct PrivateAddressError;
 impl SsrfFilter {
     fn allows(&self, address: IpAddr) -> bool {
         let address = address.to_canonical();
-        is_public(address) || self.0(address)
+        is_public(address) || (self.allows_private)(address)
+    }
+
+    /// The allowed addresses of a host.
+    async fn lookup(&self, host: &str, port: u16) -> std::io::Result<Vec<SocketAddr>> {
+        let found: Vec<IpAddr> = match self.is_providers {
+            true => last_known::lookup(host).await?.addresses,
+            false => tokio::net::lookup_host((host, port)).await?.map(|found| found.ip()).collect(),
+        };
+        Ok(found.into_iter().filter(|ip| self.allows(*ip)).map(|ip| SocketAddr::new(ip, port)).collect())
     }
 
     /// Checks an IP literal. Names are checked when they are resolved.
@@ -240,8 +256,7 @@ impl Resolve for SsrfFilter {
     fn resolve(&self, name: Name) -> Resolving {
         let filter = self.clone();
         Box::pin(async move {
-            let found = tokio::net::lookup_host((name.as_str(), 0)).await?;
-            let allowed: Vec<SocketAddr> = found.filter(|address| filter.allows(address.ip())).collect();
+            let allowed = filter.lookup(name.as_str(), 0).await?;
             if allowed.is_empty() {
                 Err(PrivateAddressError.into())
             } else {
@@ -352,7 +367,7 @@ mod tests {
         ] {
             assert!(!is_public(inside.parse().unwrap()), "{inside}");
         }
-        let filter = SsrfFilter(Arc::new(|_| false));
+        let filter = SsrfFilter::default();
         assert!(!filter.allows("::ffff:127.0.0.1".parse().unwrap()));
     }
 

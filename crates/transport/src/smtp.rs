@@ -109,12 +109,25 @@ pub async fn send_with(
     let envelope = envelope(&email).map_err(MailError::InvalidMessage)?;
     let message = written(email, more).map_err(|error| MailError::InvalidMessage(error.to_string()))?;
     let timeout = timeout + Duration::from_secs((message.len() / SLOWEST_UPLOAD) as u64);
-    let client = client(relay).map_err(|error| MailError::Refused(chain(&error)))?;
+    let submit = async {
+        let client =
+            client(relay, &server(relay).await?).map_err(|error| MailError::Refused(chain(&error)))?;
+        client.send_raw(&envelope, &message).await.map(drop).map_err(|error| refusal(&error))
+    };
     // lettre's own timeout covers only the TCP connect.
-    match tokio::time::timeout(timeout, client.send_raw(&envelope, &message)).await {
-        Ok(sent) => sent.map(drop).map_err(|error| refusal(&error)),
-        Err(_) => Err(MailError::TimedOut(timeout)),
-    }
+    tokio::time::timeout(timeout, submit).await.unwrap_or(Err(MailError::TimedOut(timeout)))
+}
+
+/// The relay's host name, so that each of its addresses is tried. While DNS fails, a last known address.
+async fn server(relay: &Relay) -> Result<String, MailError> {
+    let found = crate::dns::last_known::lookup(&relay.host).await;
+    let found =
+        found.map_err(|error| MailError::Refused(format!("cannot resolve {}: {error}", relay.host)))?;
+    Ok(found
+        .addresses
+        .first()
+        .filter(|_| found.is_stale)
+        .map_or_else(|| relay.host.clone(), IpAddr::to_string))
 }
 
 /// The enhanced status codes (RFC 3463, RFC 7505) that blame the recipient or the size. A plain 550 does not: relays
@@ -153,7 +166,7 @@ fn client_id(host: &str) -> ClientId {
     }
 }
 
-fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, Error> {
+fn client(relay: &Relay, server: &str) -> Result<AsyncSmtpTransport<Tokio1Executor>, Error> {
     // Fails only if the provider is installed already.
     let _ = rustls::crypto::ring::default_provider().install_default();
     let parameters = || tls_parameters(&relay.host);
@@ -162,7 +175,7 @@ fn client(relay: &Relay) -> Result<AsyncSmtpTransport<Tokio1Executor>, Error> {
         MailTls::StartTls => Tls::Required(parameters()?),
         MailTls::Implicit => Tls::Wrapper(parameters()?),
     };
-    let client = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(&relay.host);
+    let client = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(server);
     let client = client.port(relay.port).tls(tls).hello_name(client_id(&relay.own_host)).timeout(None);
     Ok(match relay.login.clone() {
         Some(Login::Password(name, password)) => client.credentials(Credentials::new(name, password)).build(),

@@ -4,7 +4,7 @@ use std::process::Command;
 
 const IN_NAMESPACE_VAR: &str = "TANDEM_TEST_NAMESPACE";
 
-/// Runs the calling test again in a new network namespace, and calls `test` there.
+/// Runs the calling test again in new network and mount namespaces, and calls `test` there.
 #[allow(clippy::print_stdout, reason = "the output of the inner run")]
 pub fn isolated(test: impl FnOnce()) {
     if std::env::var_os(IN_NAMESPACE_VAR).is_some() {
@@ -14,7 +14,7 @@ pub fn isolated(test: impl FnOnce()) {
     let name = std::thread::current().name().expect("the test thread's name").to_owned();
     let unshare = || {
         let mut command = Command::new("unshare");
-        command.arg("--net").args((!super::is_root()).then_some("--map-root-user"));
+        command.args(["--net", "--mount"]).args((!super::is_root()).then_some("--map-root-user"));
         command
     };
     assert!(
