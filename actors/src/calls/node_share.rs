@@ -2,10 +2,13 @@
 //!
 //! The last part of each pool is a reserve. There, a tenant gets more only while it holds no more than stays free.
 //! Emergency calls, their callbacks and takeovers are exempt, and so is a cluster with one tenant.
+//!
+//! The very last RTP ports are for emergency calls and their callbacks alone.
 
 use tandem_state::{State, TenantId};
 use tandem_switching::Call;
 use tandem_switching::requests::NewCall;
+use tandem_transport::rtp::{Priority, Session};
 
 use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
@@ -25,6 +28,21 @@ impl NodeShare {
         let reserve = |size: usize| size * usize::from(reserve_percent) / 100;
         NodeShare { calls_max, reserved_calls: reserve(calls_max), reserved_pairs: reserve(pairs) }
     }
+}
+
+/// The port pairs that only emergency calls get: enough for one to twenty calls. A range for a single call has none.
+pub(crate) fn emergency_reserve(pairs: usize) -> usize {
+    if pairs < 4 { 0 } else { (pairs / 50).clamp(2, 40) }
+}
+
+/// Opens the media of a call to `number`.
+pub(crate) fn open_media(calls: &Calls, (tenant, number): (TenantId, &str), ends: usize) -> Option<Session> {
+    let engine = &calls.media.engine;
+    let for_emergency = || {
+        is_exempt(&calls.node.cluster.view(), tenant, number)
+            .then(|| engine.open_with(ends, Priority::Emergency).ok())?
+    };
+    engine.open(ends).ok().or_else(for_emergency)
 }
 
 /// A request for a part of a pool.
@@ -68,17 +86,19 @@ pub(crate) fn admits(calls: &Calls, new: &NewCall) -> bool {
 
 /// Whether a call in progress may open another port pair, for the `dialled` numbers or for a stream. Only half of the
 /// reserve applies, so that the calls of a tenant at its share can still reach an agent, or be transferred.
-pub(crate) fn admits_port(calls: &Calls, slot: &Slot<Call>, dialled: &[String]) -> bool {
+pub(crate) fn admits_port(calls: &Calls, slot: &Slot<Call>, media: &Session, dialled: &[String]) -> bool {
     let (view, tenant) = (calls.node.cluster.view(), slot.with(Call::tenant));
-    if !has_other_tenants(&view) || !is_over_port_share(calls, tenant, 1, calls.share.reserved_pairs / 2) {
+    let (_, callee) = slot.with(Call::parties);
+    if dialled.iter().chain([&callee.number]).any(|number| is_exempt(&view, tenant, number)) {
+        media.set_priority(Priority::Emergency);
         return true;
     }
-    let (_, callee) = slot.with(Call::parties);
-    let is_admitted = dialled.iter().chain([&callee.number]).any(|number| is_exempt(&view, tenant, number));
-    if !is_admitted {
+    let is_over =
+        has_other_tenants(&view) && is_over_port_share(calls, tenant, 1, calls.share.reserved_pairs / 2);
+    if is_over {
         report(tenant, "rtp_ports");
     }
-    is_admitted
+    !is_over
 }
 
 fn has_other_tenants(view: &State) -> bool {

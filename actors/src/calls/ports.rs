@@ -130,13 +130,13 @@ impl CallPorts {
             Effect::Propose { kind, command } => self.propose(slot, kind, command),
             Effect::OpenEnds(count) => {
                 let ends = (0..count)
-                    .take_while(|_| node_share::admits_port(&self.calls, slot, &[]))
+                    .take_while(|_| node_share::admits_port(&self.calls, slot, &self.media, &[]))
                     .map_while(|_| open_end(&self.media))
                     .collect();
                 slot.answer(call::Input::EndsOpened(ends));
             }
             Effect::OpenPort(end) => {
-                let is_admitted = node_share::admits_port(&self.calls, slot, &[]);
+                let is_admitted = node_share::admits_port(&self.calls, slot, &self.media, &[]);
                 let address = is_admitted.then(|| self.media.add_port(end).ok()).flatten();
                 slot.answer(call::Input::PortOpened { end, address });
             }
@@ -370,7 +370,8 @@ impl CallPorts {
 fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, target_request: &ResolveRequest) {
     let (call, tenant) = slot.with(|call| (call.id(), call.tenant()));
     let mut free = target_request.ends.iter().copied();
-    let add = || node_share::admits_port(calls, slot, &target_request.to).then(|| open_end(media)).flatten();
+    let add =
+        || node_share::admits_port(calls, slot, media, &target_request.to).then(|| open_end(media)).flatten();
     let open = || free.next().or_else(add);
     let resolved = calls.env.decide(|ctx| routing::resolve_targets(ctx, tenant, target_request, open));
     let dialogs = || resolved.iter().flat_map(|resolved| &resolved.phones).map(|phone| phone.leg.into());

@@ -21,7 +21,9 @@ pub(crate) fn call(calls: &Arc<Calls>, tenant: TenantId, id: &str) {
     if !node_share::admits(calls, &new) {
         return;
     }
-    let Ok(media) = calls.media.engine.open(new.ends()) else { return };
+    let Some(media) = node_share::open_media(calls, (tenant, &new.route.to.number), new.ends()) else {
+        return;
+    };
     let (call, _) = calls.tasks.admission.with_machine(|reception| reception.begin(&ctx, new, &ends(&media)));
     let Some(call) = call else { return drop(media.close()) };
     tracing::info!(call = %call.id(), %tenant, id, "originating a scheduled call");

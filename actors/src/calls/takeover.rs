@@ -56,7 +56,8 @@ pub(crate) fn take_over(calls: &Arc<Calls>, id: CallId, is_proven: bool) {
 
 /// Returns `None` if no RTP ports are free or the call cannot be resumed.
 fn resume(calls: &Calls, ctx: &NodeContext<'_>, takeover: TakeoverPlan) -> Option<(Call, Session)> {
-    let media = calls.media.engine.open(takeover.ends()).ok()?;
+    let record = &takeover.record;
+    let media = super::node_share::open_media(calls, (record.tenant, &record.to.number), takeover.ends())?;
     let call = takeover.begin(ctx, &ends(&media), &calls.settings);
     if call.is_none() {
         drop(media.close());

@@ -269,7 +269,10 @@ impl EndpointState {
         );
         self.dispatch.client.sockets.mark_authenticated(&new.request.flow);
         let is_admitted = node_share::admits(&self.dispatch.calls, &new);
-        let session = is_admitted.then(|| self.dispatch.calls.media.engine.open(new.ends()).ok()).flatten();
+        let open = || {
+            node_share::open_media(&self.dispatch.calls, (new.user.tenant, &new.route.to.number), new.ends())
+        };
+        let session = is_admitted.then(open).flatten();
         if is_admitted && session.is_none() {
             metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
             tracing::warn!(alert = "calls_lost", "a call is refused for lack of RTP ports; widen rtp.ports");
@@ -301,7 +304,7 @@ impl EndpointState {
         let member = dispatch.calls.registry.get(&call);
         let media = member
             .as_ref()
-            .filter(|member| node_share::admits_port(&dispatch.calls, &member.slot, &[]))
+            .filter(|member| node_share::admits_port(&dispatch.calls, &member.slot, &member.ports.media, &[]))
             .and_then(|member| open_end(&member.ports.media));
         let view = dispatch.client.node.cluster.view();
         let ctx = dispatch.client.env.context(&view);

@@ -159,6 +159,7 @@ fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::R
         identity: config.browser_key,
     })?;
     engine.set_dscp(config.rtp_dscp);
+    engine.set_reserve(crate::calls::node_share::emergency_reserve(engine.counters().ports_free));
     let recordings =
         Recordings::open(Arc::clone(node), config.recordings.clone()).map_err(StartError::Recordings)?;
     let media = Media {

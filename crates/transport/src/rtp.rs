@@ -36,6 +36,7 @@ use session::Shared as SessionShared;
 use worker::{Control, WorkerHandle};
 
 pub use counters::RtpCounters;
+pub use ports::Priority;
 pub use rtcp_tap::{RtcpTap, TappedRtcp};
 pub use session::{Closing, PlanRejected, Session, SessionCounters, SessionId};
 
@@ -219,14 +220,19 @@ impl Engine {
     /// Opens a session with ends 0 to `ends - 1`, each with its own port pair. It relays nothing until a plan is
     /// applied.
     pub fn open(&self, ends: usize) -> Result<Session, OpenError> {
+        self.open_with(ends, Priority::Ordinary)
+    }
+
+    /// Like [`Engine::open`]. The priority also applies to the ends that are added later.
+    pub fn open_with(&self, ends: usize, priority: Priority) -> Result<Session, OpenError> {
         if ends > ENDS_MAX {
             return Err(OpenError::TooManyEnds);
         }
-        let sockets = self.shared.bind_ends(ends)?;
+        let sockets = self.shared.bind_ends(ends, priority)?;
         let id = SessionId(self.shared.last_id.fetch_add(1, Ordering::Relaxed) + 1);
         let locals = sockets.iter().map(|end| self.shared.advertised(end)).collect();
         let worker = self.shared.worker_for(id);
-        let session = Arc::new(SessionShared::new(id, worker, locals));
+        let session = Arc::new(SessionShared::new(id, worker, locals, priority));
         lock(&self.shared.sessions).insert(id, Arc::clone(&session));
         self.shared.counters.sessions.fetch_add(1, Ordering::Relaxed);
         let ends = sockets.into_iter().map(|sockets| (sockets, seed())).collect();
@@ -267,15 +273,15 @@ impl Engine {
 
 impl EngineShared {
     /// Allocates and binds a port pair.
-    fn bind_end(&self) -> Result<EndSockets, OpenError> {
-        EndSockets::bind(&self.ports, self.clock.monotonic_us())
+    fn bind_end(&self, priority: Priority) -> Result<EndSockets, OpenError> {
+        EndSockets::bind(&self.ports, priority, self.clock.monotonic_us())
     }
 
     /// Binds all ends or none: on failure, the ports already allocated are released.
-    fn bind_ends(&self, ends: usize) -> Result<Vec<EndSockets>, OpenError> {
+    fn bind_ends(&self, ends: usize, priority: Priority) -> Result<Vec<EndSockets>, OpenError> {
         let mut bound = Vec::with_capacity(ends);
         for _ in 0..ends {
-            match self.bind_end() {
+            match self.bind_end(priority) {
                 Ok(sockets) => bound.push(sockets),
                 Err(error) => {
                     self.release(bound);

@@ -25,6 +25,15 @@ const SHORT_COOL_DOWN_DIVISOR: u64 = 5;
 /// The address to bind to, and with dual stack the IPv6 address beside it.
 type Listen = (IpAddr, Option<Ipv6Addr>);
 
+/// Whether a session may use the reserve of ports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Priority {
+    /// It is refused while only the reserve is left.
+    Ordinary,
+    /// It gets any pair that is not in use.
+    Emergency,
+}
+
 /// The free port pairs, in random order so that the next one is unpredictable.
 #[derive(Debug)]
 pub(super) struct PortPool {
@@ -34,6 +43,8 @@ pub(super) struct PortPool {
     /// Released pairs with the end of their cool-down, earliest first.
     cooling_down: VecDeque<(u64, u16)>,
     cool_down_us: u64,
+    /// The last free pairs, which only emergency calls get.
+    reserve: usize,
 }
 
 /// The sockets of one port pair.
@@ -52,7 +63,8 @@ impl PortPool {
         let mut free: Vec<u16> = ports.filter(|port| port % 2 == 0 && *port != 0 && *port < last).collect();
         shuffle(&mut free, random);
         let cool_down_us = u64::try_from(cool_down.as_micros()).unwrap_or(u64::MAX);
-        Self { listen, dscp: Dscp::default(), free: free.into(), cooling_down: VecDeque::new(), cool_down_us }
+        let (dscp, cooling_down) = Default::default();
+        Self { listen, dscp, free: free.into(), cooling_down, cool_down_us, reserve: 0 }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -62,6 +74,14 @@ impl PortPool {
     /// Pairs that are not in use.
     pub(super) fn free_len(&self) -> usize {
         self.free.len() + self.cooling_down.len()
+    }
+
+    fn allocate_for(&mut self, priority: Priority, now_us: u64) -> Option<u16> {
+        match priority {
+            Priority::Ordinary if self.free_len() <= self.reserve => None,
+            Priority::Ordinary => self.allocate(now_us),
+            Priority::Emergency => self.allocate(now_us).or_else(|| Some(self.cooling_down.pop_front()?.1)),
+        }
     }
 
     /// Allocates a pair that has cooled down, or else the one that has cooled longest.
@@ -90,15 +110,20 @@ impl Engine {
     pub fn set_dscp(&self, dscp: Dscp) {
         lock(&self.shared.ports).dscp = dscp;
     }
+
+    /// Keeps this many pairs for sessions with [`Priority::Emergency`].
+    pub fn set_reserve(&self, pairs: usize) {
+        lock(&self.shared.ports).reserve = pairs;
+    }
 }
 
 impl EndSockets {
     /// Allocates and binds a pair. A pair that another program has bound goes into cool-down.
-    pub(super) fn bind(pool: &Mutex<PortPool>, now_us: u64) -> Result<Self, OpenError> {
+    pub(super) fn bind(pool: &Mutex<PortPool>, priority: Priority, now_us: u64) -> Result<Self, OpenError> {
         for _ in 0..TRIES {
             let (listen, dscp, port) = {
                 let mut pool = lock(pool);
-                (pool.listen, pool.dscp, pool.allocate(now_us).ok_or(OpenError::NoPorts)?)
+                (pool.listen, pool.dscp, pool.allocate_for(priority, now_us).ok_or(OpenError::NoPorts)?)
             };
             match Self::bind_pair(listen, dscp, port) {
                 Ok(sockets) => return Ok(sockets),
@@ -208,5 +233,14 @@ mod tests {
         assert_eq!(pool.free_len(), 5_000);
         let first: Vec<_> = (0..3).filter_map(|_| pool.allocate(0)).collect();
         assert_ne!(first, [20_000, 20_002, 20_004]);
+    }
+
+    #[test]
+    fn only_an_emergency_gets_the_reserve_and_it_waits_for_no_cool_down() {
+        let mut pool = PortPool { reserve: 2, ..pool(20_000..=20_007) };
+        let taken: Vec<u16> = std::iter::from_fn(|| pool.allocate_for(Priority::Ordinary, 0)).collect();
+        assert_eq!(taken.len(), 2);
+        pool.release(0, taken[0]);
+        assert_eq!(std::iter::from_fn(|| pool.allocate_for(Priority::Emergency, 0)).count(), 3);
     }
 }

@@ -13,7 +13,7 @@ use tandem_media::relay::{ENDS_MAX, EndCounters};
 use tokio::sync::oneshot;
 
 use super::worker::{Control, PAIRS_MAX};
-use super::{EngineShared, OpenError, lock, seed};
+use super::{EngineShared, OpenError, Priority, lock, seed};
 
 /// Identifies a session within one run of the engine.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -68,13 +68,14 @@ pub(super) struct Shared {
     locals: Mutex<Vec<SocketAddr>>,
     /// The end of each port pair that [`Session::add_port`] has opened.
     added_ports: Mutex<Vec<EndId>>,
+    priority: Mutex<Priority>,
 }
 
 impl Shared {
-    pub(super) fn new(id: SessionId, worker: usize, locals: Vec<SocketAddr>) -> Self {
-        let locals = Mutex::new(locals);
+    pub(super) fn new(id: SessionId, worker: usize, locals: Vec<SocketAddr>, priority: Priority) -> Self {
+        let (locals, priority) = (Mutex::new(locals), Mutex::new(priority));
         let (published, added_ports) = Default::default();
-        Self { id, worker, closed: AtomicBool::new(false), published, locals, added_ports }
+        Self { id, worker, closed: AtomicBool::new(false), published, locals, added_ports, priority }
     }
 }
 
@@ -107,12 +108,17 @@ impl Session {
         if locals.len() >= ENDS_MAX {
             return Err(OpenError::TooManyEnds);
         }
-        let sockets = self.engine.bind_end()?;
+        let sockets = self.engine.bind_end(*lock(&self.shared.priority))?;
         let end = EndId(u32::try_from(locals.len()).map_err(|_| OpenError::TooManyEnds)?);
         locals.push(self.engine.advertised(&sockets));
         // Sent under the lock, so that the worker numbers the ends in the same order.
         self.send_control(Control::AddEnd { session: self.id(), sockets, seed: seed() });
         Ok(end)
+    }
+
+    /// Sets the priority of the ends and ports that are added from now on.
+    pub fn set_priority(&self, priority: Priority) {
+        *lock(&self.shared.priority) = priority;
     }
 
     /// Gives an end another port pair, and returns its RTP address. The end's former ports stay open.
@@ -124,7 +130,7 @@ impl Session {
         if 1 + added.iter().filter(|other| **other == end).count() >= usize::from(PAIRS_MAX) {
             return Err(OpenError::TooManyEnds);
         }
-        let sockets = self.engine.bind_end()?;
+        let sockets = self.engine.bind_end(*lock(&self.shared.priority))?;
         let address = self.engine.advertised(&sockets);
         added.push(end);
         self.send_control(Control::AddPort { session: self.id(), end, sockets });

@@ -21,7 +21,7 @@ fn with_few_ports(_: u8, config: String) -> String {
 }
 
 #[test]
-fn a_tenant_leaves_ports_for_others_and_for_emergency_calls_unless_it_is_alone() {
+fn a_tenant_leaves_ports_for_others_and_even_alone_for_emergency_calls() {
     let demo = Demo::start().reconfigured(with_few_ports);
     let rules = json!({"country": "44", "emergency": ["999"]});
     let mut psap = add_carrier(&demo, json!({"tenants": [{"name": "acme", "dial_rules": rules}]}));
@@ -50,6 +50,11 @@ fn a_tenant_leaves_ports_for_others_and_for_emergency_calls_unless_it_is_alone()
     assert_eq!(demo.request(1, "DELETE", "/v1/tenants/globex", "").expect("the node answers").0, 204);
     // A released port cools down for a second.
     std::thread::sleep(std::time::Duration::from_millis(1_100));
-    calls.extend([(); 3].map(|()| ConnectedCall::begin(&demo, (1, 1))));
+    calls.extend([(); 2].map(|()| ConnectedCall::begin(&demo, (1, 1))));
+    let mut refused = caller.call(&callee.account.number);
+    caller.expect(&mut refused, 503);
+    let mut emergency = caller.call("999");
+    answer_next_call(&mut psap);
+    caller.expect(&mut emergency, 200);
     assert_eq!(demo.metric(1, "tandem_rtp_port_pairs_free"), Some(0.0));
 }

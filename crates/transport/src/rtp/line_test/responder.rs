@@ -137,7 +137,10 @@ struct Port {
 
 impl Port {
     fn bind(engine: &Engine) -> io::Result<Port> {
-        Ok(Port { engine: engine.clone(), sockets: engine.shared.bind_ends(1).map_err(io::Error::other)? })
+        Ok(Port {
+            engine: engine.clone(),
+            sockets: engine.shared.bind_ends(1, crate::rtp::Priority::Ordinary).map_err(io::Error::other)?,
+        })
     }
 
     fn address(&self) -> io::Result<SocketAddr> {
