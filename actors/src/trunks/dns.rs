@@ -28,7 +28,14 @@ const AVOID_TIME: Duration = Duration::from_secs(60);
 #[derive(Default)]
 pub(crate) struct Hops {
     resolved: RwLock<BTreeMap<SipHostQuery, Vec<Hop>>>,
-    avoided: RwLock<BTreeMap<SocketAddr, Instant>>,
+    avoided: RwLock<BTreeMap<SocketAddr, Failure>>,
+}
+
+#[derive(Clone, Copy)]
+struct Failure {
+    last: Instant,
+    /// The address has missed a ping. Only then does a later response show that it has recovered.
+    has_missed_ping: bool,
 }
 
 impl Hops {
@@ -73,26 +80,37 @@ impl Hops {
         })
     }
 
+    /// Notes that a call has failed at an address.
     pub(crate) fn avoid(&self, address: SocketAddr) {
+        self.note_failure(address, false);
+    }
+
+    pub(crate) fn note_missed_ping(&self, address: SocketAddr) {
+        self.note_failure(address, true);
+    }
+
+    fn note_failure(&self, address: SocketAddr, is_ping: bool) {
         let mut avoided = self.avoided.write().unwrap_or_else(PoisonError::into_inner);
-        avoided.retain(|_, since| since.elapsed() < AVOID_TIME);
-        if avoided.insert(address, Instant::now()).is_none() {
+        avoided.retain(|_, failure| failure.last.elapsed() < AVOID_TIME);
+        let has_missed_ping = is_ping || avoided.get(&address).is_some_and(|failure| failure.has_missed_ping);
+        if avoided.insert(address, Failure { last: Instant::now(), has_missed_ping }).is_none() {
             tracing::warn!(%address, "a carrier takes no calls there: its other addresses and other trunks come first \
                 for a minute");
         }
     }
 
-    /// Clears the failure of an address that responds again.
+    /// Notes a response to a ping. A carrier can respond to pings and still take no calls.
     pub(crate) fn mark_reachable(&self, address: SocketAddr) {
         let mut avoided = self.avoided.write().unwrap_or_else(PoisonError::into_inner);
-        if avoided.remove(&address).is_some() {
+        if avoided.get(&address).is_some_and(|failure| failure.has_missed_ping) {
+            avoided.remove(&address);
             tracing::info!(%address, "a carrier's address responds again");
         }
     }
 
     pub(crate) fn is_avoided(&self, address: SocketAddr) -> bool {
         let avoided = self.avoided.read().unwrap_or_else(PoisonError::into_inner);
-        avoided.get(&address).is_some_and(|since| since.elapsed() < AVOID_TIME)
+        avoided.get(&address).is_some_and(|failure| failure.last.elapsed() < AVOID_TIME)
     }
 
     fn retain(&self, in_use: &BTreeMap<SipHostQuery, Instant>) {
@@ -161,4 +179,21 @@ async fn resolve(hops: Arc<Hops>, name: SipHostQuery) {
 
 fn random_below(below: u32) -> u32 {
     u32::try_from(random() % u64::from(below.max(1))).unwrap_or(0)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_response_to_a_ping_undoes_a_missed_ping_but_no_failed_call() {
+        let (hops, address) = (Hops::default(), SocketAddr::from(([192, 0, 2, 1], 5060)));
+        hops.avoid(address);
+        hops.mark_reachable(address);
+        assert!(hops.is_avoided(address));
+        hops.note_missed_ping(address);
+        hops.avoid(address);
+        hops.mark_reachable(address);
+        assert!(!hops.is_avoided(address));
+    }
 }

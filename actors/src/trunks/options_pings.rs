@@ -113,7 +113,7 @@ fn ping(pings: &Arc<TrunkPings>, trunk: &Trunk) {
         tokio::spawn(async move {
             tokio::time::sleep(PING_TIMEOUT).await;
             if pings.with(|open| open.remove(&dialog)).is_some() {
-                pings.client.env.hops.avoid(address);
+                pings.client.env.hops.note_missed_ping(address);
             }
         });
     }

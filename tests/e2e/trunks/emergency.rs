@@ -1,10 +1,13 @@
-//! Emergency calls that are still ringing when their node's lease expires.
+//! Emergency calls whose carrier hangs, or that are still ringing when their node's lease expires.
 
 use crate::support::alerts::{await_cleared, await_raised};
 use crate::support::demo::Demo;
-use crate::support::emergency::caller_and_psap;
+use crate::support::emergency::{assert_connects, caller_and_psap};
 use crate::support::phone::Phone;
-use crate::support::{SOON, eventually};
+use crate::support::{SOON, eventually, timing};
+use serde_json::json;
+use std::net::SocketAddrV4;
+use std::time::{Duration, Instant};
 use tandem_state::alerts::AlertKind;
 
 fn await_replicated_call(demo: &Demo) {
@@ -68,4 +71,34 @@ fn an_emergency_call_that_an_isolated_node_connected_continues_when_the_partitio
     assert!(!log().contains("dropping a call"), "{}", log());
     assert_eq!(psap.bye(&mut inc).status(), Some(200));
     assert!(ann.receives("BYE", SOON));
+}
+
+#[test]
+fn an_emergency_call_leaves_a_hung_carrier_within_ten_seconds_and_the_next_does_not_wait() {
+    let demo = Demo::start();
+    let (mut ann, mut psap) = caller_and_psap(&demo, 1);
+    let [first, backup] = [(); 2].map(|()| SocketAddrV4::new(demo.host(), 5060));
+    let [proxy, backup_proxy] = [first, backup].map(|at| format!("sip:{at}"));
+    demo.apply(&json!({"trunks": [
+        {"name": "hung", "proxy": proxy, "backup_proxies": [backup_proxy], "prefixes": ["+"], "emergency_preferred": true},
+    ]}));
+    let [mut hung, _silent] = [first, backup].map(|at| Phone::at(&demo.account(), at, demo.sip(1)));
+
+    let mut out = ann.call("999");
+    let mut stuck = hung.incoming();
+    let invited = Instant::now();
+    hung.answer(&mut stuck, 100, "Trying");
+    let mut inc = psap.incoming_within(3 * SOON).expect("the next trunk gets the call");
+    assert!(invited.elapsed() < timing::limit(Duration::from_secs(10)), "{:?}", invited.elapsed());
+    psap.answer(&mut inc, 200, "OK");
+    ann.expect(&mut out, 200);
+    psap.await_ack(&inc);
+    assert_eq!(psap.bye(&mut inc).status(), Some(200));
+    assert!(ann.receives("BYE", SOON));
+
+    // The backup proxy has not failed yet, so it gets one chance.
+    assert_connects(&mut ann, &mut psap);
+    let began = Instant::now();
+    assert_connects(&mut ann, &mut psap);
+    assert!(began.elapsed() < timing::limit(Duration::from_secs(1)), "{:?}", began.elapsed());
 }

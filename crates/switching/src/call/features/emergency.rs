@@ -9,6 +9,7 @@ use crate::call::{Call, Creation, Effect, Leg, Phase, Proposal};
 use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::refusal;
+use crate::routing::Target;
 use crate::routing::emergency::EmergencyLine;
 
 /// The longest wait for the answer's checkpoint before the parties are connected.
@@ -96,6 +97,14 @@ impl Legs {
     /// Whether this leg goes to the emergency service, also after a transfer or from a call flow.
     pub(in crate::call) fn is_emergency_leg(&self, id: LegId) -> bool {
         self.emergency_line(id).is_some()
+    }
+
+    /// After a timeout, puts the further addresses of the leg's trunk last, because each could take as long again.
+    pub(in crate::call) fn try_other_emergency_trunks_first(&mut self, id: LegId) {
+        let Some(leg) = self.leg_mut(id) else { return };
+        let Some(line) = leg.trunk_line.as_ref().filter(|line| line.emergency.is_some()) else { return };
+        let is_same = |next: &Target| next.trunk_line.as_ref().is_some_and(|other| other.trunk == line.trunk);
+        leg.fallbacks.make_contiguous().sort_by_key(is_same);
     }
 
     fn emergency_line(&self, id: LegId) -> Option<&EmergencyLine> {

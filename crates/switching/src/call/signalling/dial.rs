@@ -24,6 +24,8 @@ pub(in crate::call) const RESPONSE_TIMEOUT_MS: u64 = 5_000;
 /// The timeout for a carrier that has sent only 100 Trying, if another route exists. Post-dial delay to distant mobile
 /// networks is about 12 s.
 const TRYING_TIMEOUT_MS: u64 = 20_000;
+/// The same for an emergency call, counted from its INVITE. An emergency service rings within a few seconds.
+const EMERGENCY_TRYING_TIMEOUT_MS: u64 = 8_000;
 /// A phone that supports `Replaces` answers at once. One that still rings after this time ignores the header.
 const REPLACES_TIMEOUT_MS: u64 = 1_500;
 /// How long a target rings before that is replicated.
@@ -115,8 +117,11 @@ impl Legs {
         let address = self
             .leg_mut(id)
             .filter(|leg| (leg.trunk_line.is_some() && !leg.is_link()) || leg.is_teams())
-            // The location may be the cause, which the attempt without it will show.
-            .filter(|leg| leg.trunk_line.as_ref().is_none_or(|line| line.location().is_none()))
+            // Without any response, the location may be the cause, which the attempt without it will show.
+            .filter(|leg| {
+                matches!(leg.stage, Stage::Inviting { provisional: true, .. })
+                    || leg.trunk_line.as_ref().is_none_or(|line| line.location().is_none())
+            })
             .map(|leg| leg.flow.remote);
         address.into_iter().for_each(|address| self.emit(Effect::AvoidAddress(address)));
     }
@@ -299,6 +304,7 @@ impl Dialling {
         for id in silent {
             legs.avoid_address(id);
             attempts.record_carrier_failure(legs, id, 408);
+            legs.try_other_emergency_trunks_first(id);
             let cancel = legs
                 .leg_mut(id)
                 .filter(|leg| !leg.fallbacks.is_empty())
@@ -328,9 +334,13 @@ impl Dialling {
         legs.note_early_dialog(id, message);
         let Some(leg) = legs.callees.iter_mut().find(|leg| leg.id == id) else { return };
         let timeout_ms = if leg.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
+        let deadline_ms = match leg.trunk_line.as_ref().is_some_and(|line| line.emergency.is_some()) {
+            true => leg.invited_at_ms.saturating_add(EMERGENCY_TRYING_TIMEOUT_MS),
+            false => now.steady_ms.saturating_add(timeout_ms),
+        };
         let Stage::Inviting { provisional, cancel, .. } = &mut leg.stage else { return };
         if !std::mem::replace(provisional, true) {
-            leg.response_deadline_ms = now.steady_ms.saturating_add(timeout_ms);
+            leg.response_deadline_ms = deadline_ms;
         }
         leg.is_ringing |= message.status() > Some(100);
         if let Some(cause) = *cancel {
