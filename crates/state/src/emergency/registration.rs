@@ -91,6 +91,13 @@ fn wanted<'a>(did: &'a Number, locations: &ByCallback<'a>) -> Option<&'a PostalA
     address.filter(|_| did.number.starts_with('+'))
 }
 
+/// The trunk of the supplier that has this DID's emergency address. Another carrier would have to ask for the address.
+pub fn address_trunk<'a>(state: &'a State, did: &str) -> Option<&'a str> {
+    let held = state.numbers.held().get(did).map(|held| &held.supplier).filter(|name| !name.is_empty());
+    let supplier = held.or_else(|| Some(&state.range_of(did)?.supplier))?;
+    Some(&state.find::<NumberSupplier>(TenantId::PROVIDER, supplier)?.trunk)
+}
+
 impl<'a> DidAddress<'a> {
     /// `None` if the tenant has no such DID, or the DID has no address.
     pub fn of(state: &'a State, tenant: TenantId, number: &str) -> Option<DidAddress<'a>> {

@@ -33,7 +33,8 @@ pub struct NumberRange {
     #[n(4)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub locality: String,
-    /// Supplier. The number supplier that hosts the range, for reports. Example: `"wholesale"`.
+    /// Supplier. The number supplier that hosts the range, for reports. Emergency calls that present one of the
+    /// numbers take its trunk first. Example: `"wholesale"`.
     #[n(5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub supplier: String,

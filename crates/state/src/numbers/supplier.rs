@@ -57,7 +57,8 @@ pub struct NumberSupplier {
     #[n(5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub account: String,
-    /// Trunk. The trunk on which the supplier delivers calls. Example: `"carrier-a"`.
+    /// Trunk. The trunk on which the supplier delivers calls. Emergency calls that present one of its numbers take it
+    /// first. Example: `"carrier-a"`.
     #[n(6)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub trunk: String,

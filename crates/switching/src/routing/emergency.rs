@@ -116,7 +116,14 @@ pub(super) fn route(
     let number = numbers::resolve(ctx.view, tenant, &to.number).unwrap_or(&to.number);
     let called = Party { number: number.to_owned(), name: String::new() };
     let external = super::dial_plan::emergency_number(ctx.view, tenant, &to.number);
-    let candidates = trunks::candidates(ctx, tenant, &external, Caller::default(), None);
+    let callback = Party { number: call.callback.clone(), name: String::new() };
+    let candidates = trunks::candidates(
+        ctx,
+        tenant,
+        &external,
+        Caller { own: Some(&callback), ..Caller::default() },
+        None,
+    );
     let hops = candidates.iter().flat_map(|candidate| {
         let presented = presented(ctx.view, &call, candidate.trunk);
         let caller = Caller { own: presented.as_ref(), ..Caller::default() };

@@ -109,11 +109,16 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         Some(external) if is_emergency => {
             steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
             explain_location(ctx, &mut steps, tenant, phone);
+            let place =
+                Whereabouts::of(ctx.view, tenant, CallingPhone::of_extension(ctx.view, tenant, phone));
             explain_trunks(
                 ctx,
                 &mut steps,
                 (tenant, from),
-                rated_call(ctx, tenant, from, dialled),
+                RatedCall {
+                    from: place.callback.unwrap_or_default(),
+                    ..rated_call(ctx, tenant, from, dialled)
+                },
                 &external,
             );
         }

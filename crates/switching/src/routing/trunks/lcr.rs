@@ -7,6 +7,7 @@ use tandem_state::archive::Stream;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::rates::TYPICAL_CALL_S;
 use tandem_state::config::{RateDeck, Trunk};
+use tandem_state::emergency::registration::address_trunk;
 use tandem_state::numbers::dial_plan::ExternalNumber;
 use tandem_state::{Call, Cause, Charge, LegDirection, LegRecord, State, TenantId};
 
@@ -93,6 +94,7 @@ fn named_by<'a>(external: &ExternalNumber<'a>) -> &'a [String] {
 /// The matching trunks in the order to try them: that of the outbound rule, or else the tenant's own and then the
 /// cheapest first, or the longest prefix first where the cost is unknown.
 /// Trunks that are demoted or fail to register come after the others. Emergency calls ignore costs and channel limits.
+/// After a preferred trunk, they take that of the carrier which has the address of the number that `caller` presents.
 pub(crate) fn candidates<'a>(
     ctx: &NodeContext<'a>,
     tenant: TenantId,
@@ -118,6 +120,8 @@ pub(crate) fn candidates<'a>(
         .filter(|candidate| candidate.cost.is_some())
         .map(|candidate| candidate.prefix_length)
         .max();
+    let has_address =
+        caller.own.filter(|_| is_emergency).and_then(|own| address_trunk(ctx.view, &own.number));
     let rank = |candidate: &TrunkCandidate<'a>| {
         let length = Reverse(candidate.cost.and(priced).unwrap_or(candidate.prefix_length));
         // Costs that lack an exchange rate come after the others, by currency.
@@ -131,11 +135,12 @@ pub(crate) fn candidates<'a>(
         let is_preferred = is_emergency && candidate.trunk.emergency_preferred.is_some();
         // For an emergency call, a trunk that does not serve the country is the last resort.
         let serves_all = candidate.trunk.prefixes.is_empty() && (is_preferred || place.is_some());
-        let is_last_resort = is_emergency && candidate.prefix_length == 0 && !serves_all;
+        let knows_address = has_address == Some(&candidate.trunk.name);
+        let is_last_resort = is_emergency && candidate.prefix_length == 0 && !serves_all && !knows_address;
         (
             is_last_resort,
             is_demoted,
-            !is_preferred,
+            (!is_preferred, !knows_address),
             (place.unwrap_or(usize::MAX), candidate.trunk.tenant.is_none()),
             length,
             cost.is_none(),

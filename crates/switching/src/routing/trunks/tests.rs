@@ -2,7 +2,8 @@ use super::*;
 use crate::features::linked_calls;
 use crate::fixture::{self, Node};
 use tandem_state::config::{
-    AnyResource, ConfigChange, DialRules, Extension, Number, NumberTarget, RateDeck, Tenant,
+    AnyResource, ConfigChange, DialRules, Extension, Number, NumberRange, NumberSupplier, NumberTarget,
+    RateDeck, SupplierKind, Tenant,
 };
 use tandem_state::{CallDirection, Command};
 
@@ -127,6 +128,25 @@ fn an_emergency_number_overrides_local_numbers_and_uses_the_countrys_trunks() {
     fixture::apply(&mut state, 4_000, Command::Configure { changes });
     let route = route_dialled(&state, "999").unwrap();
     assert_eq!(route.targets[0].contact, "sip:999@carrier.example:5062", "any trunk is the last resort");
+}
+
+#[test]
+fn an_emergency_call_takes_a_preferred_trunk_and_then_the_carrier_that_has_its_address() {
+    let mut state = state();
+    let world = state.find::<Trunk>(TenantId::PROVIDER, "world").unwrap().clone();
+    let mut first_after = |changes| {
+        fixture::apply(&mut state, 3_000, Command::Configure { changes });
+        route_dialled(&state, "999").unwrap().targets.remove(0).contact
+    };
+    let (name, email, trunk) = ("capital".into(), "orders@capital.example".into(), "london".into());
+    let supplier = NumberSupplier { name, kind: SupplierKind::Email, email, trunk, ..Default::default() };
+    let [name, first, last, supplier_name] =
+        ["block", "+442075866660", "+442075866669", "capital"].map(str::to_owned);
+    let range = NumberRange { name, first, last, supplier: supplier_name, ..Default::default() };
+    let supplied = vec![ConfigChange::put("", supplier), ConfigChange::put("", range)];
+    assert_eq!(first_after(supplied), "sip:999@carrier.example:5062");
+    let preferred = Trunk { emergency_preferred: Some(true), ..world };
+    assert_eq!(first_after(vec![ConfigChange::put("", preferred)]), "sip:999@carrier.example:5061");
 }
 
 #[test]
