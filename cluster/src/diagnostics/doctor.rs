@@ -377,7 +377,7 @@ fn emergency_calls(view: &State) -> Finding {
     let all: Vec<String> =
         tenants.flat_map(|tenant| tandem_state::emergency::setup::warnings(view, *tenant)).collect();
     if all.is_empty() {
-        return Finding::ok("emergency calls", "every tenant has emergency numbers and a location");
+        return Finding::ok("emergency calls", "every tenant has emergency numbers, a location and a trunk");
     }
     let more =
         if all.len() > NAMED_MAX { format!("; and {} more", all.len() - NAMED_MAX) } else { String::new() };

@@ -102,3 +102,17 @@ fn an_emergency_call_leaves_a_hung_carrier_within_ten_seconds_and_the_next_does_
     assert_connects(&mut ann, &mut psap);
     assert!(began.elapsed() < timing::limit(Duration::from_secs(1)), "{:?}", began.elapsed());
 }
+
+#[test]
+fn apply_and_doctor_warn_when_the_last_trunk_for_emergency_calls_goes() {
+    let demo = Demo::start();
+    caller_and_psap(&demo, 1);
+    let no_route = "tenant acme: emergency calls have no route";
+    let warns =
+        || demo.doctor_finding(1, 1, "emergency calls").is_some_and(|(_, what)| what.contains(no_route));
+    assert!(!warns());
+    let inbound_only = json!({"trunks": [{"name": "a", "prefixes": []}]}).to_string();
+    let (status, body) = demo.request(1, "POST", "/v1/config", &inbound_only).expect("the node answers");
+    assert!(status == 200 && body.contains(no_route), "{body}");
+    assert!(warns());
+}

@@ -226,7 +226,7 @@ fn plan_changes(file: &ApplyFile, view: &State, prune: bool) -> Result<ApplyPlan
         Ok(after) => {
             let mut warnings =
                 ReferenceReport { state: &after, is_for_operator: true }.warnings(view, changes());
-            let of_tenants = emergency_warnings(file, &after).filter(|one| !warnings.contains(one));
+            let of_tenants = emergency_warnings(file, view, &after).filter(|one| !warnings.contains(one));
             warnings.extend(of_tenants.take(EMERGENCY_WARNINGS_MAX).collect::<Vec<_>>());
             warnings.extend(staging_warnings(file, view));
             warnings
@@ -252,10 +252,21 @@ fn staging_warnings<'a>(file: &'a ApplyFile, view: &'a State) -> impl Iterator<I
 
 const EMERGENCY_WARNINGS_MAX: usize = 100;
 
-/// The warnings about the emergency calls of the file's tenants, also of those that it does not change.
-fn emergency_warnings<'a>(file: &'a ApplyFile, after: &'a State) -> impl Iterator<Item = String> + 'a {
-    let tenants = file.tenant_names().filter_map(|name| after.tenant_by_name(&name));
-    tenants.flat_map(|(tenant, _)| setup::warnings(after, tenant))
+/// The warnings about the emergency calls of the file's tenants, also of those that it does not change, and of other
+/// tenants whose last trunk it takes away.
+fn emergency_warnings<'a>(
+    file: &'a ApplyFile,
+    before: &'a State,
+    after: &'a State,
+) -> impl Iterator<Item = String> + 'a {
+    let named = file.tenant_names().filter_map(|name| Some(after.tenant_by_name(&name)?.0));
+    let named: std::collections::BTreeSet<_> = named.collect();
+    let others = after.index().by_name.values().copied().filter(|tenant| !named.contains(tenant));
+    let cut_off = |tenant| {
+        setup::missing_route(after, tenant).filter(|_| setup::missing_route(before, tenant).is_none())
+    };
+    let cut_off: Vec<String> = others.filter_map(cut_off).collect();
+    named.into_iter().flat_map(|tenant| setup::warnings(after, tenant)).chain(cut_off)
 }
 
 /// Commits the parts in order, and returns the log position of the last.

@@ -91,6 +91,20 @@ fn shared_networks(state: &State, tenant: TenantId, name: &str) -> Vec<String> {
     warnings
 }
 
+/// The warning for a tenant that has emergency numbers, and no trunk with an address for them.
+pub fn missing_route(state: &State, tenant: TenantId) -> Option<String> {
+    let config = state.tenant(tenant).filter(|config| config.dial_rules.is_some())?;
+    let mut trunks = state.index().trunks.shared().chain(state.index().trunks.of_tenant(&config.name));
+    let has_route =
+        trunks.any(|trunk| trunk.takes_emergency_calls(config) && trunk.proxies().next().is_some());
+    (!has_route).then(|| {
+        format!(
+            "tenant {}: emergency calls have no route: add a trunk with a proxy and prefixes",
+            config.name
+        )
+    })
+}
+
 /// All that is wrong with a tenant's emergency calls.
 pub fn warnings(state: &State, tenant: TenantId) -> Vec<String> {
     let Some(config) = state.tenant(tenant) else { return Vec::new() };
@@ -103,6 +117,7 @@ pub fn warnings(state: &State, tenant: TenantId) -> Vec<String> {
     if config.dial_rules.is_none() {
         warnings.push(format!("tenant {name} has no emergency numbers: set dial_rules with its country"));
     }
+    warnings.extend(missing_route(state, tenant));
     if state.all_of::<Location>(tenant).next().is_none() {
         warnings.push(format!("tenant {name} has no location for emergency calls: add one under locations"));
     } else if config.default_location.is_none()

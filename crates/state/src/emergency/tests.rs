@@ -141,6 +141,15 @@ fn the_device_comes_before_the_network_the_extension_and_the_default() {
     assert_eq!(found("101", "", "::ffff:203.0.113.200"), ("leeds", LEEDS));
     assert_eq!(found("101", "", "198.51.100.7"), ("home", LONDON));
     assert_eq!(found("102", "", "198.51.100.7"), ("london", LONDON));
+    let no_route = "tenant acme: emergency calls have no route: add a trunk with a proxy and prefixes";
+    let inbound =
+        crate::config::Trunk { name: "a".into(), proxy: "sip:192.0.2.1".into(), ..Default::default() };
+    office.configure(vec![ConfigChange::put("", inbound.clone())]);
+    assert_eq!(setup::warnings(&office.0, ACME), [no_route]);
+    office.configure(vec![ConfigChange::put(
+        "",
+        crate::config::Trunk { prefixes: vec!["+1".into()], ..inbound },
+    )]);
     assert_eq!(setup::warnings(&office.0, ACME), [""; 0]);
     let exported: ApplyFile = office.0.export_config(false);
     assert!(serde_json::to_string(&exported).unwrap().contains(r#""default_location":"london""#));

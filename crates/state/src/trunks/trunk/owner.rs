@@ -23,6 +23,14 @@ impl Trunk {
         self.teams.is_none() && self.tenant.as_deref().is_none_or(|owner| owner == tenant)
     }
 
+    /// Whether the tenant's emergency calls may use the trunk, if only as the last resort.
+    pub fn takes_emergency_calls(&self, tenant: &crate::config::Tenant) -> bool {
+        let is_outbound = !self.prefixes.is_empty()
+            || self.emergency_preferred.is_some()
+            || tenant.named_trunks().any(|name| *name == self.name);
+        self.serves(&tenant.name) && is_outbound
+    }
+
     /// Whether the trunk registers, is pinged and brings calls. That of a staged tenant still belongs to the old
     /// system.
     pub fn is_in_service(&self, common: &Common) -> bool {

@@ -66,14 +66,11 @@ pub(super) fn matching_trunks<'a>(
     let (number, named) = (external.number.as_str(), named_by(external));
     let country = emergency_country(ctx.view, tenant, number);
     let is_from_old_system = fallback::is_from_old_system(ctx.view, tenant, caller.source);
-    let is_outbound = |trunk: &Trunk| {
-        !trunk.prefixes.is_empty()
-            || trunk.emergency_preferred.is_some()
-            || config.named_trunks().any(|name| *name == trunk.name)
-    };
     let fits = |trunk: &Trunk| match &country {
         _ if !trunk.serves(&config.name) => None,
-        Some(country) => trunk.outbound_prefix_len(country).or_else(|| is_outbound(trunk).then_some(0)),
+        Some(country) => {
+            trunk.takes_emergency_calls(config).then(|| trunk.outbound_prefix_len(country).unwrap_or(0))
+        }
         None if is_from_old_system && config.fallback_trunk.as_ref() == Some(&trunk.name) => None,
         None if named.is_empty() => trunk.outbound_prefix_len(number),
         None if !named.contains(&trunk.name) => None,
