@@ -516,7 +516,7 @@ const RAFT: &[Metric] = &[
     counter(
         "tandem_leader_handovers_total",
         "Attempts by this node to transfer leadership because it should not lead. `why` is `disk` (slow, full \
-         or failing), `clock` (too far from the quorum's median) or `witness`.",
+         or failing), `clock` (too far from the quorum's median), `calls` (it cannot carry calls) or `witness`.",
     )
     .by(&["why"]),
     histogram(
@@ -569,6 +569,10 @@ const STORAGE: &[Metric] = &[
     counter(
         "tandem_log_lines_dropped_total",
         "Log lines that this node dropped, because the reader of its standard error was too slow.",
+    ),
+    counter(
+        "tandem_node_step_backs_total",
+        "Times that this node has left its calls to the others, because its public link or addresses had failed.",
     ),
     counter(
         "tandem_state_comparisons_total",

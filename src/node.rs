@@ -21,6 +21,7 @@ mod metrics_access;
 mod nat_check;
 mod notify;
 pub(crate) mod pid;
+mod public_side;
 pub(crate) mod requests;
 mod rtp_check;
 mod secret_file;
@@ -191,6 +192,13 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     services.spawn("local-requests", move || requests::serve(node.clone(), data.clone()));
     let (node, data) = (cluster.clone(), config.data.clone());
     services.spawn("last-addresses", move || last_addresses::serve(node.clone(), data.clone()));
+    if !config.cluster.ip().is_loopback() || !config.rtp_advertise.is_loopback() {
+        let node = cluster.clone();
+        services.spawn("peer-probes", move || {
+            let node = node.clone();
+            async move { node.probe_peers_publicly().await }
+        });
+    }
     let (sip_host, rtp) = (config.sip_advertise.clone(), config.rtp_addresses());
     let (node, config) = (cluster.clone(), config.clone());
     services.spawn("first-token", move || first_token::commit(config.clone(), node.clone()));

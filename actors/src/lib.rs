@@ -45,6 +45,7 @@ mod trunks;
 pub use calls::control::CallControlError;
 pub use calls::hangup::CallHangupError;
 pub use media::fax::has_fax_program;
+pub use sip::gate::SIP_PROBE;
 pub use sip::service_addresses::ServiceAddresses;
 pub use sip::trace::{TRACE_MESSAGES_MAX, TraceEntry, TraceFilter};
 pub use supervision::services::Services;

@@ -59,6 +59,9 @@ impl Switch {
         if self.handles.client.node.is_draining() {
             return Err("the node is draining".to_owned());
         }
+        if let Some(why) = self.handles.client.node.cluster.stepped_back() {
+            return Err(format!("the node leaves its calls to the others: {why}"));
+        }
         if !self.handles.client.node.lease.holds() {
             return Err("the node holds no lease: it cannot reach a quorum, or was declared down".to_owned());
         }

@@ -13,6 +13,7 @@ mod diagnostics;
 mod emergency_outbox;
 mod feed;
 mod files;
+mod fitness;
 mod integrity;
 mod leadership;
 mod legacy;
@@ -44,6 +45,7 @@ pub use diagnostics::status::{
 pub use emergency_outbox::EmergencyOutbox;
 pub use feed::{Feed, FeedClosed, FeedItem};
 pub use files::{RemoteFiles, StoreFileError};
+pub use fitness::probes::Probe;
 pub use integrity::failed_entry::FailedEntry;
 pub use leadership::clock::set_wall_clock_offset;
 pub use leadership::death_notice::{ExitNotice, send_exit_notice};

@@ -18,6 +18,8 @@ use crate::config::Timing;
 use crate::diagnostics::doctor::Warnings;
 use crate::diagnostics::reconciliation::ReconciliationResult;
 use crate::diagnostics::status::{JoinStep, Joining};
+use crate::fitness::Fitness;
+use crate::fitness::probes::Probes;
 use crate::integrity::comparison::Hashes;
 use crate::integrity::history::Refusals;
 use crate::leadership::clock::wall_ms;
@@ -79,6 +81,8 @@ pub(crate) struct Node {
     pub(crate) loss_reports: SharedLossReports,
     pub(crate) newest_seen: Arc<NewestSeen>,
     pub(crate) forks: Forks,
+    pub(crate) fitness: Fitness,
+    pub(crate) probes: Probes,
     pub(crate) version_hold: VersionHold,
     pub(crate) hashes: Hashes,
     pub(crate) reconciliation: ReconciliationResult,

@@ -4,6 +4,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use tandem_actors::SIP_PROBE;
 use tandem_cluster::Cluster;
 use tandem_state::nodes::nat::AddressPair;
 use tandem_state::{Binding, Transport};
@@ -20,8 +21,6 @@ const ATTEMPTS: usize = 3;
 const RESPONSE_WAIT: Duration = Duration::from_millis(300);
 /// The number of RTP ports that a probe tries, because calls may use some.
 const PORTS_TRIED: usize = 64;
-/// A STUN Binding request, which the SIP sockets answer as a keep-alive (RFC 5626 section 8).
-const BINDING_REQUEST: &[u8; 20] = b"\x00\x01\x00\x00\x21\x12\xa4\x42tandem-probe";
 const ADVICE: &str = "see docs/guide/cloud.md#check-the-addresses";
 
 pub(super) async fn serve(cluster: Cluster, config: Config) {
@@ -110,8 +109,8 @@ async fn returns(config: &Config, local: IpAddr, public: IpAddr) -> bool {
 
 async fn answers(local: IpAddr, to: SocketAddr) -> bool {
     let Ok(socket) = UdpSocket::bind((local, 0)).await else { return true };
-    let (_, transaction) = BINDING_REQUEST.split_at(4);
-    exchange(&socket, to, BINDING_REQUEST, transaction).await
+    let (_, transaction) = SIP_PROBE.split_at(4);
+    exchange(&socket, to, SIP_PROBE, transaction).await
 }
 
 /// Sends `request` until a datagram arrives that contains `expected`.

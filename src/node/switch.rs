@@ -94,6 +94,7 @@ impl Switch {
         for job in tandem_jobs::full_node_jobs(&self.egress) {
             self.services.spawn(job.name, job.start);
         }
+        super::public_side::start(&self.services, cluster, config);
         #[cfg(feature = "faults")]
         self.serve_faults(config, cluster, Some(running.clone()));
         self.adapter.running.get_or_init(|| running);
@@ -123,6 +124,7 @@ impl Switch {
 
     /// Refuses new work, ends calls and waits for their CDRs.
     pub(super) async fn stop(self) {
+        self.adapter.cluster.set_probes(Vec::new());
         if let Some(running) = self.adapter.running.get() {
             running.shutdown(SHUTDOWN_GRACE).await;
         }

@@ -17,6 +17,7 @@ mod new_ca;
 mod node_names;
 mod overload;
 mod panics;
+mod public_side;
 mod quorum;
 mod replace;
 mod request_memory;

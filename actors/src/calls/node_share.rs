@@ -31,8 +31,9 @@ impl NodeShare {
 }
 
 /// The port pairs that only emergency calls get: enough for one to twenty calls. A range for a single call has none.
+/// From 50 pairs on, the peers' probes take one more, which counts as free.
 pub(crate) fn emergency_reserve(pairs: usize) -> usize {
-    if pairs < 4 { 0 } else { (pairs / 50).clamp(2, 40) }
+    if pairs < 4 { 0 } else { (pairs / 50).clamp(2, 40) + usize::from(pairs >= 50) }
 }
 
 /// Opens the media of a call to `number`.

@@ -12,6 +12,10 @@ use tandem_transport::sip::{Gate, Path};
 
 use crate::sip::dialogs::Dialogs;
 
+/// The STUN Binding request with which nodes test a SIP socket. Unlike a phone's keep-alive, it is answered without a
+/// lease too, so that a node which has stepped back learns of its repair.
+pub const SIP_PROBE: &[u8; 20] = b"\x00\x01\x00\x00\x21\x12\xa4\x42tandem-probe";
+
 /// Checks outgoing messages against this node's lease, its view of the Raft log and its calls.
 pub(crate) struct Authority {
     lease: Lease,
@@ -43,7 +47,7 @@ impl Gate for Authority {
     fn may_send(&self, _: &Path, message: &[u8]) -> bool {
         match self.lease.holds() {
             true => request_origin(message).is_none_or(|request| self.may_send_request(&request)),
-            false => may_send_while_fenced(message),
+            false => may_send_while_fenced(message) || message.get(8..20) == SIP_PROBE.get(8..),
         }
     }
 

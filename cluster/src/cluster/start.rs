@@ -157,6 +157,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         loss_reports: SharedLossReports::default(),
         newest_seen,
         forks: Forks::default(),
+        fitness: Default::default(),
+        probes: Default::default(),
         version_hold,
         hashes: Default::default(),
         reconciliation: ReconciliationResult::default(),
@@ -208,6 +210,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "damage-repair", crate::repair::run);
     tasks::restarted(&node, "state-comparison", comparison::compare_regularly);
     tasks::restarted(&node, "state-hashes", comparison::judge_hashes);
+    tasks::restarted(&node, "fitness", crate::fitness::run);
     tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);

@@ -65,6 +65,14 @@ struct Machines {
     seen: Option<SeenTables>,
     leader: Option<NodeId>,
     counted: (u64, u64),
+    /// The node neither renews its lease nor acts under it.
+    is_suspended: bool,
+}
+
+impl Machines {
+    fn validity(&self) -> LeaseValidity {
+        if self.is_suspended { LeaseValidity::None } else { self.holder.validity() }
+    }
 }
 
 /// The state machine version, the node records and the leases.
@@ -93,6 +101,7 @@ impl Leases {
             seen: None,
             leader: None,
             counted: (0, 0),
+            is_suspended: false,
         };
         Leases {
             node,
@@ -134,8 +143,11 @@ impl Leases {
             machines.leader = leader;
             machines.holder.leader_changed(now_ms);
         }
-        let holds = machines.holder.validity().is_valid(now_ms);
+        let holds = machines.validity().is_valid(now_ms);
         machines.watcher.own_lease(now_ms, holds);
+        if machines.is_suspended {
+            return Due { commands: Vec::new(), wait: POLL_INTERVAL };
+        }
         let mut commands: Vec<Command> = machines.holder.handle_timeout(now_ms).into_iter().collect();
         commands.extend(machines.watcher.handle_timeout(now_ms).into_iter().map(Command::from));
         let next = machines.holder.poll_timeout().into_iter().chain(machines.watcher.poll_timeout()).min();
@@ -150,6 +162,14 @@ impl Leases {
         let goodbye = machines.holder.leave(self.node, self.incarnation);
         self.publish(&mut machines);
         goodbye
+    }
+
+    /// Gives up the lease locally for a while, or asks for one again.
+    pub(crate) fn suspend(&self, is_suspended: bool) {
+        let mut machines = self.machines();
+        if std::mem::replace(&mut machines.is_suspended, is_suspended) != is_suspended {
+            self.publish(&mut machines);
+        }
     }
 
     fn committed(&self, attempt: u64) {
@@ -170,7 +190,7 @@ impl Leases {
     }
 
     fn publish(&self, machines: &mut Machines) {
-        let belief = machines.holder.validity();
+        let belief = machines.validity();
         if **self.belief.load() != belief {
             self.belief.store(Arc::new(belief));
         }

@@ -63,8 +63,11 @@ impl Node {
         if preferred_leaders.is_empty() {
             return;
         }
-        // A node with a skewed clock would give up leadership again.
-        let skewed = self.skewed_clocks(&self.probe_peers().await);
+        // A node with a skewed clock, or one that has stepped back, would give up leadership again.
+        let probes = self.probe_peers().await;
+        preferred_leaders
+            .retain(|id| !probes.iter().any(|(peer, probe)| peer == id && probe.pong.has_stepped_back));
+        let skewed = self.skewed_clocks(&probes);
         for to in preferred_leaders.into_iter().filter(|id| !skewed.contains_key(id)) {
             match self.transfer_leadership_to(to).await {
                 Ok(MemberResponse::Done) => {

@@ -1,4 +1,5 @@
-//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter. So does a witness.
+//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter. So do a witness, and a
+//! node that has [stepped back](crate::fitness).
 //!
 //! If there is none, it keeps leading: a slow leader is better than none, and a leader that cannot write still keeps
 //! the cluster running while the other voters form a quorum.
@@ -37,6 +38,8 @@ pub(crate) async fn run(node: Arc<Node>) {
         let check_clocks = clocks_checked.elapsed() >= CLOCK_CHECK_INTERVAL;
         let (kind, why) = if disk != StorageState::Ok {
             ("disk", format!("its disk is {}", disk.as_str()))
+        } else if let Some(why) = node.fitness.stepped_back() {
+            ("calls", why)
         } else if check_clocks
             && let Some(off_ms) = node.skewed_clocks(&node.probe_peers().await).get(&node.id())
         {
@@ -65,7 +68,10 @@ pub(crate) async fn run(node: Arc<Node>) {
 pub(super) fn can_lead(probe: &PeerProbe) -> bool {
     let pong = &probe.pong;
     // Disks on shared storage slow down together. A vote would then outlast Raft's timeout, leaving no leader.
-    pong.storage == StorageState::Ok && !pong.is_slowing && pong.raft == RaftRole::Follower
+    pong.storage == StorageState::Ok
+        && !pong.is_slowing
+        && !pong.has_stepped_back
+        && pong.raft == RaftRole::Follower
 }
 
 impl Node {

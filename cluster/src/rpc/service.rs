@@ -88,6 +88,14 @@ pub(crate) struct Pong {
     /// An operator holds the version.
     #[n(23)]
     pub(crate) holds_version: bool,
+    /// Callers cannot get calls through it.
+    #[n(24)]
+    pub(crate) has_call_fault: bool,
+    /// It has left its calls to the others.
+    #[n(25)]
+    pub(crate) has_stepped_back: bool,
+    #[n(26)]
+    pub(crate) probes: crate::fitness::probes::ProbeStatus,
 }
 
 impl Pong {
@@ -333,6 +341,9 @@ impl Node {
             alerts: self.shared.alerts.report(self.shared.now()),
             accepts_version: self.version_hold.accepted(),
             holds_version: self.version_hold.is_held(),
+            has_call_fault: self.fitness.fault().is_some(),
+            has_stepped_back: self.fitness.stepped_back().is_some(),
+            probes: self.probes.status(),
         }
     }
 

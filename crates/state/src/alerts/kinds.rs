@@ -72,6 +72,8 @@ kinds! {
         "Every full node is down or drained",
     NodeDown "node_down" "TandemNodeDown" Page 0 "node-lost"
         "A node holds no lease",
+    PublicAddressUnreachable "public_address_unreachable" "TandemPublicAddressUnreachable" Page 0 "calls-failing"
+        "A node has lost its public link, or its peers get no response from its SIP or RTP address",
     NodeDisk "node_disk" "TandemDiskTrouble" Page 0 "disk-full"
         "A node's disk is full, slow or failing",
     AudioAtRisk "audio_at_risk" "TandemAudioAtRisk" Page 0 "audio-at-risk"

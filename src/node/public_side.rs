@@ -1,0 +1,108 @@
+//! Watches the side of a node that phones and carriers use: its links, and the addresses that its peers probe.
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use pnet_datalink::NetworkInterface;
+use tandem_actors::{SIP_PROBE, Services};
+use tandem_cluster::{Cluster, Probe};
+use tokio::net::UdpSocket;
+
+use crate::config::{Config, Mover};
+
+const LINK_INTERVAL: Duration = Duration::from_millis(250);
+/// A smaller range of RTP ports cannot spare a pair for probes.
+const PORTS_MIN: u16 = 100;
+
+/// Starts to watch a full node whose SIP sockets are open.
+pub(super) fn start(services: &Services, cluster: &Cluster, config: &Config) {
+    let (node, own) = (cluster.clone(), config.clone());
+    services.spawn("link-check", move || watch_links(node.clone(), own.clone()));
+    if !config.rtp_advertise.is_loopback() {
+        let (node, own) = (cluster.clone(), config.clone());
+        services.spawn("probe-responder", move || answer_probes(node.clone(), own.clone()));
+    }
+}
+
+async fn watch_links(cluster: Cluster, config: Config) {
+    let listeners = config.sip_udp.iter().chain(&config.sip_tcp).chain(&config.sip_tls).map(SocketAddr::ip);
+    let addresses = listeners.chain([config.rtp_listen, config.rtp_advertise]).filter(|ip| !ip.is_loopback());
+    let service = config.service.as_ref().and_then(|service| match &service.mover {
+        Mover::Interface(name) => Some(name.clone()),
+        Mover::Command(_) => None,
+    });
+    let mut links = Links { addresses: addresses.collect(), service, seen: BTreeSet::new() };
+    while !links.addresses.is_empty() || links.service.is_some() {
+        // Without a free descriptor the list is empty, which says nothing about the links.
+        let interfaces = tokio::task::spawn_blocking(pnet_datalink::interfaces).await.unwrap_or_default();
+        if !interfaces.is_empty() {
+            cluster.set_link_fault(links.fault(&interfaces));
+        }
+        tokio::time::sleep(LINK_INTERVAL).await;
+    }
+}
+
+/// The addresses and the interface that calls need.
+struct Links {
+    addresses: BTreeSet<IpAddr>,
+    service: Option<String>,
+    /// The addresses that have been on an interface. Behind NAT, or with a wildcard, some never are.
+    seen: BTreeSet<IpAddr>,
+}
+
+impl Links {
+    fn fault(&mut self, interfaces: &[NetworkInterface]) -> Option<String> {
+        let has = |interface: &NetworkInterface, address: &IpAddr| {
+            interface.ips.iter().any(|own| own.ip() == *address)
+        };
+        let is_present = |address: &&IpAddr| interfaces.iter().any(|interface| has(interface, address));
+        self.seen.extend(self.addresses.iter().filter(is_present));
+        let is_needed = |interface: &&NetworkInterface| {
+            Some(&interface.name) == self.service.as_ref()
+                || self.seen.iter().any(|address| has(interface, address))
+        };
+        let down = interfaces.iter().filter(is_needed).find(|interface| !interface.is_running());
+        let gone = || self.seen.iter().find(|address| !is_present(address));
+        down.map(|interface| format!("its interface {} has no link", interface.name))
+            .or_else(|| gone().map(|address| format!("its address {address} is on no interface")))
+    }
+}
+
+/// Publishes this node's probes, and echoes the one for RTP. The media engine skips the port that this binds.
+async fn answer_probes(cluster: Cluster, config: Config) {
+    let sip =
+        sip_address(&config).map(|to| Probe { protocol: "SIP".to_owned(), to, request: SIP_PROBE.to_vec() });
+    let mut secret = [0; 12];
+    let socket = bind_rtp_port(&config).await.filter(|_| getrandom::fill(&mut secret).is_ok());
+    let port = socket.as_ref().and_then(|socket| socket.local_addr().ok()).map(|local| local.port());
+    let to = port.map(|port| SocketAddr::new(config.rtp_advertise, port));
+    let rtp = to.map(|to| Probe { protocol: "RTP".to_owned(), to, request: secret.to_vec() });
+    cluster.set_probes(sip.into_iter().chain(rtp).collect());
+    let (Some(socket), mut datagram) = (socket, [0; 16]) else { return };
+    loop {
+        // Only members know the secret, so the port reflects nobody else's packets.
+        if let Ok((length, from)) = socket.recv_from(&mut datagram).await
+            && datagram.get(..length) == Some(&secret[..])
+        {
+            let _ = socket.send_to(&secret, from).await;
+        }
+    }
+}
+
+/// The node's own public address for SIP over UDP. A service address would lead to whichever node holds it.
+fn sip_address(config: &Config) -> Option<SocketAddr> {
+    let listener = config.sip_udp.iter().find(|listener| !listener.ip().is_loopback())?;
+    let is_rtps = listener.ip().is_unspecified() || listener.ip() == config.rtp_listen;
+    Some(SocketAddr::new(if is_rtps { config.rtp_advertise } else { listener.ip() }, listener.port()))
+}
+
+async fn bind_rtp_port(config: &Config) -> Option<UdpSocket> {
+    let (first, last) = (config.rtp_ports.first, config.rtp_ports.last);
+    for port in (first..=last).rev().take(if last - first >= PORTS_MIN { 16 } else { 0 }) {
+        if let Ok(socket) = UdpSocket::bind((config.rtp_listen, port)).await {
+            return Some(socket);
+        }
+    }
+    None
+}

@@ -1,0 +1,140 @@
+//! Nodes whose public side fails while their peers still reach them on the cluster port.
+
+use std::net::SocketAddrV4;
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use tandem_state::alerts::AlertKind;
+
+use crate::support::alerts::{await_cleared, await_raised};
+use crate::support::demo::Demo;
+use crate::support::namespace::{ip, isolated};
+use crate::support::phone::Phone;
+use crate::support::talk::ConnectedCall;
+use crate::support::{SOON, eventually, timing};
+
+/// Node N has SIP and RTP at 192.0.2.N, on the interface `pubN`. The veth's other end is `portN`.
+fn start_cluster() -> Demo {
+    for node in 1..=3 {
+        ip(&format!("link add pub{node} up type veth peer name port{node}"));
+        ip(&format!("link set port{node} up"));
+        ip(&format!("address add 192.0.2.{node}/32 dev pub{node}"));
+    }
+    let demo = Demo::start();
+    let subnet = format!("127.0.{}.", demo.net);
+    demo.stop();
+    for node in 1..=3 {
+        let (file, mut is_public) = (demo.dir.join(format!("n{node}/tandem.toml")), false);
+        let moved = |line: &str| {
+            is_public = if line.starts_with('[') { matches!(line, "[sip]" | "[rtp]") } else { is_public };
+            (if is_public { line.replace(&subnet, "192.0.2.") } else { line.to_owned() }) + "\n"
+        };
+        let config: String = std::fs::read_to_string(&file).expect("a config").lines().map(moved).collect();
+        std::fs::write(file, config).expect("a config");
+        demo.restart(node);
+    }
+    eventually(3 * SOON, "all nodes are ready", || {
+        (1..=3).all(|node| readiness(&demo, node).0 == 200).then_some(())
+    });
+    demo
+}
+
+fn readiness(demo: &Demo, node: u8) -> (u16, String) {
+    demo.get(node, "/readyz").unwrap_or_default()
+}
+
+fn call_at(demo: &Demo, node: u8) -> ConnectedCall {
+    let [caller, callee] = [(); 2].map(|()| {
+        let server = SocketAddrV4::new([192, 0, 2, node].into(), 5060);
+        let mut phone = Phone::at(&demo.account(), SocketAddrV4::new(demo.host(), 5060), server);
+        assert_eq!(phone.register().status(), Some(200));
+        phone
+    });
+    ConnectedCall::between(caller, callee)
+}
+
+fn nft(command: &str) {
+    assert!(
+        Command::new("nft").arg(command).status().expect("nft (Debian's nftables)").success(),
+        "{command}"
+    );
+}
+
+/// Only addresses that have responded are watched, so this waits until two rounds of probes have passed.
+fn await_probes() {
+    nft(
+        "table ip probes { counter seen {}; chain in { type filter hook input priority -1; udp length 20 counter name seen; }; }",
+    );
+    eventually(SOON, "the nodes probe each other", || {
+        let listed = Command::new("nft").args(["list", "counter", "ip", "probes", "seen"]).output().ok()?;
+        let listed = String::from_utf8(listed.stdout).ok()?;
+        let packets: u32 =
+            listed.split_whitespace().skip_while(|word| *word != "packets").nth(1)?.parse().ok()?;
+        (packets >= 24).then_some(())
+    });
+}
+
+fn drop_rtp(to: &str) {
+    nft(&format!(
+        "table ip fault {{ chain in {{ type filter hook input priority 0; ip daddr {to} udp dport 10000-32000 drop; }}; }}"
+    ));
+}
+
+#[track_caller]
+fn await_moved(demo: &Demo, from: u8, since: Instant) {
+    let name = format!("n{from}");
+    eventually(2 * SOON, "the call moves", || {
+        (demo.items(from % 3 + 1, "/v1/calls").pop()?["node"] != name.as_str()).then_some(())
+    });
+    assert!(since.elapsed() < timing::limit(Duration::from_secs(5)), "{:?}", since.elapsed());
+}
+
+#[test]
+fn a_leader_that_loses_its_public_link_hands_over_its_calls_and_leadership_until_the_repair() {
+    isolated(|| {
+        let demo = start_cluster();
+        let node = eventually(SOON, "a leader", || demo.leader(1));
+        let other = node % 3 + 1;
+        let _call = call_at(&demo, node);
+        ip(&format!("link set port{node} down"));
+        await_moved(&demo, node, Instant::now());
+        eventually(SOON, "another node leads", || demo.leader(other).filter(|leader| *leader != node));
+        let cause = format!("its interface pub{node} has no link");
+        let alert = await_raised(&demo, other, AlertKind::PublicAddressUnreachable);
+        assert!(
+            alert["subject"] == format!("n{node}") && alert["message"].to_string().contains(&cause),
+            "{alert}"
+        );
+        assert!(matches!(readiness(&demo, node), (503, why) if why.contains(&cause)));
+
+        ip(&format!("link set port{node} up"));
+        await_cleared(&demo, other, AlertKind::PublicAddressUnreachable);
+        eventually(SOON, "the node is ready", || (readiness(&demo, node).0 == 200).then_some(()));
+        assert_eq!(demo.metric(node, "tandem_node_step_backs_total"), Some(1.0));
+    });
+}
+
+#[test]
+fn closed_rtp_ports_move_one_nodes_calls_but_never_drain_the_cluster() {
+    isolated(|| {
+        let demo = start_cluster();
+        await_probes();
+        drop_rtp("192.0.2.0/24");
+        let unreachable = || {
+            demo.items(1, "/v1/alerts").into_iter().filter(|one| one["kind"] == "public_address_unreachable")
+        };
+        eventually(SOON, "all nodes have the alert", || (unreachable().count() == 3).then_some(()));
+        nft("delete table ip fault");
+        await_cleared(&demo, 1, AlertKind::PublicAddressUnreachable);
+        assert_eq!([1, 2, 3].map(|node| demo.metric(node, "tandem_node_step_backs_total")), [None; 3]);
+
+        let _call = call_at(&demo, 2);
+        drop_rtp("192.0.2.2");
+        await_moved(&demo, 2, Instant::now());
+        let alert = await_raised(&demo, 1, AlertKind::PublicAddressUnreachable);
+        assert!(alert["message"].to_string().contains("no response from RTP at 192.0.2.2:"), "{alert}");
+        assert_eq!(unreachable().count(), 1);
+        nft("delete table ip fault");
+        await_cleared(&demo, 1, AlertKind::PublicAddressUnreachable);
+    });
+}
