@@ -21,6 +21,7 @@ mod public_side;
 mod quorum;
 mod replace;
 mod request_memory;
+mod results;
 mod sample_data;
 mod service;
 mod setup;

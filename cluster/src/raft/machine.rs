@@ -114,6 +114,7 @@ impl Machine {
         self.publish_entry(received_us);
         let own = (self.shared.node, self.shared.incarnation);
         self.shared.call_metrics.count(own, &self.state, batch, &applied);
+        self.shared.results.follow(&self.state, &applied);
         self.applied_total.increment(batch.proposals.len() as u64);
         self.apply_seconds.record(started.elapsed().as_secs_f64());
         self.shared.complete_proposals(position, batch, applied.outcomes);

@@ -134,7 +134,7 @@ fn counting_process<'a>(
 }
 
 /// The CDRs of the calls that end in this entry. Those of audio streams and salvaged ones are left out.
-fn ended_calls(applied: &Applied) -> Vec<&Cdr> {
+pub(crate) fn ended_calls(applied: &Applied) -> Vec<&Cdr> {
     let ended = applied.events.iter().filter_map(|event| match &event.kind {
         EventKind::CallEnded(call, ..) | EventKind::CallRefused(call, ..) => Some(call.id),
         _ => None,

@@ -1,4 +1,5 @@
-//! Derives the [`traffic`] and [`quality`] reports, the call [`history`] and the [`call_metrics`] from CDRs.
+//! Derives the [`traffic`] and [`quality`] reports, the call [`history`], the [`call_metrics`] and the alerts on
+//! [`results`] from CDRs.
 //!
 //! This crate decides what a CDR adds to which row. The archive in `tandem-cluster` stores and reads the rows. Start
 //! reading at [`traffic`].
@@ -8,4 +9,5 @@ pub mod endpoints;
 pub mod history;
 pub mod periods;
 pub mod quality;
+pub mod results;
 pub mod traffic;

@@ -74,6 +74,12 @@ kinds! {
         "A node holds no lease",
     PublicAddressUnreachable "public_address_unreachable" "TandemPublicAddressUnreachable" Page 0 "calls-failing"
         "A node has lost its public link, or its peers get no response from its SIP or RTP address",
+    CallsFailing "calls_failing" "TandemCallsFailing" Page 0 "calls-failing"
+        "A quarter of the recent calls of the cluster, a node or a trunk have failed on the provider's side",
+    CallsSilent "calls_silent" "TandemCallsSilent" Page 0 "calls-failing"
+        "A quarter of the recent calls of the cluster, a node or a trunk had no audio, or an emergency call had none",
+    RegistrationsFalling "registrations_falling" "TandemRegistrationsFalling" Page 0 "calls-failing"
+        "A quarter of the phones of the cluster or a node have lost their registrations",
     NodeDisk "node_disk" "TandemDiskTrouble" Page 0 "disk-full"
         "A node's disk is full, slow or failing",
     AudioAtRisk "audio_at_risk" "TandemAudioAtRisk" Page 0 "audio-at-risk"

@@ -1,0 +1,292 @@
+//! The share of calls that fail on the provider's side, and the share without audio: for the cluster, and for each node,
+//! trunk and pair of them. An alert names the narrowest of these that explains most of the harm.
+
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::hash::{DefaultHasher, Hash, Hasher};
+use std::sync::Arc;
+
+use tandem_state::alerts::{Alert, AlertKind};
+use tandem_state::config::Trunk;
+use tandem_state::{CallDirection, Cause, Cdr, ClusterTime, NodeId, State, TenantId};
+
+use super::{age_ms, most_frequent};
+
+/// The calls of the last minute are judged. If those are fewer than [`CALLS_MIN`], earlier ones are added.
+const RECENT_MS: u64 = 60_000;
+const CALLS_MIN: usize = 10;
+const AGE_MAX_MS: u64 = 600_000;
+/// The most calls that are kept for a pair of a node and a trunk.
+const KEPT_MAX: usize = 200;
+/// An alert needs this many harmed calls, between this many different parties, and this share of the calls.
+const HARMED_MIN: usize = 5;
+const PARTIES_MIN: usize = 3;
+const SHARE_MIN_PERCENT: usize = 25;
+/// A scope explains the harm if it has this share of the harmed calls of the worst scope.
+const EXPLAINS_PERCENT: usize = 80;
+
+/// The ended calls by node and trunk, oldest first. The trunk is empty for a call that used none.
+#[derive(Default)]
+pub(super) struct RecentCalls(BTreeMap<(NodeId, Arc<str>), VecDeque<Ended>>);
+
+#[derive(Debug, Clone, Copy)]
+struct Ended {
+    at: ClusterTime,
+    tenant: TenantId,
+    /// A hash, so that redials count once.
+    parties: u64,
+    is_answered: bool,
+    is_emergency: bool,
+    failure: Option<Failure>,
+    /// The code of a media fault that leaves a party without audio.
+    silence: Option<&'static str>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Failure {
+    cause: &'static str,
+    /// The last carrier's SIP status.
+    status: Option<u16>,
+    /// A wrong number ends in the same way, so one tenant's calls show nothing.
+    is_doubtful: bool,
+}
+
+impl Ended {
+    /// The last answered attempt, or else the last one, decides.
+    fn of(state: &State, last: &Cdr) -> Ended {
+        let mut parties = DefaultHasher::new();
+        // Many callers fail at one unplugged phone, so the caller counts only in calls to the PSTN.
+        let caller =
+            (last.direction == CallDirection::Outbound || last.answer.is_some()).then_some(&last.from.number);
+        (last.tenant.0, caller, &last.to.number).hash(&mut parties);
+        let is_silence = |code: &&str| {
+            ["no_rtp", "rtp_not_received", "private_sdp_address", "sip_alg", "srtp_mismatch"].contains(code)
+        };
+        let silence = last
+            .faults
+            .iter()
+            .map(|fault| fault.finding.code())
+            .find(is_silence)
+            .filter(|_| last.answer.is_some());
+        Ended {
+            at: state.time,
+            tenant: last.tenant,
+            parties: parties.finish(),
+            is_answered: last.answer.is_some(),
+            is_emergency: silence.is_some() && state.is_emergency(last.tenant, &last.to.number),
+            failure: Failure::of(last),
+            silence,
+        }
+    }
+}
+
+impl Failure {
+    /// `None` if the call did not fail, or failed because of a party or of its tenant's settings.
+    fn of(cdr: &Cdr) -> Option<Failure> {
+        let (is_outbound, has_trunk) = (cdr.direction == CallDirection::Outbound, !cdr.trunk.is_empty());
+        let (cause, is_doubtful) = match cdr.cause {
+            Cause::Internal => ("internal", false),
+            Cause::NodeLost => ("node_lost", false),
+            _ if cdr.answer.is_some() => return None,
+            Cause::Unreachable => ("unreachable", false),
+            Cause::Failed => ("failed", false),
+            Cause::Forbidden if is_outbound && has_trunk => ("forbidden", false),
+            Cause::MediaNotAcceptable if has_trunk => ("media_not_acceptable", false),
+            Cause::NoRate => ("no_rate", true),
+            Cause::BelowCost => ("below_cost", true),
+            Cause::UnknownNumber if is_outbound && !has_trunk => ("unknown_number", true),
+            _ => return None,
+        };
+        Some(Failure { cause, status: cdr.carriers.last().and_then(|carrier| carrier.refused), is_doubtful })
+    }
+}
+
+/// A node, a trunk, both, or with neither the cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct Scope<'a> {
+    node: Option<NodeId>,
+    trunk: Option<&'a str>,
+}
+
+impl Scope<'_> {
+    fn has(self, (node, trunk): &(NodeId, Arc<str>)) -> bool {
+        self.node.is_none_or(|own| own == *node) && self.trunk.is_none_or(|own| own == &**trunk)
+    }
+
+    /// The alert's subject and resource type, and the words for a message.
+    fn names(self, state: &State) -> (String, &'static str, String) {
+        match (self.node.map(|node| state.nodes.node_name(node)), self.trunk) {
+            (None, None) => ("cluster".to_owned(), "", "of the cluster".to_owned()),
+            (Some(node), None) => (node.clone(), "node", format!("at node {node}")),
+            (None, Some(trunk)) => (trunk.to_owned(), "trunk", format!("over trunk {trunk}")),
+            (Some(node), Some(trunk)) => {
+                (format!("{node}/{trunk}"), "", format!("at node {node} over trunk {trunk}"))
+            }
+        }
+    }
+}
+
+/// One of the two shares.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Measure {
+    Failed,
+    Silent,
+}
+
+impl Measure {
+    fn counts(self, call: &Ended) -> bool {
+        self == Measure::Failed || call.is_answered
+    }
+
+    fn is_harmed(self, call: &Ended) -> bool {
+        if self == Measure::Failed { call.failure.is_some() } else { call.silence.is_some() }
+    }
+
+    fn is_high(self, calls: &[&Ended]) -> bool {
+        let harmed = || calls.iter().filter(|call| self.is_harmed(call));
+        let parties: BTreeSet<u64> = harmed().map(|call| call.parties).collect();
+        harmed().count() >= HARMED_MIN
+            && parties.len() >= PARTIES_MIN
+            && harmed().count() * 100 >= calls.len() * SHARE_MIN_PERCENT
+    }
+
+    /// The harm is one tenant's own if the others' calls work, or if wrong numbers could explain it.
+    fn is_alarming(self, calls: &[&Ended]) -> bool {
+        let harmed = || calls.iter().filter(|call| self.is_harmed(call));
+        let worst = most_frequent(harmed().map(|call| call.tenant));
+        let others: Vec<&Ended> = calls.iter().copied().filter(|call| Some(call.tenant) != worst).collect();
+        let is_certain =
+            |call: &&Ended| self == Measure::Silent || call.failure.is_none_or(|one| !one.is_doubtful);
+        let certain: Vec<&Ended> = calls.iter().copied().filter(is_certain).collect();
+        let others_suffer = others.iter().filter(|call| self.is_harmed(call)).count() * 100
+            >= others.len() * SHARE_MIN_PERCENT;
+        self.is_high(&others) || (others_suffer && self.is_high(&certain))
+    }
+
+    fn alert(self, state: &State, scope: Scope<'_>, calls: &[&Ended]) -> Alert {
+        let (subject, resource, place) = scope.names(state);
+        let (harmed, all) = (calls.iter().filter(|call| self.is_harmed(call)).count(), calls.len());
+        let (kind, message) = match self {
+            Measure::Failed => {
+                let failure = most_frequent(calls.iter().filter_map(|call| call.failure));
+                let cause = failure.map_or("", |failure| failure.cause);
+                let status = failure
+                    .and_then(|failure| failure.status)
+                    .map(|status| format!(", with SIP status {status}"));
+                let status = status.unwrap_or_default();
+                (
+                    AlertKind::CallsFailing,
+                    format!(
+                        "{harmed} of the last {all} calls {place} have failed. The most frequent cause is `{cause}`{status}."
+                    ),
+                )
+            }
+            Measure::Silent => {
+                let fault = most_frequent(calls.iter().filter_map(|call| call.silence)).unwrap_or_default();
+                (
+                    AlertKind::CallsSilent,
+                    format!(
+                        "{harmed} of the last {all} answered calls {place} had no audio. The most frequent media fault is `{fault}`."
+                    ),
+                )
+            }
+        };
+        Alert { resource: resource.to_owned(), ..Alert::critical(kind, &subject, message) }
+    }
+}
+
+impl RecentCalls {
+    /// Adds a call, given all its CDRs. A tenant's own trunk is that tenant's to repair.
+    pub(super) fn add(&mut self, state: &State, cdrs: &[&Cdr]) {
+        let Some(last) = cdrs.iter().max_by_key(|cdr| cdr.answer.is_some()) else { return };
+        let call = Ended::of(state, last);
+        let is_tenants =
+            state.find::<Trunk>(TenantId::PROVIDER, &last.trunk).is_some_and(|trunk| trunk.tenant.is_some());
+        if !is_tenants || call.is_emergency {
+            self.push((last.node, last.trunk.as_str().into()), call);
+        }
+    }
+
+    fn push(&mut self, pair: (NodeId, Arc<str>), call: Ended) {
+        let calls = self.0.entry(pair).or_default();
+        if calls.len() >= KEPT_MAX {
+            // The alert for a silent emergency call must outlast a busy minute.
+            calls.remove(calls.iter().position(|call| !call.is_emergency).unwrap_or(0));
+        }
+        calls.push_back(call);
+    }
+
+    pub(super) fn alerts(&mut self, state: &State, now: ClusterTime) -> Vec<Alert> {
+        self.0.retain(|_, calls| {
+            calls.retain(|call| age_ms(now, call.at) < AGE_MAX_MS);
+            !calls.is_empty()
+        });
+        let mut alerts: Vec<Alert> = self.silent_emergency_calls(state).collect();
+        for measure in [Measure::Failed, Measure::Silent] {
+            let mut explained = Vec::new();
+            while let Some((scope, calls)) = self.worst_scope(measure, now, &explained) {
+                alerts.push(measure.alert(state, scope, &calls));
+                explained.push(scope);
+            }
+        }
+        alerts
+    }
+
+    fn silent_emergency_calls(&self, state: &State) -> impl Iterator<Item = Alert> {
+        let pairs = self
+            .0
+            .iter()
+            .filter_map(|((node, _), calls)| Some((node, calls.iter().rfind(|call| call.is_emergency)?)));
+        pairs.map(|(node, call)| {
+            let (node, tenant) = (state.nodes.node_name(*node), state.tenant_name(call.tenant));
+            let fault = call.silence.unwrap_or_default();
+            let message = format!(
+                "An emergency call of {tenant} at node {node} had no audio. Its media fault is `{fault}`."
+            );
+            Alert {
+                resource: "emergency_call".to_owned(),
+                ..Alert::critical(AlertKind::CallsSilent, &node, message)
+            }
+            .since(call.at)
+        })
+    }
+
+    /// The alarming scope among the calls that are not explained yet: of those with most harm, the one with fewest calls.
+    fn worst_scope(
+        &self,
+        measure: Measure,
+        now: ClusterTime,
+        explained: &[Scope<'_>],
+    ) -> Option<(Scope<'_>, Vec<&Ended>)> {
+        let pairs: Vec<_> =
+            self.0.iter().filter(|(pair, _)| !explained.iter().any(|scope| scope.has(pair))).collect();
+        let harmed = pairs.iter().filter(|(_, calls)| calls.iter().any(|call| measure.is_harmed(call)));
+        let scopes = harmed.flat_map(|((node, trunk), _)| {
+            let trunk = Some(&**trunk).filter(|trunk| !trunk.is_empty());
+            [(None, None), (Some(*node), None), (None, trunk), (Some(*node), trunk)]
+                .map(|(node, trunk)| Scope { node, trunk })
+        });
+        let judged = |scope: Scope<'_>| {
+            let own = pairs.iter().filter(|(pair, _)| scope.has(pair)).flat_map(|&(_, calls)| calls);
+            newest(own.filter(|call| measure.counts(call)).collect(), now)
+        };
+        let scopes = scopes.collect::<BTreeSet<_>>().into_iter().map(|scope| (scope, judged(scope)));
+        let alarming: Vec<_> = scopes.filter(|(_, calls)| measure.is_alarming(calls)).collect();
+        let harm = |calls: &[&Ended]| calls.iter().filter(|call| measure.is_harmed(call)).count();
+        let most = alarming.iter().map(|(_, calls)| harm(calls)).max()?;
+        let explaining =
+            alarming.into_iter().filter(|(_, calls)| harm(calls) * 100 >= most * EXPLAINS_PERCENT);
+        // With the same calls, a narrower scope says more. The order of `Scope` has those last.
+        explaining.rev().min_by_key(|(_, calls)| calls.len())
+    }
+}
+
+/// The calls that are judged.
+fn newest(mut calls: Vec<&Ended>, now: ClusterTime) -> Vec<&Ended> {
+    calls.sort_by_key(|call| std::cmp::Reverse(call.at));
+    let recent = calls.iter().filter(|call| age_ms(now, call.at) < RECENT_MS).count();
+    calls.truncate(recent.max(CALLS_MIN));
+    calls
+}

@@ -1,0 +1,141 @@
+//! A fall in registrations: extensions whose phones were lost without unregistering, and have not come back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use tandem_state::alerts::{Alert, AlertKind};
+use tandem_state::{ClusterTime, Event, EventKind, NodeId, State, TenantId, Transport, UnbindReason};
+
+use super::{age_ms, most_frequent};
+
+/// A phone whose node has failed registers again within the first time. After the second, a loss is forgotten.
+const COUNTED_MS: std::ops::Range<u64> = 45_000..1_800_000;
+/// An alert needs this many lost extensions, and this share of all.
+const LOST_MIN: usize = 10;
+const SHARE_MIN_PERCENT: usize = 25;
+
+/// The last loss of each extension.
+#[derive(Default)]
+pub(super) struct Losses(BTreeMap<(TenantId, String), Loss>);
+
+#[derive(Debug, Clone, Copy)]
+struct Loss {
+    at: ClusterTime,
+    node: NodeId,
+    has_expired: bool,
+}
+
+impl Losses {
+    pub(super) fn follow(&mut self, event: &Event) {
+        match &event.kind {
+            EventKind::RegistrationAdded(binding) | EventKind::RegistrationChanged(binding)
+                if !self.0.is_empty() =>
+            {
+                self.0.remove(&(binding.spec.tenant, binding.spec.number.clone()));
+            }
+            // Browsers leave without unregistering every evening.
+            EventKind::RegistrationRemoved(
+                binding,
+                reason @ (UnbindReason::Expired | UnbindReason::ConnectionLost),
+            ) if !matches!(binding.spec.flow.transport, Transport::Ws | Transport::Wss) => {
+                let (spec, has_expired) = (&binding.spec, *reason == UnbindReason::Expired);
+                self.0.insert(
+                    (spec.tenant, spec.number.clone()),
+                    Loss { at: event.at, node: spec.flow.node, has_expired },
+                );
+            }
+            _ => {}
+        }
+    }
+
+    /// One alert for the cluster, or else one for each node that has lost its phones.
+    pub(super) fn alerts(&mut self, state: &State, now: ClusterTime) -> Vec<Alert> {
+        self.0.retain(|_, loss| age_ms(now, loss.at) < COUNTED_MS.end);
+        let is_lost = |((tenant, number), loss): &(&(TenantId, String), &Loss)| {
+            COUNTED_MS.contains(&age_ms(now, loss.at))
+                && state.registrations.bindings_of(*tenant, number).next().is_none()
+        };
+        let lost: Vec<(TenantId, Loss)> =
+            self.0.iter().filter(is_lost).map(|((tenant, _), loss)| (*tenant, *loss)).collect();
+        let has_one_tenant = state.index().by_name.len() == 1;
+        if is_fall(&lost, state.registrations.bindings().len(), has_one_tenant) {
+            return vec![alert(state, "cluster", &lost)];
+        }
+        let of_node = |node: NodeId| {
+            let own: Vec<_> = lost.iter().copied().filter(|(_, loss)| loss.node == node).collect();
+            let left = usize::try_from(state.registrations.bindings_at(node)).unwrap_or(usize::MAX);
+            is_fall(&own, left, has_one_tenant).then(|| alert(state, &state.nodes.node_name(node), &own))
+        };
+        lost.iter()
+            .map(|(_, loss)| loss.node)
+            .collect::<BTreeSet<_>>()
+            .into_iter()
+            .filter_map(of_node)
+            .collect()
+    }
+}
+
+/// One tenant's office can lose its power, so the tenant with most losses is left out.
+fn is_fall(lost: &[(TenantId, Loss)], left: usize, has_one_tenant: bool) -> bool {
+    let worst = most_frequent(lost.iter().map(|(tenant, _)| *tenant)).filter(|_| !has_one_tenant);
+    let count = lost.iter().filter(|(tenant, _)| Some(*tenant) != worst).count();
+    count >= LOST_MIN && count * 100 >= (count + left) * SHARE_MIN_PERCENT
+}
+
+fn alert(state: &State, subject: &str, lost: &[(TenantId, Loss)]) -> Alert {
+    let node = most_frequent(lost.iter().map(|(_, loss)| loss.node)).map(|node| state.nodes.node_name(node));
+    let cause = match most_frequent(lost.iter().map(|(_, loss)| loss.has_expired)) {
+        Some(true) => "their registrations have expired",
+        Some(false) | None => "their connections have closed",
+    };
+    let (count, node) = (lost.len(), node.unwrap_or_default());
+    let message = format!(
+        "{count} extensions have lost their phones within 30 minutes. Most were at node {node}, and {cause}."
+    );
+    Alert::critical(AlertKind::RegistrationsFalling, subject, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// These many extensions of each tenant have expired at the time 0.
+    fn losses(by_tenant: &[u32]) -> Losses {
+        let loss = Loss { at: ClusterTime(0), node: NodeId(1), has_expired: true };
+        let of_tenant = |(tenant, count): (u32, &u32)| {
+            (0..*count).map(move |number| ((TenantId(tenant), number.to_string()), loss))
+        };
+        Losses((1..).zip(by_tenant).flat_map(of_tenant).collect())
+    }
+
+    fn kinds(losses: &mut Losses, at_s: u64) -> Vec<AlertKind> {
+        losses
+            .alerts(&State::default(), ClusterTime(at_s * 1_000))
+            .into_iter()
+            .map(|alert| alert.kind)
+            .collect()
+    }
+
+    fn assert_raised(losses: &mut Losses, at_s: u64, kind: AlertKind) {
+        assert_eq!(kinds(losses, at_s), [kind]);
+    }
+
+    fn assert_cleared(losses: &mut Losses, at_s: u64, kind: AlertKind) {
+        assert!(!kinds(losses, at_s).contains(&kind));
+    }
+
+    #[test]
+    fn a_fall_counts_once_the_phones_had_time_to_return() {
+        let mut losses = losses(&[20, 6, 6]);
+        assert_eq!(kinds(&mut losses, 30), []);
+        assert_raised(&mut losses, 50, AlertKind::RegistrationsFalling);
+        assert_cleared(&mut losses, 1_800, AlertKind::RegistrationsFalling);
+    }
+
+    #[test]
+    fn one_office_without_power_or_a_small_share_is_no_fall() {
+        assert_eq!(kinds(&mut losses(&[500, 3]), 50), []);
+        let lost: Vec<_> =
+            losses(&[20, 20]).0.into_iter().map(|((tenant, _), loss)| (tenant, loss)).collect();
+        assert!(is_fall(&lost, 60, false) && !is_fall(&lost, 61, false));
+    }
+}
