@@ -2,13 +2,14 @@
 //! use the kernel. All other faults use the fault injection of the nodes' test builds (`src/node/faults.rs`).
 
 mod directory;
+mod partial;
 
 use crate::api::ApiRequest;
 use crate::history::FaultRecord;
 use crate::script::{Direction, Fault, Step, Target};
 use crate::world::{World, signal};
 use anyhow::Context;
-use rustix::process::Signal;
+use rustix::process::{Rlimit, Signal};
 use serde_json::Value;
 use std::time::{Duration, Instant};
 
@@ -31,6 +32,10 @@ pub(crate) enum Undo {
     Undrain(usize),
     /// Replace the node with a new one.
     Replace(usize),
+    /// Give the worker with this pid its limit of open files back.
+    FileLimit(usize, u32, Rlimit),
+    /// Apply the trunk with its right port.
+    RightTrunk,
     /// The fault ends by itself.
     Nothing,
 }
@@ -125,7 +130,10 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
             world.inject_fault(node, &format!("clock {}", step.by_s.unwrap_or(0) * 1_000))?;
             Undo::ResetClock(node)
         }
-        Fault::Overload | Fault::Strangers | Fault::Random => Undo::Nothing,
+        Fault::PublicLink | Fault::Ports | Fault::HalfCarrier => partial::filter(world, step, &nodes)?,
+        Fault::FileLimit => partial::limit_files(world, node)?,
+        Fault::WrongTrunk => partial::apply_trunk(world, 1).map(|()| Undo::RightTrunk)?,
+        Fault::Overload | Fault::Strangers | Fault::Random | Fault::RandomPartial => Undo::Nothing,
     };
     let kills_process = matches!(undo, Undo::Start(_) | Undo::Replace(_));
     let label = step_label(step, &nodes);
@@ -166,6 +174,8 @@ pub(crate) fn undo(world: &World, undo: &Undo) -> anyhow::Result<()> {
             );
             world.replace(node)
         }
+        Undo::FileLimit(node, pid, limit) => partial::restore_files(world, node, pid, limit),
+        Undo::RightTrunk => partial::apply_trunk(world, 0),
         Undo::Nothing => Ok(()),
     }
 }
@@ -290,6 +300,9 @@ fn step_label(step: &Step, nodes: &[usize]) -> String {
             words += &format!(" {size} {unit}");
         }
     }
+    if let Some((first, last)) = step.ports {
+        words += &format!(" {first}-{last}");
+    }
     match (step.direction, step.per_second) {
         (Some(direction), _) => words += &format!(" {direction:?}").to_lowercase(),
         (_, Some(per_second)) => words += &format!(" {per_second}/s"),
@@ -304,20 +317,7 @@ mod tests {
 
     #[test]
     fn a_step_label_names_the_fault_node_and_parameters() {
-        let step = Step {
-            at_s: 1.0,
-            fault: Fault::ClockJump,
-            for_s: 1.0,
-            node: Some(Target::Leader),
-            site: None,
-            direction: None,
-            delay_ms: None,
-            loss_percent: None,
-            rate_kbit: None,
-            by_s: Some(-60),
-            per_second: None,
-            faults: None,
-        };
+        let step = Step { by_s: Some(-60), ..Step::new(Fault::ClockJump, 1.0, 1.0) };
         assert_eq!(step_label(&step, &[1]), "clock-jump n2 -60 s");
     }
 }

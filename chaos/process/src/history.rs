@@ -29,6 +29,8 @@ pub(crate) struct History {
     pub(crate) balance_ops: Vec<BalanceOp>,
     /// The cluster status as polled from each node.
     pub(crate) views: Vec<ClusterView>,
+    /// The alerts as polled from each node, in time order.
+    pub(crate) alerts: Vec<AlertList>,
     /// Events from all event streams, deduplicated.
     pub(crate) events: Vec<ObservedEvent>,
     /// Each node's memory use before the first fault.
@@ -132,6 +134,15 @@ pub(crate) struct ClusterView {
     pub(crate) nodes: Vec<(String, String, u64)>,
 }
 
+/// The alerts that are up according to one node.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct AlertList {
+    /// When the node answered.
+    pub(crate) at_ms: u64,
+    /// Each alert's kind and subject.
+    pub(crate) alerts: Vec<String>,
+}
+
 /// An event from an event stream.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct ObservedEvent {
@@ -232,6 +243,7 @@ impl History {
     pub(crate) fn missing_observations(&self) -> Vec<String> {
         let seen = [
             (self.views.is_empty(), "no node ever returned a cluster status"),
+            (self.alerts.is_empty(), "no node ever returned its alerts"),
             (self.events.is_empty(), "no event was ever received"),
         ];
         seen.into_iter().filter(|(is_unseen, _)| *is_unseen).map(|(_, what)| what.to_owned()).collect()

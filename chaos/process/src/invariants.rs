@@ -9,6 +9,7 @@ mod comes_back;
 mod fenced_is_silent;
 #[cfg(test)]
 pub(crate) mod fixture;
+mod harm_is_alerted;
 mod hash_equal;
 mod ledger_reconciles;
 mod memory_level;
@@ -44,7 +45,7 @@ pub(crate) struct CheckResult {
 }
 
 /// All invariants.
-pub(crate) const ALL: [Invariant; 16] = [
+pub(crate) const ALL: [Invariant; 17] = [
     Invariant {
         name: "no-acknowledged-write-lost",
         summary: "every acknowledged write is on all nodes",
@@ -116,6 +117,11 @@ pub(crate) const ALL: [Invariant; 16] = [
         name: "service-goes-on",
         summary: "registrations and writes are accepted throughout",
         check: service_goes_on::check,
+    },
+    Invariant {
+        name: "harm-is-alerted",
+        summary: "an alert is up if callers are harmed for 60 s, and none is up before a fault or long after it",
+        check: harm_is_alerted::check,
     },
 ];
 

@@ -90,6 +90,23 @@ impl NetworkMode {
         Ok(true)
     }
 
+    /// Adds nftables rules for a node's traffic in one direction.
+    ///
+    /// # Errors
+    /// The nodes do not run in namespaces, or `nft` fails.
+    pub(crate) fn add_rules(
+        &self,
+        index: usize,
+        direction: Direction,
+        rules: &[String],
+    ) -> anyhow::Result<()> {
+        let NetworkMode::Namespaces { prefix } = self else {
+            anyhow::bail!("this fault needs --namespaces yes, which needs root")
+        };
+        let hook = if direction == Direction::In { "input" } else { "output" };
+        rules.iter().try_for_each(|rule| add_rule(prefix, index, hook, rule))
+    }
+
     /// Sets a node's network link up or down.
     ///
     /// # Errors
@@ -129,10 +146,15 @@ fn filter(prefix: &str, index: usize, chain: &str, side: &str, address: &str) ->
         return inside(&["iptables", "-A", chain, side, address, "-j", "DROP"]);
     }
     let (hook, field) = if chain == "INPUT" { ("input", "saddr") } else { ("output", "daddr") };
-    let base = format!("{{ type filter hook {hook} priority 0 ; }}");
-    inside(&["nft", "add", "table", "ip", "chaos"])?;
-    inside(&["nft", "add", "chain", "ip", "chaos", hook, &base])?;
-    inside(&["nft", "add", "rule", "ip", "chaos", hook, "ip", field, address, "drop"])
+    add_rule(prefix, index, hook, &format!("ip {field} {address} drop"))
+}
+
+fn add_rule(prefix: &str, index: usize, hook: &str, rule: &str) -> anyhow::Result<()> {
+    let commands = format!(
+        "add table ip chaos; add chain ip chaos {hook} {{ type filter hook {hook} priority 0 ; }}; \
+         add rule ip chaos {hook} {rule}"
+    );
+    run_inside(prefix, index, &["nft", &commands])
 }
 
 fn has_nft(prefix: &str, index: usize) -> bool {

@@ -1,8 +1,8 @@
-//! Observes the nodes during a run: polls each node's cluster status five times a second, and follows its event stream,
-//! resuming from the last event after a disconnect.
+//! Observes the nodes during a run: polls each node's cluster status five times a second and its alerts once a second,
+//! and follows its event stream, resuming from the last event after a disconnect.
 
 use crate::api::ApiRequest;
-use crate::history::{ClusterView, ObservedEvent};
+use crate::history::{AlertList, ClusterView, History, ObservedEvent};
 use crate::world::World;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -15,11 +15,13 @@ use std::time::{Duration, Instant};
 #[derive(Default)]
 pub(crate) struct Observed {
     views: Mutex<Vec<ClusterView>>,
+    alerts: Mutex<Vec<AlertList>>,
     events: Mutex<BTreeMap<(u64, u64), ObservedEvent>>,
     stop: AtomicBool,
 }
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
+const ALERT_INTERVAL: Duration = Duration::from_secs(1);
 
 impl Observed {
     /// Stops all observer threads.
@@ -27,12 +29,14 @@ impl Observed {
         self.stop.store(true, Ordering::Relaxed);
     }
 
-    /// Returns the status samples in time order and the events in log order.
-    pub(crate) fn take(self) -> (Vec<ClusterView>, Vec<ObservedEvent>) {
-        let mut views = self.views.into_inner().unwrap_or_else(PoisonError::into_inner);
-        views.sort_by_key(|view| view.at_ms);
-        let events = self.events.into_inner().unwrap_or_else(PoisonError::into_inner);
-        (views, events.into_values().collect())
+    /// Moves the samples into the history in time order, and the events in log order.
+    pub(crate) fn into_history(self, history: &mut History) {
+        history.views = self.views.into_inner().unwrap_or_else(PoisonError::into_inner);
+        history.views.sort_by_key(|view| view.at_ms);
+        history.alerts = self.alerts.into_inner().unwrap_or_else(PoisonError::into_inner);
+        history.alerts.sort_by_key(|list| list.at_ms);
+        history.events =
+            self.events.into_inner().unwrap_or_else(PoisonError::into_inner).into_values().collect();
     }
 
     fn is_stopped(&self) -> bool {
@@ -47,6 +51,23 @@ impl Observed {
                 self.views.lock().unwrap_or_else(PoisonError::into_inner).push(view);
             }
             std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+
+    /// Polls one node's alerts until stopped.
+    pub(crate) fn poll_alerts(&self, world: &World, index: usize, clock: Instant) {
+        let name = |alert: &Value| {
+            let text = |key: &str| alert.get(key).and_then(Value::as_str).unwrap_or_default();
+            format!("{} {}", text("kind"), text("subject"))
+        };
+        while !self.is_stopped() {
+            if let Some(alerts) = world.api(index).items("/v1/alerts") {
+                // A test machine that is short of CPU raises this one rightly, at any time.
+                let alerts = alerts.iter().map(name).filter(|name| !name.starts_with("audio_at_risk "));
+                let list = AlertList { at_ms: ms(clock), alerts: alerts.collect() };
+                self.alerts.lock().unwrap_or_else(PoisonError::into_inner).push(list);
+            }
+            std::thread::sleep(ALERT_INTERVAL);
         }
     }
 

@@ -94,6 +94,7 @@ fn history(
         for index in 0..3 {
             let (world, observed) = (&world, &observed);
             scope.spawn(move || observed.poll_status(world, index, clock));
+            scope.spawn(move || observed.poll_alerts(world, index, clock));
             scope.spawn(move || observed.follow_events(world, index, clock));
         }
         scope.spawn(|| world.keep_site_delay(|| clients.is_stopped()));
@@ -105,7 +106,7 @@ fn history(
     });
     done?;
     clients.into_history(&mut history);
-    (history.views, history.events) = observed.take();
+    observed.into_history(&mut history);
     history.run_errors.extend(history.missing_observations());
     collect(&world, &mut history);
     Ok(history)

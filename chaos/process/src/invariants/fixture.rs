@@ -3,8 +3,8 @@
 
 use super::CheckResult;
 use crate::history::{
-    BalanceOp, ClusterView, FaultRecord, FinalNodeState, History, ObservedEvent, PhoneGroup, Registration,
-    Write, WriteResponse,
+    AlertList, BalanceOp, ClusterView, FaultRecord, FinalNodeState, History, ObservedEvent, PhoneGroup,
+    Registration, Write, WriteResponse,
 };
 use crate::script::Bounds;
 use serde_json::json;
@@ -168,6 +168,7 @@ pub(crate) fn history() -> History {
             BalanceOp { requested_ms: 2_100, reason: String::new(), response: Some((2_150, 1_010_001)) },
         ],
         views: (0..60).map(|n| view(n * 200)).collect(),
+        alerts: (1..=11).map(|second| AlertList { at_ms: second * 1_000, alerts: Vec::new() }).collect(),
         events: vec![event(4_200, "node.down"), event(9_500, "node.up")],
         memory_before_kb: vec![100 * 1024; 3],
         final_states: ["n1", "n2", "n3"].map(final_state).to_vec(),

@@ -35,12 +35,18 @@ const TARGETS: [Target; 6] =
 /// Replaces each `random` step with generated steps.
 pub(super) fn expand_random(steps: &mut Vec<Spanned<Step>>, seed: u64) {
     let mut rng = Rng(seed);
-    let random: Vec<Spanned<Step>> = steps.extract_if(.., |step| step.value.fault == Fault::Random).collect();
+    let is_random =
+        |step: &mut Spanned<Step>| matches!(step.value.fault, Fault::Random | Fault::RandomPartial);
+    let random: Vec<Spanned<Step>> = steps.extract_if(.., is_random).collect();
     for step in random {
         let count = step.value.faults.unwrap_or(1);
         let each_s = step.value.for_s / f64::from(count);
         for number in 0..count {
-            let value = random_step(&mut rng, step.value.at_s + each_s * f64::from(number), each_s);
+            let at_s = step.value.at_s + each_s * f64::from(number);
+            let value = match step.value.fault {
+                Fault::Random => random_step(&mut rng, at_s, each_s),
+                _ => partial_step(&mut rng, seed.wrapping_add(number.into()), at_s, each_s),
+            };
             steps.push(Spanned { value, ..step.clone() });
         }
     }
@@ -58,17 +64,33 @@ fn random_step(rng: &mut Rng, at_s: f64, each_s: f64) -> Step {
     let by_s = rng.pick(&[-7_200, -60, 60, 7_200]);
     let of = |wanted: &[Fault]| wanted.contains(&fault);
     Step {
-        at_s,
-        fault,
-        for_s: each_s / 3.0,
         node,
-        site: None,
         direction: direction.filter(|_| of(&[Fault::OneWay])),
         delay_ms: delay_ms.filter(|_| of(&[Fault::Link, Fault::SlowDisk])),
         loss_percent: loss_percent.filter(|_| of(&[Fault::Link])),
-        rate_kbit: None,
         by_s: by_s.filter(|_| of(&[Fault::ClockJump])),
-        per_second: None,
-        faults: None,
+        ..Step::new(fault, at_s, each_s / 3.0)
+    }
+}
+
+/// Generates one partial fault that lasts a third of its time slot. Successive seeds take the kinds in turn.
+fn partial_step(rng: &mut Rng, turn: u64, at_s: f64, each_s: f64) -> Step {
+    // The first numbers of neighbouring seeds are alike.
+    rng.below(1);
+    let node = rng.pick(&[Target::N1, Target::N2, Target::N3]);
+    let direction = rng.pick(&[None, Some(Direction::In), Some(Direction::Out)]).flatten();
+    let at_node = |fault| Step { node, ..Step::new(fault, at_s, each_s / 3.0) };
+    let filter = |first, last| Step { direction, ports: Some((first, last)), ..at_node(Fault::Ports) };
+    match turn % 10 {
+        0 => Step { direction, ..at_node(Fault::PublicLink) },
+        1 => filter(5_060, 5_060),
+        2 => filter(20_000, 29_999),
+        3 => filter(20_000, 24_999),
+        4 => Step { delay_ms: u32::try_from(500 + rng.below(2_000)).ok(), ..at_node(Fault::SlowDisk) },
+        5 => at_node(Fault::FileLimit),
+        6 => at_node(Fault::RestoredDirectory),
+        7 => at_node(Fault::HalfCarrier),
+        8 => Step { node: None, ..at_node(Fault::HalfCarrier) },
+        _ => Step { node: None, ..at_node(Fault::WrongTrunk) },
     }
 }

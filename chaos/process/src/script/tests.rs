@@ -129,6 +129,17 @@ fn random_faults_are_the_same_for_the_same_seed_and_do_not_overlap() {
 }
 
 #[test]
+fn ten_seeds_in_a_row_have_every_kind_of_partial_fault() {
+    let text = SCRIPT.replace("kill-worker, node: owner, for_s: 5", "random-partial, faults: 1, for_s: 12");
+    let steps: Vec<Step> =
+        (1..=10).flat_map(|seed| Script::parse("x", &text, seed).unwrap().steps()).collect();
+    assert!(steps.iter().all(|step| check_step(step, 20.0).is_ok()));
+    let kinds: std::collections::BTreeSet<String> =
+        steps.iter().map(|step| format!("{:?}", step.fault)).collect();
+    assert_eq!(kinds.len(), 7, "{kinds:?}");
+}
+
+#[test]
 fn a_witness_takes_no_calls_and_only_its_layout_has_a_third_site() {
     let witness = "layout: witness\nworkload:";
     assert_eq!(refused("workload:", witness), (5, "n3 is a witness and takes no calls".to_owned()));

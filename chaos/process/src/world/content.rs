@@ -103,6 +103,11 @@ fn queues_and_conferences(tenant: Tenant, groups: &[Group]) -> String {
     list("queues", queues) + &list("rooms", conferences) + &list("numbers", numbers)
 }
 
+/// The part of the apply file with the trunk to `carrier`.
+pub(crate) fn trunks(carrier: SocketAddrV4) -> String {
+    format!("trunks: [{{name: carrier, proxy: \"sip:{carrier}\", prefixes: [\"+\"]}}]\n")
+}
+
 /// The apply file, with extensions for `calls` calls in each group and a trunk to `carrier`.
 pub(crate) fn apply_file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4) -> String {
     let numbers = || {
@@ -113,7 +118,8 @@ pub(crate) fn apply_file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4
     };
     let mut text = format!(
         "rate_decks: [{{name: retail, currency: USD, rates: [{{prefix: \"+1\", per_minute: \"0.60\"}}]}}]\n\
-         trunks: [{{name: carrier, proxy: \"sip:{carrier}\", prefixes: [\"+\"]}}]\ntenants:\n"
+         {}tenants:\n",
+        trunks(carrier)
     );
     for tenant @ Tenant { name, domain, calls_per_second } in TENANTS {
         let _ = writeln!(
