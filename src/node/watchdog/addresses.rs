@@ -58,8 +58,9 @@ enum AddressBackend {
 struct Commands {
     path: PathBuf,
     last: Option<JoinHandle<()>>,
-    /// When the last `take` of an address failed. A cloud's API fails at times, and nobody else would move the address.
-    failed: Arc<Mutex<BTreeMap<IpAddr, Instant>>>,
+    /// When the last `take` of an address failed, and the pause until the next. A cloud's API fails at times, and nobody
+    /// else would move the address.
+    failed: Arc<Mutex<BTreeMap<IpAddr, (Instant, Duration)>>>,
     /// Dropping an entry ends that address's `take`. A late one would take the address from its next holder.
     takes: BTreeMap<IpAddr, oneshot::Sender<()>>,
 }
@@ -81,8 +82,9 @@ const TICK: Duration = Duration::from_millis(100);
 const WORKER_SILENT: Duration = Duration::from_secs(1);
 /// The timeout for the operator's command.
 const COMMAND_TIMEOUT: Duration = Duration::from_secs(10);
-/// The pause before a failed `take` runs again.
+/// The pause before a failed `take` runs again. It doubles with each failure, because a cloud's API has a quota.
 const COMMAND_RETRY: Duration = Duration::from_secs(1);
+const COMMAND_RETRY_MAX: Duration = Duration::from_secs(30);
 
 impl Addresses {
     pub(super) fn new(config: Option<&Service>) -> Addresses {
@@ -226,7 +228,8 @@ fn log_failure(what: &str, address: IpAddr, done: io::Result<()>) {
 
 impl Commands {
     fn begin(&mut self, verb: &'static str, address: IpAddr) {
-        self.failed.lock().unwrap_or_else(PoisonError::into_inner).remove(&address);
+        let failed_before = self.failed.lock().unwrap_or_else(PoisonError::into_inner).remove(&address);
+        let pause = failed_before.map_or(COMMAND_RETRY, |(_, pause)| (pause * 2).min(COMMAND_RETRY_MAX));
         let (wanted, superseded) = oneshot::channel::<()>();
         match verb {
             "take" => self.takes.insert(address, wanted),
@@ -243,7 +246,10 @@ impl Commands {
                 done = run(&path, verb, address) => done,
             };
             if verb == "take" && done.is_err() {
-                failed.lock().unwrap_or_else(PoisonError::into_inner).insert(address, Instant::now());
+                failed
+                    .lock()
+                    .unwrap_or_else(PoisonError::into_inner)
+                    .insert(address, (Instant::now(), pause));
             }
             log_failure(if verb == "take" { "taken" } else { "left" }, address, done);
         }));
@@ -251,7 +257,7 @@ impl Commands {
 
     fn retry_take(&mut self, address: IpAddr) {
         let failed = self.failed.lock().unwrap_or_else(PoisonError::into_inner).get(&address).copied();
-        if failed.is_some_and(|failed| failed.elapsed() >= COMMAND_RETRY) {
+        if failed.is_some_and(|(at, pause)| at.elapsed() >= pause) {
             self.begin("take", address);
         }
     }
@@ -293,11 +299,24 @@ mod tests {
         assert!(after_take("true", address).await.failed.lock().unwrap().is_empty());
         let mut commands = after_take("false", address).await;
         let later = Instant::now() + Duration::from_secs(3600);
-        assert!(commands.failed.lock().unwrap().insert(address, later).is_some());
+        assert!(commands.failed.lock().unwrap().insert(address, (later, COMMAND_RETRY)).is_some());
         commands.retry_take(address);
         assert!(commands.last.is_none());
-        commands.failed.lock().unwrap().insert(address, Instant::now() - COMMAND_RETRY);
+        commands.failed.lock().unwrap().insert(address, (Instant::now() - COMMAND_RETRY, COMMAND_RETRY));
         commands.retry_take(address);
         assert!(commands.last.is_some());
+    }
+
+    #[tokio::test]
+    async fn the_pause_doubles_with_each_failed_take_up_to_its_limit() {
+        let address = IpAddr::from([192, 0, 2, 11]);
+        let mut commands = after_take("false", address).await;
+        let mut pauses = Vec::new();
+        for _ in 0..7 {
+            pauses.push(commands.failed.lock().unwrap()[&address].1.as_secs());
+            commands.begin("take", address);
+            commands.last.take().unwrap().await.unwrap();
+        }
+        assert_eq!(pauses, [1, 2, 4, 8, 16, 30, 30]);
     }
 }
