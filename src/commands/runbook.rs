@@ -13,9 +13,11 @@ macro_rules! runbooks {
 
 runbooks! {
     "account-blocked",
+    "apply-failed",
     "audio-at-risk",
     "backup-too-old",
     "books-differ",
+    "calls-failing",
     "certificate-expiring",
     "clock-wrong",
     "deleted-by-mistake",
@@ -35,6 +37,7 @@ runbooks! {
     "restore",
     "share-full",
     "site-cut-off",
+    "state-diverged",
     "trunk-failing",
     "work-lost",
 }
