@@ -6,6 +6,7 @@ pub(crate) mod location;
 pub mod numbers;
 pub mod registration;
 pub mod setup;
+pub mod street;
 #[cfg(test)]
 mod tests;
 mod whereabouts;

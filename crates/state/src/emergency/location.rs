@@ -10,6 +10,7 @@ use crate::config::{
     Kind, LiveField, Network, PostalAddress, Reference, Resource, ResourceEnv, ValidationError, check_e164,
     check_email,
 };
+use crate::emergency::street::StreetParts;
 use crate::ids::TenantId;
 use crate::tables::State;
 
@@ -46,6 +47,11 @@ pub struct Location {
     /// administrators are. Example: `["security@acme.example"]`.
     #[n(5)]
     pub notify: Vec<String>,
+    /// Street in parts. The street as carriers get it with the call. Without it, Tandem looks for the house number in
+    /// the address. If omitted, it keeps its value while the address stays the same; an empty object removes it.
+    #[n(6, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub street_parts: Option<StreetParts>,
 }
 
 impl Location {
@@ -85,6 +91,11 @@ impl Resource for Location {
             &mut self.display_name,
             former.and_then(|former| former.display_name.as_ref()),
         );
+        let kept = former
+            .filter(|former| former.address == self.address)
+            .and_then(|former| former.street_parts.clone());
+        self.street_parts =
+            self.street_parts.take().or(kept).filter(|parts| *parts != StreetParts::default());
         Ok(())
     }
 
@@ -93,6 +104,7 @@ impl Resource for Location {
         check_name("name", &self.name)?;
         check_e164("callback", &self.callback)?;
         self.address.check("address")?;
+        self.street_parts.as_ref().map_or(Ok(()), StreetParts::check)?;
         // ISO 3166-1 assigns none of these. `UK` is the common mistake.
         if matches!(self.address.country.as_bytes(), b"UK" | b"EU" | b"AA" | b"ZZ" | [b'Q', b'M'..=b'Z']) {
             return Err(ValidationError::new(

@@ -4,8 +4,9 @@ use std::fmt::Write;
 
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::message::Message;
-use tandem_state::config::PostalAddress;
+use tandem_state::config::{Location, PostalAddress};
 use tandem_state::emergency::EmergencyCall;
+use tandem_state::emergency::street::StreetParts;
 
 use crate::context::NodeContext;
 
@@ -37,8 +38,12 @@ impl Geolocation {
             invite.filter(|_| is_pbx || call.address.is_none()).and_then(|invite| relayed(invite, &id));
         relayed.or_else(|| {
             let entity = format!("pres:{}@{domain}", call.callback.trim_start_matches('+'));
+            let (address, location) =
+                (call.address.as_ref()?, ctx.view.find::<Location>(call.tenant, &call.location));
+            let parts =
+                location.filter(|own| own.address == *address).and_then(|own| own.street_parts.as_ref());
             Some(Geolocation::Value {
-                document: pidf_lo(&entity, call.address.as_ref()?, &ctx.now.cluster.rfc3339()),
+                document: pidf_lo(&entity, (address, parts), &ctx.now.cluster.rfc3339()),
                 id,
             })
         })
@@ -76,18 +81,26 @@ fn relayed(invite: &Message, id: &str) -> Option<Geolocation> {
     })
 }
 
-fn pidf_lo(entity: &str, address: &PostalAddress, time: &str) -> String {
-    let (house, road) = split_street(&address.street);
+fn pidf_lo(entity: &str, (address, parts): (&PostalAddress, Option<&StreetParts>), time: &str) -> String {
+    let (street, left) =
+        parts.map_or_else(|| StreetParts::guess(&address.street), |parts| (parts.clone(), String::new()));
+    let place = format!("{left} {}", address.street_2);
     // In the order of the schema in RFC 5139.
     let elements = [
         ("country", address.country.as_str()),
         ("A1", &address.region),
         ("A3", &address.city),
-        ("RD", road),
-        ("HNO", house),
-        ("LOC", &address.street_2),
+        ("PRD", &street.direction_before),
+        ("RD", &street.road),
+        ("STS", &street.road_type),
+        ("POD", &street.direction_after),
+        ("HNO", &street.house_number),
+        ("HNS", &street.house_suffix),
+        ("LOC", place.trim()),
+        ("FLR", &street.floor),
         ("NAM", &address.name),
         ("PC", &address.postcode),
+        ("UNIT", &street.unit),
     ];
     let mut civic = String::new();
     for (name, text) in elements.into_iter().filter(|(_, text)| !text.is_empty()) {
@@ -104,16 +117,6 @@ fn pidf_lo(entity: &str, address: &PostalAddress, time: &str) -> String {
     )
 }
 
-/// The house number and the road. The number comes first in `4 Park Row`, and last in `Hauptstraße 12a`.
-fn split_street(street: &str) -> (&str, &str) {
-    let (street, is_number) = (street.trim(), |word: &str| word.starts_with(|c: char| c.is_ascii_digit()));
-    let first = street.split_once(' ').filter(|(word, _)| is_number(word) && !word.ends_with('.'));
-    let last =
-        || street.rsplit_once(' ').map(|(road, word)| (word, road)).filter(|(word, _)| is_number(word));
-    let (house, road) = first.or_else(last).unwrap_or(("", street));
-    (house.trim_end_matches(','), road.trim().trim_end_matches(','))
-}
-
 fn escaped(text: &str) -> String {
     // XML has no way to write these two characters.
     let text = text.replace(['\u{fffe}', '\u{ffff}'], "");
@@ -125,11 +128,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_house_number_is_found_before_or_after_the_road() {
-        assert_eq!(split_street("4 Park Row"), ("4", "Park Row"));
-        assert_eq!(split_street("12, rue de Rivoli"), ("12", "rue de Rivoli"));
-        assert_eq!(split_street("Straße des 17. Juni 135a"), ("135a", "Straße des 17. Juni"));
-        assert_eq!(split_street("Rose Cottage"), ("", "Rose Cottage"));
+    fn the_parts_of_a_street_replace_the_guess() {
+        let address = PostalAddress { street: "200 W Elm St".into(), ..PostalAddress::default() };
+        let parts = r#"{"house_number": "200", "direction_before": "W", "road": "Elm", "road_type": "St", "floor": "3"}"#;
+        let parts: StreetParts = serde_json::from_str(parts).unwrap();
+        let expected =
+            "<ca:PRD>W</ca:PRD><ca:RD>Elm</ca:RD><ca:STS>St</ca:STS><ca:HNO>200</ca:HNO><ca:FLR>3</ca:FLR>";
+        assert!(pidf_lo("pres:1@a", (&address, Some(&parts)), "").contains(expected));
+        assert!(
+            pidf_lo("pres:1@a", (&address, None), "").contains("<ca:RD>W Elm St</ca:RD><ca:HNO>200</ca:HNO>")
+        );
     }
 
     #[test]
@@ -139,6 +147,6 @@ mod tests {
             country: "GB".into(),
             ..PostalAddress::default()
         };
-        assert!(pidf_lo("pres:1@a", &address, "").contains("<ca:NAM>A&amp;B &lt;Ltd&gt;</ca:NAM>"));
+        assert!(pidf_lo("pres:1@a", (&address, None), "").contains("<ca:NAM>A&amp;B &lt;Ltd&gt;</ca:NAM>"));
     }
 }
