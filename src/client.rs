@@ -265,6 +265,11 @@ impl Client {
         self.send(Method::POST, path, |request| request).await.map(drop)
     }
 
+    /// Sends a POST with a JSON body, and expects no content.
+    pub(crate) async fn post_order(&self, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
+        self.send(Method::POST, path, |request| request.json(body)).await.map(drop)
+    }
+
     /// Sends a POST without a body and parses the JSON response.
     pub(crate) async fn post_empty<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
         let response = self.send(Method::POST, path, |request| request).await?;

@@ -111,6 +111,9 @@ pub(crate) enum NumbersCommand {
         of: OfTenant,
         /// The DID in E.164 form
         number: String,
+        /// The trunk of the carrier that has the address; emergency calls from the DID try it first
+        #[arg(long, value_name = "NAME")]
+        trunk: Option<String>,
     },
     /// End a number's ageing period now. A supplier's number goes back to the supplier
     #[command(after_help = "Example:\n  tandem numbers end-aging +442079460100")]

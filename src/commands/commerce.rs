@@ -95,9 +95,12 @@ fn numbers(command: NumbersCommand) -> anyhow::Result<()> {
             client.delete(&of.path(&format!("numbers/{}", segment(&number)))).await?;
             print(&format!("released {number}\n"))
         }),
-        NumbersCommand::ConfirmAddress { of, number } => with_client(&of.remote, async |client| {
+        NumbersCommand::ConfirmAddress { of, number, trunk } => with_client(&of.remote, async |client| {
             let path = of.path(&format!("numbers/{}/emergency-registration", segment(&number)));
-            client.post_action(&path).await?;
+            match trunk {
+                Some(trunk) => client.post_order(&path, &serde_json::json!({"trunk": trunk})).await?,
+                None => client.post_action(&path).await?,
+            }
             print(&format!("confirmed the emergency address of {number}\n"))
         }),
         NumbersCommand::EndAging { number, remote } => with_client(&remote, async |client| {

@@ -12,7 +12,7 @@ use tandem_encoding::Record;
 use crate::alerts::{Alert, AlertKind};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_len, invalid};
-use crate::config::{LiveField, Location, Number, NumberSupplier, PostalAddress};
+use crate::config::{LiveField, Location, Number, NumberSupplier, PostalAddress, Trunk};
 use crate::emergency::legacy;
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Reply};
@@ -55,6 +55,9 @@ pub struct AddressRegistration {
     /// When the stage began. `apply` sets it.
     #[n(7)]
     pub since: ClusterTime,
+    /// The trunk of the carrier that has the address, if an operator has named it.
+    #[n(8, since = 6)]
+    pub trunk: String,
 }
 
 /// A DID with the address that its carrier should have.
@@ -91,8 +94,14 @@ fn wanted<'a>(did: &'a Number, locations: &ByCallback<'a>) -> Option<&'a PostalA
     address.filter(|_| did.number.starts_with('+'))
 }
 
-/// The trunk of the supplier that has this DID's emergency address. Another carrier would have to ask for the address.
-pub fn address_trunk<'a>(state: &'a State, did: &str) -> Option<&'a str> {
+/// The trunk of the carrier that has this DID's emergency address: the one that an operator has named, or else its
+/// supplier's. Another carrier would have to ask for the address.
+pub fn address_trunk<'a>(state: &'a State, tenant: TenantId, did: &str) -> Option<&'a str> {
+    if let Some(row) =
+        state.emergency.addresses.get(&(tenant, did.to_owned())).filter(|row| !row.trunk.is_empty())
+    {
+        return Some(&row.trunk);
+    }
     let held = state.numbers.held().get(did).map(|held| &held.supplier).filter(|name| !name.is_empty());
     let supplier = held.or_else(|| Some(&state.range_of(did)?.supplier))?;
     Some(&state.find::<NumberSupplier>(TenantId::PROVIDER, supplier)?.trunk)
@@ -213,8 +222,11 @@ pub(crate) fn apply_report(
     let did = did.ok_or_else(|| {
         invalid("address", reason!(WrongState, "is no longer the emergency address of this DID"))
     })?;
+    if !report.trunk.is_empty() && state.find::<Trunk>(TenantId::PROVIDER, &report.trunk).is_none() {
+        return Err(invalid("trunk", reason!(UnknownReference, "is not a trunk")));
+    }
     // An operator's confirmation can overtake the job.
-    if did.stage() == Some(RegistrationStage::Registered) {
+    if did.stage() == Some(RegistrationStage::Registered) && report.trunk.is_empty() {
         return Ok(Reply::Done);
     }
     if report.stage == RegistrationStage::Registered {

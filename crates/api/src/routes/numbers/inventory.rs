@@ -10,7 +10,7 @@ use axum::extract::{FromRequest, Request};
 use serde::Deserialize;
 use tandem_state::commerce::{Action, InventoryEntry, InventoryQuery, NumberState};
 use tandem_state::config::{PostalAddress, check_e164};
-use tandem_state::emergency::registration::{DidAddress, RegistrationStage};
+use tandem_state::emergency::registration::{AddressRegistration, DidAddress, RegistrationStage};
 use tandem_state::names::fold;
 use tandem_state::{Command, State};
 use utoipa::{IntoParams, ToSchema};
@@ -149,6 +149,9 @@ struct AddressConfirmation {
     /// Address. The address that you have registered. If the DID has another one by now, the request is refused with
     /// 409. If omitted, the DID's present address is confirmed.
     address: Option<PostalAddress>,
+    /// Trunk. The trunk of the carrier that has the address. Emergency calls that present the DID try it first. If
+    /// omitted, it is the trunk of the DID's supplier. Example: `"carrier"`.
+    trunk: Option<String>,
 }
 
 /// A confirmation, whose body may be omitted.
@@ -190,7 +193,10 @@ async fn confirm_emergency_address(
     if body.address.is_some_and(|named| named != report.address) {
         return Err(Problem::conflict(format!("{number} has another emergency address by now")));
     }
-    let command = Command::RegisterAddress(Box::new(report));
+    let command = Command::RegisterAddress(Box::new(AddressRegistration {
+        trunk: body.trunk.unwrap_or_default(),
+        ..report
+    }));
     Ok(NoContent { position: execute(&api, &session, key, command).await?.position })
 }
 

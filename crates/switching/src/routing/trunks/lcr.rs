@@ -118,7 +118,7 @@ pub(crate) fn candidates<'a>(
         .map(|candidate| candidate.prefix_length)
         .max();
     let has_address =
-        caller.own.filter(|_| is_emergency).and_then(|own| address_trunk(ctx.view, &own.number));
+        caller.own.filter(|_| is_emergency).and_then(|own| address_trunk(ctx.view, tenant, &own.number));
     let rank = |candidate: &TrunkCandidate<'a>| {
         let length = Reverse(candidate.cost.and(priced).unwrap_or(candidate.prefix_length));
         // Costs that lack an exchange rate come after the others, by currency.
