@@ -10,3 +10,4 @@ mod lcr;
 mod locations;
 mod outage;
 mod pbx;
+mod service_numbers;

@@ -86,6 +86,7 @@ async fn a_reseller_cannot_give_a_customer_anything_at_the_providers_expense() {
         ("limits", json!({"calls": 11})),
         ("recording", json!({})),
         ("dial_rules", json!({"country": "44", "emergency": ["118118"]})),
+        ("dial_rules", json!({"country": "44", "service_numbers": ["111", "84433"]})),
         ("domain", json!("192.0.2.1")),
     ] {
         let reply = node.send("PUT", SHOP, &rita, shop(&json!({field: value}))).await;

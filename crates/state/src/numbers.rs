@@ -10,6 +10,8 @@ pub(crate) mod inventory;
 mod legacy;
 pub(crate) mod pattern;
 pub(crate) mod range;
+pub(crate) mod region;
+pub mod service;
 pub(crate) mod supplier;
 
 use crate::config::{Common, Kind, Number, NumberSupplier, Resource};

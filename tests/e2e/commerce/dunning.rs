@@ -81,6 +81,7 @@ fn a_suspended_tenant_can_call_for_an_emergency_and_calls_out_as_soon_as_it_has_
     let mut refused = ann.call("02079460123");
     ann.expect(&mut refused, 403);
     assert_call_connects(&mut ann, &mut carrier, "999");
+    assert_call_connects(&mut ann, &mut carrier, "116123");
     assert_eq!(by_card.pay(&json!({"invoice": invoice["number"]}))["amount"], invoice["total"]);
     assert_call_connects(&mut ann, &mut carrier, "02079460123");
     assert_is_settled(&by_card);

@@ -3,7 +3,10 @@
 
 use std::net::IpAddr;
 
-use tandem_state::config::{AccountSettings, Issuer, Limits, Plan, RateDeck, RecordingQuota, Tenant};
+use tandem_state::config::{
+    AccountSettings, DialRules, Issuer, Limits, Plan, RateDeck, RecordingQuota, Tenant,
+};
+use tandem_state::numbers::service;
 use tandem_state::{NumberClass, TenantId};
 
 use super::{Customer, is_deck_offered, is_plan_offered};
@@ -152,6 +155,19 @@ impl Customer<'_> {
         };
         if let Some(number) = rules.emergency.iter().find(|number| !is_known(number)) {
             let why = format!("{number} is not a known emergency number; ask your provider to add it");
+            return Err(Problem::invalid("dial_rules", why));
+        }
+        // An unknown short number could cost the provider more than the country's ordinary rate.
+        let by_default = Tenant {
+            dial_rules: Some(DialRules { service_numbers: None, ..rules.clone() }),
+            ..wanted.clone()
+        };
+        let is_priced = |number: &String| {
+            service::cost(&by_default, number).is_some()
+                || granted().any(|rules| rules.service_numbers.iter().flatten().any(|known| known == number))
+        };
+        if let Some(number) = rules.service_numbers.iter().flatten().find(|number| !is_priced(number)) {
+            let why = format!("{number} is not a known service number; ask your provider to add it");
             return Err(Problem::invalid("dial_rules", why));
         }
         // The customer's country decides which calls are domestic, also for the reseller's own `allow`.

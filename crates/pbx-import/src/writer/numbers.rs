@@ -51,7 +51,8 @@ impl Plan<'_> {
             _ => ("00", "0"),
         };
         let (country, international, national) = (pbx.country.clone(), international.into(), national.into());
-        let rules = DialRules { country, international, national, emergency: Vec::new() };
+        let rules =
+            DialRules { country, international, national, emergency: Vec::new(), service_numbers: None };
         let mut plan =
             Plan { rules: Some(rules).filter(|_| !pbx.country.is_empty()), outbound: &pbx.dial_rules };
         // A list replaces the country's numbers, so it is written only if the source has further ones.

@@ -184,7 +184,15 @@ impl Commerce {
         let may_be_callback = direction == CallDirection::Inbound
             && (customer.callback_until.is_some_and(|until| common.time < until)
                 || emergency.calls().of_tenant(tenant).next().is_some());
-        customer.standing() >= Standing::Suspended && !may_be_callback && !common.is_emergency(tenant, to)
+        let is_free_service = || {
+            direction == CallDirection::Outbound
+                && !crate::emergency::legacy::suspends_free_services(common)
+                && crate::numbers::service::is_free(common, tenant, to)
+        };
+        customer.standing() >= Standing::Suspended
+            && !may_be_callback
+            && !common.is_emergency(tenant, to)
+            && !is_free_service()
     }
 
     pub(crate) fn allow_emergency_callback(&mut self, common: &Common, tenant: TenantId) {

@@ -8,3 +8,10 @@ crate::before_version! { 5:
     /// An address is registered when its number is delivered, and the result is not stored.
     pub fn registers_only_with_order;
 }
+
+crate::before_version! { 6:
+    /// The default emergency numbers depend on the calling code alone, and most codes have only 112.
+    pub(super) fn knows_no_regions;
+    /// A suspended tenant cannot call a free service number.
+    pub(crate) fn suspends_free_services;
+}

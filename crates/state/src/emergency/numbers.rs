@@ -5,9 +5,10 @@ use tandem_callflow::reason;
 use crate::config::{Common, DialRules, Number, SharedMailbox, Tenant, ValidationError};
 use crate::emergency::legacy;
 use crate::ids::TenantId;
+use crate::numbers::region::Region;
 use crate::tables::State;
 
-/// A country's numbers for police, fire and ambulance, by its calling code. 933 tests an address in North America.
+/// The numbers that a calling code has in every state machine version. 933 tests an address in North America.
 fn of_country(code: &str) -> &'static [&'static str] {
     match code {
         "1" => &["911", "933"],
@@ -62,10 +63,32 @@ fn outside_line_prefixes(rules: &DialRules) -> &'static [&'static str] {
     if rules.country == "1" { &["9"] } else { &["9", "0"] }
 }
 
-/// The emergency numbers that the rules list, or else those of their country.
+/// The emergency numbers that the rules list, or else those of their calling code. Only these keep a tenant from using
+/// the same digits for something else.
 pub fn of_rules(rules: &DialRules) -> impl Iterator<Item = &str> {
     let defaults = if rules.emergency.is_empty() { of_country(&rules.country) } else { &[] };
     rules.emergency.iter().map(String::as_str).chain(defaults.iter().copied())
+}
+
+/// All emergency numbers of a tenant: [`of_rules`], and without a list the further ones of its region.
+pub fn of_tenant<'a>(common: &Common, config: &'a Tenant) -> impl Iterator<Item = &'a str> + use<'a> {
+    let rules = config.dial_rules.as_ref();
+    let has_region =
+        rules.is_some_and(|rules| rules.emergency.is_empty()) && !legacy::knows_no_regions(common);
+    let region = has_region.then(|| Region::of(config)).flatten();
+    let is_further =
+        move |number: &&str| !rules.is_some_and(|rules| of_country(&rules.country).contains(number));
+    let further = region.into_iter().flat_map(|region| &region.emergency).map(|number| -> &'a str { number });
+    rules.into_iter().flat_map(of_rules).chain(further.filter(is_further))
+}
+
+/// Whether `dialled` is an emergency number that a tenant must not use for something else.
+pub fn is_reserved(common: &Common, tenant: TenantId, dialled: &str) -> bool {
+    let rules = common.tenant(tenant).and_then(|config| config.dial_rules.as_ref());
+    let number = resolve(common, tenant, dialled);
+    rules
+        .zip(number)
+        .is_some_and(|(rules, number)| of_rules(rules).any(|one| one == number || one == dialled))
 }
 
 /// The number for the carrier, if `dialled` is an emergency number of the tenant. A listed number always is one, also
@@ -78,7 +101,7 @@ pub fn resolve<'a>(common: &'a Common, tenant: TenantId, dialled: &'a str) -> Op
     if legacy::knows_only_listed_numbers(common) {
         return is_listed.then_some(dialled);
     }
-    let is_known = |number: &str| of_rules(rules).any(|known| known == number);
+    let is_known = |number: &str| of_tenant(common, config).any(|known| known == number);
     let is_national = |number: &str| of_country(&rules.country).contains(&number);
     let rest = config.outside_prefix.as_deref().and_then(|prefix| dialled.strip_prefix(prefix));
     let usual = outside_line_prefixes(rules).iter().filter_map(|prefix| dialled.strip_prefix(prefix));
@@ -91,14 +114,18 @@ pub fn resolve<'a>(common: &'a Common, tenant: TenantId, dialled: &'a str) -> Op
     }
     let number =
         Some(dialled).filter(|dialled| is_known(dialled)).or_else(|| bare.find(|bare| is_known(bare)));
-    let number = number.or_else(|| by_rule(config, dialled)).or_else(|| by_rule(config, rest?))?;
-    (!is_internal(common, tenant, dialled)).then_some(number)
+    let number =
+        number.or_else(|| by_rule(common, config, dialled)).or_else(|| by_rule(common, config, rest?))?;
+    let is_further = of_rules(rules).all(|known| known != number);
+    let is_mailbox = || common.find::<SharedMailbox>(tenant, dialled).is_some();
+    let is_taken = is_internal(common, tenant, dialled) || (is_further && is_mailbox());
+    (!is_taken).then_some(number)
 }
 
 /// The emergency number that an outbound rule makes of `dialled`. A call's E.164 number never counts as one.
-fn by_rule<'a>(config: &'a Tenant, dialled: &str) -> Option<&'a str> {
+fn by_rule<'a>(common: &Common, config: &'a Tenant, dialled: &str) -> Option<&'a str> {
     let (_, rewritten) = config.matching_rule(dialled).filter(|_| !dialled.starts_with('+'))?;
-    of_rules(config.dial_rules.as_ref()?).find(|known| *known == rewritten)
+    of_tenant(common, config).find(|known| *known == rewritten)
 }
 
 /// Refuses an emergency number in a field. Callers check only values that are new, so that a later change of the dial
@@ -109,7 +136,7 @@ pub(crate) fn check_not_emergency(
     field: &'static str,
     number: &str,
 ) -> Result<(), ValidationError> {
-    if common.is_emergency(tenant, number) {
+    if is_reserved(common, tenant, number) {
         return Err(ValidationError::new(
             field,
             reason!(BadNumber, "must not use the emergency number {number}"),
@@ -128,9 +155,53 @@ pub(super) fn clashes(state: &State, tenant: TenantId, rules: &DialRules) -> Vec
     let own = state.tenant(tenant).and_then(|config| config.outside_prefix.as_deref());
     let own = own.filter(|own| usual.iter().all(|one| one != own));
     let prefixes = || own.into_iter().chain([""]).chain(usual.iter().copied());
-    let all = of_rules(rules).flat_map(|number| prefixes().map(move |prefix| format!("{prefix}{number}")));
+    let numbers = state.tenant(tenant).into_iter().flat_map(|config| of_tenant(state, config));
+    let all = numbers.flat_map(|number| prefixes().map(move |prefix| format!("{prefix}{number}")));
     let internal = all.filter(|number| {
         is_internal(state, tenant, number) || state.find::<SharedMailbox>(tenant, number).is_some()
     });
     internal.map(|number| (number.clone(), state.is_emergency(tenant, &number))).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Command;
+    use crate::config::{ConfigChange, Extension};
+    use crate::fixture;
+
+    fn state(country: &str, timezone: &str, version: u16) -> State {
+        let mut state = fixture::leased().at_version(version);
+        let dial_rules = Some(DialRules { country: country.into(), ..DialRules::default() });
+        let acme =
+            Tenant { dial_rules, timezone: timezone.into(), ..state.tenant(TenantId(1)).unwrap().clone() };
+        let own = Extension { number: "990".into(), ..state.extension(TenantId(1), "101").unwrap().clone() };
+        let changes = vec![ConfigChange::tenant(acme), ConfigChange::put("acme", own)];
+        let applied = fixture::run(&mut state, fixture::propose(1, 900, Command::Configure { changes }));
+        assert!(applied.outcomes.iter().all(Result::is_ok), "{:?}", applied.outcomes);
+        state
+    }
+
+    #[test]
+    fn a_region_adds_its_numbers_from_version_6_and_takes_none_away() {
+        for (country, timezone, number, before, after) in [
+            ("507", "America/Panama", "911", false, true),
+            ("507", "America/Panama", "112", true, true),
+            ("212", "Africa/Casablanca", "15", false, true),
+            ("1", "America/Port_of_Spain", "999", false, true),
+            ("1", "America/Port_of_Spain", "911", true, true),
+            ("1", "America/Port_of_Spain", "990", false, false),
+            ("1", "America/Barbados", "211", false, true),
+            ("1", "America/New_York", "211", false, false),
+        ] {
+            let is_emergency = |version| state(country, timezone, version).is_emergency(TenantId(1), number);
+            assert_eq!([5, 6].map(is_emergency), [before, after], "{number} in {timezone}");
+        }
+    }
+
+    #[test]
+    fn a_regions_further_number_stays_free_for_a_ring_group() {
+        let state = state("1", "America/New_York", 6);
+        assert_eq!(["911", "112"].map(|number| is_reserved(&state, TenantId(1), number)), [true, false]);
+    }
 }

@@ -141,7 +141,8 @@ fn a_schedule_learns_of_today_and_yesterday() {
 fn the_closest_pattern_decides_in_any_notation() {
     let mut state = started();
     let (country, international, national) = ("44".into(), "00".into(), "0".into());
-    let dial_rules = Some(DialRules { country, international, national, emergency: Vec::new() });
+    let dial_rules =
+        Some(DialRules { country, international, national, emergency: Vec::new(), service_numbers: None });
     state.common.put_resource(ACME, Tenant { dial_rules, ..tenant("acme") });
     let patterns = ["+442079460123", "+44207946012*", "020 7946*", "+44*", "anonymous", "1*"];
     let patterns = patterns.map(|pattern| (pattern.to_owned(), String::new()));

@@ -12,9 +12,17 @@ const NANP_LENGTH: usize = "+12125550100".len();
 /// A dialled number that is not an internal one.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ExternalNumber<'a> {
-    /// In E.164 form, or a short number for the tenant's own trunks.
+    /// In E.164 form, a service number, or a short number for the tenant's own trunks.
     pub number: String,
     pub rule: Option<&'a OutboundRule>,
+}
+
+impl ExternalNumber<'_> {
+    /// The cost of a [service number](super::service), which is the only short number without a rule.
+    pub fn service_cost(&self, common: &Common, tenant: TenantId) -> Option<super::service::ServiceCost> {
+        let config = common.tenant(tenant).filter(|_| self.rule.is_none() && is_short(&self.number))?;
+        super::service::cost(config, &self.number)
+    }
 }
 
 /// Whether the text is a short code or an extension number of another system.

@@ -52,6 +52,7 @@ mod tests {
             international: "00".into(),
             national: "0".into(),
             emergency: vec!["999".into()],
+            service_numbers: None,
         }
     }
 

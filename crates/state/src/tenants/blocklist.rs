@@ -83,7 +83,13 @@ mod tests {
 
     fn blocking(entries: &[&str]) -> Tenant {
         let (country, international, national) = ("44".into(), "00".into(), "0".into());
-        let dial_rules = Some(DialRules { country, international, national, emergency: Vec::new() });
+        let dial_rules = Some(DialRules {
+            country,
+            international,
+            national,
+            emergency: Vec::new(),
+            service_numbers: None,
+        });
         let mut acme = Tenant { dial_rules, ..tenant("acme") };
         acme.change_blocklist(&entries.iter().map(ToString::to_string).collect::<Vec<_>>(), &[]);
         acme

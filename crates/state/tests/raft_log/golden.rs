@@ -9,7 +9,7 @@ use std::fmt::Write;
 use std::fs;
 use std::path::PathBuf;
 
-use crate::{sample_log, sample_log_v3, sample_log_v4, sample_log_v5};
+use crate::{sample_log, sample_log_v3, sample_log_v4, sample_log_v5, sample_log_v6};
 
 use tandem_callflow::Step;
 use tandem_encoding::{ApplyVersion, DecodeError, Record, decode, encode};
@@ -37,13 +37,14 @@ fn hex(bytes: &[u8]) -> String {
 }
 
 /// A sample log for each state machine version.
-fn sample_logs() -> [(&'static str, Vec<Batch>); 5] {
+fn sample_logs() -> [(&'static str, Vec<Batch>); 6] {
     [
         ("v1", sample_log::entries()),
         ("v2", sample_log::entries_v2()),
         ("v3", sample_log_v3::entries()),
         ("v4", sample_log_v4::entries()),
         ("v5", sample_log_v5::entries()),
+        ("v6", sample_log_v6::entries()),
     ]
 }
 

@@ -64,6 +64,7 @@ fn tenant(name: &str) -> Tenant {
             international: "00".into(),
             national: "0".into(),
             emergency,
+            service_numbers: None,
         }),
         account: None,
         reseller: String::new(),

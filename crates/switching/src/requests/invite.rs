@@ -9,6 +9,7 @@ use tandem_sip::message::Message;
 use tandem_state::bounds::EXTENSION_CALLS;
 use tandem_state::config::{CodeTable, Extension, Trunk, blocking_entry};
 use tandem_state::emergency::EmergencyCall;
+use tandem_state::numbers::service;
 use tandem_state::{
     Call as CallRecord, CallDirection, CallId, Cause, InteractionId, LegId, Party, RefusedCall, State,
     TenantId,
@@ -187,7 +188,8 @@ impl RequestHandler {
         match self.route_extension_call(ctx, &user, &dialled, &request) {
             Ok(route) => self.accept_call(ctx, user, route, request, None),
             Err((to, cause)) => {
-                let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some();
+                let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some()
+                    || service::dialled(ctx.view, user.tenant, &to.number).is_some();
                 let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
                 self.reject_invite(ctx, request, &user, (direction, to, None), cause);
             }
@@ -391,7 +393,9 @@ impl RequestHandler {
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
         let route = routed.map_err(|refused| (refused.to, refused.cause))?;
-        let is_free = route.direction != CallDirection::Outbound || is_emergency;
+        let is_free = route.direction != CallDirection::Outbound
+            || is_emergency
+            || service::is_free(ctx.view, user.tenant, &route.to.number);
         let Some(own) = own.filter(|own| own.asks_pin && !is_free) else { return Ok(route) };
         // Tandem answers and collects the PIN before it dials out.
         let to = Party { number: called.to_owned(), name: "PIN".to_owned() };

@@ -12,6 +12,7 @@ use tandem_state::config::{
 use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
 use tandem_state::hours::Circumstances;
 use tandem_state::numbers::dial_plan::{ExternalNumber, is_short};
+use tandem_state::numbers::service::{self, ServiceCost};
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
 use super::{dial_plan, targets};
@@ -98,14 +99,20 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     }
     match ctx.view.commerce.standing(&ctx.view.common, tenant) {
         Standing::Active => {}
-        Standing::Restricted => {
-            steps.push(("account", "restricted: no outbound calls but emergency calls".to_owned()))
-        }
+        Standing::Restricted => steps.push((
+            "account",
+            "restricted: no outbound calls but emergency calls and free service numbers".to_owned(),
+        )),
         Standing::Suspended | Standing::Terminated => {
-            steps.push(("account", "suspended: only emergency calls".to_owned()))
+            steps.push(("account", "suspended: only emergency calls and free service numbers".to_owned()))
         }
     }
-    match dial_plan::external(ctx.view, tenant, dialled) {
+    let external = dial_plan::external(ctx.view, tenant, dialled)
+        .or_else(|| service::dialled(ctx.view, tenant, dialled));
+    let is_external = external.is_some();
+    let is_free =
+        external.as_ref().is_some_and(|one| one.service_cost(ctx.view, tenant) == Some(ServiceCost::Free));
+    match external {
         Some(external) if is_emergency => {
             steps.push(("number", format!("{dialled} is an emergency number: no limits or charges apply")));
             explain_location(ctx, &mut steps, tenant, phone);
@@ -122,6 +129,14 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
                 &external,
             );
         }
+        Some(external) if is_free => {
+            let number = &external.number;
+            steps.push((
+                "number",
+                format!("{dialled} is the free service number {number}: it needs no rate or credit"),
+            ));
+            explain_trunks(ctx, &mut steps, (tenant, from), rated_call(ctx, tenant, from, number), &external);
+        }
         Some(external) => {
             steps.push(("number", format!("{dialled} is the external number {}", external.number)));
             explain_options(ctx, &mut steps, tenant, from, options);
@@ -130,8 +145,7 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         }
         None => steps.push(("number", own(ctx, tenant, dialled))),
     }
-    let is_external = routing::external_number(ctx.view, tenant, dialled).is_some();
-    let asks_pin = is_external && !is_emergency && extension.is_some_and(|own| own.asks_pin);
+    let asks_pin = is_external && !is_emergency && !is_free && extension.is_some_and(|own| own.asks_pin);
     let is_locked = asks_pin && ctx.view.is_pin_locked(tenant, from, from);
     if is_locked {
         steps.push((
@@ -192,7 +206,7 @@ fn explain_outbound(
             if rule.trunks.is_empty() { "least-cost routing".to_owned() } else { rule.trunks.join(", ") };
         ("rule", format!("the outbound rule {} applies, and uses {trunks}", rule.pattern))
     }));
-    let classed = rating::classed_number(ctx.view, tenant, &external.number);
+    let classed = rating::classed_number(ctx.view, tenant, external);
     let call = rated_call(ctx, tenant, shown, &classed);
     explain_rating(ctx, steps, tenant, payer, call);
     explain_trunks(ctx, steps, (tenant, payer), call, external);

@@ -15,8 +15,10 @@ use tandem_state::billing::money::{Money, Tariff};
 use tandem_state::billing::origin::CallOrigin;
 use tandem_state::billing::rates::Rates;
 use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
+use tandem_state::numbers::dial_plan::ExternalNumber;
+use tandem_state::numbers::service::ServiceCost;
 use tandem_state::{
-    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S, ResellerCharge,
+    Cause, Cdr, Charge, ClusterTime, FileHash, NumberClass, PriceStep, RESERVATION_S, ResellerCharge, State,
     TenantId, WHOLE_TENANT,
 };
 
@@ -141,14 +143,31 @@ pub(crate) fn own_trunk_charge(
     Ok(Some(Charge { reseller_charge: resold.map(Box::new), ..free() }))
 }
 
-/// The E.164 number whose class applies to a call. A short number is domestic, unless it starts with 1 as service
-/// numbers do, such as the premium-rate 118118.
-pub(crate) fn classed_number(view: &tandem_state::State, tenant: TenantId, number: &str) -> String {
+/// The E.164 number whose class applies to a call. A short number on a tenant's own trunk is domestic, unless it starts
+/// with 1 as service numbers do, such as the premium-rate 118118.
+pub(crate) fn classed_number(view: &State, tenant: TenantId, external: &ExternalNumber<'_>) -> String {
+    let number = external.number.as_str();
     if number.starts_with('+') {
         return number.to_owned();
     }
-    let service = if number.starts_with('1') { number } else { "" };
-    format!("+{}{service}", view.tenant(tenant).map_or("", home))
+    let is_service = number.starts_with('1') || external.rule.is_none();
+    format!("+{}{}", view.tenant(tenant).map_or("", home), if is_service { number } else { "" })
+}
+
+/// The number as a carrier's rate deck has it: a charged service number follows its country's calling code.
+pub(crate) fn carriers_number(view: &State, tenant: TenantId, external: &ExternalNumber<'_>) -> String {
+    match external.service_cost(view, tenant) {
+        Some(ServiceCost::Charged | ServiceCost::Premium) => classed_number(view, tenant, external),
+        Some(ServiceCost::Free) | None => external.number.clone(),
+    }
+}
+
+/// Whether the tenant has an account that allows premium-rate numbers, and the extension's own list does too.
+pub(crate) fn allows_premium(view: &State, tenant: TenantId, caller: &str) -> bool {
+    let account = view.tenant(tenant).and_then(|config| config.account.as_deref());
+    let own = view.extension(tenant, caller).and_then(|extension| extension.allow.as_ref());
+    account.is_some_and(|terms| terms.allow.contains(&NumberClass::Premium))
+        && own.is_none_or(|allow| allow.contains(&NumberClass::Premium))
 }
 
 /// The charge for an inbound call to the tenant's DID; `None` if neither the tenant nor its reseller pays.
@@ -311,7 +330,14 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>
             inbound_price(ctx, config, payer, call, answer).ok()?.unwrap_or_default()
         } else {
             let (deck, at) = (&terms_of(ctx, payer)?.rate_deck, PricedAt::current_rates(ctx, answer));
-            price_at(ctx, config, deck, rated_call(ctx, cdr), at).ok()?.filter(|price| !price.rate.barred)?
+            let to = classed_number(
+                ctx.view,
+                cdr.tenant,
+                &ExternalNumber { number: cdr.to.number.clone(), rule: None },
+            );
+            price_at(ctx, config, deck, RatedCall { to: &to, ..rated_call(ctx, cdr) }, at)
+                .ok()?
+                .filter(|price| !price.rate.barred)?
         };
         let (tariff, price_changes) = (price.rate.tariff(), price.price_changes);
         let charge =

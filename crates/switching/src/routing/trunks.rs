@@ -25,6 +25,7 @@ use tandem_sip::method::Method;
 use tandem_state::bounds::truncate;
 use tandem_state::calls::legacy;
 use tandem_state::config::{CallOptions, Login, Network, Number, Proxy, Trunk};
+use tandem_state::numbers::service;
 use tandem_state::{CarrierRate, CarrierResponse, Cause, Charge, Flow, Party, State, TenantId, Transport};
 
 use crate::context::NodeContext;
@@ -137,7 +138,9 @@ pub(crate) fn route_for_caller(
     if let Some(slot) = feature_codes::dialled_slot(ctx.view, tenant, dialled) {
         return feature_codes::park(ctx.view, tenant, from, slot);
     }
-    match routing::dial_plan::external(ctx.view, tenant, dialled) {
+    // A forward, a ring group or an IVR whose extension is gone must not send its callers to a public service.
+    let service = || service::dialled(ctx.view, tenant, dialled).filter(|_| caller.is_dialled);
+    match routing::dial_plan::external(ctx.view, tenant, dialled).or_else(service) {
         Some(external) => outbound::route_outbound(ctx, tenant, caller, &external),
         None => {
             let Caller { is_private, diversions, .. } = caller;

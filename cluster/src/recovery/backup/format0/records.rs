@@ -87,7 +87,7 @@ structs! {
         calls, calls_per_second, registrations; storage_mb, sms_per_day, mails_per_day, speech_per_day, customers_calls,
         customers_calls_per_second, customers_registrations, customers_storage_mb, customers_sms_per_day
     }
-    DialRules { country, international, national, emergency }
+    DialRules { country, international, national, emergency; service_numbers }
     Digests { md5, sha256 }
 }
 

@@ -52,7 +52,7 @@ pub struct EmergencyCallView {
 
 impl EmergencyView {
     pub(crate) fn of(view: &State, tenant: TenantId, config: &Tenant) -> EmergencyView {
-        let all = config.dial_rules.iter().flat_map(numbers::of_rules);
+        let all = numbers::of_tenant(view, config);
         let mut calls: Vec<&EmergencyCall> = view.emergency.calls().of_tenant(tenant).collect();
         calls.sort_by_key(|call| std::cmp::Reverse(call.at));
         EmergencyView {

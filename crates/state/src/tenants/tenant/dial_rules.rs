@@ -30,7 +30,15 @@ pub struct DialRules {
     #[n(4)]
     #[serde(default)]
     pub emergency: Vec<String>,
+    /// Service numbers. Up to 200 public short numbers of 2 to 6 digits, which reach the carrier as dialled. Internal
+    /// numbers come first. If omitted, those of the country apply, without its premium-rate ones. Example:
+    /// `["101","111","116123"]`.
+    #[n(5, since = 6)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service_numbers: Option<Vec<String>>,
 }
+
+const SERVICE_NUMBERS_MAX: usize = 200;
 
 impl DialRules {
     pub(super) fn check(&self) -> Result<(), ValidationError> {
@@ -65,6 +73,14 @@ impl DialRules {
                 BadList,
                 "emergency is not a list of at most 16 numbers of 1 to 8 digits",
                 was = "emergency is no list of at most 16 numbers of 1 to 8 digits"
+            ));
+        }
+        let is_short = |number: &String| number.len() >= 2 && digits(number, 6);
+        let services = self.service_numbers.as_deref().unwrap_or_default();
+        if services.len() > SERVICE_NUMBERS_MAX || !services.iter().all(is_short) {
+            return error(reason!(
+                BadList,
+                "service_numbers is not a list of at most {SERVICE_NUMBERS_MAX} numbers of 2 to 6 digits"
             ));
         }
         Ok(())

@@ -9,6 +9,7 @@ fn valid_values_pass() {
         international: "00".into(),
         national: "0".into(),
         emergency: vec!["999".into(), "112".into()],
+        service_numbers: None,
     };
     let dials = Tenant { dial_rules: Some(rules), ..tenant("acme") };
     assert_eq!(dials.check(), Ok(()));

@@ -9,6 +9,7 @@ use tandem_state::billing::rates::TYPICAL_CALL_S;
 use tandem_state::config::{RateDeck, Trunk};
 use tandem_state::emergency::registration::address_trunk;
 use tandem_state::numbers::dial_plan::ExternalNumber;
+use tandem_state::numbers::service::ServiceCost;
 use tandem_state::{Call, Cause, Charge, LegDirection, LegRecord, State, TenantId};
 
 use super::as_presented;
@@ -66,13 +67,16 @@ pub(super) fn matching_trunks<'a>(
     let (number, named) = (external.number.as_str(), named_by(external));
     let country = emergency_country(ctx.view, tenant, number);
     let is_from_old_system = fallback::is_from_old_system(ctx.view, tenant, caller.source);
+    // A service number takes the trunks of its country.
+    let rules = config.dial_rules.as_ref().filter(|_| external.service_cost(ctx.view, tenant).is_some());
+    let home = rules.map(|rules| format!("+{}", rules.country));
     let fits = |trunk: &Trunk| match &country {
         _ if !trunk.serves(&config.name) => None,
         Some(country) => {
             trunk.takes_emergency_calls(config).then(|| trunk.outbound_prefix_len(country).unwrap_or(0))
         }
         None if is_from_old_system && config.fallback_trunk.as_ref() == Some(&trunk.name) => None,
-        None if named.is_empty() => trunk.outbound_prefix_len(number),
+        None if named.is_empty() => trunk.outbound_prefix_len(home.as_deref().unwrap_or(number)),
         None if !named.contains(&trunk.name) => None,
         // A short number has no price, so only the tenant's own carrier can take it.
         None if !number.starts_with('+') => trunk.tenant.is_some().then_some(0),
@@ -102,10 +106,12 @@ pub(crate) fn candidates<'a>(
     let number = external.number.as_str();
     let is_emergency = ctx.view.is_emergency(tenant, number);
     let currency = ctx.view.tenant(tenant).map_or("", |config| config.currency.as_str());
+    let is_free = external.service_cost(ctx.view, tenant) == Some(ServiceCost::Free);
+    let priced_number = rating::carriers_number(ctx.view, tenant, external);
     let candidate = |(prefix_length, trunk): (usize, &'a Trunk)| {
-        let call = as_presented(trunk, caller, number);
+        let call = as_presented(trunk, caller, &priced_number);
         let (cost, skip_reason) =
-            if is_emergency { (None, None) } else { evaluate(ctx, tenant, trunk, call, charge) };
+            if is_emergency || is_free { (None, None) } else { evaluate(ctx, tenant, trunk, call, charge) };
         TrunkCandidate { trunk, prefix_length, cost, skip_reason }
     };
     let mut candidates: Vec<TrunkCandidate<'_>> =

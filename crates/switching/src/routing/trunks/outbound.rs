@@ -3,6 +3,7 @@
 use tandem_state::commerce::Standing;
 use tandem_state::config::Trunk;
 use tandem_state::numbers::dial_plan::ExternalNumber;
+use tandem_state::numbers::service::{self, ServiceCost};
 use tandem_state::{Call, CallDirection, Cause, Party, TenantId};
 
 use super::lcr::{self, SkipReason};
@@ -31,8 +32,10 @@ pub(super) fn route_outbound(
     if ctx.view.is_emergency(tenant, &to.number) {
         return routing::emergency::route(ctx, tenant, caller, to);
     }
+    let service = external.service_cost(ctx.view, tenant);
+    let is_free = service == Some(ServiceCost::Free);
     // The calls that a moved tenant still has here can be forwarded and transferred.
-    if ctx.view.is_off_net(tenant) && !ctx.view.has_moved(tenant) {
+    if ctx.view.is_off_net(tenant) && !ctx.view.has_moved(tenant) && !is_free {
         return Err(NoRoute { to, cause: Cause::Forbidden });
     }
     let is_odd = to.number.strip_prefix('+').is_some_and(|digits| {
@@ -45,7 +48,7 @@ pub(super) fn route_outbound(
         return Err(NoRoute { to, cause: Cause::UnknownNumber });
     }
     let rule = ctx.view.tenant(tenant).and_then(|config| config.account_codes.as_deref());
-    if caller.is_dialled && rule.is_some_and(|rule| !rule.accepts(caller.options.account_code)) {
+    if caller.is_dialled && !is_free && rule.is_some_and(|rule| !rule.accepts(caller.options.account_code)) {
         return Err(NoRoute { to, cause: Cause::AccountCodeRequired });
     }
     let payer = caller.own.map_or("", |own| own.number.as_str());
@@ -69,14 +72,17 @@ pub(super) fn route_outbound(
     let original = caller.original.filter(|_| chosen.is_none());
     let original = original.map(|first| caller_id::without_tenants_name(ctx.view, tenant, first));
     let caller = Caller { own: own.as_ref(), original: original.as_ref(), is_private, ..caller };
-    if ctx.view.commerce.standing(&ctx.view.common, tenant) != Standing::Active {
+    if ctx.view.commerce.standing(&ctx.view.common, tenant) != Standing::Active && !is_free {
         return Err(NoRoute { to, cause: Cause::AccountSuspended });
     }
     let needs_pin =
         ctx.view.extension(tenant, payer).is_some_and(|own| own.asks_pin) && !caller.is_pin_verified;
-    let classed = rating::classed_number(ctx.view, tenant, &to.number);
+    let classed = rating::classed_number(ctx.view, tenant, external);
     let rated = RatedCall { from: own_number(caller), to: &classed };
-    if needs_pin || !rating::may_call(ctx, tenant, payer, rated) {
+    let is_barred = needs_pin
+        || !rating::may_call(ctx, tenant, payer, rated)
+        || (service == Some(ServiceCost::Premium) && !rating::allows_premium(ctx.view, tenant, payer));
+    if is_barred && !is_free {
         return Err(NoRoute { to, cause: Cause::ClassNotAllowed });
     }
     // A DID that is hosted here stays on-net: a carrier would only send the call back.
@@ -109,8 +115,9 @@ fn trunk_target(
     if matching.is_empty() {
         return Err(Cause::UnknownNumber);
     }
-    let paid = rating::charge(ctx, tenant, payer, rated);
-    let has_own = matching.iter().any(|(_, trunk)| trunk.tenant.is_some());
+    let is_free = external.service_cost(ctx.view, tenant) == Some(ServiceCost::Free);
+    let paid = if is_free { Ok(None) } else { rating::charge(ctx, tenant, payer, rated) };
+    let has_own = !is_free && matching.iter().any(|(_, trunk)| trunk.tenant.is_some());
     let own = if has_own { rating::own_trunk_charge(ctx, tenant, payer, rated)? } else { paid.clone()? };
     let charge = paid.as_ref().ok().and_then(Option::as_ref);
     let mut offers = lcr::candidates(ctx, tenant, external, caller, charge);
@@ -121,10 +128,11 @@ fn trunk_target(
         return Err(refused.map_or(Cause::UnknownNumber, SkipReason::cause));
     }
     let to = Party { number: external.number.clone(), name: String::new() };
+    let priced = rating::carriers_number(ctx.view, tenant, external);
     let hops_of = |trunk: &Trunk| {
         let has_channel_limit = trunk.channels.is_some();
         let charge = if trunk.tenant.is_some() { own.as_ref() } else { charge };
-        let rate = rating::carrier_rate(ctx, tenant, trunk, as_presented(trunk, caller, &to.number));
+        let rate = rating::carrier_rate(ctx, tenant, trunk, as_presented(trunk, caller, &priced));
         let hops = targets(ctx, (tenant, trunk), &to, caller, (charge, rate.as_ref())).into_iter();
         hops.map(move |hop| Target { has_channel_limit, ..hop })
     };
@@ -150,8 +158,12 @@ pub(crate) fn reroute(
     // The record has only the result of an outbound rule, and not the rule.
     let (_, called) = feature_codes::with_options(ctx.view, tenant, &call.from.number, dialled);
     let is_same = routing::external_number(ctx.view, tenant, called).is_some_and(|number| number == to);
-    let mut first =
-        route_for_caller(ctx, tenant, caller, if is_same { called } else { to }).ok()?.targets.pop()?;
+    let service = service::dialled(ctx.view, tenant, called).filter(|service| service.number == to);
+    let route = match service {
+        Some(service) => route_outbound(ctx, tenant, caller, &service),
+        None => route_for_caller(ctx, tenant, caller, if is_same { called } else { to }),
+    };
+    let mut first = route.ok()?.targets.pop()?;
     // The attempt keeps its charge, so the call must not start on a trunk that is charged differently.
     let was_own = call.attempts.values().any(|attempt| ctx.view.is_own_trunk(&attempt.trunk));
     let is_other = |hop: &Target| {

@@ -23,6 +23,7 @@ fn state() -> State {
         international: "00".into(),
         national: "0".into(),
         emergency: vec!["999".into()],
+        service_numbers: None,
     };
     let acme = Tenant { dial_rules: Some(rules), ..state.tenant(TenantId(1)).unwrap().clone() };
     let number = |tenant: &str, number: &str, extension: &str| {
@@ -490,4 +491,28 @@ fn a_staged_tenant_has_no_did_routing_and_calls_only_the_emergency_service() {
     fixture::apply(&mut state, 2_002, stage(1));
     assert_eq!(route_dialled(&state, "02071234567").map(trunk_of), Err(Cause::Forbidden));
     assert!(route_dialled(&state, "999").is_ok());
+}
+
+/// The first Request-URI and the charge of a call that 101 dials itself, or that a forward or an IVR makes.
+fn service_call(state: &State, dialled: &str, is_dialled: bool) -> Result<(String, bool), Cause> {
+    let (node, from) = (Node::default(), Party { number: "101".into(), name: "Ann".into() });
+    let caller = Caller { own: Some(&from), is_dialled, ..Caller::default() };
+    let route =
+        route_for_caller(&node.context(state, 3_000), TenantId(1), caller, dialled).map_err(|no| no.cause)?;
+    let first = &route.targets[0];
+    Ok((first.contact.clone(), first.trunk_line.as_ref().is_some_and(|line| line.charge.is_some())))
+}
+
+#[test]
+fn only_a_user_who_dials_a_service_number_reaches_it_and_an_extension_comes_first() {
+    let state = state();
+    for number in ["111", "116123"] {
+        assert_eq!(
+            service_call(&state, number, true),
+            Ok((format!("sip:{number}@carrier.example:5061"), false))
+        );
+        assert_eq!(service_call(&state, number, false), Err(Cause::UnknownNumber));
+    }
+    assert_eq!(service_call(&state, "101", true), Err(Cause::NotRegistered));
+    assert_eq!(service_call(&state, "118118", true), Err(Cause::UnknownNumber));
 }

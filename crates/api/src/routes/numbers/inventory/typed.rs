@@ -58,7 +58,13 @@ mod tests {
 
     fn rules(country: &str, national: &str) -> DialRules {
         let (country, national) = (country.to_owned(), national.to_owned());
-        DialRules { country, national, international: "00".to_owned(), emergency: Vec::new() }
+        DialRules {
+            country,
+            national,
+            international: "00".to_owned(),
+            emergency: Vec::new(),
+            service_numbers: None,
+        }
     }
 
     #[test]

@@ -147,7 +147,7 @@ impl<'a> Planner<'a> {
             return Err(Fault::new("extension", "", "is missing"));
         }
         self.take("extension", &number)?;
-        if session.view.is_emergency(self.id, &number) {
+        if tandem_state::emergency::numbers::is_reserved(&session.view, self.id, &number) {
             return Err(Fault::new("extension", &number, "is an emergency number"));
         }
         if session.view.find::<SharedMailbox>(self.id, &number).is_some() {

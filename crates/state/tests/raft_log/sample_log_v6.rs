@@ -1,0 +1,54 @@
+//! A sample log for state machine version 6.
+
+use serde_json::json;
+use tandem_state::config::{ConfigChange, Location, Number, NumberTarget, Tenant, Trunk};
+use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
+use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal, State, TenantId};
+
+use crate::sample_log::{genesis, node, node_proposal, renew};
+
+fn raise() -> Vec<Proposal> {
+    let upgraded = |id| Command::NodeStarted { node: NodeRecord { apply_version: 6, ..node(id) } };
+    let started = (1..=3).map(|id| node_proposal(id, 5, upgraded(id)));
+    started.chain([node_proposal(1, 6, Command::RaiseApplyVersion { to: 6 }), renew(1, 2)]).collect()
+}
+
+fn emergency() -> Vec<Command> {
+    let mut first = State::default();
+    first.apply(1, &genesis());
+    let dial_rules =
+        serde_json::from_value(json!({"country": "44", "service_numbers": ["111", "116123"]})).unwrap();
+    let acme = Tenant { dial_rules, ..first.tenant(TenantId(1)).unwrap().clone() };
+    let address = json!({"name": "Acme Ltd", "street": "4a Park Row", "city": "Leeds", "country": "GB"});
+    let location = json!({"name": "leeds", "callback": "+441134960700", "address": address,
+        "street_parts": {"house_number": "4", "house_suffix": "a", "road": "Park Row", "floor": "2"}});
+    let location: Location = serde_json::from_value(location).unwrap();
+    let did = Number {
+        number: location.callback.clone(),
+        to: NumberTarget::Extension("101".into()),
+        ..Number::default()
+    };
+    let trunk = Trunk { name: "north".into(), proxy: "sip:north.example".into(), ..Trunk::default() };
+    let confirmed = AddressRegistration {
+        tenant: TenantId(1),
+        number: did.number.clone(),
+        address: location.address.clone(),
+        stage: RegistrationStage::Registered,
+        trunk: trunk.name.clone(),
+        ..AddressRegistration::default()
+    };
+    let changes = vec![
+        ConfigChange::tenant(acme),
+        ConfigChange::put("", trunk),
+        ConfigChange::put("acme", did),
+        ConfigChange::put("acme", location),
+    ];
+    vec![Command::Configure { changes }, Command::RegisterAddress(Box::new(confirmed))]
+}
+
+pub(crate) fn entries() -> Vec<Batch> {
+    let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
+    let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
+    let commands = emergency().into_iter();
+    [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
+}
