@@ -29,7 +29,8 @@ pub(crate) async fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> V
     all.extend(node.shared.alerts.list(node.shared.now()));
     all.extend(reported);
     let all = alerts::sorted(all);
-    set_gauges(&all);
+    let is_heard = |alert: &&Alert| view.alert_log.silence_of(alert, node.shared.now()).is_none();
+    set_gauges(&all.iter().filter(is_heard).cloned().collect::<Vec<_>>());
     set_table_gauges(&view);
     all
 }

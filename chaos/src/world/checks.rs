@@ -58,6 +58,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::LiftBan { .. } => "LiftBan",
         Command::Time(_) => "Time",
         Command::Emergency(_) => "Emergency",
+        Command::Alerts(_) => "Alerts",
         Command::RegisterAddress(_) => "RegisterAddress",
         Command::Trash(_) => "Trash",
         Command::Import(_) => "Import",

@@ -1,6 +1,7 @@
 //! Keeps the metric `tandem_alerts` current, and sends alerts to operators by e-mail and webhook. Nothing here needs
 //! the Raft log, so the loss of the quorum is reported too (decision 0077).
 
+mod history;
 mod mail;
 mod tracker;
 
@@ -16,6 +17,7 @@ use tandem_state::config::{MailRelay, User, UserRole, Webhook};
 use tandem_state::{State, TenantId};
 use tokio::time::Instant;
 
+pub(crate) use self::history::History;
 use self::tracker::{Changes, Tracker};
 use crate::runner::{Failure, Job};
 
@@ -48,6 +50,7 @@ pub(crate) struct Alerting {
 struct Memory {
     tracker: Tracker,
     is_sender: bool,
+    has_quorum: bool,
 }
 
 impl Alerting {
@@ -65,8 +68,11 @@ impl Alerting {
 
     fn changes_for(&self, recipient: &Recipient) -> Changes {
         let (sent, memory) = (self.sent().open(&recipient.name()), self.memory());
+        let (view, now) = (self.egress.cluster().view(), self.egress.cluster().now());
         let is_wanted = |alert: &Alert| {
-            memory.is_sender && (alert.is_for_operators() || matches!(recipient, Recipient::Webhook(_)))
+            memory.is_sender
+                && view.alert_log.silence_of(alert, now).is_none()
+                && (alert.is_for_operators() || matches!(recipient, Recipient::Webhook(_)))
         };
         memory.tracker.changes(&sent, is_wanted)
     }
@@ -156,6 +162,7 @@ impl Job for Survey {
         {
             let mut memory = self.0.memory();
             memory.is_sender = is_sender(&status, cluster.node_name());
+            memory.has_quorum = status.quorum;
             // Until the nodes share what they have sent, each clears its own alerts.
             let clears = status.quorum && (memory.is_sender || !is_shared);
             let unreachable = status.nodes.iter().filter(|node| node.rtt_ms.is_none());

@@ -147,10 +147,11 @@ pub fn invitations(egress: &Egress, compose: ComposeInvitation) -> Service {
 pub fn alerts(
     egress: &Egress,
     render: fn(&tandem_state::State, &Alert) -> serde_json::Value,
-) -> [Service; 2] {
+) -> [Service; 3] {
     let (cluster, alerting) = (egress.cluster(), alerts::Alerting::new(egress, render));
     [
         Service::of(cluster, alerts::Survey(Arc::clone(&alerting))),
+        Service::of(cluster, alerts::History::new(Arc::clone(&alerting))),
         Service::of(cluster, alerts::Notify(alerting)),
     ]
 }

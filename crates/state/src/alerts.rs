@@ -1,10 +1,13 @@
-//! Alerts: what needs an operator's or a tenant's attention now. They are derived, and never stored.
+//! Alerts: what needs an operator's or a tenant's attention now. They are derived; [`log`] stores their history,
+//! and what operators have decided about them.
 //!
 //! [`kinds`] declares them. [`of_state`] finds those that the replicated state shows; `cluster` adds those of the nodes.
 
 mod accounts;
 pub mod files;
 pub mod kinds;
+pub mod legacy;
+pub mod log;
 mod systems;
 
 use serde::{Deserialize, Serialize};

@@ -140,6 +140,7 @@ impl State {
             Command::Commerce(action) => self.commerce_action(step, action),
             Command::Integration(action) => self.integration_action(step, action),
             Command::Privacy(action) => self.privacy_action(step, action),
+            Command::Alerts(action) => self.alert_log.apply(&self.common, step, action),
             Command::RegisterAddress(report) => {
                 crate::emergency::registration::apply_report(self, step, report)
             }

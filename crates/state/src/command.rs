@@ -485,6 +485,9 @@ pub enum Command {
     /// Advances the move of a tenant out of this cluster, or into it.
     #[n(120, since = 5)]
     Move(#[n(1)] Box<crate::moves::MoveAction>),
+    /// Adds to the history of alerts, or stores an operator's decision about them.
+    #[n(121, since = 6)]
+    Alerts(#[n(1)] Box<crate::alerts::log::AlertAction>),
 }
 
 impl From<Action> for Command {

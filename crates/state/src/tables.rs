@@ -84,6 +84,7 @@ subjects! {
     moves: crate::moves::Moves,
     imports: crate::tenant_archive::Imports,
     certificates: crate::certificates::Certificates,
+    alert_log: crate::alerts::log::AlertLog,
 }
 
 impl Deref for State {

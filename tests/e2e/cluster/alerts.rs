@@ -107,6 +107,45 @@ fn operators_and_emergency_contacts_are_notified_also_without_a_quorum() {
 }
 
 #[test]
+fn a_silenced_alert_is_sent_when_its_silence_ends_and_the_history_outlives_a_time_without_a_quorum() {
+    let demo = Demo::start();
+    let on_call = OnCall::start(&demo);
+    let survivor = eventually(SOON, "a leader", || demo.leader(1));
+    let [first, second] = [survivor % 3 + 1, (survivor + 1) % 3 + 1];
+    let send = |method: &str, path: &str, body: &str| demo.request(survivor, method, path, body).unwrap();
+    let await_entry = |kind: &str, is_wanted: fn(&Value) -> bool| {
+        eventually(PATIENCE, &format!("{kind} in the history"), || {
+            demo.items(survivor, "/v1/alerts/history")
+                .into_iter()
+                .find(|one| one["kind"] == kind && is_wanted(one))
+        })
+    };
+    let silence =
+        json!({"kind": "node_down", "subject": format!("n{first}"), "reason": "A new disk", "minutes": 30});
+    let (status, silence) = send("POST", "/v1/alerts/silences", &silence.to_string());
+    assert_eq!(status, 201, "{silence}");
+
+    demo.kill(first);
+    let id = await_entry("node_down", |_| true)["id"].clone();
+    assert_eq!(send("POST", &format!("/v1/alerts/history/{id}/acknowledge"), "").0, 204);
+    let listed = demo.items(survivor, "/v1/alerts").into_iter().find(|one| one["id"] == id).unwrap();
+    assert!(listed["acknowledged_by"].is_string() && listed["silenced_until"].is_string(), "{listed}");
+    assert_eq!(demo.metric(survivor, "tandem_alerts{kind=\"node_down\"}"), Some(0.0));
+    assert!(
+        on_call.receiver.received("/in").iter().all(|request| request["body"]["data"]["kind"] != "node_down")
+    );
+    let silence: Value = serde_json::from_str(&silence).unwrap();
+    assert_eq!(send("DELETE", &format!("/v1/alerts/silences/{}", silence["id"]), "").0, 204);
+    on_call.await_notice("alert.raised", "node_down", &format!("n{first}"));
+
+    demo.kill(second);
+    on_call.await_notice("alert.raised", "no_quorum", "cluster");
+    [first, second].into_iter().for_each(|node| demo.restart(node));
+    await_entry("no_quorum", |one| one["cleared"].is_string());
+    await_entry("node_down", |one| one["cleared"].is_string() && one["acknowledged_by"].is_string());
+}
+
+#[test]
 fn a_new_leader_repeats_no_alert_and_clears_those_of_the_dead_one() {
     let demo = Demo::start();
     let on_call = OnCall::start(&demo);

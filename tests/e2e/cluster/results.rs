@@ -36,6 +36,15 @@ fn calls_that_a_carrier_fails_raise_an_alert_until_calls_work_again_and_wrong_nu
     let message = "calls at node n1 over trunk carrier have failed. The most frequent cause is `failed`, with SIP status 500.";
     assert!(alert["message"].to_string().contains(message), "{alert}");
 
+    let set_threshold = |count: u32| {
+        let body = json!({"count": count, "percent": 25}).to_string();
+        assert_eq!(demo.request(2, "PUT", "/v1/alerts/thresholds/calls_failing", &body).unwrap().0, 200);
+    };
+    set_threshold(6);
+    await_cleared(&demo, 2, AlertKind::CallsFailing);
+    set_threshold(5);
+    await_raised(&demo, 2, AlertKind::CallsFailing);
+
     for _ in 0..10 {
         std::thread::sleep(PACE);
         let mut out = ann.call("+4930123");

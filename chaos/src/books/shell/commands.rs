@@ -38,7 +38,7 @@ commands! {
             Bind Unbind RefuseCall Renew ExpireLease EndLease Audit UseClusterKey Drain ServeSip ReportAuthFailures
             LiftBan LiftBlock AdvanceFeed SetAgentStatus Moderate SetRecording SetTrunkRegistration JoinInteraction
             Privacy Emergency RegisterAddress StoreResponse LockKey Advance OfferCalls RingGroup Move
-            Import;
+            Import Alerts;
     }
     Action {
         generated: SignUp BillMonths Review BackfillInvoices Bank;

@@ -72,6 +72,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Time(_)
             | Command::Emergency(_)
             | Command::RegisterAddress(_)
+            | Command::Alerts(_)
             | Command::Trash(_)
             | Command::Import(_)
             | Command::Move(_)

@@ -1,5 +1,6 @@
 //! The cluster and its nodes: membership, health, backups, alerts and the audit log.
 
+pub(crate) mod alert_log;
 pub(crate) mod alerts;
 pub(crate) mod audit;
 pub(crate) mod backup;
@@ -16,6 +17,7 @@ pub(crate) mod trace;
 use crate::route_table::RouteTable;
 
 pub(super) fn add_to(table: &mut RouteTable) {
+    alert_log::add_to(table);
     alerts::add_to(table);
     audit::add_to(table);
     backup::add_to(table);

@@ -1,6 +1,7 @@
 //! The cluster and its nodes: membership, health, backups, alerts and the audit log.
 
 pub(super) mod alert;
+pub(crate) mod alert_log;
 pub(super) mod audit;
 pub mod certificate;
 pub(super) mod cluster;

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use tandem_state::alerts::log::Threshold;
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::Trunk;
 use tandem_state::{CallDirection, Cause, Cdr, ClusterTime, NodeId, State, TenantId};
@@ -20,10 +21,8 @@ const CALLS_MIN: usize = 10;
 const AGE_MAX_MS: u64 = 600_000;
 /// The most calls that are kept for a pair of a node and a trunk.
 const KEPT_MAX: usize = 200;
-/// An alert needs this many harmed calls, between this many different parties, and this share of the calls.
-const HARMED_MIN: usize = 5;
-const PARTIES_MIN: usize = 3;
-const SHARE_MIN_PERCENT: usize = 25;
+/// Beside its [`Threshold`], an alert needs harmed calls between this many different parties.
+const PARTIES_MIN: u32 = 3;
 /// A scope explains the harm if it has this share of the harmed calls of the worst scope.
 const EXPLAINS_PERCENT: usize = 80;
 
@@ -144,25 +143,24 @@ impl Measure {
         if self == Measure::Failed { call.failure.is_some() } else { call.silence.is_some() }
     }
 
-    fn is_high(self, calls: &[&Ended]) -> bool {
+    fn is_high(self, threshold: Threshold, calls: &[&Ended]) -> bool {
         let harmed = || calls.iter().filter(|call| self.is_harmed(call));
         let parties: BTreeSet<u64> = harmed().map(|call| call.parties).collect();
-        harmed().count() >= HARMED_MIN
-            && parties.len() >= PARTIES_MIN
-            && harmed().count() * 100 >= calls.len() * SHARE_MIN_PERCENT
+        threshold.is_reached(harmed().count(), calls.len())
+            && parties.len() as u64 >= u64::from(threshold.count.min(PARTIES_MIN))
     }
 
     /// The harm is one tenant's own if the others' calls work, or if wrong numbers could explain it.
-    fn is_alarming(self, calls: &[&Ended]) -> bool {
+    fn is_alarming(self, threshold: Threshold, calls: &[&Ended]) -> bool {
         let harmed = || calls.iter().filter(|call| self.is_harmed(call));
         let worst = most_frequent(harmed().map(|call| call.tenant));
         let others: Vec<&Ended> = calls.iter().copied().filter(|call| Some(call.tenant) != worst).collect();
         let is_certain =
             |call: &&Ended| self == Measure::Silent || call.failure.is_none_or(|one| !one.is_doubtful);
         let certain: Vec<&Ended> = calls.iter().copied().filter(is_certain).collect();
-        let others_suffer = others.iter().filter(|call| self.is_harmed(call)).count() * 100
-            >= others.len() * SHARE_MIN_PERCENT;
-        self.is_high(&others) || (others_suffer && self.is_high(&certain))
+        let others_suffer = threshold
+            .is_share_reached(others.iter().filter(|call| self.is_harmed(call)).count(), others.len());
+        self.is_high(threshold, &others) || (others_suffer && self.is_high(threshold, &certain))
     }
 
     fn alert(self, state: &State, scope: Scope<'_>, calls: &[&Ended]) -> Alert {
@@ -224,9 +222,11 @@ impl RecentCalls {
             !calls.is_empty()
         });
         let mut alerts: Vec<Alert> = self.silent_emergency_calls(state).collect();
-        for measure in [Measure::Failed, Measure::Silent] {
-            let mut explained = Vec::new();
-            while let Some((scope, calls)) = self.worst_scope(measure, now, &explained) {
+        for (measure, kind) in
+            [(Measure::Failed, AlertKind::CallsFailing), (Measure::Silent, AlertKind::CallsSilent)]
+        {
+            let (threshold, mut explained) = (state.alert_log.threshold(kind), Vec::new());
+            while let Some((scope, calls)) = self.worst_scope((measure, threshold), now, &explained) {
                 alerts.push(measure.alert(state, scope, &calls));
                 explained.push(scope);
             }
@@ -256,7 +256,7 @@ impl RecentCalls {
     /// The alarming scope among the calls that are not explained yet: of those with most harm, the one with fewest calls.
     fn worst_scope(
         &self,
-        measure: Measure,
+        (measure, threshold): (Measure, Threshold),
         now: ClusterTime,
         explained: &[Scope<'_>],
     ) -> Option<(Scope<'_>, Vec<&Ended>)> {
@@ -273,7 +273,7 @@ impl RecentCalls {
             newest(own.filter(|call| measure.counts(call)).collect(), now)
         };
         let scopes = scopes.collect::<BTreeSet<_>>().into_iter().map(|scope| (scope, judged(scope)));
-        let alarming: Vec<_> = scopes.filter(|(_, calls)| measure.is_alarming(calls)).collect();
+        let alarming: Vec<_> = scopes.filter(|(_, calls)| measure.is_alarming(threshold, calls)).collect();
         let harm = |calls: &[&Ended]| calls.iter().filter(|call| measure.is_harmed(call)).count();
         let most = alarming.iter().map(|(_, calls)| harm(calls)).max()?;
         let explaining =

@@ -9,9 +9,6 @@ use super::{age_ms, most_frequent};
 
 /// A phone whose node has failed registers again within the first time. After the second, a loss is forgotten.
 const COUNTED_MS: std::ops::Range<u64> = 45_000..1_800_000;
-/// An alert needs this many lost extensions, and this share of all.
-const LOST_MIN: usize = 10;
-const SHARE_MIN_PERCENT: usize = 25;
 
 /// The last loss of each extension.
 #[derive(Default)]
@@ -56,14 +53,13 @@ impl Losses {
         };
         let lost: Vec<(TenantId, Loss)> =
             self.0.iter().filter(is_lost).map(|((tenant, _), loss)| (*tenant, *loss)).collect();
-        let has_one_tenant = state.index().by_name.len() == 1;
-        if is_fall(&lost, state.registrations.bindings().len(), has_one_tenant) {
+        if is_fall(state, &lost, state.registrations.bindings().len()) {
             return vec![alert(state, "cluster", &lost)];
         }
         let of_node = |node: NodeId| {
             let own: Vec<_> = lost.iter().copied().filter(|(_, loss)| loss.node == node).collect();
             let left = usize::try_from(state.registrations.bindings_at(node)).unwrap_or(usize::MAX);
-            is_fall(&own, left, has_one_tenant).then(|| alert(state, &state.nodes.node_name(node), &own))
+            is_fall(state, &own, left).then(|| alert(state, &state.nodes.node_name(node), &own))
         };
         lost.iter()
             .map(|(_, loss)| loss.node)
@@ -75,10 +71,11 @@ impl Losses {
 }
 
 /// One tenant's office can lose its power, so the tenant with most losses is left out.
-fn is_fall(lost: &[(TenantId, Loss)], left: usize, has_one_tenant: bool) -> bool {
+fn is_fall(state: &State, lost: &[(TenantId, Loss)], left: usize) -> bool {
+    let has_one_tenant = state.index().by_name.len() == 1;
     let worst = most_frequent(lost.iter().map(|(tenant, _)| *tenant)).filter(|_| !has_one_tenant);
     let count = lost.iter().filter(|(tenant, _)| Some(*tenant) != worst).count();
-    count >= LOST_MIN && count * 100 >= (count + left) * SHARE_MIN_PERCENT
+    state.alert_log.threshold(AlertKind::RegistrationsFalling).is_reached(count, count + left)
 }
 
 fn alert(state: &State, subject: &str, lost: &[(TenantId, Loss)]) -> Alert {
@@ -136,6 +133,6 @@ mod tests {
         assert_eq!(kinds(&mut losses(&[500, 3]), 50), []);
         let lost: Vec<_> =
             losses(&[20, 20]).0.into_iter().map(|((tenant, _), loss)| (tenant, loss)).collect();
-        assert!(is_fall(&lost, 60, false) && !is_fall(&lost, 61, false));
+        assert!(is_fall(&State::default(), &lost, 60) && !is_fall(&State::default(), &lost, 61));
     }
 }

@@ -45,6 +45,7 @@ impl Command {
             | Command::ServeSip { .. }
             | Command::LiftBan { .. }
             | Command::RegisterAddress(_)
+            | Command::Alerts(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)
@@ -101,6 +102,7 @@ impl Command {
             | Command::ReportAuthFailures { .. }
             | Command::LiftBan { .. }
             | Command::RegisterAddress(_)
+            | Command::Alerts(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)

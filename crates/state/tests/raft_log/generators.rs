@@ -510,6 +510,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::ReportAuthFailures { .. }
         | Command::LiftBan { .. }
         | Command::RegisterAddress(_)
+        | Command::Alerts(_)
         | Command::SetTrunkRegistration { .. }
         | Command::JoinInteraction { .. }
         | Command::Privacy(_)

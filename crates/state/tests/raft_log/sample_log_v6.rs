@@ -1,6 +1,8 @@
 //! A sample log for state machine version 6.
 
 use serde_json::json;
+use tandem_state::alerts::log::{AlertAction, AlertRecord, Threshold};
+use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::{ConfigChange, Location, Number, NumberTarget, Tenant, Trunk};
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal, State, TenantId};
@@ -46,9 +48,31 @@ fn emergency() -> Vec<Command> {
     vec![Command::Configure { changes }, Command::RegisterAddress(Box::new(confirmed))]
 }
 
+fn alerts() -> impl Iterator<Item = Command> {
+    let down = |node| {
+        AlertRecord::of(&Alert::critical(AlertKind::NodeDown, node, "It is down."), ClusterTime(2_000))
+    };
+    let silence = |subject: &str| AlertAction::Silence {
+        kind: "node_down".into(),
+        subject: subject.into(),
+        reason: "A new disk".into(),
+        minutes: 60,
+    };
+    let actions = [
+        AlertAction::Report { raised: vec![down("n2"), down("n3")], cleared: Vec::new() },
+        AlertAction::Acknowledge(1),
+        AlertAction::Report { raised: Vec::new(), cleared: vec![2] },
+        silence("n2"),
+        silence(""),
+        AlertAction::EndSilence(9),
+        AlertAction::SetThreshold("calls_failing".into(), Threshold { count: 10, percent: 40 }),
+    ];
+    actions.into_iter().map(|action| Command::Alerts(Box::new(action)))
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    let commands = emergency().into_iter();
+    let commands = emergency().into_iter().chain(alerts());
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }

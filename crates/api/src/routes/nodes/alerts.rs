@@ -29,7 +29,8 @@ pub(crate) async fn list(api: Shared, session: Session, list: Listing) -> Listed
         let after: u64 = page.after()?.unwrap_or_default();
         let following = (1_u64..).zip(alerts).filter(|(rank, _)| *rank > after);
         let (found, next_cursor) = page.paginate(following, |(rank, _)| *rank)?;
-        let items = found.iter().map(|(_, alert)| AlertView::of(&session.view, alert)).collect();
+        let view_of = if session.is_operator() { AlertView::for_operator } else { AlertView::of };
+        let items = found.iter().map(|(_, alert)| view_of(&session.view, alert)).collect();
         Ok(List { items, next_cursor })
     })
     .await

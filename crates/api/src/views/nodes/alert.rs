@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use tandem_state::State;
 use tandem_state::alerts::Alert;
+use tandem_state::alerts::log::AlertRecord;
 pub use tandem_state::alerts::{AlertKind, AlertSeverity};
 use utoipa::ToSchema;
 
@@ -31,6 +32,17 @@ pub struct AlertView {
     /// Runbook. The argument of `tandem runbook`. Example: `"node-lost"`.
     #[serde(default)]
     pub runbook: String,
+    /// History entry. Its ID in the history of alerts, once it has lasted about ten seconds. Only for operators.
+    /// Example: `17`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub id: Option<u64>,
+    /// Acknowledged by. Who has taken it on. Only for operators. Example: `"user:ops@provider.example"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub acknowledged_by: Option<String>,
+    /// Silenced until. The end of the silence that keeps it from being sent. Only for operators.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub silenced_until: Option<String>,
 }
 
 impl AlertView {
@@ -44,6 +56,23 @@ impl AlertView {
             message: alert.message.clone(),
             since: alert.since.map(rfc3339),
             runbook: alert.kind.declaration().runbook.to_owned(),
+            id: None,
+            acknowledged_by: None,
+            silenced_until: None,
+        }
+    }
+
+    /// With what operators have decided about the alert.
+    pub(crate) fn for_operator(view: &State, alert: &Alert) -> AlertView {
+        let is_its = |record: &AlertRecord| record.alert().is_some_and(|stored| stored.key() == alert.key());
+        let record =
+            view.alert_log.open().find(|(_, record)| record.subject == alert.subject && is_its(record));
+        let by = record.and_then(|(_, record)| record.acknowledged_by.as_ref());
+        AlertView {
+            id: record.map(|(id, _)| id),
+            acknowledged_by: by.map(|by| crate::views::principal(view, by)),
+            silenced_until: view.alert_log.silence_of(alert, view.time).map(|silence| rfc3339(silence.until)),
+            ..AlertView::of(view, alert)
         }
     }
 }
