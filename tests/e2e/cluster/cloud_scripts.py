@@ -17,10 +17,19 @@ from pathlib import Path
 from urllib.parse import parse_qsl
 
 SCRIPTS = Path(__file__).resolve().parents[3] / "deploy/cloud"
+# Twice the node's limit for a command, because the machine may be busy.
+TIME_LIMIT = 20
 
 
 def ip(*arguments):
     return subprocess.run(["ip", *arguments], check=True, capture_output=True, text=True).stdout
+
+
+def setUpModule():
+    """A script that ignored its settings would call the real metadata address, so no link may leave the namespace."""
+    links = {link["ifname"]: link.get("link") for link in json.loads(ip("-json", "link", "show", "up")) if link}
+    if links != {"lo": None, "lan": "peer"}:
+        raise RuntimeError("these tests need a network namespace with only `lo` and the veth pair `lan` and `peer`")
 
 
 class CloudTest(unittest.TestCase):
@@ -50,13 +59,14 @@ class CloudTest(unittest.TestCase):
         self.addCleanup(server.shutdown)
         url = f"http://127.0.0.1:{server.server_port}"
         self.settings = {"CLOUD_INTERFACE": "lan", "CLOUD_API_URL": url, "CLOUD_METADATA_URL": url}
+        self.settings["RUNTIME_DIRECTORY"] = self.enterContext(tempfile.TemporaryDirectory())
         self.moves = []
         ip("address", "flush", "dev", "lan")
 
     def run_script(self, *arguments):
         environment = {"PATH": os.environ["PATH"], **self.settings}
         command = [SCRIPTS / self.script, *arguments]
-        return subprocess.run(command, check=False, env=environment, capture_output=True, text=True)
+        return subprocess.run(command, check=False, env=environment, capture_output=True, text=True, timeout=TIME_LIMIT)
 
     def succeeds(self, *arguments):
         done = self.run_script(*arguments)
@@ -76,6 +86,8 @@ class CloudTest(unittest.TestCase):
 class Aws(CloudTest):
     script = "aws"
     secret = "a/secret+of+the+role"
+    # How many reads of the interface's addresses still lack an assigned one.
+    stale_reads = 0
 
     def respond(self, request, headers, body):
         if request == "POST /":
@@ -85,6 +97,10 @@ class Aws(CloudTest):
         if headers["X-aws-ec2-metadata-token"] != "imds-token":
             return 401, ""
         mac = json.loads(ip("-json", "link", "show", "dev", "lan"))[0]["address"]
+        if request == f"GET /latest/meta-data/network/interfaces/macs/{mac}/local-ipv4s":
+            self.stale_reads -= 1
+            moved = [move["PrivateIpAddress.1"] for move in self.moves if self.stale_reads < 0]
+            return 200, "\n".join(["10.0.0.110", *moved])
         role = {"AccessKeyId": "KEY", "SecretAccessKey": Aws.secret, "Token": "session/token=="}
         metadata = {
             f"network/interfaces/macs/{mac}/interface-id": "eni-1",
@@ -123,6 +139,15 @@ class Aws(CloudTest):
             "PrivateIpAddress.1": "10.0.0.11",
         }
         self.assertEqual(self.moves, [assignment] * 2)
+
+    def test_take_waits_until_the_interface_has_the_address(self):
+        self.stale_reads = 3
+        self.succeeds("take", "10.0.0.11")
+        self.assertEqual((self.stale_reads, len(self.moves)), (-1, 1))
+
+    def test_a_move_that_is_accepted_and_stalls_fails(self):
+        self.stale_reads = 1000
+        self.fails("has not moved", "take", "10.0.0.11")
 
     def test_a_refusal_fails_with_its_reason(self):
         self.secret = "another secret"
