@@ -174,10 +174,12 @@ class Hetzner(CloudTest):
             {"id": 2, "type": "ipv4", "ip": "192.0.2.11", "server": 41},
         ]
         self.is_locked, self.outcome = False, "success"
+        self.requests = []
 
     def respond(self, request, headers, body):
         if request == "GET /hetzner/v1/metadata/instance-id":
             return 200, "42"
+        self.requests.append(request)
         if headers["Authorization"] != "Bearer api-token":
             return 401, {"error": {"code": "unauthorized"}}
         if listed := re.fullmatch(r"GET /floating_ips\?per_page=50&page=(\d)", request):
@@ -185,10 +187,13 @@ class Hetzner(CloudTest):
             pagination = {"next_page": page + 1 if page < len(self.floating_ips) else None}
             return 200, {"floating_ips": [self.floating_ips[page - 1]], "meta": {"pagination": pagination}}
         if assigned := re.fullmatch(r"POST /floating_ips/(\d)/actions/assign", request):
+            found = [one for one in self.floating_ips if one["id"] == int(assigned[1])]
+            if not found:
+                return 404, {"error": {"code": "not_found"}}
             if self.is_locked:
                 return 423, {"error": {"code": "locked"}}
             self.moves.append((int(assigned[1]), json.loads(body)))
-            self.floating_ips[int(assigned[1]) - 1].update(json.loads(body))
+            found[0].update(json.loads(body))
             return 201, {"action": {"id": 7, "status": "running"}}
         return (200, {"action": {"id": 7, "status": self.outcome}}) if request == "GET /actions/7" else (404, "")
 
@@ -209,6 +214,42 @@ class Hetzner(CloudTest):
         self.fails("the assignment failed", "take", "192.0.2.11")
         Path(self.settings["CLOUD_TOKEN_FILE"]).write_text("another-token")
         self.fails("unauthorized", "take", "192.0.2.11")
+
+    def test_a_retry_costs_one_request_while_the_api_refuses(self):
+        self.is_locked = True
+        for address, number in [("192.0.2.11", 2), ("2001:db8:1::11", 1)]:
+            self.fails("locked", "take", address)
+            self.requests.clear()
+            self.fails("locked", "take", address)
+            self.assertEqual(self.requests, [f"POST /floating_ips/{number}/actions/assign"])
+        self.is_locked = False
+        self.takes_and_leaves("192.0.2.11")
+        self.assertEqual(self.moves, [(2, {"server": 42})])
+
+    def test_an_action_that_stalls_fails_after_few_requests(self):
+        self.outcome = "running"
+        self.fails("has not finished", "take", "192.0.2.11")
+        self.assertLessEqual(self.requests.count("GET /actions/7"), 5)
+
+    def test_a_retry_does_not_trust_the_server_of_an_unfinished_assignment(self):
+        self.outcome = "error"
+        self.fails("the assignment failed", "take", "192.0.2.11")
+        self.fails("the assignment failed", "take", "192.0.2.11")
+
+    def test_an_id_that_is_gone_is_forgotten(self):
+        self.is_locked = True
+        self.fails("locked", "take", "192.0.2.11")
+        self.is_locked, self.floating_ips[1]["id"] = False, 3
+        self.fails("not_found", "take", "192.0.2.11")
+        self.succeeds("take", "192.0.2.11")
+        self.assertEqual(self.moves, [(3, {"server": 42})])
+
+    def test_take_works_where_it_cannot_remember(self):
+        self.settings["RUNTIME_DIRECTORY"] += "/missing"
+        self.takes_and_leaves("192.0.2.11")
+        del self.settings["RUNTIME_DIRECTORY"]
+        self.takes_and_leaves("2001:db8:1::11")
+        self.assertEqual(len(self.moves), 2)
 
 
 if __name__ == "__main__":
