@@ -19,6 +19,11 @@ mkdir "$work/tandem.service.d"
 cp deploy/systemd/service-address.conf "$work/tandem.service.d/"
 systemd-analyze verify --man=no "$work/tandem.service"
 
+say "the unit restarts a node without end, unless the node was removed"
+for setting in StartLimitIntervalSec=0 Restart=on-failure RestartSec=5 RestartPreventExitStatus=78; do
+    grep -qx "$setting" deploy/systemd/tandem.service || { say "the unit lacks $setting"; exit 1; }
+done
+
 say "the alerts are sound, fire when they should, and watch figures that nodes have"
 promtool check rules deploy/prometheus/alerts.yaml
 promtool test rules deploy/prometheus/alerts_test.yaml

@@ -5,6 +5,7 @@ set -u -o pipefail
 export HOME=/root
 package=/root/tandem.deb
 data=/var/lib/tandem
+drop_in=/run/systemd/system/tandem.service.d/test.conf
 
 step() {
     local name=$1 began=$SECONDS
@@ -79,6 +80,25 @@ removes() {
     systemctl start tandem && dpkg -r tandem && ! systemctl is-active tandem && [ -d $data/data ]
 }
 
+# Adds a drop-in that lasts until `without_drop_in`. The short pause saves time.
+with_drop_in() {
+    mkdir -p "${drop_in%/*}" && printf '%s\n' '[Service]' RestartSec=100ms "$@" >$drop_in && systemctl daemon-reload
+}
+without_drop_in() { rm $drop_in && systemctl daemon-reload; }
+unit_has() { [ "$(systemctl show -P "$1" tandem)" = "$2" ]; }
+has_restarted_often() { [ "$(systemctl show -P NRestarts tandem)" -gt 15 ]; }
+
+keeps_trying() {
+    touch /run/broken && with_drop_in 'ExecStartPre=/usr/bin/test ! -e /run/broken' && ! systemctl start tandem &&
+        within 60 has_restarted_often && rm /run/broken && within 60 has_quorum &&
+        systemctl stop tandem && without_drop_in
+}
+
+stays_down_when_removed() {
+    with_drop_in ExecStart= 'ExecStart=/bin/sh -c "exit 78"' && ! systemctl start tandem &&
+        within 10 unit_has ActiveState failed && unit_has ExecMainStatus 78 && unit_has NRestarts 0 && without_drop_in
+}
+
 purges() {
     dpkg -P tandem && [ ! -e $data ] && [ ! -e /etc/tandem ] && [ ! -L /etc/systemd/system/multi-user.target.wants/tandem.service ]
 }
@@ -91,6 +111,8 @@ step "an upgrade restarts the node, which keeps its state" upgrades
 step "the node and systemd have nothing to complain of" is_quiet
 step "the node puts a service address on its interface" holds_an_address
 step "it stops in order, and the address is gone" stops
+step "systemd starts it again until the cause of its failure is gone" keeps_trying
+step "systemd does not start a removed node again" stays_down_when_removed
 step "a removal stops it and keeps its data" removes
 step "a purge leaves nothing" purges
 echo "all steps are done"
