@@ -16,10 +16,10 @@ context=$work/context
 mkdir "$context"
 field() { dpkg-deb --field "$package" "$1"; }
 
-# The package's libraries and what it recommends. A container has no use for systemd.
+# The package's libraries, and Poppler for faxes. The image leaves out systemd and the tools of the cloud scripts.
 base_packages() {
-    { field Depends | tr , '\n' | grep '^ *lib' && field Recommends | tr , '\n'; } | awk '{ printf "%s,", $1 }'
-    echo ca-certificates
+    field Depends | tr , '\n' | grep '^ *lib' | awk '{ printf "%s,", $1 }'
+    echo poppler-utils,ca-certificates
 }
 
 bootstrap() {

@@ -32,7 +32,9 @@ put 644 ../coturn/turnserver.conf usr/share/doc/tandem/examples/turnserver.conf
 put 755 ../cloud/aws usr/share/tandem/cloud/aws
 put 755 ../cloud/hetzner usr/share/tandem/cloud/hetzner
 put 644 tandem.sysusers usr/lib/sysusers.d/tandem.conf
-put 644 tandem.toml etc/tandem/tandem.toml
+# Not a conffile, because `tandem setup` rewrites the config (Debian Policy 10.7.3). postinst copies it to /etc/tandem.
+put 644 tandem.toml usr/share/tandem/tandem.toml
+install -d "$root/etc/tandem"
 put 644 first-tenant.yaml usr/share/tandem/first-tenant.yaml
 put 644 ../prometheus/alerts.yaml usr/share/doc/tandem/examples/alerts.yaml
 put 644 ../grafana/tandem.json usr/share/doc/tandem/examples/grafana-dashboard.json
@@ -63,7 +65,6 @@ size=$(du -sk "$root" | cut -f1)
 put 644 "$work/md5sums" DEBIAN/md5sums
 sed "s/@VERSION@/$version/; s/@ARCHITECTURE@/$architecture/; s/@SIZE@/$size/; s/@LIBRARIES@/$libraries/" control.in |
     MAINTAINER=$maintainer awk '/^Maintainer:/ { $0 = "Maintainer: " ENVIRON["MAINTAINER"] } 1' >"$root/DEBIAN/control"
-(cd "$root" && find etc -type f -printf '/%p\n') >"$root/DEBIAN/conffiles"
 install -m 755 postinst prerm postrm "$root/DEBIAN/"
 
 package=$folder/tandem_${version}_$architecture.deb

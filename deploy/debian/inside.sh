@@ -5,6 +5,8 @@ set -u -o pipefail
 export HOME=/root
 package=/root/tandem.deb
 data=/var/lib/tandem
+config=/etc/tandem/tandem.toml
+conffile_package=/root/conffile.deb
 drop_in=/run/systemd/system/tandem.service.d/test.conf
 
 step() {
@@ -36,7 +38,8 @@ node() { cat /run/tandem/tandem.pid; }
 runs_anew() { [ "$(node)" != "$1" ] && has_quorum; }
 
 installs() {
-    dpkg -i $package | tee /tmp/hints && ! systemctl is-active tandem && ! systemctl is-enabled tandem
+    dpkg -i $package | tee /tmp/hints && ! systemctl is-active tandem && ! systemctl is-enabled tandem &&
+        [ "$(stat -c '%U %a' $config)" = 'root 644' ]
 }
 
 # The commands that the package prints, so that they are known to work.
@@ -103,6 +106,36 @@ purges() {
     dpkg -P tandem && [ ! -e $data ] && [ ! -e /etc/tandem ] && [ ! -L /etc/systemd/system/multi-user.target.wants/tandem.service ]
 }
 
+# The package as a lower version that has the config as a conffile, with another text than the example's.
+make_conffile_package() {
+    local root=/root/conffile
+    dpkg-deb --raw-extract $package $root && mkdir -p $root/etc/tandem && echo '# Packaged' >$root$config &&
+        echo $config >$root/DEBIAN/conffiles && sed -i 's/^Version: .*/&~1/' $root/DEBIAN/control &&
+        dpkg-deb -Znone --build $root $conffile_package
+}
+
+# Without input, dpkg fails if it has a question.
+keeps_the_config() {
+    local before
+    before=$(stat -c '%i %y %a' $config && cat $config) && dpkg "$@" </dev/null &&
+        [ "$(stat -c '%i %y %a' $config && cat $config)" = "$before" ]
+}
+
+upgrades_from_a_conffile() {
+    make_conffile_package && dpkg -i $conffile_package && echo '# Edited' >>$config && keeps_the_config -i $package &&
+        keeps_the_config -i $conffile_package && keeps_the_config -i $package && keeps_the_config -r tandem &&
+        keeps_the_config -i $package && purges
+}
+
+keeps_an_earlier_config() {
+    mkdir /etc/tandem && echo '# Mine' >$config && keeps_the_config -i $package && rm $config && dpkg -i $package &&
+        [ ! -e $config ] && purges
+}
+
+recommends_the_cloud_tools() {
+    [ "$(dpkg-deb --field $package Recommends | grep -owE 'curl|jq|iproute2' | wc -l)" = 3 ]
+}
+
 step "dpkg -i installs it, and starts nothing" installs
 step "the command that it prints leads to a node with a quorum" sets_up
 step "the command after it makes a first tenant" first_tenant
@@ -115,4 +148,7 @@ step "systemd starts it again until the cause of its failure is gone" keeps_tryi
 step "systemd does not start a removed node again" stays_down_when_removed
 step "a removal stops it and keeps its data" removes
 step "a purge leaves nothing" purges
+step "an upgrade from a conffile, and the way back, keep the config and ask nothing" upgrades_from_a_conffile
+step "an installation keeps an earlier config, and an upgrade restores no deleted one" keeps_an_earlier_config
+step "the package recommends what the cloud scripts need" recommends_the_cloud_tools
 echo "all steps are done"
