@@ -53,6 +53,8 @@ image: docs build ## the package and its OCI image, into target/debian
 release: ## package, apt repository, OCI image, SBOM and checksums, into target/dist (TANDEM_SIGNING_KEY=fingerprint)
 	@tests/tools/repository.sh
 	@deploy/release/maintainer.sh >/dev/null
+	@tests/tools/deny.sh
+	@deploy/release/advisories.sh
 	@tests/tools/release.sh
 	@console/build.sh
 	@[ -e console/dist/app.js.br ] || { echo 'release: the console needs Node.js 20 or later' >&2; exit 1; }

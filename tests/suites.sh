@@ -101,14 +101,23 @@ suite_upgrade() {
 
 suite_package() {
     local program=$CARGO_TARGET_DIR/release/tandem
-    prepare lint deb release podman machine
+    prepare lint deny deb release podman machine
     check "the release binary and the manual" make --no-print-directory docs build || return
     ! is_ours || check "under load" fault_scripts "$program" auto chaos-report/load "${load_scripts[@]}"
     ! is_ours || check "the Debian package and Ansible" try_package "$program"
     ! is_ours || check "the release and its image" env MANUAL="$CARGO_TARGET_DIR/docs" \
         deploy/release/try.sh "$program" "$debug/tandem-phones"
+    ! is_ours || try_advisories
     ! is_ours || check "the linters find planted faults" tests/lint/self-test
     ! is_ours || check "doc tests" develop test --workspace --doc --quiet
+}
+
+try_advisories() {
+    if command -v cargo-deny >/dev/null; then
+        check "the check of advisories" deploy/release/try-advisories.sh
+    else
+        echo "skipped: the check of advisories, because cargo-deny is not installed"
+    fi
 }
 
 try_package() {

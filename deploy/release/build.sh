@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds all that is published from a program that is built already: build.sh PROGRAM FOLDER
 # It replaces an earlier release in FOLDER, and only when every part is complete. The key is TANDEM_SIGNING_KEY.
-# MANUAL names the output of `make docs`.
+# MANUAL names the output of `make docs`. advisories.sh has the settings for the check of the dependencies.
 set -eu -o pipefail
 umask 022
 [ $# = 2 ] || { echo "usage: build.sh PROGRAM FOLDER" >&2; exit 2; }
@@ -15,6 +15,7 @@ if [ -e "$folder" ] && [ -n "$(ls -A "$folder")" ] && [ ! -e "$folder/SHA256SUMS
     echo "release: $folder is not empty, and holds no release" >&2
     exit 1
 fi
+"$here/advisories.sh"
 mkdir -p "$(dirname "$folder")"
 work=$(mktemp -d "$folder.XXXXXX")
 trap 'rm -rf "$work"' EXIT

@@ -12,6 +12,8 @@ export GNUPGHOME=$work/gnupg DPKG_DEB_COMPRESSOR_TYPE=none
 TANDEM_SIGNING_KEY=$("$here/test-key.sh" "$GNUPGHOME")
 export TANDEM_SIGNING_KEY
 unset TANDEM_MAINTAINER
+# This test runs offline. try-advisories.sh tests the check itself.
+export TANDEM_SKIP_ADVISORIES=1
 
 step() {
     local name=$1 began=$SECONDS
@@ -30,6 +32,16 @@ fails_with() {
 needs_a_key() {
     TANDEM_SIGNING_KEY='' fails_with "set TANDEM_SIGNING_KEY" "$here/build.sh" "$program" "$dist" &&
         TANDEM_SIGNING_KEY=unknown fails_with "no secret key" "$here/build.sh" "$program" "$dist" && [ ! -e "$dist" ]
+}
+
+needs_the_advisories() {
+    TANDEM_SKIP_ADVISORIES='' TANDEM_ADVISORY_DB=$work/missing \
+        fails_with "release: " "$here/build.sh" "$program" "$dist" >"$work/refusal" &&
+        grep -E 'is not a git clone|needs cargo-deny' "$work/refusal" && [ ! -e "$dist" ]
+}
+
+builds_with_a_warning() {
+    "$here/build.sh" "$program" "$dist" 2>&1 | tee "$work/built" && grep -q 'NOT checked for advisories' "$work/built"
 }
 
 checksums_hold() (
@@ -85,7 +97,8 @@ keeps_a_published_version() {
 }
 
 step "without a usable key, nothing is built" needs_a_key
-step "the release is built" "$here/build.sh" "$program" "$dist"
+step "without an advisory database, nothing is built" needs_the_advisories
+step "the release is built, and warns of the skipped check" builds_with_a_warning
 step "the checksums are signed and match" checksums_hold
 step "apt accepts the repository and downloads the package" download "$dist/tandem.gpg"
 step "apt refuses it under another key" refuses_another_key
