@@ -79,6 +79,8 @@ SCENARIOS = [
     nodes.event_streams,
     nodes.websocket,
     nodes.absent_targets,
+    nodes.alerts,
+    nodes.version,
     nodes.maintenance,
 ]
 

@@ -44,6 +44,30 @@ def absent_targets(api: Api) -> None:
     api.call("delete_tenants_tenant_blocks_extension", TENANT, "101", refused=404)
 
 
+def alerts(api: Api) -> None:
+    """A healthy demo has no alert to acknowledge, so that operation must return a problem."""
+    unused = max((record["id"] for record in api.items("get_alerts_history")), default=0) + 1000
+    api.call("post_alerts_history_id_acknowledge", unused, refused=404)
+
+    body = {"kind": "node_down", "subject": "n2", "reason": "A new disk", "minutes": 60}
+    silence = api.call("post_alerts_silences", body=body)
+    assert [one["id"] for one in api.items("get_alerts_silences")] == [silence["id"]]
+    api.call("delete_alerts_silences_id", silence["id"])
+    assert api.items("get_alerts_silences") == []
+
+    threshold = api.call("put_alerts_thresholds_kind", "calls_failing", body={"count": 8, "percent": 40})
+    assert threshold == {"kind": "calls_failing", "count": 8, "percent": 40}
+    assert threshold in api.items("get_alerts_thresholds")
+
+
+def version(api: Api) -> None:
+    assert api.call("post_cluster_version", body={"held": True})["held"]
+    assert api.call("get_cluster_version")["held"]
+    raised = api.call("post_cluster_version", body={"held": False})
+    assert not raised["held"]
+    assert {node["supported"] for node in raised["nodes"]} == {raised["active"]}
+
+
 def maintenance(api: Api) -> None:
     assert api.call("post_cluster_backup", body=api.example("Backup")).payload.read()
     api.call("post_cluster_salvage", body={"cdrs": []})
@@ -53,7 +77,6 @@ def maintenance(api: Api) -> None:
     api.call("post_cluster_nodes_node_undrain", "n3")
     api.call("post_cluster_key")
     api.call("post_cluster_time", body={})
-    api.call("post_cluster_version", body={"held": False})
     api.call("post_cluster_ca")
     api.call("post_cluster_nodes_node_lead", "n1")
     eventually("n1 to lead", lambda: api.call("get_cluster").get("leader") == "n1")
