@@ -23,6 +23,8 @@ const CONFIRM_TIME: Duration = Duration::from_millis(800);
 const NEEDED_AFTER: Duration = Duration::from_secs(2);
 /// How long a fault must be gone before the node returns. The time doubles if the fault comes back soon.
 const PROBATION: std::ops::RangeInclusive<Duration> = Duration::from_secs(10)..=Duration::from_secs(160);
+/// A fault may have lasted this long before the peers' probes show it.
+const UNNOTICED_MAX: Duration = Duration::from_secs(3);
 const FORGIVEN_AFTER: Duration = Duration::from_secs(600);
 
 /// This node's call faults.
@@ -33,6 +35,8 @@ pub(crate) struct Fitness(Mutex<Faults>);
 struct Faults {
     link: Option<String>,
     probes: Option<String>,
+    /// When the present fault was noticed.
+    since: Option<Instant>,
     /// The fault for which the node has stepped back.
     stepped_back: Option<String>,
 }
@@ -56,6 +60,11 @@ impl Cluster {
     /// Says what is wrong with this node's public link, or that nothing is.
     pub fn set_link_fault(&self, fault: Option<String>) {
         self.node().fitness.faults().link = fault;
+    }
+
+    /// The longest time for which this node's call fault may have lasted, while it has one.
+    pub fn call_fault_age(&self) -> Option<Duration> {
+        self.node().fitness.faults().since.map(|since| since.elapsed() + UNNOTICED_MAX)
     }
 
     /// Why this node has left its calls to the others, while it does so.
@@ -110,6 +119,8 @@ pub(crate) async fn run(node: Arc<Node>) {
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let fault = node.fitness.fault();
+        let since = node.fitness.faults().since;
+        node.fitness.faults().since = fault.as_ref().map(|_| since.unwrap_or_else(Instant::now));
         let has_stand_in = (fault.is_some() || decision.is_back) && has_stand_in(&node).await;
         let is_back = decision.observe(Instant::now(), Seen { has_fault: fault.is_some(), has_stand_in });
         last_fault = fault.clone().unwrap_or(last_fault);

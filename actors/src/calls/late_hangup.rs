@@ -2,6 +2,7 @@
 //! but the RTP of its sender stops at once (decision 0148).
 
 use std::hash::{DefaultHasher, Hash, Hasher};
+use std::time::Duration;
 
 use tandem_media::relay::EndCounters;
 use tandem_state::State;
@@ -32,6 +33,13 @@ impl SignallingPaths {
         (silent_ms >= SILENT_MIN_MS && self != SignallingPaths::of(view))
             .then_some(Input::LateHangup { silent_ms })
     }
+}
+
+/// The input for a call in which a party has been silent while this node has had a call fault.
+pub(super) fn own_silence(fault_age: Duration, counters: &SessionCounters) -> Option<Input> {
+    let fault_ms = u64::try_from(fault_age.as_millis()).unwrap_or(u64::MAX);
+    let silent_ms = counters.ends.iter().map(gone_ms).max()?.min(fault_ms);
+    (silent_ms >= SILENT_MIN_MS).then_some(Input::OwnSilence { silent_ms })
 }
 
 /// How long ago a party may have hung up.

@@ -319,10 +319,14 @@ impl CallPorts {
         let stores_refused = !legacy::predates_refused_sources(&view);
         let has_lost_party =
             view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
-        let paths = self.paths;
+        let (paths, fault_age) = (self.paths, self.calls.node.cluster.call_fault_age());
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
-            if let Some(input) = counters.as_ref().and_then(|counters| paths.late_hangup(&view, counters)) {
+            let unbilled = |counters: &_| {
+                let own = fault_age.and_then(|age| super::late_hangup::own_silence(age, counters));
+                own.or_else(|| paths.late_hangup(&view, counters))
+            };
+            if let Some(input) = counters.as_ref().and_then(unbilled) {
                 slot.answer(input);
             }
             if let Some(input) =

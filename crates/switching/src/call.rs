@@ -315,6 +315,7 @@ impl Call {
             Input::EndMediaTimeout { end, since_ms } => self.legs.ping_silent_leg(now, end, since_ms),
             Input::Handshake { end, handshake } => self.legs.on_dtls_handshake(end, handshake),
             Input::PacketCount(packets) => self.on_agent_packets(now, packets),
+            Input::OwnSilence { silent_ms } => self.attempts.backdate_end(&self.legs, now, silent_ms),
             Input::LateHangup { silent_ms } => self.attempts.backdate_hangup(&self.legs, now, silent_ms),
             Input::MediaEvidence(evidence) => self.diagnosis.evidence = evidence,
             Input::PartyMedia(parties) => self.diagnosis.parties = parties,

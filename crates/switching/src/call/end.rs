@@ -64,11 +64,18 @@ impl Legs {
 impl Attempts {
     /// Moves the end of the attempts that a hangup has just ended back to the time when the RTP stopped.
     pub(super) fn backdate_hangup(&mut self, legs: &Legs, now: Now, silent_ms: u64) {
+        if self.current.end.as_ref().is_some_and(|end| end.cause == Cause::NormalClearing) {
+            self.backdate_end(legs, now, silent_ms.min(LATE_HANGUP_MAX_MS));
+        }
+    }
+
+    /// Like [`Self::backdate_hangup`], for any cause and without a limit.
+    pub(super) fn backdate_end(&mut self, legs: &Legs, now: Now, silent_ms: u64) {
         let is_unproposed = matches!(legs.phase, Phase::Ending { has_stats: false, .. });
-        let hangup =
-            self.current.end.as_ref().filter(|end| is_unproposed && end.cause == Cause::NormalClearing);
-        let Some(ended) = hangup.map(|end| end.at) else { return };
-        let stopped = ClusterTime(now.cluster.0.saturating_sub(silent_ms.min(LATE_HANGUP_MAX_MS)));
+        let Some(ended) = self.current.end.as_ref().filter(|_| is_unproposed).map(|end| end.at) else {
+            return;
+        };
+        let stopped = ClusterTime(now.cluster.0.saturating_sub(silent_ms));
         for attempt in self.all_mut() {
             if let (Some(answer), Some(end)) = (attempt.answer, &mut attempt.end)
                 && end.at == ended

@@ -131,6 +131,8 @@ pub enum Input {
     MediaStats(Quality),
     /// A failover may have delayed the BYE, and a party's RTP stopped this long ago. It precedes [`Input::MediaStats`].
     LateHangup { silent_ms: u64 },
+    /// A fault of this node has kept a party's RTP away for this long. It precedes [`Input::MediaStats`].
+    OwnSilence { silent_ms: u64 },
     /// The evidence of media faults at each end. It precedes [`Input::MediaStats`].
     MediaEvidence(Vec<tandem_media::relay::Evidence>),
     /// The measurements of each party of a call that has changed its parties. They precede [`Input::MediaStats`].

@@ -44,6 +44,17 @@ fn a_bye_that_a_failover_has_delayed_ends_the_call_with_its_rtp_but_at_most_32_s
     }
 }
 
+#[test]
+fn a_paid_call_is_not_billed_for_silence_that_its_node_has_caused() {
+    let mut harness = Harness::new();
+    play(&mut harness, "0 start sdp carrier paid\n5 log create ok\n200 102a > 200 sdp\n210 log answer ok");
+    play(&mut harness, "220 101 > ACK\n45000 wait");
+    harness.input(Input::MediaTimeout { since_ms: 40_000 });
+    harness.input(Input::OwnSilence { silent_ms: 40_000 });
+    let end = play(&mut harness, "45000 media figures");
+    assert!(end.contains("answered 200 ended 5000 NoMedia"), "{end}");
+}
+
 /// The outputs of a paid call in which the carrier makes the offer, and the caller sends this ACK.
 fn late_offer(offer: &str, ack: &str) -> String {
     let start = format!("0 start carrier paid\n5 log create ok\n200 102a > 200 {offer}\n210 log answer ok");
