@@ -4,10 +4,13 @@
 //! The OpenAPI descriptions are built only on request: they take most of a node's start-up time, and most nodes never
 //! serve them.
 
+use std::pin::Pin;
 use std::sync::OnceLock;
 
 use axum::Router;
+use axum::extract::{Request, State};
 use axum::http::Method;
+use axum::response::Response;
 use axum::routing::{MethodFilter, MethodRouter};
 use tandem_state::config::UserRole;
 use utoipa::__dev::{SchemaReferences, Tags};
@@ -24,6 +27,8 @@ use crate::problem::Problem;
 
 pub(crate) type Schemas = Vec<(String, RefOr<Schema>)>;
 type Describe = dyn Fn(&mut Schemas) -> utoipa::openapi::path::Operation + Send + Sync;
+
+type Call = fn(Request, Api) -> Pin<Box<dyn Future<Output = Response> + Send>>;
 
 /// An operation that `#[utoipa::path]` describes, and the function that serves it.
 pub(crate) struct Handler {
@@ -82,11 +87,19 @@ impl Handler {
     }
 }
 
+/// Gives axum one type for all handlers. For each further type, the compiler would copy axum's services, and prove many
+/// times that the handler's future is `Send`.
+pub(crate) fn service(call: Call) -> impl FnOnce(MethodFilter) -> MethodRouter<Api> {
+    move |method| axum::routing::on(method, move |State(api), request: Request| call(request, api))
+}
+
 /// The [`Handler`] of a function that has `#[utoipa::path]`.
 macro_rules! handler {
     ($name:ident) => {
         utoipa_axum::paste! {
-            $crate::route_table::Handler::of::<[<__path_ $name>]>(|method| axum::routing::on(method, $name))
+            $crate::route_table::Handler::of::<[<__path_ $name>]>($crate::route_table::service(
+                |request, api| axum::handler::Handler::call($name, request, api),
+            ))
         }
     };
 }
