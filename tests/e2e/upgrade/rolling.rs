@@ -1,8 +1,9 @@
-//! The rolling upgrade from the previous release while calls are active. The suite `upgrade` builds that release.
+//! The rolling upgrade from the previous release while calls are active, and the way back. The suite `upgrade` builds that release.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::versions::{assert_service_works, await_rejoined, stop};
 use crate::support::demo::{Demo, other_binary, tandem};
 use crate::support::standing_calls::{
     CALLS, assert_calls_survived, calls_owned_by, restart_and_await_up, run_with_fault_for, town_apply_file,
@@ -35,11 +36,48 @@ fn upgrade(demo: &Demo, node: u8) {
     assert_cli_succeeds(demo, other, &["node", "undrain", &name]);
 }
 
+fn released() -> PathBuf {
+    let released = std::env::var_os("TANDEM_PREVIOUS").and_then(|path| std::fs::canonicalize(path).ok());
+    released.expect("TANDEM_PREVIOUS names the released binary; run `make chaos SUITE=upgrade`")
+}
+
+#[test]
+fn with_the_version_held_all_nodes_go_back_to_the_previous_release_with_all_data() {
+    let previous = other_binary(&released());
+    let demo = Demo::start_new_with_env(subnet(), &previous);
+    let replace_all = |settings: &Vec<String>| {
+        for node in 1..=3 {
+            stop(&demo, node);
+            demo.restart_with_env(node, settings);
+            await_rejoined(&demo, node % 3 + 1, node);
+            eventually(SOON * 2, "the node is ready", || {
+                (demo.get(node, "/readyz").ok()?.0 == 200).then_some(())
+            });
+        }
+    };
+    replace_all(&vec!["TANDEM_HOLD_VERSION=1".to_owned()]);
+    assert_service_works(&demo, ["442079460001", "442079460002"]);
+    let silence = r#"{"kind": "node_down", "reason": "A new disk", "minutes": 5}"#;
+    let (_, refused) = demo.request(1, "POST", "/v1/alerts/silences", silence).expect("the API answers");
+    assert!(refused.contains("upgrade_pending"), "{refused}");
+    // The hold outlasts the variable.
+    replace_all(&Vec::new());
+    let data =
+        |node| ["/v1/tenants/acme/cdrs", "/v1/tenants/acme/numbers"].map(|path| demo.items(node, path));
+    let before = data(1);
+    assert_eq!(before[0].len(), 2);
+
+    replace_all(&previous);
+    for node in 1..=3 {
+        assert_eq!(binary_of(&demo, node), released());
+        assert_eq!(data(node), before, "at n{node}");
+    }
+    assert_cli_succeeds(&demo, 1, &["cluster", "hash"]);
+}
+
 #[test]
 fn a_rolling_upgrade_from_the_previous_release_drops_no_call() {
-    let released = std::env::var_os("TANDEM_PREVIOUS").and_then(|path| std::fs::canonicalize(path).ok());
-    let released =
-        released.expect("TANDEM_PREVIOUS names the released binary; run `make chaos SUITE=upgrade`");
+    let released = released();
     let net = subnet();
     let dir = scratch(&format!("demo-{net}"));
     std::fs::write(dir.join("apply.yaml"), town_apply_file()).expect("the apply file");

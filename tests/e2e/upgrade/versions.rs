@@ -17,14 +17,14 @@ const NEWER_FIELDS: &str = r#"{"tenants": [{"name": "early", "domain": "early.ex
     {"number": "101", "password": "a-long-one-please", "pin": "4711", "asks_pin": true}]}]}"#;
 
 /// Stops a node gracefully, as an upgrade does.
-fn stop(demo: &Demo, node: u8) {
+pub(super) fn stop(demo: &Demo, node: u8) {
     let process = demo.pid(node);
     demo.signal(node, "-TERM");
     demo.await_exit(process);
 }
 
 /// Waits until a node is up and a voter.
-fn await_rejoined(demo: &Demo, via: u8, node: u8) {
+pub(super) fn await_rejoined(demo: &Demo, via: u8, node: u8) {
     eventually(LONG, &format!("n{node} is back"), || {
         let member = demo.member(via, node)?;
         let votes = matches!(member["raft"].as_str(), Some("leader" | "follower"));
@@ -42,7 +42,7 @@ fn await_apply_version(demo: &Demo, node: u8, version: u16) -> String {
 }
 
 /// Checks that calls, registrations and configuration changes work between the releases, in both directions.
-fn assert_service_works(demo: &Demo, numbers: [&str; 2]) {
+pub(super) fn assert_service_works(demo: &Demo, numbers: [&str; 2]) {
     for ((caller, callee), number) in [(1, 3), (3, 2)].into_iter().zip(numbers) {
         let mut call = ConnectedCall::begin(demo, (caller, callee));
         call.hang_up();
