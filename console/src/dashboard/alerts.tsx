@@ -10,6 +10,7 @@ type Target = (alert: Alert) => string;
 
 const cluster: Target = () => "/cluster";
 const trunk: Target = ({ subject }) => trunkPath(subject);
+const trunkOrCluster: Target = (alert) => (alert.resource === "trunk" ? trunk : cluster)(alert);
 
 /** A page of the alert's tenant. */
 const ofTenant =
@@ -58,6 +59,10 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   no_quorum: ["No quorum", cluster],
   no_node_ready: ["No node accepts calls", cluster],
   node_down: ["Node down", cluster],
+  public_address_unreachable: ["Public address unreachable", cluster],
+  calls_failing: ["Calls failing", trunkOrCluster],
+  calls_silent: ["Calls without audio", trunkOrCluster],
+  registrations_falling: ["Registrations falling", trunkOrCluster],
   node_disk: ["Disk problem", cluster],
   disk_low: ["Low disk space", cluster],
   audio_at_risk: ["Audio at risk", cluster],
@@ -67,6 +72,8 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   data_damaged: ["Damaged data", cluster],
   books_differ: ["Ledger does not reconcile", cluster],
   cluster_forked: ["Cluster forked", cluster],
+  state_diverged: ["Replicas differ", cluster],
+  apply_failed: ["Raft log entry failed", cluster],
   job_failing: ["Background job failing", cluster],
   calls_lost: ["Calls lost", cluster],
   takeover_silent: ["No audio after a takeover", cluster],
