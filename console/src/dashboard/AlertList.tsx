@@ -1,37 +1,44 @@
 import { Code } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
+import { useState } from "react";
 import { useSession } from "../api";
-import { DataTable, Page, formatRelative, useNow, withCode } from "../kit";
-import { type Alert, Severity, causePath, keyOf, titleOf } from "./alerts";
-
-const SEVERITIES = [
-  { value: "critical", label: "Critical" },
-  { value: "warning", label: "Warning" },
-];
+import { DataTable, Page, PageTabs, formatRelative, useNow, withCode } from "../kit";
+import { Handling, HandlingButtons } from "./AlertHandling";
+import { AlertHistory } from "./AlertHistory";
+import { AlertSilences, SilenceDialog } from "./AlertSilences";
+import { AlertThresholds } from "./AlertThresholds";
+import { type Alert, SEVERITY_FILTER, Severity, causePath, keyOf, titleOf } from "./alerts";
 
 const runbookCommand = ({ runbook }: Alert) =>
   runbook && <Code style={{ whiteSpace: "nowrap" }}>tandem runbook {runbook}</Code>;
 
-export default function AlertList() {
+const details = (alert: Alert) => (
+  <>
+    {withCode(alert.message)}
+    <Handling alert={alert} />
+  </>
+);
+
+function ActiveAlerts({ isOperator }: { isOperator: boolean }) {
   const now = useNow(10_000);
-  const isOperator = useSession().role === "operator";
+  // The dialog is outside the table, so that it stays open if its alert ends.
+  const [toSilence, setToSilence] = useState<Alert>();
+  const buttons = (alert: Alert) => <HandlingButtons alert={alert} onSilence={() => setToSilence(alert)} />;
   return (
-    <Page
-      title="Alerts"
-      description="An alert disappears when its cause is fixed. One that reports a past event stays for up to an hour."
-    >
+    <>
       <DataTable
         list="/v1/alerts"
         label="Alerts"
-        filters={[{ field: "severity", label: "Severity", options: SEVERITIES }]}
+        filters={[SEVERITY_FILTER]}
         rowKey={keyOf}
         rowHref={causePath}
         columns={[
           { header: "Alert", cell: titleOf },
           { header: "Severity", cell: (alert) => <Severity alert={alert} /> },
-          { header: "Details", cell: ({ message }) => withCode(message) },
+          { header: "Details", cell: details },
           isOperator && { header: "Runbook", cell: runbookCommand },
           { header: "Since", sort: "since", cell: ({ since }) => formatRelative(since, now) },
+          isOperator && { header: "", cell: buttons },
         ]}
         empty={{
           icon: ShieldCheck,
@@ -39,6 +46,26 @@ export default function AlertList() {
           description: "Outages, suspected toll fraud, low balances and overdue invoices appear here.",
         }}
       />
+      {toSilence && <SilenceDialog alert={toSilence} onClose={() => setToSilence(undefined)} />}
+    </>
+  );
+}
+
+export default function AlertList() {
+  const isOperator = useSession().role === "operator";
+  const active = <ActiveAlerts isOperator={isOperator} />;
+  const tabs = [
+    { value: "active", label: "Active", content: active },
+    { value: "history", label: "History", content: <AlertHistory /> },
+    { value: "silences", label: "Silences", content: <AlertSilences /> },
+    { value: "thresholds", label: "Thresholds", content: <AlertThresholds /> },
+  ];
+  return (
+    <Page
+      title="Alerts"
+      description="An alert disappears when its cause is fixed. One that reports a past event stays for up to an hour."
+    >
+      {isOperator ? <PageTabs tabs={tabs} /> : active}
     </Page>
   );
 }

@@ -102,14 +102,23 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
 };
 
 /** During an upgrade, a newer node can report a kind that this console does not know. */
-const kindOf = ({ kind }: Alert) => KINDS[kind] ?? [humanize(kind), ofTenant()];
+const kindOf = ({ kind }: { kind: string }) => KINDS[kind as Alert["kind"]] ?? [humanize(kind), ofTenant()];
 
-export const titleOf = (alert: Alert) => kindOf(alert)[0];
+export const titleOf = (alert: { kind: string }) => kindOf(alert)[0];
 export const causePath = (alert: Alert) => kindOf(alert)[1](alert);
 export const keyOf = (alert: Alert) =>
   [alert.kind, alert.tenant, alert.subject, "resource" in alert && alert.resource].join("/");
 
-export function Severity({ alert }: { alert: Alert }) {
+export const SEVERITY_FILTER = {
+  field: "severity",
+  label: "Severity",
+  options: [
+    { value: "critical", label: "Critical" },
+    { value: "warning", label: "Warning" },
+  ],
+};
+
+export function Severity({ alert }: { alert: Pick<Alert, "severity"> }) {
   return <StatusBadge tone={alert.severity === "critical" ? "bad" : "warning"}>{humanize(alert.severity)}</StatusBadge>;
 }
 

@@ -37,6 +37,7 @@ macro_rules! specs {
 }
 
 specs! {
+    alerts: "alerts" in start,
     call_control: "call-control" in start,
     calls: "calls" in start,
     carrier_bill: "carrier-bill" in start,

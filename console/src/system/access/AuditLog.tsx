@@ -3,18 +3,7 @@ import { ScrollText } from "lucide-react";
 import { Fragment } from "react";
 import { DataTable, Page, TextLink, formatDate, formatPhone, formatTime } from "../../kit";
 import { NameOf, type NamedKind, tenantName } from "../../kit/names";
-
-const KINDS: Record<string, string> = { token: "API token", node: "Node" };
-
-function Author({ principal }: { principal: string }) {
-  const [, kind = "", name = principal] = /^(\w+):(.*)/.exec(principal) ?? [];
-  if (!KINDS[kind]) return name;
-  return (
-    <>
-      {KINDS[kind]} <Code>{name}</Code>
-    </>
-  );
-}
+import { Author } from "./Author";
 
 /** A word as code if it is a name or an ID, and as a link if it is a call ID. */
 function Word({ word, previous }: { word: string; previous?: string }) {
