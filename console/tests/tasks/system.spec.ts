@@ -64,6 +64,23 @@ test("an operator sets cluster time, but only if the browser's clock agrees", as
   await expect(page.getByText("Cluster time is set and confirmed")).toBeVisible();
 });
 
+test("an operator holds the state machine version, and raises it after a warning", async ({ page, api, logIn }) => {
+  const dialog = page.getByRole("dialog");
+  const section = page.getByRole("region", { name: "State machine version" });
+  const stored = () => api.get<Schemas["ClusterVersionView"]>("/v1/cluster/version");
+  await logIn("operator", { path: "/cluster" });
+  await expect(section).toContainText(`Active version${(await stored()).active}`);
+  await expect(section.getByRole("button", { name: "Raise" })).toBeDisabled();
+  await section.getByRole("button", { name: "Hold" }).click();
+  await expect(section).toContainText("Held by n1");
+  await section.getByRole("button", { name: "Raise" }).click();
+  await expect(dialog).toContainText("cannot be undone");
+  expect(await stored()).toMatchObject({ held: true });
+  await dialog.getByRole("button", { name: "Raise" }).click();
+  await expect(section).toContainText("Not held");
+  expect(await stored()).toMatchObject({ held: false });
+});
+
 test("the cluster page explains a skipped downtime, and clocks that differ", async ({ page, logIn }) => {
   const [now, later] = ["2030-01-01T12:00:00Z", "2030-01-05T12:00:00Z"];
   const section = page.getByRole("region", { name: "Cluster time" });

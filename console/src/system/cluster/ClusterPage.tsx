@@ -6,6 +6,7 @@ import { Loaded, Page, Section, Stat, StatGrid, formatNumber } from "../../kit";
 import { Checkup } from "./Checkup";
 import { type Cluster, ClusterBadges, ClusterMap } from "./ClusterMap";
 import { ClusterTime } from "./ClusterTime";
+import { ClusterVersion } from "./ClusterVersion";
 import { NodeDetails } from "./NodeDetails";
 import { PhoneFailover } from "./PhoneFailover";
 
@@ -77,6 +78,7 @@ export default function ClusterPage() {
         )}
       </Loaded>
       <ClusterTime />
+      <ClusterVersion />
       <PhoneFailover />
       <Checkup />
     </Page>
