@@ -170,6 +170,27 @@ test("an operator routes a DID in national form to an IVR", async ({ page, makeT
   expect(await api.get(`/v1/tenants/${tenant}/numbers/${did}`)).toMatchObject({ to: { flow: "main" } });
 });
 
+test("service numbers outlast a country's rules, or are none or the default", async ({ page, logIn, makeTenant }) => {
+  const tenant = await makeTenant({ dial_rules: { country: "44", service_numbers: ["101"] } });
+  const stored = async () => (await api.get<Schemas["Tenant"]>(`/v1/tenants/${tenant}`)).dial_rules;
+  const toggle = () => page.getByRole("switch", { name: "Use the country's service numbers" }).click();
+  const save = async () => {
+    await press(page, "Save");
+    await expect(page.getByText("Unsaved changes")).toBeHidden();
+    return (await stored())?.service_numbers;
+  };
+  await logIn("operator", { path: `/t/${tenant}/settings` });
+  await choose(page, "Fill in the rules of a country", "United Kingdom");
+  await page.getByLabel("Service numbers", { exact: true }).first().fill("116123");
+  await page.keyboard.press("Enter");
+  expect(await save()).toEqual(["101", "116123"]);
+  await toggle();
+  expect(await save()).toBeUndefined();
+  await page.reload();
+  await toggle();
+  expect(await save()).toEqual([]);
+});
+
 async function book(page: Page, action: string, amount: string, reason: string) {
   await press(page, action);
   await field(page, "Amount").fill(amount);

@@ -36,7 +36,7 @@ export function CountrySection({ form }: { form: FormState<SignupPage> }) {
     if (!country) return;
     form.set("currency", country.currency);
     form.set("timezone", country.timezone);
-    form.set("dial_rules", rulesOf(country));
+    form.set("dial_rules", rulesOf(country, form.values.dial_rules));
   };
   return (
     <Section title="New customers">

@@ -37,7 +37,7 @@ export function DialRulesSection(props: SectionProps & { readOnly: boolean }) {
   const { form, readOnly } = props;
   const fill = (region: string | null) => {
     const country = COUNTRIES.find((one) => one.region === region);
-    if (country) form.set("dial_rules", rulesOf(country));
+    if (country) form.set("dial_rules", rulesOf(country, form.values.dial_rules));
   };
   const data = COUNTRIES.map(({ region, name }) => ({ value: region, label: name }));
   return (

@@ -73,7 +73,7 @@ export function CompanyStep({ form }: { form: FormState<Answers> }) {
   const chooseCountry = (region: string | null) => {
     const country = COUNTRIES.find((one) => one.region === region);
     onChange(region ?? undefined);
-    form.set("dial_rules", country ? rulesOf(country) : { country: "" });
+    form.set("dial_rules", country ? rulesOf(country, form.values.dial_rules) : { country: "" });
     if (country) form.set("timezone", country.timezone);
     if (country && !isCurrencyFixed) form.set("currency", country.currency);
   };
