@@ -1,7 +1,7 @@
 import { MapPin } from "lucide-react";
 import { type Schemas, api, useGet, useTenant } from "../api";
 import { t } from "../i18n";
-import { FieldRow, TagsField, TextField, formatPhone } from "../kit";
+import { FieldRow, type FormState, TagsField, TextField, formatPhone } from "../kit";
 import { AddressFields } from "../kit/form/AddressFields";
 import { labelOf } from "../kit/names";
 import { nameError, toDisplayName, toKey } from "../pbx/names";
@@ -10,18 +10,18 @@ import { ResourceTable } from "../system/ResourceTable";
 import { fullAddress } from "./address";
 import { DidField } from "./fields";
 import { RegistrationBadge, RegistrationStatus, useLocationOfDid } from "./registration";
+import { type LocationValues, StreetPartsFields, streetPartErrors } from "./StreetParts";
 
 type Location = Schemas["Location"];
 const LOCATION = "/v1/tenants/{tenant}/locations/{key}";
 
-interface FieldsProps {
+interface RegistrationProps {
   values: Location;
+  saved?: Location;
   isNew: boolean;
 }
 
-/** It reads the location again, because the dialog's values do not follow the status. */
-function Registration({ values: { name = "", callback, address }, isNew }: FieldsProps) {
-  const saved = useGet(LOCATION, { path: { tenant: useTenant(), key: name }, enabled: !isNew }).data;
+function Registration({ values: { callback, address }, saved, isNew }: RegistrationProps) {
   const ofDid = useLocationOfDid()(callback)?.address;
   const hasAddress = (other?: Location["address"]) => fullAddress(other) === fullAddress(address);
   const isChanged = isNew || (saved && (saved.callback !== callback || !hasAddress(saved.address)));
@@ -30,7 +30,9 @@ function Registration({ values: { name = "", callback, address }, isNew }: Field
   return <RegistrationStatus of={saved ?? {}} did={callback} address={confirmable} isChanged={isChanged} />;
 }
 
-function Fields({ values, isNew }: FieldsProps) {
+function Fields({ form, isNew }: { form: FormState<LocationValues>; isNew: boolean }) {
+  const { values } = form;
+  const saved = useGet(LOCATION, { path: { tenant: useTenant(), key: values.name ?? "" }, enabled: !isNew }).data;
   return (
     <>
       <FieldRow>
@@ -43,7 +45,8 @@ function Fields({ values, isNew }: FieldsProps) {
         />
       </FieldRow>
       <AddressFields name="address" required />
-      <Registration values={values} isNew={isNew} />
+      <StreetPartsFields form={form} saved={saved} />
+      <Registration values={values} saved={saved} isNew={isNew} />
       <TagsField
         name="networks"
         label={t("Networks")}
@@ -62,14 +65,15 @@ function Fields({ values, isNew }: FieldsProps) {
 
 export function Locations() {
   const tenant = useTenant();
-  const save = (values: Location, isNew: boolean) => {
+  const save = (values: LocationValues, isNew: boolean) => {
     const name = values.name ?? toKey(values.display_name ?? "");
-    const body = { ...values, name, display_name: toDisplayName(name, values.display_name ?? "") };
+    const display_name = toDisplayName(name, values.display_name ?? "");
+    const body: LocationValues = { ...values, name, display_name, confirmedStreet: undefined };
     const request = { path: { tenant, key: name }, body };
     return isNew ? api.create(LOCATION, request, "display_name") : api.put(LOCATION, request);
   };
   return (
-    <ResourceTable<Location>
+    <ResourceTable<Location, LocationValues>
       list="/v1/tenants/{tenant}/locations"
       tenant={tenant}
       label={t("Locations")}
@@ -96,8 +100,11 @@ export function Locations() {
         { header: t("Contacts"), secondary: true, cell: ({ notify }) => notify?.join(", ") || t("Administrators") },
       ]}
       blank={{}}
-      fields={(values, isNew) => <Fields values={values} isNew={isNew} />}
-      validate={({ name, display_name }) => ({ display_name: !name && nameError(toKey(display_name ?? "")) })}
+      fields={(_, isNew, form) => <Fields form={form} isNew={isNew} />}
+      validate={(values, saved) => ({
+        display_name: !values.name && nameError(toKey(values.display_name ?? "")),
+        ...streetPartErrors(values, saved),
+      })}
       save={save}
       remove={(key) => api.delete(LOCATION, { path: { tenant, key } }).catch(explainInUse)}
       removal={t("Phones in its networks then use their extension's location, or the default.")}

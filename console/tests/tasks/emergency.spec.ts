@@ -80,6 +80,43 @@ test("an administrator follows the warning, and adds, changes and deletes a loca
   await expect(page.getByText("No locations yet")).toBeVisible();
 });
 
+test("a changed street is saved only after its parts are confirmed", async ({ page, api, logIn, office }) => {
+  const { tenant, url, leeds } = office;
+  const dialog = page.getByRole("dialog");
+  const field = (name: string) => dialog.getByRole("textbox", { name, exact: true });
+  const open = () => page.getByRole("button", { name: "leeds" }).click();
+  const savedParts = async () => {
+    await dialog.getByRole("button", { name: "Save" }).click();
+    await expect(dialog).toBeHidden();
+    return (await api.get<Schemas["Location"]>(`${url}/locations/leeds`)).street_parts;
+  };
+  await api.put(`${url}/locations/leeds`, { callback: leeds, address: ADDRESS });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/emergency` });
+  await open();
+  await expect(field("House number")).toBeHidden();
+  await dialog.getByRole("button", { name: "Street in parts" }).click();
+  await field("House number").fill("1");
+  await field("Street name").fill("Park Row");
+  expect(await savedParts()).toMatchObject({ house_number: "1", road: "Park Row" });
+
+  await open();
+  await field("Postcode").fill("LS1 5AB");
+  expect(await savedParts()).toMatchObject({ house_number: "1", road: "Park Row" });
+
+  await open();
+  await field("Street").fill("2 Park Row");
+  await dialog.getByRole("button", { name: "Save" }).click();
+  await expect(dialog).toContainText("The street has changed");
+  await field("House number").fill("2");
+  await dialog.getByRole("checkbox", { name: "These parts match" }).check();
+  expect(await savedParts()).toMatchObject({ house_number: "2", road: "Park Row" });
+
+  await open();
+  await dialog.getByRole("button", { name: "Street in parts" }).click();
+  await dialog.getByRole("button", { name: "Remove the parts" }).click();
+  expect(await savedParts()).toBeUndefined();
+});
+
 test("an extension and a desk phone get and lose a location, and the route tester shows it", async ({
   page,
   api,
