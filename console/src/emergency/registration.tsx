@@ -1,9 +1,10 @@
 // Whether the carrier has the emergency address of a DID or a location.
 
 import { Group, Stack, Text } from "@mantine/core";
+import { useState } from "react";
 import { type Schemas, apiUrl, request, useAll, useGet, useMay, useTenant } from "../api";
 import { rich, t } from "../i18n";
-import { ConfirmButton, StatusBadge, type Tone, formatPhone, humanize } from "../kit";
+import { ConfirmButton, Picker, StatusBadge, type Tone, formatPhone, humanize } from "../kit";
 import { fullAddress } from "./address";
 
 const CONFIRM = "/v1/tenants/{tenant}/numbers/{number}/emergency-registration";
@@ -44,6 +45,7 @@ export function useLocationOfDid() {
 
 function ConfirmRegistration({ did, address }: { did: string; address: Schemas["PostalAddress"] }) {
   const path = { tenant: useTenant(), number: did };
+  const [trunk, setTrunk] = useState<string>();
   const message = (
     <Stack gap="sm">
       {rich(
@@ -51,6 +53,14 @@ function ConfirmRegistration({ did, address }: { did: string; address: Schemas["
           "sends nothing to the carrier.",
         { address: <b>{fullAddress(address)}</b> },
       )}
+      <Picker
+        kind="trunk"
+        label={t("Trunk")}
+        description={t("The trunk of that carrier. Emergency calls that present this DID prefer it.")}
+        placeholder={t("The trunk of the DID's supplier")}
+        value={trunk}
+        onChange={setTrunk}
+      />
     </Stack>
   );
   return (
@@ -60,7 +70,7 @@ function ConfirmRegistration({ did, address }: { did: string; address: Schemas["
       title={t("Have you registered this address for {number}?", { number: formatPhone(did) })}
       message={message}
       success={t("Address marked as registered")}
-      onConfirm={() => request("POST", apiUrl(CONFIRM, { path }), { address })}
+      onConfirm={() => request("POST", apiUrl(CONFIRM, { path }), { address, trunk })}
     >
       {t("Mark as registered")}
     </ConfirmButton>

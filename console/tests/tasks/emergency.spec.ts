@@ -231,3 +231,22 @@ test("an address is not registered until an operator confirms it, and again afte
   await expect(status).toContainText("Not registered");
   await expect(status.getByRole("button")).toBeHidden();
 });
+
+test("an emergency call prefers the trunk that the confirmation names", async ({ page, api, logIn, office }) => {
+  const { tenant, url, leeds } = office;
+  const trunks = [unique("a-carrier"), unique("b-carrier")] as const;
+  const explained = async () => JSON.stringify(await api.get(`${url}/explain?from=101&to=999`));
+  const firstTrunk = async () => /[ab]-carrier-\w+/.exec(await explained())?.[0];
+  const proxy = `sip:${LOOPBACK}:${await freePort()}`;
+  for (const name of trunks) await api.put(`/v1/trunks/${name}`, { proxy, prefixes: ["+44"] });
+  await api.put(`${url}/locations/leeds`, { callback: leeds, address: ADDRESS });
+  await api.put(`${url}/emergency`, { default_location: "leeds" });
+  expect(await firstTrunk()).toBe(trunks[0]);
+  await logIn("operator", { path: `/t/${tenant}/numbers/${leeds}` });
+  await page.getByRole("button", { name: "Mark as registered" }).click();
+  const dialog = page.getByRole("dialog");
+  await choose(dialog, "Trunk", trunks[1]);
+  await dialog.getByRole("button", { name: "Mark as registered" }).click();
+  await expect.poll(firstTrunk).toBe(trunks[1]);
+  for (const name of trunks) await api.delete(`/v1/trunks/${name}`);
+});
