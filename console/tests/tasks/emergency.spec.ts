@@ -41,6 +41,9 @@ test("an administrator follows the warning, and adds, changes and deletes a loca
 }) => {
   const dialog = page.getByRole("dialog");
   const fill = (name: string, value: string) => dialog.getByRole("textbox", { name, exact: true }).fill(value);
+  // Without a route for emergency calls, a warning would stay.
+  const trunk = `/v1/trunks/${unique("carrier")}`;
+  await api.put(trunk, { proxy: `sip:${LOOPBACK}:${await freePort()}`, prefixes: ["+44"] });
   await logIn("tenant_admin", { tenant });
   await expect(page.getByText("There is no location")).toBeVisible();
   await expect(page.getByText(/do not work|do not exist/)).toBeHidden();
@@ -78,6 +81,7 @@ test("an administrator follows the warning, and adds, changes and deletes a loca
   await page.getByRole("button", { name: "Delete" }).click();
   await dialog.getByRole("button", { name: "Delete" }).click();
   await expect(page.getByText("No locations yet")).toBeVisible();
+  await api.delete(trunk);
 });
 
 test("a changed street is saved only after its parts are confirmed", async ({ page, api, logIn, office }) => {
