@@ -19,8 +19,12 @@ fn phone(host: u8, account: &Account, password: &str) -> Phone {
 }
 
 fn registers(phone: &mut Phone) -> Option<u16> {
+    registers_within(phone, SOON)
+}
+
+fn registers_within(phone: &mut Phone, within: Duration) -> Option<u16> {
     let contact = phone.contact();
-    phone.try_register(&contact, 600, Duration::from_millis(1_500))?.status()
+    phone.try_register(&contact, 600, within)?.status()
 }
 
 #[test]
@@ -96,11 +100,13 @@ fn a_brute_force_source_is_throttled_then_banned_and_its_neighbour_still_works()
     }
     assert!(banned().is_some(), "{answered} failed logins were answered");
     attacker.account.password.clone_from(&account.password);
-    assert_eq!(registers(&mut attacker), None, "a banned source is dropped despite the password");
+    DEMO.catch_up(1);
+    let mut attempt = || registers_within(&mut attacker, Duration::from_millis(1_500));
+    assert_eq!(attempt(), None, "a banned source is dropped despite the password");
     assert_eq!(registers(&mut legitimate), Some(200), "a registered phone on that host still works");
     let (code, stdout, _) = DEMO.cli(3, &["bans", "lift", &shared_host(&DEMO)]);
     assert_eq!((code, stdout.contains("may ask again")), (0, true));
-    eventually(SOON, "the ban is lifted", || (registers(&mut attacker) == Some(200)).then_some(()));
+    eventually(SOON, "the ban is lifted", || (attempt() == Some(200)).then_some(()));
 }
 
 fn shared_host(demo: &Demo) -> String {

@@ -1,5 +1,6 @@
 //! At the end of a month exactly one invoice is issued and emailed, even if the leader fails at that moment.
 
+use crate::support::carrier::talk_briefly;
 use crate::support::demo::{self, Demo};
 use crate::support::mails::{MailServer, header};
 use crate::support::phone::Phone;
@@ -54,12 +55,13 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let mut pstn = Phone::at(&demo.account(), carrier, demo.sip(1));
     let mut out = ann.call("02079460123");
     let mut inc = pstn.ring_incoming();
-    pstn.answer(&mut inc, 200, "OK");
-    ann.expect(&mut out, 200);
-    ann.hang_up(&mut out);
-    pstn.await_bye(&inc);
+    let most_s = talk_briefly(&mut ann, &mut out, &mut pstn, &mut inc);
     demo.await_no_calls(&account);
-    demo.json(1, &["account", "refund", "acme", "0.06", "--reason", "a bad line"]);
+    let cdr = eventually(SOON, "the CDR", || demo.items(1, "/v1/tenants/acme/cdrs").pop());
+    let seconds = cdr["billed_s"].as_u64().expect("seconds");
+    assert!((1..=most_s).contains(&seconds), "{cdr}");
+    let cost = format!("0.{:02}", 5 + seconds);
+    demo.json(1, &["account", "refund", "acme", &cost, "--reason", "a bad line"]);
     assert!(demo.items(2, "/v1/invoices").is_empty());
 
     let leader = demo.leader(1).expect("a leader");
@@ -73,7 +75,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
 
     let shown = demo.json(survivor, &["invoice", "show", "1"]);
     let document = &shown["document"];
-    let usage = json!([{"class": "domestic", "calls": 1, "seconds": 1, "cost": "0.06"}]);
+    let usage = json!([{"class": "domestic", "calls": 1, "seconds": seconds, "cost": cost}]);
     assert_eq!((&document["usage"], &document["plans"][0]["plan"]), (&usage, &"basic".into()), "{document}");
     let entries = demo.items(survivor, "/v1/tenants/acme/ledger");
     // The plan's exact fee can happen to be a whole cent, which leaves nothing to round.
@@ -88,7 +90,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     );
     assert_eq!(
         (&document["refunds"], &invoices[0]["total"]),
-        (&"-0.06".into(), &document["plans"][0]["cost"])
+        (&format!("-{cost}").into(), &document["plans"][0]["cost"])
     );
     let money =
         |amount: &Value| amount.as_str().and_then(|text| text.parse::<Money>().ok()).expect("an amount");
@@ -98,7 +100,8 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
     let (_, calls) =
         demo.get(survivor, "/v1/tenants/acme/invoices/00000001/calls").expect("the node answers");
     let rows: Vec<&str> = calls.lines().collect();
-    assert!(rows.len() == 2 && rows[1].contains(",domestic,") && rows[1].contains(",1,0.06,USD,"), "{calls}");
+    let charge = format!(",{seconds},{cost},USD,");
+    assert!(rows.len() == 2 && rows[1].contains(",domestic,") && rows[1].contains(&charge), "{calls}");
 
     let file = demo.dir.join("invoice.pdf").display().to_string();
     assert_eq!(demo.cli(survivor, &["invoice", "show", "1", "--pdf", &file]).0, 0);
@@ -110,7 +113,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
         "Acme Ltd.",
         "Invoice 00000001",
         "Domestic calls",
-        "0 min 1 s",
+        &format!("0 min {seconds} s"),
         "Refunds",
         "Included tax, 20 %",
     ] {

@@ -1,7 +1,8 @@
 //! Time limits. Where many clusters share the cores, a process can stall for a second, so a limit gets slack and catches
 //! only gross violations. In a suite of `make chaos`, a test with a limit runs alone, and the limit is exact.
 
-use std::time::Duration;
+use std::ops::RangeInclusive;
+use std::time::{Duration, Instant};
 
 const SLACK: Duration = Duration::from_secs(3);
 
@@ -24,4 +25,24 @@ pub fn limit(exact: Duration) -> Duration {
 /// Like [`limit`], for a limit in whole seconds, such as that of a billed duration.
 pub fn seconds(exact: u64) -> u64 {
     limit(Duration::from_secs(exact)).as_secs()
+}
+
+/// The time of an event, which happened while an action ran. A stall makes it less exact, but not wrong.
+#[derive(Clone, Copy)]
+pub struct Moment {
+    earliest: Instant,
+    latest: Instant,
+}
+
+impl Moment {
+    /// Runs the action that causes the event, and waits for it.
+    pub fn of<T>(action: impl FnOnce() -> T) -> (T, Moment) {
+        let earliest = Instant::now();
+        (action(), Moment { earliest, latest: Instant::now() })
+    }
+
+    /// The shortest and the longest time from this event to a later one.
+    pub fn until(self, later: Moment) -> RangeInclusive<Duration> {
+        later.earliest - self.latest..=later.latest - self.earliest
+    }
 }

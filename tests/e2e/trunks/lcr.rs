@@ -1,11 +1,13 @@
 //! LCR: imported rate decks take effect on all nodes, and the cheapest carrier gets the call.
 
+use crate::support::carrier::talk_briefly;
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::time::Duration;
+use tandem_state::billing::money::Money;
 
 /// Imports these rows into a rate deck, from a CSV file like those that carriers send.
 fn import(demo: &Demo, deck: &str, rows: &str, more: &[&str]) -> (i32, String, String) {
@@ -67,25 +69,30 @@ fn lcr_picks_the_cheapest_carrier_from_the_imported_rate_decks() {
     let mut inc = first.ring_incoming();
     first.answer(&mut inc, 503, "Service Unavailable");
     let mut inc = second.ring_incoming();
-    second.answer(&mut inc, 200, "OK");
-    ann.expect(&mut out, 200);
-    ann.hang_up(&mut out);
-    second.await_bye(&inc);
+    let most_s = talk_briefly(&mut ann, &mut out, &mut second, &mut inc);
     let cdr = eventually(SOON, "the CDR", || demo.items(1, "/v1/tenants/acme/cdrs").into_iter().next());
-    assert_eq!((&cdr["cost"], &cdr["trunk"]), (&"0.000833".into(), &"second".into()), "{cdr}");
+    let seconds = cdr["billed_s"].as_u64().expect("seconds");
+    assert!((1..=most_s).contains(&seconds), "{cdr}");
+    let [sold, bought] = [50_000, 40_000].map(|per_minute| (per_minute * seconds + 30) / 60);
+    let [cost, carrier_cost, margin] = [sold, bought, sold - bought]
+        .map(|millionths| format!("0.{millionths:06}").parse::<Money>().expect("an amount").to_string());
+    assert_eq!((&cdr["cost"], &cdr["trunk"]), (&cost.into(), &"second".into()), "{cdr}");
     let tried: Vec<Value> =
         (0..2).map(|at| json!([cdr["carriers"][at]["trunk"], cdr["carriers"][at]["sip_code"]])).collect();
     assert_eq!(tried, [json!(["first", 503]), json!(["second", 200])], "{cdr}");
-    assert!(cdr["sip_code"] == 200 && cdr["pdd_ms"].is_u64() && cdr["carrier_cost"] == "0.000667", "{cdr}");
+    assert!(cdr["sip_code"] == 200 && cdr["pdd_ms"].is_u64() && cdr["carrier_cost"] == carrier_cost, "{cdr}");
     let columns =
         ["cdrs", "--number", "+49 30 123456", "--trunk", "second", "--columns", "sip_code,carrier_cost"];
-    assert_eq!(demo.cli(1, &columns).1.replace('\r', ""), "sip_code,carrier_cost\n200,0.000667\n");
+    assert_eq!(
+        demo.cli(1, &columns).1.replace('\r', ""),
+        format!("sip_code,carrier_cost\n200,{carrier_cost}\n")
+    );
     // Each node derives the report from its own archive.
     for node in 1..=3 {
         let report = demo.items(node, "/v1/reports/traffic?by=trunk&consistent=true");
         let rows: Vec<Value> =
             report.iter().map(|row| json!([row["key"], row["asr_percent"], row["margin"]])).collect();
-        assert_eq!(rows, [json!(["first", 0.0, "0.00"]), json!(["second", 100.0, "0.000166"])]);
+        assert_eq!(rows, [json!(["first", 0.0, "0.00"]), json!(["second", 100.0, margin])]);
     }
 
     // After the 503, node 2 tries the first trunk last for a while. A dry run and an invalid file both change nothing.
