@@ -10,6 +10,9 @@ mod pdu;
 #[path = "../checks/smpp.rs"]
 mod smpp;
 
+/// Stands in for the error of that crate, which `pdu` makes from a text.
+type RemoteError = String;
+
 libfuzzer_sys::fuzz_target!(|input: &[u8]| {
     smpp::check(input);
 });
