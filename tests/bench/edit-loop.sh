@@ -9,11 +9,10 @@ trap 'sed -i "s/ $marker//" "${edited[@]}"' EXIT
 
 # measure CRATE FILE TESTS
 measure() {
-    local file=crates/$1/src/$2 began=$SECONDS
+    local file=crates/$1/src/$2 TIMEFORMAT="$2, then tests/run unit $1 $3: %0R s; CPU: %0U s user, %0S s system"
     edited+=("$file")
     sed -i -E "0,/^ *(pub\S* )?(async )?fn .*\{$/s//& $marker/" "$file"
-    tests/run unit "$1" "$3" >/dev/null
-    echo "$file, then tests/run unit $1 $3: $((SECONDS - began)) s"
+    time tests/run unit "$1" "$3" >/dev/null
 }
 
 # `state` is last, because the others depend on it.
