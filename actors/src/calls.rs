@@ -3,7 +3,6 @@
 pub(crate) mod control;
 pub(crate) mod drain;
 pub(crate) mod hangup;
-mod late_hangup;
 pub(crate) mod media_events;
 pub(crate) mod media_faults;
 pub(crate) mod node_share;
@@ -16,10 +15,10 @@ pub(crate) mod webhooks;
 mod xr;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use tandem_integrations::Egress;
-use tandem_state::{CallId, Cause};
+use tandem_state::{CallId, Cause, EventKind, State};
 use tandem_switching::endpoint::{self, Abandoned};
 use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::{Call, Machine, Now, call};
@@ -55,6 +54,21 @@ impl UnnotifiedCalls {
     }
 }
 
+/// The last outage that may have delayed a BYE.
+#[derive(Default)]
+pub(crate) struct LastOutage(Mutex<Option<call::Outage>>);
+
+impl LastOutage {
+    pub(crate) fn follow<'a>(&self, view: &State, now: Now, events: impl Iterator<Item = &'a EventKind>) {
+        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *last = events.fold(*last, |former, event| call::Outage::after(former, view, now, event));
+    }
+
+    fn get(&self) -> Option<call::Outage> {
+        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
 pub(crate) struct Calls {
     pub(crate) node: Arc<LocalNode>,
     pub(crate) env: Arc<Environment>,
@@ -69,6 +83,7 @@ pub(crate) struct Calls {
     pub(crate) registry: Arc<Registry<CallId, CallPorts>>,
     pub(crate) share: node_share::NodeShare,
     pub(crate) unnotified: UnnotifiedCalls,
+    pub(crate) outage: LastOutage,
     pub(crate) pushes: crate::registrations::push::Pushes,
 }
 

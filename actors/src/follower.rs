@@ -97,11 +97,10 @@ impl Actor for Follower {
                 events.iter().for_each(|event| log_ban(&event.kind));
                 let view = handles.client.node.cluster.view();
                 handles.client.sockets.trace.forget_erased(&view);
-                let orders = follower::follow(
-                    handles.client.env.context(&view),
-                    events.iter().map(|event| &event.kind),
-                );
-                orders.for_each(|order| execute(handles, order));
+                let (ctx, kinds) =
+                    (handles.client.env.context(&view), events.iter().map(|event| &event.kind));
+                handles.calls.outage.follow(&view, ctx.now, kinds.clone());
+                follower::follow(ctx, kinds).for_each(|order| execute(handles, order));
                 for event in events.iter() {
                     if let EventKind::Stream(news) = &event.kind {
                         crate::media::streams::sync(&handles.calls, news.call.id);

@@ -14,7 +14,6 @@ use tandem_switching::features::linked_calls;
 use tandem_switching::{Call, Now, features, routing};
 use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
-use super::late_hangup::SignallingPaths;
 use crate::calls::hangup::hang_up_on_owner;
 use crate::calls::quality::{party_media, quality_stats};
 use crate::calls::{Calls, node_share, webhooks};
@@ -33,7 +32,7 @@ pub(crate) struct CallPorts {
     pub(crate) epoch: NodeEpoch,
     pub(crate) media: Session,
     first_sequence: u16,
-    paths: SignallingPaths,
+    started_ms: u64,
     plans: Arc<PlanOrder>,
     speech: Arc<crate::media::speech::LastSpeech>,
     /// Set after a handover: this node keeps the call's ports open briefly after its machine has ended.
@@ -89,16 +88,17 @@ impl CallPorts {
     pub(crate) fn new(calls: Arc<Calls>, call: &Call, media: Session) -> Self {
         let (tenant, epoch) = (call.tenant(), call.node_epoch());
         let (plans, lingers) = (Arc::default(), AtomicBool::new(false));
-        let first_sequence = call.first_sequence(calls.node.now());
+        let now = calls.node.now();
+        let first_sequence = call.first_sequence(now);
         let streams = Default::default();
         CallPorts {
-            paths: SignallingPaths::of(&calls.node.cluster.view()),
             calls,
             call: call.id(),
             tenant,
             epoch,
             media,
             first_sequence,
+            started_ms: now.steady_ms,
             plans,
             speech: Arc::default(),
             lingers,
@@ -319,15 +319,17 @@ impl CallPorts {
         let stores_refused = !legacy::predates_refused_sources(&view);
         let has_lost_party =
             view.calls.active().get(&self.call).is_some_and(|call| !call.former_endpoints.is_empty());
-        let (paths, fault_age) = (self.paths, self.calls.node.cluster.call_fault_age());
+        let outage = self.calls.outage.get().filter(|outage| outage.affects(self.now(), self.started_ms));
+        let may_be_late = outage.is_some() || slot.with(Call::is_cut_off);
+        let fault_ms =
+            self.calls.node.cluster.call_fault_age().and_then(|age| u64::try_from(age.as_millis()).ok());
         tokio::spawn(async move {
             let counters = tokio::time::timeout(COUNTERS_WAIT, closing).await.ok().flatten();
-            let unbilled = |counters: &_| {
-                let own = fault_age.and_then(|age| super::late_hangup::own_silence(age, counters));
-                own.or_else(|| paths.late_hangup(&view, counters))
-            };
-            if let Some(input) = counters.as_ref().and_then(unbilled) {
-                slot.answer(input);
+            if let Some((counters, fault_ms)) = counters.as_ref().zip(fault_ms) {
+                slot.answer(call::Input::OwnSilence { ends: counters.ends.clone(), fault_ms });
+            }
+            if let Some(counters) = counters.as_ref().filter(|_| may_be_late) {
+                slot.answer(call::Input::LateHangup { ends: counters.ends.clone(), outage });
             }
             if let Some(input) =
                 counters.as_ref().and_then(|counters| super::media_faults::evidence(counters, stores_refused))

@@ -270,6 +270,7 @@ fn assemble(
         settings,
         registry: call_registry,
         unnotified: Default::default(),
+        outage: Default::default(),
         pushes: Default::default(),
         verifier: tandem_integrations::stir::Verifier::new(egress.clone()),
     });

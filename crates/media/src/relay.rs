@@ -121,8 +121,10 @@ pub struct EndCounters {
     pub unmapped: u64,
     /// Packets that arrived while the party was not allowed to send, as on hold.
     pub held: u64,
-    /// The time since the last RTP packet of a party that may send; 0 if it has sent none.
-    pub silent_ms: u64,
+    /// The time since the party's last RTP packet.
+    pub silent_ms: Option<u64>,
+    /// The time since its last RTP or RTCP packet.
+    pub idle_ms: Option<u64>,
     /// The evidence of media faults.
     pub evidence: Evidence,
     /// The party's last VoIP metrics (RFC 3611).

@@ -28,6 +28,7 @@ mod timeline;
 use std::sync::Arc;
 
 pub(crate) use diagnosis::faults_of_refused_invite;
+pub use failover::late_hangup::Outage;
 pub use failover::retarget::SignallingPath;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
 pub(crate) use failover::takeover::{invite_of_link, is_answer_to_previous_owner, leg_of_pickup};
@@ -315,8 +316,12 @@ impl Call {
             Input::EndMediaTimeout { end, since_ms } => self.legs.ping_silent_leg(now, end, since_ms),
             Input::Handshake { end, handshake } => self.legs.on_dtls_handshake(end, handshake),
             Input::PacketCount(packets) => self.on_agent_packets(now, packets),
-            Input::OwnSilence { silent_ms } => self.attempts.backdate_end(&self.legs, now, silent_ms),
-            Input::LateHangup { silent_ms } => self.attempts.backdate_hangup(&self.legs, now, silent_ms),
+            Input::OwnSilence { ends, fault_ms } => {
+                self.attempts.drop_own_silence(&self.legs, now, &ends, fault_ms)
+            }
+            Input::LateHangup { ends, outage } => {
+                self.attempts.backdate_hangup(&self.legs, now, &ends, outage)
+            }
             Input::MediaEvidence(evidence) => self.diagnosis.evidence = evidence,
             Input::PartyMedia(parties) => self.diagnosis.parties = parties,
             Input::MediaStats(quality) => self.on_media_stats(now, quality),
@@ -326,7 +331,7 @@ impl Call {
             Input::OwnershipLost => self.on_ownership_lost(),
             Input::NewLease { epoch } => self.legs.on_new_lease(epoch),
             Input::Move { to } => self.hand_over(now, to),
-            Input::FlowLost { leg, paths } => self.on_flow_lost(now, leg, paths),
+            Input::FlowLost { leg, paths, ago_ms } => self.on_flow_lost(now, leg, paths, ago_ms),
             Input::Reachable { leg, path } => self.offers.on_reachable(&mut self.legs, now, leg, path),
             Input::Pushed { leg, is_accepted } => {
                 self.dialling.on_pushed(&mut self.legs, &mut self.attempts, now, leg, is_accepted)

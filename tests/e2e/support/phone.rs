@@ -45,7 +45,7 @@ pub struct Phone {
     /// The `m=` sections that follow the audio in its SDP.
     pub further_media: &'static str,
     /// Whether it answers every re-INVITE with 481.
-    rejects_reinvites: bool,
+    pub rejects_reinvites: bool,
     call_id: String,
     cseq: u32,
 }

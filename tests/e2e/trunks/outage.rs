@@ -3,7 +3,7 @@
 use crate::support::carrier::{add_carrier, deck};
 use crate::support::demo::Demo;
 use crate::support::phone::Phone;
-use crate::support::talk::ConnectedCall;
+use crate::support::talk::{ConnectedCall, two_phones};
 use crate::support::timing::Moment;
 use crate::support::{SOON, eventually};
 use serde_json::{Value, json};
@@ -118,4 +118,25 @@ fn a_call_whose_takeover_waits_on_an_isolated_leader_is_billed_until_the_outage(
     let leader = eventually(SOON, "a leader", || demo.leader(1));
     let others: Vec<u8> = (1..=3).filter(|node| *node != leader).collect();
     assert_billed_until_outage(&demo, &others, || others.iter().rev().for_each(|node| demo.kill(*node)), 25);
+}
+
+#[test]
+fn a_held_call_whose_bye_is_lost_with_a_node_is_billed_until_the_loss() {
+    let demo = Demo::start();
+    let (caller, callee) = two_phones(&demo, (1, 2));
+    let (mut talk, answered) = Moment::of(|| ConnectedCall::between(caller, callee));
+    talk.renegotiate("sendonly");
+    sleep(Duration::from_secs(3));
+    // The callee hangs up as its node is lost. The call's node learns of that from the response to its re-INVITE.
+    let ((), lost) = Moment::of(|| demo.kill_watchdogs(&[2]));
+    sleep(Duration::from_secs(6));
+    talk.callee.rejects_reinvites = true;
+    eventually(3 * SOON, "a BYE for the caller", || {
+        talk.callee.next(Duration::from_millis(50), |_| false);
+        talk.caller.receives("BYE", Duration::from_millis(50)).then_some(())
+    });
+    let cdr = eventually(3 * SOON, "the CDR", || demo.items(1, "/v1/cdrs").pop());
+    let (least, most) = answered.until(lost).into_inner();
+    // The node last renewed its lease before the loss.
+    assert_billed(&cdr, &(least - Duration::from_secs(2)..=most));
 }

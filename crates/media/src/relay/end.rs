@@ -315,6 +315,7 @@ impl End {
         if self.carries == MediaKind::VideoOrText {
             return EndCounters { remote: self.latch.latched(), ..EndCounters::default() };
         }
+        let since_ms = |last_us| now_us.saturating_sub(last_us) / 1000;
         EndCounters {
             received: self.incoming.counters(now_us),
             sent: self.outgoing.counters(),
@@ -324,10 +325,8 @@ impl End {
             strays: self.dropped.strays,
             unmapped: self.dropped.unmapped,
             held: self.dropped.held,
-            silent_ms: self
-                .last_rtp_us
-                .filter(|_| self.may_send)
-                .map_or(0, |last_us| now_us.saturating_sub(last_us) / 1000),
+            silent_ms: self.last_rtp_us.map(since_ms),
+            idle_ms: self.last_received_us.map(since_ms),
             evidence: self.watch.evidence(&self.latch),
             voip_metrics: self.reports.voip_metrics,
             has_sender_report: self.reports.claimed_packets.is_some(),

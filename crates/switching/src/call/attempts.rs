@@ -24,6 +24,8 @@ pub(super) struct Attempts {
     /// How long the call had no owner. If it ends before all phones have confirmed that it is still up, this time is
     /// not billed.
     pub(super) outage_ms: u64,
+    /// The caller's peer when the call ended.
+    pub(super) last_peer: Option<LegId>,
     pub(super) credit: Credit,
     /// The number of an attempt whose phone has redirected the call.
     redirected: Option<u32>,
@@ -40,6 +42,7 @@ impl Attempts {
             others: Vec::new(),
             inbound,
             outage_ms: 0,
+            last_peer: None,
             credit: Credit::default(),
         }
     }

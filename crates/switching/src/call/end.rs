@@ -17,8 +17,6 @@ use crate::refusal;
 const RETRY_MS: u64 = 2_000;
 /// The timeout for media statistics.
 const STATS_TIMEOUT_MS: u64 = 5_000;
-/// The most silence before a late BYE that is not billed. A phone repeats its BYE for this long (Timer F).
-const LATE_HANGUP_MAX_MS: u64 = 32_000;
 
 impl OfferAnswer {
     /// Responds with 487 to the relayed requests that have no final response yet.
@@ -62,29 +60,6 @@ impl Legs {
 }
 
 impl Attempts {
-    /// Moves the end of the attempts that a hangup has just ended back to the time when the RTP stopped.
-    pub(super) fn backdate_hangup(&mut self, legs: &Legs, now: Now, silent_ms: u64) {
-        if self.current.end.as_ref().is_some_and(|end| end.cause == Cause::NormalClearing) {
-            self.backdate_end(legs, now, silent_ms.min(LATE_HANGUP_MAX_MS));
-        }
-    }
-
-    /// Like [`Self::backdate_hangup`], for any cause and without a limit.
-    pub(super) fn backdate_end(&mut self, legs: &Legs, now: Now, silent_ms: u64) {
-        let is_unproposed = matches!(legs.phase, Phase::Ending { has_stats: false, .. });
-        let Some(ended) = self.current.end.as_ref().filter(|_| is_unproposed).map(|end| end.at) else {
-            return;
-        };
-        let stopped = ClusterTime(now.cluster.0.saturating_sub(silent_ms));
-        for attempt in self.all_mut() {
-            if let (Some(answer), Some(end)) = (attempt.answer, &mut attempt.end)
-                && end.at == ended
-            {
-                end.at = stopped.max(answer).min(ended);
-            }
-        }
-    }
-
     /// The cause of a hangup by a party or an administrator that is not committed yet.
     fn uncommitted_hangup(&self, legs: &Legs) -> Option<Cause> {
         let ends = matches!(legs.phase, Phase::Ending { .. }) && !legs.is_end_committed;
@@ -172,6 +147,7 @@ impl Call {
         // The call was last known to be up before a stall of the node, and before its BYE began to wait in a queue.
         let ago_ms = self.attempts.outage_ms.saturating_add(silent_ms).max(now.stalled_ms);
         let ended = ClusterTime(now.cluster.0.saturating_sub(ago_ms)).max(answered);
+        self.attempts.last_peer = self.legs.winner().map(|leg| leg.id);
         self.attempts.report_emergency_failure(&mut self.legs, now, cause);
         self.attempts.end_current(ended, cause);
         self.attempts.end_unanswered(now, Cause::Cancelled);

@@ -3,6 +3,7 @@
 pub(super) mod checkpoint;
 pub(super) mod handover;
 pub(super) mod invites;
+pub(super) mod late_hangup;
 pub(super) mod record;
 pub(super) mod retarget;
 pub(super) mod takeover;

@@ -129,10 +129,10 @@ pub enum Input {
     ConferenceHost { at: NodeId },
     /// The media statistics that [`Effect::CloseMedia`] requested.
     MediaStats(Quality),
-    /// A failover may have delayed the BYE, and a party's RTP stopped this long ago. It precedes [`Input::MediaStats`].
-    LateHangup { silent_ms: u64 },
-    /// A fault of this node has kept a party's RTP away for this long. It precedes [`Input::MediaStats`].
-    OwnSilence { silent_ms: u64 },
+    /// A failover may have delayed the BYE, and these are the final counters. It precedes [`Input::MediaStats`].
+    LateHangup { ends: Vec<tandem_media::relay::EndCounters>, outage: Option<super::Outage> },
+    /// This node has been unable to carry calls for this long. It precedes [`Input::MediaStats`].
+    OwnSilence { ends: Vec<tandem_media::relay::EndCounters>, fault_ms: u64 },
     /// The evidence of media faults at each end. It precedes [`Input::MediaStats`].
     MediaEvidence(Vec<tandem_media::relay::Evidence>),
     /// The measurements of each party of a call that has changed its parties. They precede [`Input::MediaStats`].
@@ -153,6 +153,8 @@ pub enum Input {
         leg: LegId,
         /// Other paths to the phone, best first. May be empty.
         paths: Vec<SignallingPath>,
+        /// How long ago that node was last known to be up.
+        ago_ms: u64,
     },
     /// A leg's phone is reachable by a new path, after a takeover or the loss of its flow.
     Reachable { leg: LegId, path: SignallingPath },

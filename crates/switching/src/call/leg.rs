@@ -68,6 +68,8 @@ pub struct Leg {
     /// Set if the next re-INVITE switches between audio and T.38.
     pub(super) switchover: Option<Box<super::flow::fax::Switchover>>,
     pub(super) unanswered: super::failover::retarget::Unanswered,
+    /// Since when the phone may have been sending its requests to a lost node. A target refresh ends that.
+    pub(super) cut_off_at_ms: Option<u64>,
     pub(super) dialog: CopyOnWrite<Dialog>,
     pub(super) stage: Stage,
     /// Our initial INVITE, kept for a 2xx that crosses our CANCEL.

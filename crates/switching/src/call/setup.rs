@@ -407,6 +407,7 @@ pub(super) fn leg(
         media_move: Default::default(),
         switchover: None,
         unanswered: Default::default(),
+        cut_off_at_ms: None,
         dialog: dialog.into(),
         stage: Stage::Over,
         initial_invite: None,

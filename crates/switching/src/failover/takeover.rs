@@ -15,8 +15,8 @@ use tandem_state::{
 
 use super::links;
 use crate::call::{
-    self, Call, EndId, FlowPosition, Input, InterruptedCall, Settings, Setup, SetupTarget, SignallingPath,
-    Takeover, TakeoverLeg, invite_of, legs_of,
+    self, Call, EndId, FlowPosition, Input, InterruptedCall, Outage, Settings, Setup, SetupTarget,
+    SignallingPath, Takeover, TakeoverLeg, invite_of, legs_of,
 };
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
@@ -417,7 +417,8 @@ pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
     let legs = call.legs_in_use().filter(|leg| ctx.view.nodes.holder_of(leg.phone().flow) == node);
     legs.map(|leg| {
         let phone = with_other_flow(ctx.view, leg.id, leg.phone());
-        Input::FlowLost { leg: leg.id, paths: signalling_paths(ctx, call.tenant(), &phone) }
+        let ago_ms = Outage::since_renewal_ms(ctx.view, ctx.now, node);
+        Input::FlowLost { leg: leg.id, paths: signalling_paths(ctx, call.tenant(), &phone), ago_ms }
     })
     .collect()
 }

@@ -347,6 +347,7 @@ impl Call {
                 if let Some(leg) = self.legs.leg_mut(id) {
                     leg.settle_switchover(None);
                     (leg.refresh, leg.reinvite_is_optional) = (TargetRefresh::Done, false);
+                    leg.cut_off_at_ms = None;
                 }
                 self.offers.keep_agreed_media(&mut self.legs, now, id);
                 if self.flow.is_faxing() {
@@ -362,7 +363,13 @@ impl Call {
     }
 
     /// Handles the loss of a leg's flow node: the phone gets a new Contact over another path. Its media is unchanged.
-    pub(in crate::call) fn on_flow_lost(&mut self, now: Now, id: LegId, paths: Vec<SignallingPath>) {
+    pub(in crate::call) fn on_flow_lost(
+        &mut self,
+        now: Now,
+        id: LegId,
+        paths: Vec<SignallingPath>,
+        ago_ms: u64,
+    ) {
         if self.legs.leg_mut(id).is_some_and(|leg| matches!(leg.stage, Stage::Inviting { cancel: None, .. }))
         {
             return self.dialling.redial_after_flow_lost(&mut self.legs, &mut self.attempts, now, id, paths);
@@ -371,6 +378,7 @@ impl Call {
             return;
         }
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
+        leg.cut_off_at_ms.get_or_insert(now.steady_ms.saturating_sub(ago_ms));
         leg.paths = paths.into();
         leg.apply_path();
         (leg.refresh, leg.reinvite_is_optional) =
@@ -404,6 +412,7 @@ impl Call {
         let answer = crate::call::signalling::messages::sdp_body(message);
         let Some(leg) = self.legs.leg_mut(id) else { return };
         leg.refresh_target(message);
+        leg.cut_off_at_ms = None;
         if let Stage::ByeAfterAck { cause } = leg.stage {
             // The peer has the dialog, so the BYE need not wait for its ACK.
             self.legs.send_ack(id, None);

@@ -260,11 +260,13 @@ impl Call {
         }
         call.attempts.restore(attempts, call.flow.is_running());
         call.legs.restore_connected_lines(&call.attempts);
+        let lost_at_ms = record.owner_lost_at.map(|_| now.steady_ms.saturating_sub(call.attempts.outage_ms));
         let ids: Vec<LegId> = call.legs.leg_ids().collect();
         for id in ids {
             call.legs.emit(Output::RegisterLeg(id));
             let settings = call.legs.settings.clone();
             if let Some(leg) = call.legs.leg_mut(id) {
+                leg.cut_off_at_ms = lost_at_ms;
                 leg.use_families(&settings);
                 leg.restore_srtp_key();
                 leg.restore_webrtc(&settings);

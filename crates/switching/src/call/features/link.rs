@@ -127,7 +127,7 @@ impl OfferAnswer {
         // This answer also gives the other call the current target. Both calls may retarget at once, since neither
         // offer changes the negotiated session.
         if !is_resuming && !matches!(leg.refresh, TargetRefresh::Sent { .. }) {
-            leg.refresh = TargetRefresh::Done;
+            (leg.refresh, leg.cut_off_at_ms) = (TargetRefresh::Done, None);
         }
         legs.emit(Output::Respond { key, message });
         legs.request(Due::Media);

@@ -177,9 +177,10 @@ impl Harness {
         self.input(Input::Reachable { leg, path });
     }
 
+    /// The node of a phone's flow is declared down, 2 s after it last renewed its lease.
     pub(super) fn lose_flow(&mut self, name: &str) {
         let phone = &self.phones[self.phone_at(name)];
         let (leg, paths) = (phone.leg, vec![signalling_path(NodeId(7), &self.flow(phone))]);
-        self.input(Input::FlowLost { leg, paths });
+        self.input(Input::FlowLost { leg, paths, ago_ms: 2_000 });
     }
 }
