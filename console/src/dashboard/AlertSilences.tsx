@@ -19,8 +19,8 @@ export function SilenceDialog({ alert, onClose }: { alert: Alert; onClose: () =>
       return { duration: (minutes < 1 || minutes > MINUTES_MAX) && "Enter a time from 1 minute to 30 days." };
     },
     onSubmit: ({ scope, duration, reason }) => {
-      const subject = scope === "subject" ? alert.subject : undefined;
-      return api.post(SILENCES, { body: { kind: alert.kind, subject, reason, minutes: minutesOf(duration) } });
+      const only = scope === "subject" ? { subject: alert.subject, tenant: alert.tenant } : {};
+      return api.post(SILENCES, { body: { kind: alert.kind, ...only, reason, minutes: minutesOf(duration) } });
     },
     success: "Alert silenced",
     onSuccess: onClose,
@@ -66,7 +66,10 @@ export function AlertSilences() {
       rowKey={({ id }) => id}
       columns={[
         { header: "Alert", cell: titleOf },
-        { header: "Applies to", cell: ({ subject }) => subject ?? "All alerts of this kind" },
+        {
+          header: "Applies to",
+          cell: ({ tenant, subject }) => [tenant, subject].filter(Boolean).join(" / ") || "All alerts of this kind",
+        },
         { header: "Reason", cell: ({ reason }) => reason },
         { header: "Until", sort: "until", cell: ({ until }) => formatDateTime(until) },
         { header: "Created by", cell: ({ created_by: by }) => by && <Author principal={by} /> },

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use tandem_state::alerts::log::Threshold;
+use tandem_state::alerts::log::{EMERGENCY_CALL, Threshold};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::Trunk;
 use tandem_state::{CallDirection, Cause, Cdr, ClusterTime, NodeId, State, TenantId};
@@ -246,7 +246,7 @@ impl RecentCalls {
                 "An emergency call of {tenant} at node {node} had no audio. Its media fault is `{fault}`."
             );
             Alert {
-                resource: "emergency_call".to_owned(),
+                resource: EMERGENCY_CALL.to_owned(),
                 ..Alert::critical(AlertKind::CallsSilent, &node, message)
             }
             .since(call.at)

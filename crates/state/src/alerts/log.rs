@@ -21,6 +21,8 @@ use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 /// When the history is full, the oldest alert that has ended makes room.
 pub const RECORDS_MAX: usize = 2_000;
+/// The resource type of an alert about one emergency call.
+pub const EMERGENCY_CALL: &str = "emergency_call";
 const SILENCES_MAX: usize = 200;
 const SILENCE_MINUTES_MAX: u32 = 30 * 24 * 60;
 const MESSAGE_BYTES_MAX: usize = 1_000;
@@ -29,7 +31,7 @@ subject_tables! {
     /// What is stored about alerts.
     pub struct AlertLog {
         stored {
-            /// By a number that grows.
+            /// By a number that grows with the log position, so that none is used again after an erasure.
             73 records: OrdMap<u64, AlertRecord> => Owner::Provider,
             /// By the log position of their command. One that has ended stays until the next is added.
             74 silences: OrdMap<u64, Silence> => Owner::Provider,
@@ -101,6 +103,9 @@ pub struct Silence {
     pub until: ClusterTime,
     #[n(5)]
     pub by: Option<Principal>,
+    /// The subject's tenant. Two tenants can have an extension or a webhook of one name.
+    #[n(6)]
+    pub tenant: Option<TenantId>,
 }
 
 /// How much harm raises an alert on results: both this many calls or extensions, and this share of all.
@@ -152,6 +157,8 @@ pub enum AlertAction {
         reason: String,
         #[n(4)]
         minutes: u32,
+        #[n(5)]
+        tenant: Option<TenantId>,
     },
     #[n(4)]
     EndSilence(#[n(1)] u64),
@@ -191,12 +198,13 @@ impl AlertLog {
         self.records.iter().filter(|(_, record)| record.cleared.is_none()).map(|(id, record)| (*id, record))
     }
 
-    /// The silence that covers an alert for the longest time.
+    /// The silence that covers an alert for the longest time. None covers an emergency call without audio.
     pub fn silence_of(&self, alert: &Alert, now: ClusterTime) -> Option<&Silence> {
         let covers = |one: &&Silence| {
-            one.kind == alert.kind.name()
-                && (one.subject.is_empty() || one.subject == alert.subject)
-                && now < one.until
+            let is_for_all = one.subject.is_empty();
+            let is_its = (is_for_all || one.subject == alert.subject)
+                && (one.tenant == alert.tenant || (is_for_all && one.tenant.is_none()));
+            one.kind == alert.kind.name() && is_its && now < one.until && alert.resource != EMERGENCY_CALL
         };
         self.silences.values().filter(covers).max_by_key(|one| one.until)
     }
@@ -222,7 +230,7 @@ impl AlertLog {
         action: &AlertAction,
     ) -> Outcome {
         let (audit, reply) = match action {
-            AlertAction::Report { raised, cleared } => return self.report(common, step.now, raised, cleared),
+            AlertAction::Report { raised, cleared } => return self.report(common, step, raised, cleared),
             AlertAction::Acknowledge(id) => {
                 let record = self.records.get_mut(id).filter(|record| record.cleared.is_none());
                 let record =
@@ -230,11 +238,11 @@ impl AlertLog {
                 record.acknowledged_by = Some(step.principal.clone());
                 (format!("acknowledge alert {id} ({})", record.kind), Reply::Done)
             }
-            AlertAction::Silence { kind, subject, reason, minutes } => {
+            AlertAction::Silence { kind, subject, reason, minutes, tenant } => {
                 let until = step.now.plus_ms(u64::from(*minutes) * 60_000);
                 let (kind, subject, by) = (kind.clone(), subject.clone(), Some(step.principal.clone()));
                 let audit = format!("silence alert {kind} for {minutes} minutes");
-                let silence = Silence { kind, subject, reason: reason.clone(), until, by };
+                let silence = Silence { kind, subject, reason: reason.clone(), until, by, tenant: *tenant };
                 (audit, Reply::Placed(self.add_silence(step, silence, *minutes)?))
             }
             AlertAction::EndSilence(id) => {
@@ -257,7 +265,7 @@ impl AlertLog {
     fn report(
         &mut self,
         common: &Common,
-        now: ClusterTime,
+        step: &ApplyStep<'_>,
         raised: &[AlertRecord],
         cleared: &[u64],
     ) -> Outcome {
@@ -268,14 +276,17 @@ impl AlertLog {
                 .try_for_each(|text| check_len("alert", text, ACTION_MAX))?;
         }
         for id in cleared {
-            self.records.get_mut(id).into_iter().for_each(|record| _ = record.cleared.get_or_insert(now));
+            self.records
+                .get_mut(id)
+                .into_iter()
+                .for_each(|record| _ = record.cleared.get_or_insert(step.now));
         }
         let has_tenant = |new: &&AlertRecord| new.tenant.is_none_or(|tenant| common.tenant(tenant).is_some());
-        raised.iter().filter(has_tenant).for_each(|new| self.raise(new));
+        raised.iter().filter(has_tenant).for_each(|new| self.raise(new, step.position));
         Ok(Reply::Done)
     }
 
-    fn raise(&mut self, new: &AlertRecord) {
+    fn raise(&mut self, new: &AlertRecord, position: u64) {
         let new = AlertRecord { cleared: None, acknowledged_by: None, ..new.clone() };
         let known = self.open().find(|(_, open)| open.identity() == new.identity());
         if let Some((id, raised, was_critical)) = known.map(|(id, open)| (id, open.raised, open.is_critical))
@@ -285,7 +296,7 @@ impl AlertLog {
             }
             return;
         }
-        let id = self.records.get_max().map_or(1, |(last, _)| last + 1);
+        let id = self.records.get_max().map_or(0, |(last, _)| last + 1).max(position);
         if self.records.len() >= RECORDS_MAX {
             let Some(oldest) = self.records.iter().find(|(_, one)| one.cleared.is_some()).map(|(id, _)| *id)
             else {

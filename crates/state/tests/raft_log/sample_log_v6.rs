@@ -57,11 +57,12 @@ fn alerts() -> impl Iterator<Item = Command> {
         subject: subject.into(),
         reason: "A new disk".into(),
         minutes: 60,
+        tenant: None,
     };
     let actions = [
         AlertAction::Report { raised: vec![down("n2"), down("n3")], cleared: Vec::new() },
-        AlertAction::Acknowledge(1),
-        AlertAction::Report { raised: Vec::new(), cleared: vec![2] },
+        AlertAction::Acknowledge(5),
+        AlertAction::Report { raised: Vec::new(), cleared: vec![6] },
         silence("n2"),
         silence(""),
         AlertAction::EndSilence(9),

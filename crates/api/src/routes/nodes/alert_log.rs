@@ -91,6 +91,8 @@ struct AlertSilenceBody {
     kind: AlertKind,
     /// Subject. The one node, trunk or other subject to silence. If omitted, all are. Example: `"n2"`.
     subject: Option<String>,
+    /// Tenant. The one tenant to silence. A tenant's alert with a `subject` needs it. Example: `"acme"`.
+    tenant: Option<String>,
     /// Reason. Why the alerts are expected, in up to 256 bytes. Example: `"A new disk"`.
     reason: String,
     /// Duration. In minutes, up to 30 days. Example: `60`.
@@ -107,10 +109,16 @@ async fn add_silence(
     api: Shared,
     JsonRequest { session, key, body }: JsonRequest<AlertSilenceBody>,
 ) -> Result<JsonResponse<AlertSilenceView>, Problem> {
-    let AlertSilenceBody { kind, subject, reason, minutes } = body;
+    let AlertSilenceBody { kind, subject, tenant, reason, minutes } = body;
+    let tenant = tenant.map(|name| session.tenant(&name).map(|(id, _)| id)).transpose()?;
     let (kind, subject) = (kind.name().to_owned(), subject.unwrap_or_default());
-    let done = execute(&api, &session, key, command(AlertAction::Silence { kind, subject, reason, minutes }))
-        .await?;
+    let done = execute(
+        &api,
+        &session,
+        key,
+        command(AlertAction::Silence { kind, subject, reason, minutes, tenant }),
+    )
+    .await?;
     let Reply::Placed(id) = done.reply else { return Err(Problem::internal()) };
     let view = api.cluster.view();
     let silence =

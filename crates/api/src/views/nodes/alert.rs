@@ -32,7 +32,8 @@ pub struct AlertView {
     /// Runbook. The argument of `tandem runbook`. Example: `"node-lost"`.
     #[serde(default)]
     pub runbook: String,
-    /// History entry. Its ID in the history of alerts, once it has lasted about ten seconds. Only for operators.
+    /// History entry. Its ID in the history of alerts, once it has lasted about ten seconds. Only for operators,
+    /// and not for what a tenant has to settle itself.
     /// Example: `17`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<u64>,

@@ -59,6 +59,8 @@ pub(crate) struct AlertSilenceView {
     kind: String,
     /// Subject. The one subject that it covers. `null` for all. Example: `"n2"`.
     subject: Option<String>,
+    /// Tenant. The one tenant that it covers. Example: `"acme"`.
+    tenant: Option<String>,
     /// Reason. Why the alerts are expected. Example: `"A new disk"`.
     reason: String,
     /// Until. When it ends.
@@ -74,6 +76,7 @@ impl AlertSilenceView {
             id,
             kind: silence.kind.clone(),
             subject: Some(silence.subject.clone()).filter(|subject| !subject.is_empty()),
+            tenant: silence.tenant.map(|tenant| view.tenant_name(tenant)),
             reason: silence.reason.clone(),
             until: rfc3339(silence.until),
             created_by: silence.by.as_ref().map(|by| principal(view, by)),

@@ -34,30 +34,32 @@ fn silence(kind: AlertKind, subject: &str, minutes: u32) -> AlertAction {
         subject: subject.into(),
         reason: "Works".into(),
         minutes,
+        tenant: None,
     }
 }
 
 #[test]
 fn an_acknowledgement_lasts_until_the_alert_becomes_critical_or_ends() {
     let mut cluster = Cluster::new();
-    let is_acknowledged = |cluster: &Cluster| cluster.0.alert_log.records[&1].acknowledged_by.is_some();
     cluster.raise(&low_disk("n1"));
-    cluster.act(AlertAction::Acknowledge(1)).unwrap();
+    let id = cluster.0.position;
+    let is_acknowledged = |cluster: &Cluster| cluster.0.alert_log.records[&id].acknowledged_by.is_some();
+    cluster.act(AlertAction::Acknowledge(id)).unwrap();
     cluster.raise(&low_disk("n1"));
     assert!(is_acknowledged(&cluster));
     cluster.raise(&low_disk("n1").critical_if(true));
     assert!(!is_acknowledged(&cluster));
-    cluster.clear(1);
-    assert!(cluster.act(AlertAction::Acknowledge(1)).is_err());
+    cluster.clear(id);
+    assert!(cluster.act(AlertAction::Acknowledge(id)).is_err());
     cluster.raise(&low_disk("n1"));
-    assert_eq!(cluster.0.alert_log.open().map(|(id, _)| id).collect::<Vec<_>>(), [2]);
+    assert_eq!(cluster.0.alert_log.open().map(|(id, _)| id).collect::<Vec<_>>(), [cluster.0.position]);
 }
 
 #[test]
 fn a_full_history_drops_its_oldest_ended_alert_and_keeps_one_that_is_up() {
     let mut log = AlertLog::default();
     for number in 0..=RECORDS_MAX {
-        log.raise(&AlertRecord::of(&low_disk(&number.to_string()), ClusterTime(1)));
+        log.raise(&AlertRecord::of(&low_disk(&number.to_string()), ClusterTime(1)), 1);
         let (newest, _) = log.open().last().unwrap();
         log.records[&newest].cleared = (number > 0).then_some(ClusterTime(2));
     }
@@ -84,6 +86,24 @@ fn a_silence_covers_its_kind_and_subject_until_it_ends_and_never_a_failed_emerge
     assert!(!covers(&cluster, "n1", 0));
     assert!(cluster.act(silence(AlertKind::EmergencyCallFailed, "", 10)).is_err());
     assert!(cluster.act(silence(AlertKind::DiskLow, "", 0)).is_err());
+}
+
+#[test]
+fn a_silence_spares_another_tenants_extension_and_an_emergency_call_without_audio() {
+    let mut cluster = Cluster::new();
+    let (kind, subject, reason) = ("fraud_block".into(), "101".into(), "Known".into());
+    cluster
+        .act(AlertAction::Silence { kind, subject, reason, minutes: 5, tenant: Some(TenantId(1)) })
+        .unwrap();
+    cluster.act(silence(AlertKind::CallsSilent, "", 5)).unwrap();
+    let (blocked, silent) = (
+        Alert::critical(AlertKind::FraudBlock, "101", ""),
+        Alert::critical(AlertKind::CallsSilent, "n1", ""),
+    );
+    let emergency = Alert { resource: EMERGENCY_CALL.into(), ..silent.clone() };
+    let alerts = [blocked.clone().of(TenantId(1)), blocked.of(TenantId(2)), silent, emergency];
+    let covered = alerts.map(|alert| cluster.0.alert_log.silence_of(&alert, cluster.0.time).is_some());
+    assert_eq!(covered, [true, false, true, false]);
 }
 
 #[test]
