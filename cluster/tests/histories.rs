@@ -48,10 +48,12 @@ async fn commit_and_mark(world: &World, knowing: &[usize]) {
 async fn two_rolled_back() -> World {
     let mut world = World::three().await;
     world.until_apply_version_is_newest().await;
-    let mut snapshots = Vec::new();
+    // Both snapshots are of one moment. Otherwise the later one would refuse the earlier.
     for at in [0, 1] {
         world.kill(at).await;
-        snapshots.push(snapshot_of(&world, at));
+    }
+    let snapshots = [0, 1].map(|at| snapshot_of(&world, at));
+    for at in [0, 1] {
         world.restart(at).await;
     }
     commit_and_mark(&world, &[0, 1, 2]).await;

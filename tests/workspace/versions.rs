@@ -3,11 +3,12 @@
 use std::path::{Path, PathBuf};
 
 /// These files raise the version, or check that a node, a command or stored data fits it.
-const MECHANISM: [&str; 9] = [
+const MECHANISM: [&str; 10] = [
     "cluster/src/leadership/leader.rs",
     "cluster/src/leadership/lease.rs",
     "cluster/src/proposals/propose.rs",
-    "cluster/src/recovery/force_quorum.rs",
+    "cluster/src/recovery/offline.rs",
+    "crates/api/src/routes/nodes/cluster_version.rs",
     "crates/state/src/nodes/lifecycle.rs",
     "crates/state/src/nodes/time.rs",
     "crates/state/src/snapshot.rs",

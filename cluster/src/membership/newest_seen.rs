@@ -247,7 +247,8 @@ mod tests {
             Ok(()),
             "another connection from the same process"
         );
-        for presented in [start(2, 5, 39), start(2, 4, 40)] {
+        for (process, presented) in [(71, start(2, 5, 39)), (72, start(2, 4, 40))] {
+            let presented = ProcessStart { process, ..presented };
             let behind =
                 Refused::Behind { node: NODE, shown: (presented.term, presented.position), seen: (5, 40) };
             assert_eq!(newest_seen.check_peer(NODE, presented, &[]), Err(behind));

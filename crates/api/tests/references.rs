@@ -18,7 +18,8 @@ async fn delete(node: &Node, path: &str) -> Reply {
 async fn a_forward_without_a_target_gets_a_warning_on_every_path() {
     let node = Node::with_tenants().await;
     let address = json!({"name": "Acme", "street": "4 Park Row", "postcode": "LS1 5HD", "city": "Leeds", "country": "GB"});
-    let without_other_warnings = json!({"tenants": [{
+    let without_other_warnings = json!({"trunks": [{"name": "carrier", "proxy": "sip:192.0.2.1", "prefixes": ["+"]}],
+        "tenants": [{
         "name": "acme", "dial_rules": {"country": "44"}, "default_location": "leeds",
         "numbers": [{"number": "+441134960700", "to": {"extension": "101"}}],
         "locations": [{"name": "leeds", "callback": "+441134960700", "address": address}],

@@ -45,6 +45,8 @@ impl Subject for AlertLog {
     fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
         if change.removes(Kind::Tenant) {
             self.forget(change.owner);
+            let of_others = |(_, one): &(u64, Silence)| one.tenant != Some(change.owner);
+            self.silences = self.silences.clone().into_iter().filter(of_others).collect();
         }
     }
 

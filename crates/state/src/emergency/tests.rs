@@ -98,7 +98,7 @@ fn a_default_never_shadows_an_internal_number_and_the_clash_is_a_warning() {
         warnings[0].contains("9999 is an emergency number") && warnings[1].contains("112 is"),
         "{warnings:?}"
     );
-    assert!(warnings[2].contains("has no location"), "{warnings:?}");
+    assert!(warnings[2].contains("have no route") && warnings[3].contains("has no location"), "{warnings:?}");
 }
 
 #[test]

@@ -21,7 +21,7 @@ pub(crate) struct Patterns(Vec<&'static str>);
 
 impl Patterns {
     pub(crate) fn has(&self, number: &str) -> bool {
-        let fits = |(wanted, digit): (u8, u8)| wanted == digit || (wanted == b'X' && digit.is_ascii_digit());
+        let fits = |(wanted, digit): (u8, u8)| digit.is_ascii_digit() && (wanted == digit || wanted == b'X');
         self.0.iter().any(|one| one.len() == number.len() && one.bytes().zip(number.bytes()).all(fits))
     }
 }

@@ -107,6 +107,16 @@ fn a_silence_spares_another_tenants_extension_and_an_emergency_call_without_audi
 }
 
 #[test]
+fn a_deleted_tenant_leaves_the_history() {
+    let mut cluster = Cluster::new();
+    cluster.raise(&low_disk("n1"));
+    cluster.raise(&Alert::critical(AlertKind::FraudBlock, "101", "").of(TenantId(1)));
+    let changes = vec![crate::config::ConfigChange::remove::<crate::config::Tenant>("acme", "acme")];
+    run(&mut cluster.0, propose(1, 990, Command::Configure { changes })).outcomes.remove(0).unwrap();
+    assert_eq!(cluster.0.alert_log.open().map(|(_, one)| one.subject.as_str()).collect::<Vec<_>>(), ["n1"]);
+}
+
+#[test]
 fn only_an_alert_on_results_takes_a_threshold() {
     let (mut cluster, wanted) = (Cluster::new(), Threshold { count: 20, percent: 50 });
     assert!(cluster.act(AlertAction::SetThreshold("node_down".into(), wanted)).is_err());

@@ -133,7 +133,7 @@ fn an_emergency_number_overrides_local_numbers_and_uses_the_countrys_trunks() {
 
 #[test]
 fn an_emergency_call_takes_a_preferred_trunk_and_then_the_carrier_that_has_its_address() {
-    let mut state = state();
+    let mut state = state().at_version(tandem_state::tables::NEWEST_APPLY_VERSION);
     let world = state.find::<Trunk>(TenantId::PROVIDER, "world").unwrap().clone();
     let mut first_after = |changes| {
         fixture::apply(&mut state, 3_000, Command::Configure { changes });
