@@ -138,16 +138,19 @@ async fn answer_challenges(cluster: Cluster, mut unbound: Vec<SocketAddr>) {
     let mut serving = JoinSet::new();
     while !unbound.is_empty() {
         let mut faults = Vec::new();
+        let mut todo = "free the port, or change acme.listen: docs/operations/certificates.md";
         for address in std::mem::take(&mut unbound) {
             match TcpListener::bind(address).await {
                 Ok(listener) => drop(serving.spawn(tandem_api::serve_challenges(&cluster, listener))),
                 Err(error) => {
                     faults.push(format!("cannot listen on {address}: {error}"));
+                    if error.kind() == std::io::ErrorKind::PermissionDenied {
+                        todo = "give the node CAP_NET_BIND_SERVICE, as its systemd unit does, or change acme.listen";
+                    }
                     unbound.push(address);
                 }
             }
         }
-        let todo = "free the port, or change acme.listen: docs/operations/certificates.md";
         cluster.warn("ACME challenges", faults.into_iter(), todo);
         sleep(REVIEW_INTERVAL).await;
     }
