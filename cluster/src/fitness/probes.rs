@@ -40,7 +40,7 @@ pub struct Probe {
     pub request: Vec<u8>,
 }
 
-/// What a node has found at a peer.
+/// A node's probe results for one peer.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Sighting {
     #[n(1)]
@@ -207,7 +207,7 @@ mod tests {
 
     const PEER: NodeId = NodeId(2);
 
-    /// What a node reports about the peer after these rounds, and whether it has never reached the peer.
+    /// A node's report on the peer after these rounds, and whether it has never reached the peer.
     fn after(rounds: &[bool]) -> (ProbeStatus, bool) {
         let probe = Probe { protocol: "SIP".into(), to: ([192, 0, 2, 2], 5060).into(), request: Vec::new() };
         let status = ProbeStatus { own: vec![probe], sightings: Vec::new() };

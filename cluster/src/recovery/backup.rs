@@ -167,7 +167,7 @@ impl Node {
     }
 }
 
-/// What a backup is made from: a running node, or a stopped one.
+/// The source of a backup: a running node, or a stopped one.
 struct Source<'a> {
     cluster_id: ClusterId,
     keys: Vec<Key>,

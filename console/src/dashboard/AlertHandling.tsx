@@ -1,4 +1,4 @@
-// What operators have decided about an active alert, and the buttons that decide it.
+// An active alert's acknowledgement and silence, and the buttons that decide it.
 
 import { Button, Stack, Text } from "@mantine/core";
 import { api } from "../api";

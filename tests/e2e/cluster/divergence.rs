@@ -42,7 +42,7 @@ fn a_node_that_differs_from_the_others_takes_only_emergency_calls_and_its_paymen
     enter(&demo, "top-up", "100", "unseen");
     enter(&demo, "top-up", "20", "unseen, and entered again");
     enter(&demo, "adjust", "1", "unseen goodwill");
-    // Nobody asks for the hashes: a peer returns.
+    // A peer's return starts a comparison of the hashes.
     let pid = demo.pid(2);
     demo.kill(2);
     demo.await_exit(pid);

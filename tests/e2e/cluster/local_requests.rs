@@ -1,4 +1,4 @@
-//! What root on a node can do without the API: get a token, and give the node its peers' new addresses.
+//! Root's requests to a node without the API: get a token, and give the node its peers' new addresses.
 
 use crate::support::demo::Demo;
 use crate::support::{SOON, eventually};

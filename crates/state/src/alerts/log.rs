@@ -28,7 +28,7 @@ const SILENCE_MINUTES_MAX: u32 = 30 * 24 * 60;
 const MESSAGE_BYTES_MAX: usize = 1_000;
 
 subject_tables! {
-    /// What is stored about alerts.
+    /// The replicated tables of alerts.
     pub struct AlertLog {
         stored {
             /// By a number that grows with the log position, so that none is used again after an erasure.
@@ -86,7 +86,7 @@ pub struct AlertRecord {
     pub raised: ClusterTime,
     #[n(8)]
     pub cleared: Option<ClusterTime>,
-    /// Who has taken it on. It is dropped when the alert becomes critical.
+    /// The operator who handles it. It is dropped when the alert becomes critical.
     #[n(9)]
     pub acknowledged_by: Option<Principal>,
 }

@@ -16,7 +16,7 @@ pub struct StreetParts {
     /// House number. Only its digits. Example: `"200"`.
     #[n(1)]
     pub house_number: String,
-    /// Number suffix. What follows the digits of the house number. Example: `"a"`.
+    /// Number suffix. The letter after the digits of the house number. Example: `"a"`.
     #[n(2)]
     pub house_suffix: String,
     /// Direction before. The direction before the road's name. Example: `"W"`.

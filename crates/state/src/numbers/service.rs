@@ -5,7 +5,7 @@ use super::region::Region;
 use crate::config::{CodeTable, Common, NightMode, Tenant};
 use crate::ids::TenantId;
 
-/// What a call to a service number costs.
+/// The cost class of a service number.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ServiceCost {
     /// Crisis lines are among these, so nothing about money or permissions stops the call.

@@ -37,7 +37,7 @@ pub struct AlertView {
     /// Example: `17`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<u64>,
-    /// Acknowledged by. Who has taken it on. Only for operators. Example: `"user:ops@provider.example"`.
+    /// Acknowledged by. The operator who handles it. Only for operators. Example: `"user:ops@provider.example"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acknowledged_by: Option<String>,
     /// Silenced until. The end of the silence that keeps it from being sent. Only for operators.

@@ -30,7 +30,7 @@ pub(crate) struct AlertRecordView {
     /// Cleared. When it ended. `null` while it is up.
     #[schema(format = DateTime)]
     cleared: Option<String>,
-    /// Acknowledged by. Who has taken it on. Example: `"user:ops@provider.example"`.
+    /// Acknowledged by. The operator who handles it. Example: `"user:ops@provider.example"`.
     acknowledged_by: Option<String>,
 }
 
@@ -66,7 +66,7 @@ pub(crate) struct AlertSilenceView {
     /// Until. When it ends.
     #[schema(format = DateTime)]
     until: String,
-    /// Created by. Who has asked for it. Example: `"user:ops@provider.example"`.
+    /// Created by. The operator who added it. Example: `"user:ops@provider.example"`.
     created_by: Option<String>,
 }
 
