@@ -131,6 +131,34 @@ groups:
         annotations:
           summary: "A node holds no lease"
           runbook: deploy/runbooks/node-lost.md
+      - alert: TandemPublicAddressUnreachable
+        expr: max(tandem_alerts{job="tandem", kind="public_address_unreachable"}) > 0
+        for: 15s
+        labels: {severity: page, kind: public_address_unreachable}
+        annotations:
+          summary: "A node has lost its public link, or its peers get no response from its SIP or RTP address"
+          runbook: deploy/runbooks/calls-failing.md
+      - alert: TandemCallsFailing
+        expr: max(tandem_alerts{job="tandem", kind="calls_failing"}) > 0
+        for: 15s
+        labels: {severity: page, kind: calls_failing}
+        annotations:
+          summary: "A quarter of the recent calls of the cluster, a node or a trunk have failed on the provider's side"
+          runbook: deploy/runbooks/calls-failing.md
+      - alert: TandemCallsSilent
+        expr: max(tandem_alerts{job="tandem", kind="calls_silent"}) > 0
+        for: 15s
+        labels: {severity: page, kind: calls_silent}
+        annotations:
+          summary: "A quarter of the recent calls of the cluster, a node or a trunk had no audio, or an emergency call had none"
+          runbook: deploy/runbooks/calls-failing.md
+      - alert: TandemRegistrationsFalling
+        expr: max(tandem_alerts{job="tandem", kind="registrations_falling"}) > 0
+        for: 15s
+        labels: {severity: page, kind: registrations_falling}
+        annotations:
+          summary: "A quarter of the phones of the cluster or a node have lost their registrations"
+          runbook: deploy/runbooks/calls-failing.md
       - alert: TandemDiskTrouble
         expr: max(tandem_alerts{job="tandem", kind="node_disk"}) > 0
         for: 15s
@@ -306,6 +334,20 @@ groups:
         annotations:
           summary: "Two survivors were forced apart, and both run"
           runbook: deploy/runbooks/quorum-lost.md
+      - alert: TandemStateDiverged
+        expr: max(tandem_alerts{job="tandem", kind="state_diverged"}) > 0
+        for: 15s
+        labels: {severity: page, kind: state_diverged}
+        annotations:
+          summary: "The nodes' replicated states differ, or nodes run on older copies of their disks"
+          runbook: deploy/runbooks/state-diverged.md
+      - alert: TandemApplyFailed
+        expr: max(tandem_alerts{job="tandem", kind="apply_failed"}) > 0
+        for: 15s
+        labels: {severity: page, kind: apply_failed}
+        annotations:
+          summary: "An entry of the Raft log panics, so a node takes only emergency calls"
+          runbook: deploy/runbooks/apply-failed.md
       - alert: TandemErasureStalled
         expr: max(tandem_alerts{job="tandem", kind="erasure_stalled"}) > 0
         for: 15s
