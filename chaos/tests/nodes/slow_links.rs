@@ -22,7 +22,9 @@ fn failover(seed: u64, is_killed: bool) -> (u64, [Duration; 2]) {
     for pair in [(0, 1), (0, 2), (1, 2)] {
         world.network.reset(world.machines[pair.0].id, world.machines[pair.1].id);
     }
-    world.advance(Duration::from_secs(10));
+    // A new cluster compares its hashes in its first seconds, at a time that the seed does not decide. A failure
+    // during that exchange costs two more round trips.
+    world.advance(Duration::from_secs(20));
     let leader = world.leader().unwrap();
     let others = [(leader + 1) % 3, (leader + 2) % 3];
     let (first_term, began_us) = (term(&mut world, others[0]), world.network.now_us());
