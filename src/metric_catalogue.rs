@@ -352,6 +352,10 @@ const SIP: &[Metric] = &[
     )
     .by(&["state"]),
     counter(
+        "tandem_emergency_calls_passed_on_total",
+        "Emergency INVITEs that another node has taken, because this one had no way out for them.",
+    ),
+    counter(
         "tandem_calls_shed_total",
         "New calls that overload control refused with 503, before authentication and without a CDR.",
     ),

@@ -16,7 +16,7 @@ use crate::media::recordings::Recordings;
 use crate::registrations::propagation;
 use crate::sip::client::Client;
 use crate::sip::receive::incoming;
-use crate::sip::service_addresses;
+use crate::sip::{service_addresses, stand_in};
 use messages::{CallPeerMessage, CallPeerRequest, CallPeerResponse, decode, encode};
 
 /// The handler for messages from other nodes.
@@ -37,6 +37,9 @@ impl PeerHandler for Peers {
             }
             Some(CallPeerRequest::Trace { filter }) => {
                 CallPeerResponse::Trace(self.client.sockets.trace.query(&self.client.node, &filter))
+            }
+            Some(CallPeerRequest::PlaceEmergencyCall { flow, bytes }) => {
+                stand_in::take(&self.client, flow, bytes)
             }
             Some(CallPeerRequest::AwaitApplied { position }) => return self.await_applied(position),
             None => CallPeerResponse::Refused,

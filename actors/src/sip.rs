@@ -15,6 +15,7 @@ pub(crate) mod overload_alarm;
 pub(crate) mod receive;
 pub(crate) mod service_addresses;
 pub(crate) mod sockets;
+pub(crate) mod stand_in;
 pub(crate) mod stir;
 pub(crate) mod tasks;
 pub(crate) mod trace;

@@ -138,6 +138,16 @@ pub(crate) enum CallPeerRequest {
         #[n(2)]
         order: tandem_state::calls::ControlOrder,
     },
+    /// Asks the receiver to place an emergency call for which the sender has no way out. An older release refuses it.
+    #[n(11, since = 6)]
+    PlaceEmergencyCall {
+        /// The sender's flow to the caller.
+        #[n(1)]
+        flow: Flow,
+        /// The complete INVITE.
+        #[n(2)]
+        bytes: Vec<u8>,
+    },
 }
 
 /// The response to a [`CallPeerRequest`].

@@ -31,6 +31,7 @@ use crate::sip::caller_lookup::{self, HeldCalls, LookupNews};
 use crate::sip::client::Client;
 use crate::sip::connections;
 use crate::sip::mailboxes::EndpointCommand;
+use crate::sip::stand_in;
 use crate::sip::tasks::{self, Tasks};
 use crate::supervision::timer::Alarm;
 use crate::trunks::options_pings::TrunkPings;
@@ -150,6 +151,9 @@ impl EndpointState {
             }
             Output::Deliver { dialog, event } => self.deliver_to_dialog(dialog, event),
             Output::New(request) => self.on_new_request(request),
+            Output::Offer { invite, nodes } => {
+                drop(tokio::spawn(stand_in::offer(self.dispatch.client.clone(), invite, nodes)))
+            }
             Output::NewLease(epoch) => self.on_new_lease(epoch),
             Output::Stray(message) => {
                 let pinged = nat_keepalive::token_of(&message)

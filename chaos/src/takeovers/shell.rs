@@ -46,6 +46,10 @@ impl Sim {
                 }
             }
             endpoint::Output::New(request) => self.receive(id, request),
+            // No simulated node takes the call.
+            endpoint::Output::Offer { invite, .. } => {
+                self.endpoint(id, Input::OfferClosed { invite, taker: None })
+            }
             endpoint::Output::NewLease(epoch) => {
                 let calls: Vec<CallId> = self.process(id).calls.keys().copied().collect();
                 calls.into_iter().for_each(|call| self.input(id, call, call::Input::NewLease { epoch }));

@@ -15,6 +15,7 @@ mod owner;
 pub mod quirks;
 pub(crate) mod relay;
 mod requests;
+mod stand_in;
 pub mod transport;
 mod unclaimed;
 
@@ -29,6 +30,7 @@ use tandem_state::{Flow, NodeEpoch, NodeId};
 
 use self::owner::MessageOwner;
 pub(crate) use self::requests::not_ready_response;
+pub use self::stand_in::FailedCall;
 use crate::context::NodeContext;
 use crate::failover::authority::may_send_under_lease;
 use crate::metric::{Count, name_of};
@@ -87,6 +89,12 @@ pub enum Input {
     Abandon(Abandoned),
     /// The dialog's owner did not accept this request, because its inbox is full or it has ended.
     Undelivered { key: ServerKey, message: Message, flow: Flow },
+    /// No carrier has served this node for an emergency call. Another node may still get through.
+    Offer(Box<FailedCall>),
+    /// The result of [`Output::Offer`].
+    OfferClosed { invite: Request, taker: Option<NodeId> },
+    /// Place the emergency call that another node has offered.
+    StandIn { flow: Flow, message: Message },
 }
 
 impl Input {
@@ -98,8 +106,12 @@ impl Input {
             | Input::Respond { message, .. }
             | Input::Request { message, .. }
             | Input::Forward { message, .. }
+            | Input::StandIn { message, .. }
             | Input::Undelivered { message, .. } => Some(message.call_id()),
-            Input::Answer { request, .. } | Input::Drop(request) => Some(request.message.call_id()),
+            Input::Answer { request, .. }
+            | Input::Drop(request)
+            | Input::OfferClosed { invite: request, .. } => Some(request.message.call_id()),
+            Input::Offer(failed) => Some(failed.invite.message.call_id()),
             Input::Adopt { invite, .. } => Some(invite.call_id()),
             // The Call-ID is unknown, so one endpoint counts all malformed messages.
             Input::Malformed { .. } => Some(""),
@@ -131,6 +143,11 @@ pub enum Output {
     },
     /// An out-of-dialog request. The handler responds with [`Input::Answer`].
     New(Request),
+    /// Ask these nodes in turn to place an emergency call, and reply with [`Input::OfferClosed`].
+    Offer {
+        invite: Request,
+        nodes: Vec<NodeId>,
+    },
     /// The node's lease has a new epoch. Requests sent under the previous epoch get no response.
     NewLease(NodeEpoch),
     /// A response that matches no client transaction.
@@ -182,6 +199,7 @@ pub struct Endpoint {
     /// BYEs that arrived on connections and were forwarded to another node.
     forwarded_byes: Vec<owner::ForwardedBye>,
     relay: relay::Relay,
+    offers: stand_in::Offers,
     /// The value of the `Server` header.
     product: String,
     outputs: VecDeque<Output>,
@@ -219,6 +237,7 @@ impl Endpoint {
             unsent_byes: Vec::new(),
             forwarded_byes: Vec::new(),
             relay: relay::Relay::default(),
+            offers: stand_in::Offers::default(),
             product,
             outputs: VecDeque::new(),
         }
@@ -239,6 +258,11 @@ impl Endpoint {
                 self.count(Count::of("tandem_sip_fenced_total"));
             }
             Input::Respond { key, message, .. } => self.respond(ctx, &key, message),
+            Input::Answer { request, answer } if answer.is_offered_first => {
+                let response =
+                    answer.response(&request.message, &ctx.generate_leg_id().to_string(), &self.product);
+                response.into_iter().for_each(|response| self.offer(ctx, request.clone(), Some(response)));
+            }
             Input::Answer { request, answer } => {
                 self.answer(ctx, &request.key, &request.message, &answer);
             }
@@ -254,6 +278,10 @@ impl Endpoint {
             }
             Input::Abandon(abandoned) => self.abandon(ctx, &abandoned),
             Input::Undelivered { key, message, flow } => self.on_undelivered(ctx, key, message, flow),
+            Input::Offer(failed) => self.offer(ctx, failed.invite, Some(failed.response)),
+            Input::OfferClosed { invite, taker } => self.on_offer_closed(ctx, invite, taker),
+            // The replicated state may still have the call that failed at the other node.
+            Input::StandIn { flow, message } => self.table.receive(now_ms, FlowPeer(flow), message),
         }
         self.drain_table(ctx);
     }
@@ -307,6 +335,12 @@ impl Endpoint {
         if message.is_request() {
             self.count(Count::of_request(message.method(), flow.transport));
         }
+        if !self.offers.holds_cancel(&flow, &message) {
+            self.dispatch(ctx, flow, message);
+        }
+    }
+
+    fn dispatch(&mut self, ctx: &NodeContext<'_>, flow: Flow, message: Message) {
         if self.relay(ctx, &flow, &message) {
             return;
         }

@@ -4,6 +4,7 @@ use std::net::SocketAddrV4;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use serde_json::json;
 use tandem_state::alerts::AlertKind;
 
 use crate::support::alerts::{await_cleared, await_raised};
@@ -136,5 +137,34 @@ fn closed_rtp_ports_move_one_nodes_calls_but_never_drain_the_cluster() {
         assert_eq!(unreachable().count(), 1);
         nft("delete table ip fault");
         await_cleared(&demo, 1, AlertKind::PublicAddressUnreachable);
+    });
+}
+
+#[test]
+fn an_emergency_call_to_a_node_with_closed_rtp_ports_gets_the_ports_of_another() {
+    isolated(|| {
+        let demo = start_cluster();
+        let [server, carrier] =
+            [[192, 0, 2, 2].into(), demo.host()].map(|host| SocketAddrV4::new(host, 5060));
+        demo.apply(&json!({
+            "trunks": [{"name": "a", "proxy": format!("sip:{carrier}"), "prefixes": ["+"]}],
+            "tenants": [{"name": "acme", "dial_rules": {"country": "44"}}],
+        }));
+        let account = demo.account_of("acme", "101");
+        let mut psap = Phone::at(&account, carrier, SocketAddrV4::new([192, 0, 2, 1].into(), 5060));
+        let mut ann = Phone::at(&account, SocketAddrV4::new(demo.host(), 5060), server);
+        assert_eq!(ann.register().status(), Some(200));
+        await_probes();
+        drop_rtp("192.0.2.2");
+        eventually(2 * SOON, "n2 steps back", || demo.member(2, 2).filter(|n2| n2["state"] == "down"));
+
+        let mut out = ann.call("999");
+        let mut inc = psap.ring_incoming();
+        psap.answer(&mut inc, 200, "OK");
+        let sdp = ann.expect(&mut out, 200).body;
+        assert!(sdp.contains("c=IN IP4 192.0.2.1"), "{sdp}");
+        psap.await_ack(&inc);
+        assert_eq!(psap.bye(&mut inc).status(), Some(200));
+        assert!(ann.receives("BYE", SOON));
     });
 }

@@ -116,3 +116,26 @@ fn apply_and_doctor_warn_when_the_last_trunk_for_emergency_calls_goes() {
     assert!(status == 200 && body.contains(no_route), "{body}");
     assert!(warns());
 }
+
+#[test]
+fn another_node_places_the_emergency_call_that_the_carrier_ignores_or_forbids_from_the_first() {
+    let demo = Demo::start();
+    let (mut ann, mut psap) = caller_and_psap(&demo, 1);
+    for refusal in [Some(403), None] {
+        let mut out = ann.call("999");
+        let mut first = psap.incoming();
+        refusal.into_iter().for_each(|status| psap.answer(&mut first, status, "Forbidden"));
+        let mut inc = std::iter::from_fn(|| psap.incoming_within(2 * SOON))
+            .find(|next| next.invite.get("Call-ID") != first.invite.get("Call-ID"))
+            .expect("another node tries");
+        psap.answer(&mut inc, 200, "OK");
+        ann.expect(&mut out, 200);
+        eventually(SOON, "the call is at the other site", || {
+            let calls = demo.items(1, "/v1/calls");
+            calls.into_iter().find(|call| call["state"] == "answered" && call["node"] == "n3")
+        });
+        ann.hang_up(&mut out);
+        psap.await_bye(&inc);
+    }
+    assert_eq!(demo.metric(1, "tandem_emergency_calls_passed_on_total"), Some(2.0));
+}

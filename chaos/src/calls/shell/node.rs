@@ -178,6 +178,10 @@ impl Simulation {
             endpoint::Output::New(request) => {
                 self.decide(node, |deciders, ctx| deciders.handler.receive(ctx, request))
             }
+            // No simulated node takes the call.
+            endpoint::Output::Offer { invite, .. } => {
+                self.endpoint(node, endpoint::Input::OfferClosed { invite, taker: None })
+            }
             // A process keeps its lease until it dies.
             endpoint::Output::NewLease(_) | endpoint::Output::Stray(_) | endpoint::Output::Count(_) => {}
         }

@@ -176,6 +176,8 @@ pub enum Output {
         /// A 2xx to INVITE may be passed again, to retransmit it (RFC 6026 section 7.1).
         message: Message,
     },
+    /// Offer the emergency call to the other nodes, before the caller gets its failure.
+    Offer(Box<crate::endpoint::FailedCall>),
     /// Start a client transaction.
     Request {
         /// The request. Its Via branch identifies the leg.

@@ -9,6 +9,7 @@ use super::legs::Legs;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Stage;
 use crate::call::{Effect, Output, Phase};
+use crate::endpoint::{FailedCall, Request};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -39,14 +40,20 @@ impl Legs {
                     if hides_target { Cause::Unreachable } else { cause },
                 );
                 let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
+                let flow = leg.flow.clone();
                 let rejection = self
                     .carrier_rejection
                     .as_ref()
                     .filter(|rejection| rejection.cause() == cause && !hides_target);
                 let message =
                     rejection.map_or(message, |rejection| rejection.relayed_response(&invite, id, &product));
-                if let Some(message) = message {
-                    self.emit(Output::Respond { key, message });
+                match message {
+                    Some(response) if attempts.has_found_no_way_out(self, cause) => {
+                        let invite = Request { key, message: invite, flow };
+                        self.emit(Output::Offer(Box::new(FailedCall { invite, response })));
+                    }
+                    Some(message) => self.emit(Output::Respond { key, message }),
+                    None => {}
                 }
                 self.terminate_leg(id);
             }

@@ -154,6 +154,9 @@ impl Endpoint {
         if self.table.contains(&ServerKey::of_invite(message)) {
             return MessageOwner::Here;
         }
+        if let Some(node) = self.offers.taker_of(message) {
+            return MessageOwner::At(node);
+        }
         let has_leg = |leg: &LegId| ctx.local.has_dialog((*leg).into());
         let is_cancel = *message.method() == Method::Cancel;
         let picked_up = call::leg_of_pickup(ctx.view, message).filter(|_| !is_cancel);

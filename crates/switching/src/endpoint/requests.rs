@@ -7,7 +7,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Flow, Transport};
 
-use super::{Endpoint, Output, Request};
+use super::{Endpoint, Output, Request, stand_in};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::{DialogId, Event};
 use crate::metric::Count;
@@ -69,7 +69,12 @@ impl Endpoint {
         if *message.method() == Method::Invite && self.first_invites.is_merged(&key, &message, is_live) {
             return self.answer(ctx, &key, &message, &Answer::of(482));
         }
-        self.emit(Output::New(Request { key, message, flow }));
+        let request = Request { key, message, flow };
+        // Only an emergency INVITE comes this far without a lease.
+        match stand_in::is_left_out(ctx) {
+            true => self.offer(ctx, request, None),
+            false => self.emit(Output::New(request)),
+        }
     }
 
     /// Handles a request without a lease. A BYE gets 200, which stops media and charging here at once; the call may

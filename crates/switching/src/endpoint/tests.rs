@@ -7,16 +7,16 @@ use tandem_state::{CallEpoch, CallId, LegId, State};
 const LEG: LegId = LegId((1 << 64) | 0xb0);
 
 /// An endpoint on node 1, with its context.
-struct Harness {
+pub(super) struct Harness {
     endpoint: Endpoint,
-    node: Node,
-    state: State,
+    pub(super) node: Node,
+    pub(super) state: State,
     now_ms: u64,
 }
 
 impl Harness {
     /// Replicates the leg's call with this owner. If the owner is node 1, the dialog also has a local state machine.
-    fn new(owner: u64) -> Harness {
+    pub(super) fn new(owner: u64) -> Harness {
         let mut state = fixture::state();
         fixture::add_call(&mut state, CallId(1), LEG, NodeId(owner), CallEpoch(1));
         let mut node = Node::default();
@@ -24,7 +24,7 @@ impl Harness {
         Harness { endpoint: Endpoint::new("Tandem".into(), 1, 1), node, state, now_ms: 0 }
     }
 
-    fn handle(&mut self, input: Input) -> Vec<String> {
+    pub(super) fn handle(&mut self, input: Input) -> Vec<String> {
         self.endpoint.handle_input(&self.node.context(&self.state, self.now_ms), input);
         self.outputs()
     }
@@ -33,7 +33,7 @@ impl Harness {
         std::iter::from_fn(|| self.endpoint.poll_output()).filter_map(|output| render(&output)).collect()
     }
 
-    fn receive(&mut self, method: &str, cseq: u32, tag: &str) -> Vec<String> {
+    pub(super) fn receive(&mut self, method: &str, cseq: u32, tag: &str) -> Vec<String> {
         self.handle(Input::Received { flow: flow(0), message: request(method, cseq, tag) })
     }
 }
@@ -46,13 +46,14 @@ fn render(output: &Output) -> Option<String> {
         Output::Deliver { event: Event::Request { message, .. }, .. } => format!("told {}", message.method()),
         Output::Deliver { event, .. } => format!("told {event:?}"),
         Output::New(request) => format!("new {}", request.message.method()),
+        Output::Offer { nodes, .. } => format!("offer to {:?}", Vec::from_iter(nodes.iter().map(|id| id.0))),
         Output::NewLease(epoch) => format!("leased {epoch}"),
         Output::Stray(_) => "stray".into(),
         Output::Count(_) => return None,
     })
 }
 
-fn request(method: &str, cseq: u32, tag: &str) -> Message {
+pub(super) fn request(method: &str, cseq: u32, tag: &str) -> Message {
     let tag = if tag.is_empty() { String::new() } else { format!(";tag={tag}") };
     let text = format!(
         "{method} sip:102@acme.example SIP/2.0\r\nVia: SIP/2.0/UDP 192.0.2.1;branch=z9hG4bKc{cseq}\r\n\

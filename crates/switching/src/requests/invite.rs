@@ -475,7 +475,10 @@ impl RequestHandler {
                 ..call
             }
         });
-        self.answer(request, Answer::of(answer.status).with_optional(Header::RetryAfter, retry));
+        let answer = Answer::of(answer.status).with_optional(Header::RetryAfter, retry);
+        let is_offered =
+            emergency.is_some() && routing::emergency::fails_only_here(ctx.view, user.tenant, cause);
+        self.answer(request, if is_offered { answer.unless_another_node_can() } else { answer });
         emergency.into_iter().for_each(|call| self.emit(Output::Emergency(Box::new(call))));
         let refused = RefusedCall {
             id,
@@ -535,7 +538,10 @@ impl RequestHandler {
         let mut leg = ctx.generate_leg_id();
         let is_emergency = ctx.view.is_emergency(user.tenant, &route.to.number);
         if is_emergency {
-            let has_quorum = ctx.lease.is_valid && ctx.local.has_recent_quorum_contact();
+            // A node without a lease passes on every message only for an unreplicated call.
+            let has_quorum = ctx.lease.is_valid
+                && ctx.local.has_recent_quorum_contact()
+                && ctx.view.nodes.is_flow_up(&request.flow);
             let mark = if has_quorum { DialogId::emergency } else { DialogId::unreplicated };
             let legs = targets.iter_mut().map(|target| &mut target.leg).chain([&mut leg]);
             legs.for_each(|leg| *leg = mark(DialogId::from(*leg)).into());

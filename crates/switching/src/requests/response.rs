@@ -16,11 +16,20 @@ pub struct Answer {
     /// Send the response statelessly (RFC 3261 section 8.2.7), because generating it again is cheaper than storing it.
     /// A retransmission counts as a new request.
     pub is_stateless: bool,
+    /// The request is an emergency call, which another node may be able to place.
+    pub is_offered_first: bool,
 }
 
 impl Answer {
     pub fn of(status: u16) -> Answer {
-        Answer { status, reason: None, headers: Vec::new(), tag: None, is_stateless: false }
+        Answer {
+            status,
+            reason: None,
+            headers: Vec::new(),
+            tag: None,
+            is_stateless: false,
+            is_offered_first: false,
+        }
     }
 
     /// A stateless 503 with `Retry-After`.
@@ -50,6 +59,12 @@ impl Answer {
 
     pub fn stateless(mut self) -> Answer {
         self.is_stateless = true;
+        self
+    }
+
+    /// Sends the response only if no other node takes the emergency call.
+    pub fn unless_another_node_can(mut self) -> Answer {
+        self.is_offered_first = true;
         self
     }
 

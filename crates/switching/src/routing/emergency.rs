@@ -9,7 +9,7 @@ use std::sync::Arc;
 use tandem_callflow::{ResourceRef, RingCursor, RingTurn, TurnRequest, WantedTurn};
 use tandem_sip::message::Message;
 use tandem_state::config::{Device, EmergencyLocation, Number, NumberTarget, Queue, Trunk};
-use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers};
+use tandem_state::emergency::{CallingPhone, EmergencyCall, numbers, setup};
 use tandem_state::{AgentState, CallDirection, Cause, Flow, Party, State, TenantId};
 
 pub(crate) use self::geolocation::Geolocation;
@@ -147,6 +147,12 @@ pub(super) fn route(
     let Some(first) = hops.next() else { return Err(NoRoute { to, cause: Cause::Unreachable }) };
     let targets = vec![Target { fallbacks: hops.collect(), ..first }];
     Ok(Route { direction: CallDirection::Outbound, to, targets, position: None })
+}
+
+/// Whether a call that is refused with this cause may work at another node: this one lacks RTP ports, or the addresses
+/// of the tenant's trunks.
+pub(crate) fn fails_only_here(view: &State, tenant: TenantId, cause: Cause) -> bool {
+    matches!(cause, Cause::Internal | Cause::Unreachable) && setup::missing_route(view, tenant).is_none()
 }
 
 /// Gives each hop the same list of the route's trunks.

@@ -219,8 +219,9 @@ impl SimulatedCall {
                         self.schedule(at, to_call(Input::MediaStats(Quality::default())));
                     }
                 }
-                // This workload has no takeovers and no call flows.
+                // This workload has no takeovers, emergency calls or call flows.
                 Output::Effect(_)
+                | Output::Offer(_)
                 | Output::Adopt { .. }
                 | Output::Abandon
                 | Output::Forward { .. }

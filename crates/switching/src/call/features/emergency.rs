@@ -1,7 +1,7 @@
 //! Emergency calls connect even if Raft cannot commit them. Their proposals are retried in the background.
 
 use tandem_state::emergency::EmergencyCall;
-use tandem_state::{CallEvent, Cause, LegId, Refusal, Reply};
+use tandem_state::{CallEvent, CarrierResponse, Cause, LegId, Refusal, Reply};
 
 use crate::call::attempts::Attempts;
 use crate::call::legs::Legs;
@@ -123,6 +123,14 @@ impl Legs {
 }
 
 impl Attempts {
+    /// Whether an emergency call fails because each carrier is silent towards this node, or does not admit it.
+    pub(in crate::call) fn has_found_no_way_out(&self, legs: &Legs, cause: Cause) -> bool {
+        let mut failures = self.current.carriers.iter().filter_map(CarrierResponse::failure);
+        legs.info.is_emergency
+            && matches!(cause, Cause::Unreachable | Cause::Forbidden)
+            && failures.all(|status| matches!(status, 403 | 408))
+    }
+
     /// Reports an emergency call that ends without an answer. Its CDR shows that too, but needs a quorum.
     pub(in crate::call) fn report_emergency_failure(&mut self, legs: &mut Legs, now: Now, cause: Cause) {
         let has_rung = legs.callees.iter().any(|leg| leg.is_ringing);

@@ -54,6 +54,7 @@ impl Call {
         use endpoint::Input;
         Ok(match output {
             Output::Respond { key, message } => vec![Input::Respond { key, message, under: Some(under) }],
+            Output::Offer(failed) => vec![Input::Offer(failed)],
             Output::Request { message, flow } => vec![Input::Request { message, flow, under }],
             Output::Adopt { invite, flow } => {
                 let leg = self.legs.bridged_legs().find(|leg| leg.dialog.call_id == invite.call_id());

@@ -33,7 +33,11 @@ impl Harness {
                 Output::Effect(Effect::Webhook { number, .. }) => self.last_webhook = *number,
                 Output::Effect(Effect::OpenEnds(count)) => wanted = *count,
                 Output::Effect(Effect::OpenPort(end)) => silent_ends.push(*end),
-                Output::Effect(_) | Output::Abandon | Output::Forward { .. } | Output::RegisterLeg(_) => {}
+                Output::Effect(_)
+                | Output::Abandon
+                | Output::Forward { .. }
+                | Output::Offer(_)
+                | Output::RegisterLeg(_) => {}
             }
             self.outputs.push(output);
         }
@@ -86,6 +90,9 @@ impl Harness {
             Output::Effect(Effect::SetMedia(plan)) if self.shows_details => show::plan_in_detail(plan),
             Output::Effect(effect) => vec![show::effect(effect)],
             Output::Adopt { .. } => vec!["adopt the INVITE".into()],
+            Output::Offer(failed) => {
+                sent(&self.keys[&failed.invite.key], "< unless another node can:", &failed.response)
+            }
             Output::Abandon => vec!["abandon".into()],
             Output::Forward { requests } => requests
                 .iter()
