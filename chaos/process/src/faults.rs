@@ -57,6 +57,9 @@ pub(crate) fn prepare(world: &World, steps: &[Step]) -> anyhow::Result<()> {
         let node = resolve(world, step.node.unwrap_or(Target::N1))?;
         directory::back_up(world, node)?;
     }
+    if steps.iter().any(|step| step.fault == Fault::HungResolver) {
+        partial::name_the_carrier(world)?;
+    }
     Ok(())
 }
 
@@ -130,7 +133,9 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
             world.inject_fault(node, &format!("clock {}", step.by_s.unwrap_or(0) * 1_000))?;
             Undo::ResetClock(node)
         }
-        Fault::PublicLink | Fault::Ports | Fault::HalfCarrier => partial::filter(world, step, &nodes)?,
+        Fault::PublicLink | Fault::Ports | Fault::HalfCarrier | Fault::HungResolver => {
+            partial::filter(world, step, &nodes)?
+        }
         Fault::FileLimit => partial::limit_files(world, node)?,
         Fault::WrongTrunk => partial::apply_trunk(world, 1).map(|()| Undo::RightTrunk)?,
         Fault::Overload | Fault::Strangers | Fault::Random | Fault::RandomPartial => Undo::Nothing,

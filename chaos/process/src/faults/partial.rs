@@ -30,6 +30,7 @@ fn rules(step: &Step, direction: Direction, carrier: SocketAddrV4) -> Vec<String
         (Fault::HalfCarrier, _) => {
             vec![format!("ip daddr {} udp dport 5060 {INVITE_TO_EVEN_NUMBER} drop", carrier.ip())]
         }
+        (Fault::HungResolver, _) => vec!["udp sport 53 drop".to_owned(), "tcp sport 53 drop".to_owned()],
         (_, Some((first, last))) => {
             let range = if first == last { first.to_string() } else { format!("{first}-{last}") };
             ["udp", "tcp"].map(|protocol| format!("{protocol} {own_port} {range} drop")).to_vec()
@@ -67,8 +68,17 @@ fn set_limit(worker: u32, limit: Rlimit) -> anyhow::Result<Rlimit> {
 
 /// Applies the trunk with a port that is `offset` above the carrier's.
 pub(super) fn apply_trunk(world: &World, offset: u16) -> anyhow::Result<()> {
-    let carrier = SocketAddrV4::new(*world.carrier().ip(), world.carrier().port() + offset);
+    apply_proxy(world, &format!("{}:{}", world.carrier().ip(), world.carrier().port() + offset))
+}
+
+/// Applies the trunk with the name that the namespaces' name server has for the carrier.
+pub(super) fn name_the_carrier(world: &World) -> anyhow::Result<()> {
+    let label = world.carrier().ip().to_string().replace('.', "-");
+    apply_proxy(world, &format!("{label}.example:{}", world.carrier().port()))
+}
+
+fn apply_proxy(world: &World, proxy: &str) -> anyhow::Result<()> {
     let file = world.folder(0).join("trunk.yaml");
-    std::fs::write(&file, content::trunks(carrier))?;
+    std::fs::write(&file, content::trunks(proxy))?;
     world.cli(0, &["apply", "-f", &file.to_string_lossy()]).map(|_| ())
 }

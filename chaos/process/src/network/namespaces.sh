@@ -3,11 +3,13 @@
 # at home: phones whose addresses begin with 192.168.77 are behind it. They are deleted at the end, also after a signal or a failure.
 set -u
 export PATH=$PATH:/usr/sbin:/sbin
-prefix=$1 order=$2
+prefix=$1 order=$2 name_server=
 shift 2
 
 cleaned() {
     trap - EXIT INT TERM
+    [ -z "$name_server" ] || kill "$name_server" 2>/dev/null
+    rm -rf "/etc/netns/$prefix"-[123]
     for n in 0 1 2 3 4 5; do ip netns del "$prefix-$n" 2>/dev/null; done
 }
 trap cleaned EXIT
@@ -85,6 +87,17 @@ fi
 if [ "$order" = probe ]; then
     ip netns exec "$prefix-1" nft list ruleset >/dev/null 2>&1 || ip netns exec "$prefix-1" iptables -L >/dev/null 2>&1
     exit
+fi
+# The nodes' name server gives a name such as 10-77-0-100.example that address, for five seconds.
+if command -v dnsmasq >/dev/null; then
+    ip -n "$prefix-0" addr add 10.77.0.250/24 dev bridge0 || exit 1
+    ip netns exec "$prefix-0" dnsmasq --keep-in-foreground --conf-file=/dev/null --no-resolv --no-hosts --pid-file= \
+        --user= --bind-interfaces --listen-address=10.77.0.250 --local=/example/ --local-ttl=5 \
+        --synth-domain=example,10.77.0.0/24 &
+    name_server=$!
+    for n in 1 2 3; do
+        mkdir -p "/etc/netns/$prefix-$n" && echo "nameserver 10.77.0.250" >"/etc/netns/$prefix-$n/resolv.conf" || exit 1
+    done
 fi
 ip netns exec "$prefix-0" "$@" --inside "$prefix" &
 child=$!

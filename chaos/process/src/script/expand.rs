@@ -81,7 +81,7 @@ fn partial_step(rng: &mut Rng, turn: u64, at_s: f64, each_s: f64) -> Step {
     let direction = rng.pick(&[None, Some(Direction::In), Some(Direction::Out)]).flatten();
     let at_node = |fault| Step { node, ..Step::new(fault, at_s, each_s / 3.0) };
     let filter = |first, last| Step { direction, ports: Some((first, last)), ..at_node(Fault::Ports) };
-    match turn % 10 {
+    match turn % 11 {
         0 => Step { direction, ..at_node(Fault::PublicLink) },
         1 => filter(5_060, 5_060),
         2 => filter(20_000, 29_999),
@@ -91,6 +91,7 @@ fn partial_step(rng: &mut Rng, turn: u64, at_s: f64, each_s: f64) -> Step {
         6 => at_node(Fault::RestoredDirectory),
         7 => at_node(Fault::HalfCarrier),
         8 => Step { node: None, ..at_node(Fault::HalfCarrier) },
-        _ => Step { node: None, ..at_node(Fault::WrongTrunk) },
+        9 => Step { node: None, ..at_node(Fault::WrongTrunk) },
+        _ => Step { node: None, ..at_node(Fault::HungResolver) },
     }
 }

@@ -79,6 +79,8 @@ pub(crate) enum Fault {
     FileLimit,
     /// The carrier answers pings, and never gets the calls to even numbers.
     HalfCarrier,
+    /// The name server stops responding, and the trunk's proxy is a name.
+    HungResolver,
     /// The trunk is applied with a wrong port.
     WrongTrunk,
     /// Several faults, chosen by the seed.
@@ -232,7 +234,7 @@ fn parameters(fault: Fault) -> (&'static [&'static str], &'static [&'static str]
         Fault::Overload | Fault::Strangers => (&["node", "per_second"], &[]),
         Fault::PublicLink => (&["node"], &["direction"]),
         Fault::Ports => (&["node", "ports"], &["direction"]),
-        Fault::HalfCarrier => (&[], &["node"]),
+        Fault::HalfCarrier | Fault::HungResolver => (&[], &["node"]),
         Fault::WrongTrunk => (&[], &[]),
         Fault::Random | Fault::RandomPartial => (&["faults"], &[]),
     }

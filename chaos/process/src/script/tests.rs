@@ -129,14 +129,14 @@ fn random_faults_are_the_same_for_the_same_seed_and_do_not_overlap() {
 }
 
 #[test]
-fn ten_seeds_in_a_row_have_every_kind_of_partial_fault() {
+fn eleven_seeds_in_a_row_have_every_kind_of_partial_fault() {
     let text = SCRIPT.replace("kill-worker, node: owner, for_s: 5", "random-partial, faults: 1, for_s: 12");
     let steps: Vec<Step> =
-        (1..=10).flat_map(|seed| Script::parse("x", &text, seed).unwrap().steps()).collect();
+        (1..=11).flat_map(|seed| Script::parse("x", &text, seed).unwrap().steps()).collect();
     assert!(steps.iter().all(|step| check_step(step, 20.0).is_ok()));
     let kinds: std::collections::BTreeSet<String> =
         steps.iter().map(|step| format!("{:?}", step.fault)).collect();
-    assert_eq!(kinds.len(), 7, "{kinds:?}");
+    assert_eq!(kinds.len(), 8, "{kinds:?}");
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn queues_and_conferences(tenant: Tenant, groups: &[Group]) -> String {
 }
 
 /// The part of the apply file with the trunk to `carrier`.
-pub(crate) fn trunks(carrier: SocketAddrV4) -> String {
+pub(crate) fn trunks(carrier: &str) -> String {
     format!("trunks: [{{name: carrier, proxy: \"sip:{carrier}\", prefixes: [\"+\"]}}]\n")
 }
 
@@ -119,7 +119,7 @@ pub(crate) fn apply_file((calls, groups): (u64, &[Group]), carrier: SocketAddrV4
     let mut text = format!(
         "rate_decks: [{{name: retail, currency: USD, rates: [{{prefix: \"+1\", per_minute: \"0.60\"}}]}}]\n\
          {}tenants:\n",
-        trunks(carrier)
+        trunks(&carrier.to_string())
     );
     for tenant @ Tenant { name, domain, calls_per_second } in TENANTS {
         let _ = writeln!(
