@@ -121,10 +121,7 @@ impl Table {
             self.rows.push(RowIndex { line, cells: self.finished..self.ends.len(), fields });
             self.finished = self.ends.len();
         }
-        match self.rows.len() > self.limits.rows {
-            true => Err(format!("the file exceeds the limit of {} rows", self.limits.rows)),
-            false => Ok(()),
-        }
+        self.limits.check_rows(self.rows.len())
     }
 
     fn cell(&self, at: usize) -> Option<&str> {

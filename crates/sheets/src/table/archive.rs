@@ -41,6 +41,33 @@ fn is_table(name: &str) -> bool {
     !name.starts_with("__MACOSX/") && TABLE_SUFFIXES.iter().any(|suffix| lower.ends_with(suffix))
 }
 
+/// Counts the lines that have a letter or a digit, and that end outside quotes. A table has at least as many rows.
+#[derive(Default)]
+struct RowCounter {
+    is_workbook: Option<bool>,
+    is_quoted: bool,
+    has_text: bool,
+    rows: usize,
+}
+
+impl Write for RowCounter {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.is_workbook.get_or_insert_with(|| is_zip(bytes));
+        for byte in bytes {
+            match byte {
+                b'"' => self.is_quoted = !self.is_quoted,
+                b'\n' if !self.is_quoted => self.rows += usize::from(std::mem::take(&mut self.has_text)),
+                _ => self.has_text |= byte.is_ascii_alphanumeric(),
+            }
+        }
+        Ok(bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
 impl Reader<'_> {
     pub(super) fn read_archive(&mut self, bytes: &[u8]) -> Result<Table, String> {
         let mut archive = open(bytes)?;
@@ -52,14 +79,29 @@ impl Reader<'_> {
         }
         let (mapping, fit) = (self.mapping, self.fit);
         let mut read = |name: &str, rows_max: usize| {
-            let (at, mut unpacked) = (all.iter().position(|other| other == name), Vec::new());
-            self.unpack(&mut archive, at.unwrap_or_default(), self.limits.unpacked_file, &mut unpacked)?;
+            let (at, mut unpacked) =
+                (all.iter().position(|other| other == name).unwrap_or_default(), Vec::new());
+            if rows_max > self.limits.rows {
+                self.check_row_count(&mut archive, at)?;
+            }
+            self.unpack(&mut archive, at, self.limits.unpacked_file, &mut unpacked)?;
             self.read_file(&unpacked, rows_max)
         };
         let name = files.select(mapping, |name| Ok(fit(&read(name, SAMPLE_ROWS)?) > 0))?;
         let mut table = read(name, usize::MAX)?;
         files.describe(name, &mut table, fit, |name| read(name, SAMPLE_ROWS));
         Ok(table)
+    }
+
+    /// Refuses a text file with too many rows before it takes any memory.
+    fn check_row_count(&mut self, archive: &mut Archive<'_>, at: usize) -> Result<(), String> {
+        let (budget, mut counter) = (self.budget, RowCounter::default());
+        self.unpack(archive, at, self.limits.unpacked_file, &mut counter)?;
+        self.budget = budget;
+        match counter.is_workbook {
+            Some(false) => self.limits.check_rows(counter.rows),
+            Some(true) | None => Ok(()),
+        }
     }
 
     /// Checks the unpacked size of a workbook before it is parsed. Worksheets are streamed, and the other parts are
@@ -117,5 +159,24 @@ mod tests {
         let mut unpacked = Vec::new();
         assert!(reader.unpack(&mut open(&bytes).unwrap(), 0, BYTES_MAX, &mut unpacked).is_err());
         assert!(unpacked.len() <= 1_001, "{}", unpacked.len());
+    }
+
+    #[test]
+    fn too_many_rows_are_refused_before_the_file_is_unpacked_into_memory() {
+        let read = |text: &str| {
+            let mut zip = zip::ZipWriter::new(Cursor::new(Vec::new()));
+            zip.start_file("a.csv", zip::write::SimpleFileOptions::default()).unwrap();
+            zip.write_all(text.as_bytes()).unwrap();
+            let limits = Limits { rows: 3, ..Limits::OPERATOR };
+            let mut reader = Reader { mapping: &Mapping::default(), fit: &|_| 0, budget: 1_000, limits };
+            let rows =
+                reader.read_archive(&zip.finish().unwrap().into_inner()).map(|table| table.rows().len());
+            (rows, 1_000 - reader.budget)
+        };
+        assert_eq!(
+            read("a,b\n".repeat(4).as_str()),
+            (Err("the file exceeds the limit of 3 rows".to_owned()), 0)
+        );
+        assert_eq!(read("a,\"b\nc\nd\"\n\n,\ne,f\ng,h\n").0, Ok(3));
     }
 }

@@ -41,6 +41,13 @@ impl Limits {
             cells: 2_600_000,
         }
     }
+
+    pub(super) fn check_rows(&self, rows: usize) -> Result<(), String> {
+        match rows > self.rows {
+            true => Err(format!("the file exceeds the limit of {} rows", self.rows)),
+            false => Ok(()),
+        }
+    }
 }
 
 impl Default for Limits {
