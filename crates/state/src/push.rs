@@ -261,6 +261,17 @@ impl Push {
         }
     }
 
+    /// Takes a tenant's push bindings with valid credentials from an earlier state.
+    pub(crate) fn copy_push_bindings(
+        &mut self,
+        from: &Push,
+        tenant: TenantId,
+        is_valid: impl Fn(&NewBinding) -> bool,
+    ) {
+        let valid = from.stored_push_bindings(tenant, None).filter(|one| is_valid(&one.last.spec));
+        self.bindings.extend(valid.map(|one| (one.row(), one.clone())));
+    }
+
     /// Removes the matching push bindings of a tenant, or of one of its extensions, and returns their rows.
     pub(crate) fn remove_push_bindings(
         &mut self,

@@ -20,3 +20,8 @@ crate::before_version! { 5:
     /// There is no `EventPackage::Features`.
     pub fn predates_feature_sync;
 }
+
+crate::before_version! { 6:
+    /// A tenant that is restored from an archive loses all its bindings.
+    pub(crate) fn restore_drops_bindings;
+}

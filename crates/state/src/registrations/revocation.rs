@@ -1,9 +1,10 @@
 //! Ends the registrations of a device, a browser session or a login that may no longer register an extension.
 
-use super::{BindingRow, NewBinding, UnbindReason, legacy};
-use crate::apply::ApplyStep;
+use super::{Binding, BindingKey, BindingRow, NewBinding, UnbindReason, legacy};
+use crate::apply::{ApplyStep, Publication};
 use crate::bounds::excerpt;
 use crate::config::{Common, Device, Extension, Kind, Token, User};
+use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -98,6 +99,37 @@ impl Registrant {
     }
 }
 
+/// Gives a tenant that a restore has replaced the bindings back whose credentials are still the same.
+pub(crate) fn keep_valid_bindings(
+    before: &State,
+    state: &mut State,
+    step: &mut ApplyStep<'_>,
+    tenant: TenantId,
+) {
+    let State { common, nodes, push, registrations, .. } = state;
+    let common: &Common = common;
+    let is_valid = |spec: &NewBinding| {
+        let former = before
+            .extension(tenant, &spec.number)
+            .filter(|_| common.extension(tenant, &spec.number).is_some());
+        let device = |common: &Common| common.find::<Device>(tenant, &spec.device).cloned();
+        former.is_some_and(|former| !Holder::Extension(Box::new(former.clone())).has_revoked(common, spec))
+            && check_credentials(common, spec).is_ok()
+            && device(common).map(|one| one.secret) == device(&before.common).map(|one| one.secret)
+    };
+    let own = before.registrations.bindings().range((tenant, String::new(), BindingKey::FIRST)..);
+    for (row, binding) in own.take_while(|(row, _)| row.0 == tenant).filter(|(_, one)| is_valid(&one.spec)) {
+        registrations.put_binding(nodes, row.clone(), Binding::clone(binding));
+    }
+    push.copy_push_bindings(&before.push, tenant, is_valid);
+    step.effects.retain(|effect| match effect {
+        Publication::Event(_, EventKind::RegistrationRemoved(one, _)) => {
+            one.spec.tenant != tenant || !is_valid(&one.spec)
+        }
+        _ => true,
+    });
+}
+
 /// Refuses a REGISTER whose credentials were revoked between its authentication and its commit.
 pub(crate) fn check_credentials(common: &Common, spec: &NewBinding) -> Result<(), Refusal> {
     let has_line = |device: &Device| device.all_lines().any(|line| *line == spec.number);
@@ -122,7 +154,6 @@ mod tests {
     use crate::ids::ClusterTime;
     use crate::outcome::Outcome;
     use crate::push::{PushAction, PushAddress};
-    use crate::registrations::BindingKey;
 
     const MAC: &str = "001565aabbcc";
     const SESSION: &str = "tok-1";

@@ -17,6 +17,8 @@ use crate::event::EventKind;
 use crate::ids::TenantId;
 use crate::logins::collisions::Claims;
 use crate::outcome::Refusal;
+use crate::registrations::legacy;
+use crate::registrations::revocation::keep_valid_bindings;
 use crate::tables::State;
 use crate::trash::DeletedResource as Any;
 
@@ -113,6 +115,9 @@ impl Installer<'_> {
             self.conflicts.extend(state.change_all(step, changes.iter()).err().map(|why| why.to_string()));
             self.finish(&mut state)?;
             self.remove_outdated(&mut state, step);
+            if self.import.is_restore() && !legacy::restore_drops_bindings(&state.common) {
+                self.names.keys().for_each(|id| keep_valid_bindings(self.before, &mut state, step, *id));
+            }
         }
         Ok(state)
     }

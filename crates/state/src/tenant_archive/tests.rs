@@ -270,3 +270,21 @@ fn a_deleted_tenant_is_restored_under_its_id_and_its_ledger_goes_on() {
     cluster.adjust(1);
     assert_eq!(cluster.ledger().last(), Some(&(1, 6)));
 }
+
+#[test]
+fn a_restore_keeps_the_registrations_whose_password_it_does_not_change() {
+    let registered_after_restore = |version| {
+        let mut cluster = Cluster::with_acme(1);
+        cluster.state = cluster.state.clone().at_version(version);
+        let backup = cluster.export(cluster.id, true);
+        let mut changed = cluster.state.extension(TenantId(1), "102").unwrap().clone();
+        changed.secret.md5 = "f".repeat(32);
+        cluster.change(vec![ConfigChange::put("acme", changed), put_extension("acme", "103")]);
+        ["101", "102", "103"].into_iter().for_each(|number| drop(cluster.commit(bind(number, 1)).unwrap()));
+        cluster.state.common.put_resource(TenantId(1), Tenant { staged: Some(true), ..paying("acme", "") });
+        cluster.import(&backup);
+        Vec::from_iter(cluster.state.registrations.bindings().keys().map(|row| row.1.clone()))
+    };
+    assert_eq!(registered_after_restore(6), ["101"]);
+    assert_eq!(registered_after_restore(5), [""; 0]);
+}
