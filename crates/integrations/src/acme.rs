@@ -3,15 +3,17 @@
 mod keys;
 mod transport;
 
+use std::ops::Range;
 use std::time::Duration;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use instant_acme::{
-    Account, AuthorizationStatus, ChallengeStatus, ChallengeType, Error, Identifier, NewAccount, NewOrder,
-    Order, OrderStatus, RetryPolicy,
+    Account, AuthorizationStatus, CertificateIdentifier, ChallengeStatus, ChallengeType, Error, Identifier,
+    NewAccount, NewOrder, Order, OrderStatus, RetryPolicy,
 };
 use rustls_pki_types::PrivatePkcs8KeyDer;
+use tandem_state::ClusterTime;
 use tandem_state::certificates::{AcmeAccount, AcmeSettings, IssuedCertificate};
 use tandem_state::config::Secret;
 
@@ -57,18 +59,36 @@ impl Session {
         &self,
         name: &str,
         rsa_key: Option<&Secret>,
+        replaces: Option<&IssuedCertificate>,
     ) -> Result<IssuedCertificate, RemoteError> {
         let (key, request) = keys::signing_request(name, rsa_key)
             .map_err(|error| format!("cannot make the signing request: {error}"))?;
-        let chain = self.issue(name, &request).await.map_err(|error| self.transport.explain(error))?;
+        let replaces = replaces
+            .filter(|old| old.directory == self.directory)
+            .and_then(|old| keys::identifier(&old.chain));
+        let chain =
+            self.issue(name, &request, replaces).await.map_err(|error| self.transport.explain(error))?;
         let (not_before, not_after) = keys::validity(&chain, &key, name)?;
         let (directory, is_rsa) = (self.directory.clone(), rsa_key.is_some());
         Ok(IssuedCertificate { chain, key, not_before, not_after, directory, is_rsa })
     }
 
-    async fn issue(&self, name: &str, request: &[u8]) -> Result<String, Error> {
+    async fn issue(
+        &self,
+        name: &str,
+        request: &[u8],
+        replaces: Option<CertificateIdentifier<'_>>,
+    ) -> Result<String, Error> {
         let identifiers = [Identifier::Dns(name.to_owned())];
-        let mut order = self.account.new_order(&NewOrder::new(&identifiers)).await?;
+        // A replacement is exempt from rate limits. A CA refuses one that it does not know, or has had already.
+        let replacement = match replaces {
+            Some(old) => self.account.new_order(&NewOrder::new(&identifiers).replaces(old)).await.ok(),
+            None => None,
+        };
+        let mut order = match replacement {
+            Some(order) => order,
+            None => self.account.new_order(&NewOrder::new(&identifiers)).await?,
+        };
         start_validation(&mut order).await?;
         match order.poll_ready(&POLLING).await {
             Ok(OrderStatus::Ready) => {}
@@ -80,7 +100,35 @@ impl Session {
     }
 }
 
+/// The time in which the CA wants a certificate renewed (RFC 9773). `None` if the CA does not say.
+pub async fn renewal_window(
+    egress: &Egress,
+    (settings, account): (&AcmeSettings, &AcmeAccount),
+    issued: &IssuedCertificate,
+) -> Result<Option<Range<ClusterTime>>, RemoteError> {
+    let Some(identifier) = keys::identifier(&issued.chain) else { return Ok(None) };
+    let transport = Transport::new(egress, &settings.directory_ca)?;
+    let asked = async { known_account(&transport, settings, account).await?.renewal_info(&identifier).await };
+    let window = match asked.await {
+        Ok((info, _)) => info.suggested_window,
+        Err(Error::Unsupported(_)) => return Ok(None),
+        Err(error) => return Err(transport.explain(error)),
+    };
+    let [start, end] = [window.start, window.end].map(|at| keys::cluster_time(at.unix_timestamp()));
+    Ok(Some(start..end))
+}
+
 const INVALID: &str = "the CA could not validate the name";
+
+async fn known_account(
+    transport: &Transport,
+    settings: &AcmeSettings,
+    known: &AcmeAccount,
+) -> Result<Account, Error> {
+    let key = PrivatePkcs8KeyDer::from(STANDARD.decode(&known.key.0).map_err(|_| Error::KeyRejected)?);
+    let builder = Account::builder_with_http(Box::new(transport.clone()));
+    builder.from_parts(known.url.clone(), key, settings.directory.clone()).await
+}
 
 async fn open_account(
     transport: &Transport,
@@ -90,9 +138,7 @@ async fn open_account(
     let (mailto, email) = (format!("mailto:{}", settings.email), settings.email.clone());
     let contact: Vec<&str> = if email.is_empty() { Vec::new() } else { vec![mailto.as_str()] };
     if let Some(known) = known {
-        let key = PrivatePkcs8KeyDer::from(STANDARD.decode(&known.key.0).map_err(|_| Error::KeyRejected)?);
-        let builder = Account::builder_with_http(Box::new(transport.clone()));
-        let account = builder.from_parts(known.url.clone(), key, settings.directory.clone()).await?;
+        let account = known_account(transport, settings, known).await?;
         match account.update_contacts(&contact).await {
             Ok(()) => return Ok((account, AcmeAccount { email, ..known.clone() })),
             Err(error) if is_account_gone(&error) => {}

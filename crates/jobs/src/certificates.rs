@@ -1,6 +1,8 @@
 //! Orders and renews the certificates of `state::certificates`. All progress is in the replicated state, so the next
 //! leader continues, and keeps the back-off.
 
+mod advice;
+
 use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::time::Duration;
@@ -13,6 +15,7 @@ use tandem_state::{State, TenantId};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
+pub(crate) use self::advice::Advice;
 use crate::commit;
 use crate::runner::{Failure, Job};
 
@@ -79,7 +82,8 @@ impl Orders {
         }
         let session = self.open(settings).await?;
         commit(cluster, CertificateAction::Begin(*owner, name.clone()).into()).await?;
-        let issued = session.order(name, view.certificates.rsa_key(&view.nodes, name)).await?;
+        let old = view.certificates.by_name().get(key).and_then(|row| row.issued.as_deref());
+        let issued = session.order(name, view.certificates.rsa_key(&view.nodes, name), old).await?;
         let expires = issued.not_after.rfc3339();
         commit(cluster, CertificateAction::Store(*owner, name.clone(), issued).into()).await?;
         tracing::info!(%name, %expires, "got a certificate");

@@ -99,6 +99,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, invoice_backfill::Backfilling::new(cluster)),
         Service::of(cluster, periods::Periods(cluster.clone())),
         Service::of(cluster, certificates::Orders::new(egress)),
+        Service::of(cluster, certificates::Advice(egress.clone())),
         Service::of(cluster, moves::Moves::new(egress)),
         Service::of(cluster, night_modes::NightModeEnds(cluster.clone())),
         Service::of(cluster, reviews::Reviews(cluster.clone())),

@@ -274,3 +274,38 @@ fn a_call_over_tls_goes_on_while_its_certificate_is_renewed() {
     demo.await_no_calls(&a);
     eventually(SOON, "the caller gets the BYE", || caller.log().contains("terminated").then_some(()));
 }
+
+/// Revokes the certificate that node 1 presents, in a request that its key `rsa.pem` signs (RFC 8555 section 7.6).
+const REVOKE: &str = r#"
+set -e
+b64() { basenc --base64url -w0 | tr -d =; }
+ask() { curl -sf --noproxy '*' --cacert cert.pem "$@"; }
+der=$(openssl s_client -connect "$node" </dev/null | openssl x509 -outform der | b64)
+n=$(openssl rsa -in rsa.pem -noout -modulus | cut -d= -f2 | basenc --base16 -d | b64)
+nonce=$(ask -I "$ca/nonce-plz" | sed -n 's/^replay-nonce: \([-_0-9a-z]*\).*/\1/Ip')
+header='{"alg":"RS256","jwk":{"kty":"RSA","e":"AQAB","n":"%s"},"nonce":"%s","url":"%s"}'
+header=$(printf "$header" "$n" "$nonce" "$ca/revoke-cert" | b64)
+body=$(printf '{"certificate":"%s"}' "$der" | b64)
+signature=$(printf %s "$header.$body" | openssl dgst -sha256 -sign rsa.pem | b64)
+printf '{"protected":"%s","payload":"%s","signature":"%s"}' "$header" "$body" "$signature" |
+    ask -H 'Content-Type: application/jose+json' --data-binary @- "$ca/revoke-cert"
+"#;
+
+#[test]
+fn a_revoked_certificate_is_replaced_and_no_other() {
+    let ca = Authority::start(NINETY_DAYS_S);
+    let key = format!("rsa_key = '{}/rsa.pem'\n", ca.dir.display());
+    let demo = ca.cluster(|node| if node == 1 { key.clone() } else { String::new() });
+    let names = ["n1.tandem.example", "n2.tandem.example"];
+    let [revoked, other] = names.map(|name| ca.await_certificate(1, name, ""));
+    let addresses = format!("node=127.0.{0}.1:{SIP_TLS} ca=https://127.0.{0}.54:14000", ca.net);
+    shell(&ca.dir, &(addresses + REVOKE)).expect("the CA revokes the certificate");
+
+    // A new leader asks at once, and the old one only after six hours.
+    let leader = eventually(SOON, "a leader", || demo.leader(1));
+    run(&demo, 1, &["cluster", "transfer-leader", &format!("n{}", leader % 3 + 1)]);
+    ca.await_certificate(1, names[0], &revoked);
+    assert_eq!(ca.await_certificate(1, names[1], ""), other);
+    let asked = std::fs::read_to_string(ca.dir.join("pebble.log")).expect("pebble's log");
+    assert_eq!(asked.matches("is a replacement of").count(), 1, "{asked}");
+}

@@ -1,11 +1,13 @@
 //! The keys, signing requests and certificates of an order.
 
+use instant_acme::CertificateIdentifier;
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::pem::PemObject;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer, ServerName};
+use rustls_pki_types::{CertificateDer, Der, PrivateKeyDer, ServerName};
 use tandem_state::ClusterTime;
 use tandem_state::config::Secret;
+use x509_parser::extensions::ParsedExtension;
 use x509_parser::time::ASN1Time;
 
 /// Checks an operator's key. `ring` signs with RSA keys, but cannot generate one.
@@ -48,7 +50,7 @@ pub(super) fn validity(
     let chain = chain_of(pem).ok_or(unreadable)?;
     let own = chain.first().ok_or(unreadable)?;
     let (_, parsed) = x509_parser::parse_x509_certificate(own).map_err(|_| unreadable)?;
-    let time = |at: ASN1Time| ClusterTime(u64::try_from(at.timestamp()).unwrap_or(0).saturating_mul(1_000));
+    let time = |at: ASN1Time| cluster_time(at.timestamp());
     let period = (time(parsed.validity().not_before), time(parsed.validity().not_after));
     let subject = ServerName::try_from(name).map_err(|_| "the name is invalid")?;
     let entity = webpki::EndEntityCert::try_from(own).map_err(|_| unreadable)?;
@@ -59,6 +61,21 @@ pub(super) fn validity(
     CertifiedKey::from_der(chain.clone(), key, &rustls::crypto::ring::default_provider())
         .map_err(|_| "the CA sent a certificate for another key")?;
     Ok(period)
+}
+
+pub(super) fn cluster_time(unix_s: i64) -> ClusterTime {
+    ClusterTime(u64::try_from(unix_s).unwrap_or(0).saturating_mul(1_000))
+}
+
+/// The ID by which the CA knows the first certificate of a chain (RFC 9773 section 4.1).
+pub(super) fn identifier(pem: &str) -> Option<CertificateIdentifier<'static>> {
+    let chain = chain_of(pem)?;
+    let (_, parsed) = x509_parser::parse_x509_certificate(chain.first()?).ok()?;
+    let issuer = parsed.extensions().iter().find_map(|extension| match extension.parsed_extension() {
+        ParsedExtension::AuthorityKeyIdentifier(authority) => authority.key_identifier.as_ref(),
+        _ => None,
+    })?;
+    Some(CertificateIdentifier::new(Der::from(issuer.0), Der::from(parsed.raw_serial())))
 }
 
 #[cfg(test)]
