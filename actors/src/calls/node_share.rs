@@ -8,7 +8,7 @@
 use tandem_state::{State, TenantId};
 use tandem_switching::Call;
 use tandem_switching::requests::NewCall;
-use tandem_transport::rtp::{Priority, Session};
+use tandem_transport::rtp::{OpenError, Priority, Session};
 
 use crate::calls::Calls;
 use crate::calls::ports::CallPorts;
@@ -36,14 +36,23 @@ pub(crate) fn emergency_reserve(pairs: usize) -> usize {
     if pairs < 4 { 0 } else { (pairs / 50).clamp(2, 40) + usize::from(pairs >= 50) }
 }
 
-/// Opens the media of a call to `number`.
+/// Opens the media of a call to `number`. A failure raises an alert with its cause.
 pub(crate) fn open_media(calls: &Calls, (tenant, number): (TenantId, &str), ends: usize) -> Option<Session> {
     let engine = &calls.media.engine;
-    let for_emergency = || {
-        is_exempt(&calls.node.cluster.view(), tenant, number)
-            .then(|| engine.open_with(ends, Priority::Emergency).ok())?
-    };
-    engine.open(ends).ok().or_else(for_emergency)
+    let opened =
+        engine.open(ends).or_else(|error| match is_exempt(&calls.node.cluster.view(), tenant, number) {
+            true => engine.open_with(ends, Priority::Emergency),
+            false => Err(error),
+        });
+    match &opened {
+        Ok(_) => {}
+        Err(OpenError::NoPorts) => {
+            metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
+            tracing::warn!(alert = "calls_lost", "a call is refused for lack of RTP ports; widen rtp.ports");
+        }
+        Err(error) => tracing::warn!(alert = "calls_lost", "a call is refused: {error}"),
+    }
+    opened.ok()
 }
 
 /// A request for a part of a pool.

@@ -277,10 +277,6 @@ impl EndpointState {
             node_share::open_media(&self.dispatch.calls, (new.user.tenant, &new.route.to.number), new.ends())
         };
         let session = is_admitted.then(open).flatten();
-        if is_admitted && session.is_none() {
-            metrics::counter!("tandem_rtp_ports_exhausted_total").increment(1);
-            tracing::warn!(alert = "calls_lost", "a call is refused for lack of RTP ports; widen rtp.ports");
-        }
         let key = new.request.key.clone();
         let view = self.dispatch.client.node.cluster.view();
         let (ctx, media) =

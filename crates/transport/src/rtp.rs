@@ -139,9 +139,9 @@ pub enum OpenError {
     /// The session was closed.
     #[error("the session is closed")]
     Closed,
-    /// A system call failed.
-    #[error("cannot open an RTP socket: {0}")]
-    Io(ErrorKind),
+    /// A system call failed with this `errno`. `ErrorKind` has no name for the limit of open files.
+    #[error("cannot open an RTP socket: {}", std::io::Error::from_raw_os_error(*.0))]
+    Io(i32),
 }
 
 /// The media engine of a node. Clones share it; it stops when the last clone and session handle are dropped.

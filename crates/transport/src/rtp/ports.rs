@@ -130,7 +130,7 @@ impl EndSockets {
                 Err(error) => {
                     lock(pool).release(now_us, port);
                     if error.kind() != io::ErrorKind::AddrInUse {
-                        return Err(OpenError::Io(error.kind()));
+                        return Err(OpenError::Io(error.raw_os_error().unwrap_or_default()));
                     }
                 }
             }
