@@ -1,6 +1,8 @@
 //! A node is healthy if callers get calls through it, and not because its peers reach it.
 //!
-//! A node has a *call fault* while its public link is down, or while no peer reaches its public addresses ([`probes`]).
+//! A node has a *call fault* while its public link is down, while no peer reaches its public addresses ([`probes`]), or
+//! while its disk is too slow to keep a lease.
+//!
 //! It then *steps back*, unless no other node is better off: it gives up its lease, so that its calls and service
 //! addresses move as after a partition, and its leadership. It still votes.
 
@@ -14,6 +16,8 @@ use tandem_state::{Command, NodeId, Role};
 use tokio::time::Instant;
 
 use crate::cluster::Cluster;
+use crate::diagnostics::status::StorageState;
+use crate::leadership::lease::Lease;
 use crate::node::Node;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -26,6 +30,7 @@ const PROBATION: std::ops::RangeInclusive<Duration> = Duration::from_secs(10)..=
 /// A fault may have lasted this long before the peers' probes show it.
 const UNNOTICED_MAX: Duration = Duration::from_secs(3);
 const FORGIVEN_AFTER: Duration = Duration::from_secs(600);
+const SLOW_DISK: &str = "its disk is too slow to keep a lease";
 
 /// This node's call faults.
 #[derive(Default)]
@@ -35,6 +40,7 @@ pub(crate) struct Fitness(Mutex<Faults>);
 struct Faults {
     link: Option<String>,
     probes: Option<String>,
+    is_disk_too_slow: bool,
     /// When the present fault was noticed.
     since: Option<Instant>,
     /// The fault for which the node has stepped back.
@@ -48,7 +54,8 @@ impl Fitness {
 
     pub(crate) fn fault(&self) -> Option<String> {
         let faults = self.faults();
-        faults.link.clone().or_else(|| faults.probes.clone())
+        let disk = || faults.is_disk_too_slow.then(|| SLOW_DISK.to_owned());
+        faults.link.clone().or_else(|| faults.probes.clone()).or_else(disk)
     }
 
     pub(crate) fn stepped_back(&self) -> Option<String> {
@@ -113,11 +120,30 @@ impl Decision {
     }
 }
 
+/// Counts the leases that a node has lost since its disk became slow. Each loss moves its calls.
+#[derive(Debug, Default)]
+struct LostLeases {
+    had_lease: bool,
+    count: u32,
+}
+
+impl LostLeases {
+    /// Returns whether the node flaps.
+    fn observe(&mut self, is_disk_slow: bool, has_lease: bool) -> bool {
+        let has_lost = std::mem::replace(&mut self.had_lease, has_lease) && !has_lease;
+        self.count = if is_disk_slow { self.count.saturating_add(has_lost.into()) } else { 0 };
+        self.count >= 2
+    }
+}
+
 /// Steps back and returns, until the node stops.
 pub(crate) async fn run(node: Arc<Node>) {
     let (mut decision, mut last_fault) = (Decision::default(), String::new());
+    let (lease, mut lost) = (Lease(Arc::clone(&node.shared.leases)), LostLeases::default());
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
+        node.fitness.faults().is_disk_too_slow =
+            lost.observe(node.health.state().0 == StorageState::Slow, lease.holds());
         let fault = node.fitness.fault();
         let since = node.fitness.faults().since;
         node.fitness.faults().since = fault.as_ref().map(|_| since.unwrap_or_else(Instant::now));
@@ -177,7 +203,8 @@ fn alert(node: &str, why: &str, has_fault: bool, is_back: bool) -> Option<Alert>
         }
         (false, false) => return None,
     };
-    Some(Alert::critical(AlertKind::PublicAddressUnreachable, node, message))
+    // `node_disk` has that cause.
+    (why != SLOW_DISK).then(|| Alert::critical(AlertKind::PublicAddressUnreachable, node, message))
 }
 
 #[cfg(test)]
@@ -200,6 +227,16 @@ mod tests {
             }
         }
         changes
+    }
+
+    #[test]
+    fn a_slow_disk_is_a_fault_from_the_second_lost_lease_until_it_recovers() {
+        let mut lost = LostLeases::default();
+        let seen = [(true, true), (true, false), (true, true), (true, false), (true, false), (false, false)];
+        assert_eq!(
+            seen.map(|(is_slow, holds)| lost.observe(is_slow, holds)),
+            [false, false, false, true, true, false]
+        );
     }
 
     #[test]

@@ -168,6 +168,20 @@ fn a_leader_with_a_slow_disk_steps_down_and_only_persistent_io_errors_stop_a_nod
 }
 
 #[test]
+fn a_follower_whose_slow_disk_keeps_costing_its_lease_stays_back_until_the_disk_recovers() {
+    let demo = Demo::start();
+    make_leader(&demo, 1);
+    assert_eq!(demo.fault(2, "disk slow 1200"), "done");
+    eventually(2 * LONG, "n2 steps back", || demo.metric(2, "tandem_node_step_backs_total"));
+    assert!(demo.get(2, "/readyz").is_ok_and(|(status, why)| status == 503 && why.contains("too slow")));
+    assert_eq!(await_raised(&demo, 1, AlertKind::NodeDisk)["subject"], "n2");
+    assert!(demo.items(1, "/v1/alerts").iter().all(|alert| alert["kind"] != "public_address_unreachable"));
+    assert_eq!(demo.fault(2, "disk ok"), "done");
+    await_recovered(&demo);
+    assert_eq!(demo.metric(2, "tandem_node_step_backs_total"), Some(1.0));
+}
+
+#[test]
 fn a_corrupt_segment_stops_the_node_with_the_file_name_and_replacement_advice() {
     let demo = Demo::start();
     let (code, _, error) = demo.cli(1, &["cluster", "transfer-leader", "n1"]);
