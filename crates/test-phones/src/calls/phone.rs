@@ -358,13 +358,19 @@ impl Run<'_> {
         self.fail_leg(owner, &format!("{method}: timeout"));
     }
 
-    /// Sends BYE from the side that the options select.
+    /// Sends BYE from the side that the options select. The caller does so if the callee is in no call: a late INVITE
+    /// of an earlier call can take the callee's place in the pair, and end there.
     pub(super) fn hang_up(&mut self, pair: usize) {
         let Some(state) = self.pairs.get_mut(pair) else { return };
-        let (Some(caller), false) = (state.caller, state.ending) else { return };
+        let is_up = |leg: &usize| self.legs.get(*leg).is_some_and(|leg| leg.phase == Phase::Up);
+        let callee = state.callee.filter(is_up);
+        let is_left_alone = |caller: &usize| is_up(caller) && callee.is_none() && !self.options.plateau;
+        let Some(caller) = state.caller.filter(|caller| !state.ending || is_left_alone(caller)) else {
+            return;
+        };
         state.ending = true;
         self.hangups += 1;
-        let (callee, is_even) = (state.callee.unwrap_or(caller), self.hangups.is_multiple_of(2));
+        let (callee, is_even) = (callee.unwrap_or(caller), self.hangups.is_multiple_of(2));
         let leaving = match self.options.hangup_side {
             HangupSide::Caller => vec![caller],
             HangupSide::Callee => vec![callee],
@@ -372,7 +378,7 @@ impl Run<'_> {
             HangupSide::Each => vec![caller, callee],
         };
         let others = [state.caller, state.callee];
-        self.update_monitor(pair, |call, now| call.hung_up_ms = Some(now));
+        self.update_monitor(pair, |call, now| call.hung_up_ms = call.hung_up_ms.or(Some(now)));
         others.into_iter().flatten().for_each(|leg| self.send_rtp_to(leg, None));
         for leg in leaving {
             let Some(state) = self.legs.get_mut(leg).filter(|leg| leg.phase == Phase::Up) else { continue };
