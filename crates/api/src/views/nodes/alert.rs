@@ -29,6 +29,10 @@ pub struct AlertView {
     /// Since. When the condition began. `null` if Tandem does not record it.
     #[schema(format = DateTime)]
     pub since: Option<String>,
+    /// Hold time. For an alert about something that has happened: the minutes for which it stays after the last time.
+    /// Example: `15`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub hold_minutes: Option<u64>,
     /// Runbook. The argument of `tandem runbook`. Example: `"node-lost"`.
     #[serde(default)]
     pub runbook: String,
@@ -56,6 +60,7 @@ impl AlertView {
             resource: Some(alert.resource.clone()).filter(|noun| !noun.is_empty()),
             message: alert.message.clone(),
             since: alert.since.map(rfc3339),
+            hold_minutes: Some(alert.kind.declaration().hold_minutes).filter(|minutes| *minutes > 0),
             runbook: alert.kind.declaration().runbook.to_owned(),
             id: None,
             acknowledged_by: None,
