@@ -134,6 +134,9 @@ pub(crate) struct ClusterView {
     pub(crate) nodes: Vec<(String, String, u64)>,
 }
 
+/// Ends the name of an alert about something that has happened. A node lists it for a fixed time.
+pub(crate) const INCIDENT_MARK: &str = " (incident)";
+
 /// The alerts that are up according to one node.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(crate) struct AlertList {

@@ -2,7 +2,7 @@
 //! and follows its event stream, resuming from the last event after a disconnect.
 
 use crate::api::ApiRequest;
-use crate::history::{AlertList, ClusterView, History, ObservedEvent};
+use crate::history::{AlertList, ClusterView, History, INCIDENT_MARK, ObservedEvent};
 use crate::world::World;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -58,7 +58,8 @@ impl Observed {
     pub(crate) fn poll_alerts(&self, world: &World, index: usize, clock: Instant) {
         let name = |alert: &Value| {
             let text = |key: &str| alert.get(key).and_then(Value::as_str).unwrap_or_default();
-            format!("{} {}", text("kind"), text("subject"))
+            let mark = if alert.get("hold_minutes").is_some() { INCIDENT_MARK } else { "" };
+            format!("{} {}{mark}", text("kind"), text("subject"))
         };
         while !self.is_stopped() {
             if let Some(alerts) = world.api(index).items("/v1/alerts") {

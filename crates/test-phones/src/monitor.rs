@@ -103,6 +103,8 @@ pub struct Call {
     pub caller_id: String,
     /// The Call-ID of the callee's dialog, once the callee has received the INVITE.
     pub callee_id: Option<String>,
+    /// When the caller dialled.
+    pub dialled_ms: u64,
     /// When the callee last answered an initial INVITE.
     pub callee_answered_ms: Option<u64>,
     /// When the caller received the 200 OK.
@@ -205,7 +207,8 @@ impl Monitor {
 
     /// Records the start of a call.
     pub(crate) fn record_call(&self, call: Call) {
-        self.lock().calls.push(call);
+        let dialled_ms = self.now_ms();
+        self.lock().calls.push(Call { dialled_ms, ..call });
     }
 
     /// Updates the current call of a pair.

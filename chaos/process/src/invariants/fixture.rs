@@ -34,6 +34,7 @@ fn phones() -> PhoneGroup {
         domain: "town.example".into(),
         caller_id: "caller".into(),
         callee_id: Some("callee".into()),
+        dialled_ms: 900,
         callee_answered_ms: Some(1_000),
         answered_ms: Some(1_000),
         hung_up_ms: Some(11_000),

@@ -2,10 +2,11 @@
 //! of alert. A standing alert cannot satisfy it, because none may be up before the first fault.
 
 use super::CheckResult;
-use crate::history::{AlertList, History};
+use crate::history::{AlertList, History, INCIDENT_MARK};
 use crate::world::content::CROWD;
 use std::collections::BTreeSet;
 use std::ops::Range;
+use tandem_test_phones::monitor::Call;
 
 /// How long harm may last without an alert.
 const UNNOTICED_MS: u64 = 60_000;
@@ -41,7 +42,9 @@ pub(super) fn check(history: &History) -> CheckResult {
         let mut faults = history.faults.iter();
         faults.any(|fault| (fault.from_ms..fault.until_ms.saturating_add(CLEARS_MS)).contains(&list.at_ms))
     };
-    let mut reported = BTreeSet::new();
+    // An incident has to begin with a cause, and then stays for its hold time.
+    let with_cause = raised().filter(has_cause).flat_map(|list| &list.alerts);
+    let mut reported: BTreeSet<&String> = with_cause.filter(|alert| alert.ends_with(INCIDENT_MARK)).collect();
     for list in raised().filter(|list| !has_cause(list)) {
         for alert in list.alerts.iter().filter(|alert| reported.insert(*alert)) {
             let at = history.format_time(list.at_ms);
@@ -66,7 +69,12 @@ fn spells_of_harm(history: &History) -> Vec<Range<u64>> {
     for phones in history.phones.iter().filter(|phones| phones.tenant != CROWD.name) {
         let calls = phones.observed.calls.iter();
         let failed = calls.filter(|call| call.failure.as_ref().is_some_and(|why| !lacks_credit(why)));
-        harms.extend(failed.filter_map(|call| call.hung_up_ms.or(call.ended_ms)).map(|at_ms| at_ms..at_ms));
+        // A call that never connects can take until after the repair to time out.
+        let harmed_ms = |call: &Call| match call.answered_ms {
+            Some(_) => call.hung_up_ms.or(call.ended_ms),
+            None => Some(call.dialled_ms),
+        };
+        harms.extend(failed.filter_map(harmed_ms).map(|at_ms| at_ms..at_ms));
         let silences = phones.observed.silences.iter().filter(|one| phones.unexcused_ms(one) >= SILENCE_MS);
         harms.extend(silences.map(|silence| silence.from_ms..silence.until_ms));
     }
@@ -85,13 +93,11 @@ fn spells_of_harm(history: &History) -> Vec<Range<u64>> {
 mod tests {
     use super::*;
     use crate::invariants::fixture::violations;
-    use tandem_test_phones::monitor::Call;
 
     /// A fault from 4 s to 84 s in which a call fails every five seconds, and an alert during `alerted`.
     fn bad_day(history: &mut History, failure: &str, alerted: Range<u64>) {
         history.faults[0].until_ms = 84_000;
-        let call =
-            |n: u64| Call { ended_ms: Some(n * 5_000), failure: Some(failure.into()), ..Call::default() };
+        let call = |n: u64| Call { dialled_ms: n * 5_000, failure: Some(failure.into()), ..Call::default() };
         history.phones[1].observed.calls.extend((1..=16).map(call));
         let alerts = |second| if alerted.contains(&second) { vec!["any n1".to_owned()] } else { Vec::new() };
         history.alerts =
@@ -108,6 +114,22 @@ mod tests {
         for no_credit in ["INVITE: 402 Payment Required", "ended by the switch: Q.850;cause=21"] {
             assert_eq!(violations(check, |history| bad_day(history, no_credit, 0..0)), "");
         }
+    }
+
+    #[test]
+    fn an_incident_may_outlast_its_fault_but_not_begin_after_it() {
+        let found = |alerted| {
+            violations(check, |history| {
+                bad_day(history, "INVITE: 402", alerted);
+                history
+                    .alerts
+                    .iter_mut()
+                    .flat_map(|list| &mut list.alerts)
+                    .for_each(|one| *one += INCIDENT_MARK);
+            })
+        };
+        assert_eq!(found(60..300), "");
+        assert!(found(250..300).contains("without a fault"));
     }
 
     #[test]
