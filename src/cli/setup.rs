@@ -65,6 +65,9 @@ pub(crate) struct NodeFlags {
     /// The ACME directory of a CA other than Let's Encrypt
     #[arg(long, value_name = "URL")]
     pub(crate) acme_directory: Option<String>,
+    /// Order certificates with RSA keys, which Microsoft Teams and some older phones need, instead of ECDSA keys
+    #[arg(long, requires = "acme")]
+    pub(crate) acme_rsa: bool,
     /// The node is a witness, without SIP and RTP. Its token must come from `cluster invite --role witness`
     #[arg(long, conflicts_with_all = ["new", "address", "public_address"])]
     pub(crate) witness: bool,

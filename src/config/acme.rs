@@ -22,6 +22,7 @@ pub(crate) struct Acme {
     pub(crate) listen: Vec<SocketAddr>,
     pub(crate) ca_file: Option<PathBuf>,
     pub(crate) rsa_key: Option<PathBuf>,
+    pub(crate) wants_rsa: bool,
 }
 
 /// A DNS name as certificates have it: in lower case, without a final dot. The error says why no CA issues one for it.
@@ -72,7 +73,7 @@ impl AcmeTable {
         // The API's port answers challenges too.
         listen.retain(|address| *address != api);
         let [ca_file, rsa_key] = [self.ca_file, self.rsa_key].map(|file| file.map(|file| folder.join(file)));
-        Ok(Acme { directory, email, names, listen, ca_file, rsa_key })
+        Ok(Acme { directory, email, names, listen, ca_file, rsa_key, wants_rsa: self.rsa.unwrap_or(false) })
     }
 }
 

@@ -200,8 +200,10 @@ pub(super) struct AcmeTable {
     pub(super) listen: Option<Vec<SocketAddr>>,
     /// The PEM certificates that verify a private directory. Type: path. Default: the system's.
     pub(super) ca_file: Option<PathBuf>,
-    /// An RSA key for `names`, in PKCS #8 PEM. Microsoft Teams and some older phones need one. Type: path.
-    /// Default: a new ECDSA P-256 key for each certificate.
+    /// Gives every certificate of the cluster, also a tenant's, an RSA key instead of an ECDSA P-256 key. Microsoft
+    /// Teams and some older phones need one. It is enough at one node. Type: boolean. Default: `false`.
+    pub(super) rsa: Option<bool>,
+    /// Your own RSA key for `names`, in PKCS #8 PEM. Type: path. Default: a new key for each certificate.
     pub(super) rsa_key: Option<PathBuf>,
 }
 

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tandem_integrations::acme::{CHALLENGE_PATH, Session};
+use tandem_integrations::acme::{CHALLENGE_PATH, Session, generate_rsa_key};
 use tandem_integrations::{Egress, Method, RemoteError};
 use tandem_state::certificates::{AcmeSettings, CertificateAction, CertificateKey};
 use tandem_state::{State, TenantId};
@@ -80,10 +80,15 @@ impl Orders {
         if *owner != TenantId::PROVIDER && !self.leads_here(&view, *owner, name).await {
             return Err(format!("{name} does not lead to this cluster; check its DNS records").into());
         }
+        let rsa_key = match view.certificates.rsa_key(&view.nodes, name) {
+            // A tenant's archive has its key, so no two names share a new one.
+            None if view.certificates.wants_rsa(&view.nodes) => Some(generate_rsa_key().await?),
+            given => given.cloned(),
+        };
         let session = self.open(settings).await?;
         commit(cluster, CertificateAction::Begin(*owner, name.clone()).into()).await?;
         let old = view.certificates.by_name().get(key).and_then(|row| row.issued.as_deref());
-        let issued = session.order(name, view.certificates.rsa_key(&view.nodes, name), old).await?;
+        let issued = session.order(name, rsa_key.as_ref(), old).await?;
         let expires = issued.not_after.rfc3339();
         commit(cluster, CertificateAction::Store(*owner, name.clone(), issued).into()).await?;
         tracing::info!(%name, %expires, "got a certificate");

@@ -5,6 +5,7 @@
 
 mod action;
 mod budget;
+pub mod legacy;
 mod takeover;
 #[cfg(test)]
 mod tests;
@@ -62,9 +63,12 @@ pub struct AcmeSettings {
     pub directory_ca: String,
     #[n(4)]
     pub names: Vec<String>,
-    /// The key for these names, in PEM. Without it, each certificate gets a new ECDSA key.
+    /// The key for these names, in PEM. Without it, each certificate gets a new key.
     #[n(5)]
     pub rsa_key: Option<Secret>,
+    /// The new keys of all names of the cluster are RSA keys, and not ECDSA keys.
+    #[n(6, since = 6)]
+    pub wants_rsa: bool,
 }
 
 /// An account at a CA.
@@ -214,6 +218,11 @@ impl Certificates {
         listing.find_map(|(_, _, settings)| settings.rsa_key.as_ref())
     }
 
+    /// Whether a node wants RSA for all names.
+    pub fn wants_rsa(&self, nodes: &Nodes) -> bool {
+        self.of_members(nodes).any(|(_, _, settings)| settings.wants_rsa)
+    }
+
     /// An owner's rows, also those that are not wanted.
     pub fn of_owner(&self, owner: TenantId) -> impl Iterator<Item = (&CertificateKey, &ManagedCertificate)> {
         self.by_name.range((owner, String::new())..).take_while(move |((of, _), _)| *of == owner)
@@ -242,6 +251,7 @@ impl Certificates {
         let is_outdated = |issued: &Arc<IssuedCertificate>| {
             issued.renews_at() <= common.time
                 || issued.directory != settings.directory
+                || (!issued.is_rsa && self.wants_rsa(nodes))
                 || self.rsa_key(nodes, &key.1).is_some_and(|wanted| *wanted != issued.key)
         };
         row.retry_at <= common.time

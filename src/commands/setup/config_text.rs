@@ -68,6 +68,7 @@ fn https(plan: &Plan, name: &str, email: Option<&str>) -> Vec<String> {
     ];
     lines.extend(email.map(|email| key("email", email)));
     lines.extend(plan.acme_directory.as_ref().map(|url| key("directory", url)));
+    lines.extend(plan.acme_rsa.then(|| "rsa = true".to_owned()));
     lines
 }
 
@@ -107,6 +108,7 @@ mod tests {
             dns_name: Some("n1.example.net".to_owned()),
             acme: true,
             acme_directory: None,
+            acme_rsa: false,
         }
     }
 
@@ -155,6 +157,8 @@ email = "ops@example.net"
     fn every_kind_of_plan_gives_a_valid_file() {
         let (https, http) = ("https://n1.example.net:8080", "http://10.0.0.1:8080");
         assert_eq!(api_url(&behind_nat()), https);
+        let rsa = render(&Plan { acme_rsa: true, ..behind_nat() }, Path::new(SYSTEM_CONFIG), None);
+        assert!(Config::parse(&rsa, SYSTEM_CONFIG.into()).unwrap().acme.unwrap().wants_rsa);
         assert_eq!(api_url(&Plan { acme: false, ..behind_nat() }), http);
         assert_eq!(api_url(&Plan { acme: false, dns_name: None, ..behind_nat() }), http);
         let witness = || Plan { addresses: Vec::new(), public_address: None, ..behind_nat() };

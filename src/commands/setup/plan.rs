@@ -25,6 +25,7 @@ pub(super) struct Plan {
     pub(super) dns_name: Option<String>,
     pub(super) acme: bool,
     pub(super) acme_directory: Option<String>,
+    pub(super) acme_rsa: bool,
 }
 
 impl Plan {
@@ -73,6 +74,7 @@ impl Plan {
             dns_name,
             acme,
             acme_directory,
+            acme_rsa: flags.acme_rsa,
         })
     }
 }
@@ -234,6 +236,7 @@ mod tests {
             dns_name: Some("n1.example.net".to_owned()),
             acme: true,
             acme_directory: None,
+            acme_rsa: false,
         };
         assert_eq!(plan(&NodeFlags::default(), Some("\n\nN1.example.net.\n\n\n\n\n")), Ok(expected));
     }

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use tandem_actors::{ClientCertificate, Services};
 use tandem_cluster::Cluster;
 use tandem_integrations::acme::{check_ca, check_rsa_key};
-use tandem_state::certificates::{AcmeSettings, CertificateAction};
+use tandem_state::certificates::{AcmeSettings, CertificateAction, legacy};
 use tandem_state::config::Secret;
 use tandem_state::{Principal, State, TenantId};
 use tokio::net::TcpListener;
@@ -69,6 +69,7 @@ fn settings_of(acme: &Acme) -> anyhow::Result<AcmeSettings> {
         directory_ca: ca.unwrap_or_default(),
         names: acme.names.clone(),
         rsa_key: rsa_key.map(Secret),
+        wants_rsa: acme.wants_rsa,
     })
 }
 
@@ -99,12 +100,14 @@ fn hint(setting: &str, path: &Path, pem: &str) -> String {
 /// Commits this node's section if the state has another one.
 async fn announce(cluster: Cluster, settings: Option<Arc<AcmeSettings>>) {
     const CHECK: &str = "ACME";
+    const ADVICE: &str =
+        "finish the upgrade of the cluster, or correct [acme]: docs/operations/certificates.md";
     while !cluster.announced(REVIEW_INTERVAL).await {
         sleep(ANNOUNCE_RETRY).await;
     }
     let principal = || Principal::Node(cluster.node_id());
-    let is_current = |view: &State| {
-        view.certificates.announced().get(&cluster.node_id()).map(|(_, known)| known) == settings.as_ref()
+    let is_current = |view: &State, wanted: Option<&AcmeSettings>| {
+        view.certificates.announced().get(&cluster.node_id()).map(|(_, known)| &**known) == wanted
     };
     // These orders may have failed only because this node was down.
     for name in failing_names(&cluster.view(), settings.as_deref()) {
@@ -112,14 +115,20 @@ async fn announce(cluster: Cluster, settings: Option<Arc<AcmeSettings>>) {
             .propose(principal(), None, CertificateAction::Renew(TenantId::PROVIDER, name).into())
             .await;
     }
-    while !is_current(&cluster.view()) {
-        let action = CertificateAction::Announce(cluster.node_id(), settings.as_deref().cloned());
-        if let Ok(committed) = cluster.propose(principal(), None, action.into()).await {
+    while !is_current(&cluster.view(), settings.as_deref()) {
+        let has_rsa = !legacy::predates_rsa(&cluster.view());
+        let storable = settings
+            .as_deref()
+            .map(|own| AcmeSettings { wants_rsa: own.wants_rsa && has_rsa, ..own.clone() });
+        let is_stored = is_current(&cluster.view(), storable.as_ref());
+        let action = CertificateAction::Announce(cluster.node_id(), storable);
+        if is_stored {
+            let fault = "acme.rsa needs state machine version 6".to_owned();
+            cluster.warn(CHECK, std::iter::once(fault), ADVICE);
+        } else if let Ok(committed) = cluster.propose(principal(), None, action.into()).await {
             let fault =
                 committed.outcome.err().map(|refusal| format!("the cluster refuses [acme]: {refusal}"));
-            let todo =
-                "finish the upgrade of the cluster, or correct [acme]: docs/operations/certificates.md";
-            cluster.warn(CHECK, fault.into_iter(), todo);
+            cluster.warn(CHECK, fault.into_iter(), ADVICE);
         }
         sleep(ANNOUNCE_RETRY).await;
     }

@@ -20,7 +20,7 @@ pub(super) fn report(
 
     let presented = presented.filter(|_| cluster.role() == Role::Full);
     let faults = presented.map(|presented| teams_faults(view, presented)).unwrap_or_default();
-    let todo = "give [tls] an RSA certificate, or set acme.rsa_key: docs/guide/microsoft.md";
+    let todo = "give [tls] an RSA certificate, or set acme.rsa: docs/guide/microsoft.md";
     cluster.warn("Teams certificate", faults.into_iter(), todo);
 }
 

@@ -309,3 +309,16 @@ fn a_revoked_certificate_is_replaced_and_no_other() {
     let asked = std::fs::read_to_string(ca.dir.join("pebble.log")).expect("pebble's log");
     assert_eq!(asked.matches("is a replacement of").count(), 1, "{asked}");
 }
+
+#[test]
+fn one_node_that_wants_rsa_gives_each_name_an_rsa_key_of_its_own() {
+    let ca = Authority::start(NINETY_DAYS_S);
+    let demo = ca.cluster(|node| if node == 2 { "rsa = true\n".to_owned() } else { String::new() });
+    let own = ca.await_certificate(2, "n2.tandem.example", "");
+    run(&demo, 1, &["certificates", "add", "acme.example", "--tenant", "acme"]);
+    let keys = [own, ca.await_certificate(1, "acme.example", "")].map(|text| {
+        let (_, key) = text.split_once("Public Key Algorithm: rsaEncryption").expect(&text);
+        key.split("Exponent").next().map(str::to_owned)
+    });
+    assert_ne!(keys[0], keys[1]);
+}

@@ -18,6 +18,18 @@ pub fn check_rsa_key(pem: &str) -> Result<(), &'static str> {
     }
 }
 
+/// A new RSA key from `openssl`, which Debian's `ca-certificates` brings.
+pub async fn generate_rsa_key() -> Result<Secret, String> {
+    let mut command = tokio::process::Command::new("openssl");
+    command.args(["genpkey", "-algorithm", "RSA", "-pkeyopt", "rsa_keygen_bits:2048"]).kill_on_drop(true);
+    let output =
+        command.output().await.map_err(|error| format!("cannot run openssl for an RSA key: {error}"))?;
+    let pem = String::from_utf8_lossy(&output.stdout).into_owned();
+    check_rsa_key(&pem)
+        .map(|()| Secret(pem))
+        .map_err(|_| format!("openssl made no RSA key: {}", output.status))
+}
+
 /// Checks the CA certificates of a private directory.
 pub fn check_ca(pem: &str) -> Result<(), &'static str> {
     chain_of(pem).map(drop).ok_or("has no certificate in PEM")

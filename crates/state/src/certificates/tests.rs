@@ -130,6 +130,18 @@ fn another_directory_or_an_rsa_key_replaces_a_certificate_at_once() {
 }
 
 #[test]
+fn one_node_that_wants_rsa_replaces_the_ecdsa_certificates_of_tenants_too() {
+    let mut state = announced().at_version(6);
+    let tenant = requester(&mut state, "initech", "initech.example");
+    issue(&mut state, tenant, "initech.example", 90);
+    commit(&mut state, Announce(NodeId(2), Some(AcmeSettings { wants_rsa: true, ..settings(&[N1]) })))
+        .unwrap();
+    commit(&mut state, Announce(NodeId(1), Some(settings(&[N1])))).unwrap();
+    wait(&mut state, 9 * DAY_MS);
+    assert!(is_due(&state, tenant, "initech.example"));
+}
+
+#[test]
 fn a_name_that_no_node_lists_is_not_renewed_but_serves_its_successor() {
     let mut state = announced();
     issue(&mut state, PROVIDER, N1, 90);
