@@ -6,6 +6,7 @@ mod acme;
 mod checks;
 mod choice;
 mod files;
+mod trunks;
 
 use std::path::Path;
 use std::sync::Arc;

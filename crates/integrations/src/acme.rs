@@ -17,7 +17,7 @@ use tandem_state::ClusterTime;
 use tandem_state::certificates::{AcmeAccount, AcmeSettings, IssuedCertificate};
 use tandem_state::config::Secret;
 
-pub use self::keys::{check_ca, check_rsa_key, generate_rsa_key};
+pub use self::keys::{check_ca, check_rsa_key, generate_rsa_key, is_for_servers_only};
 use self::transport::Transport;
 use crate::{Egress, RemoteError};
 

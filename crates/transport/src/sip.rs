@@ -43,7 +43,7 @@ pub use gate::{Gate, OpenGate};
 pub use path::Path;
 pub use stream::Stream;
 pub use tandem_sip::Transport;
-pub use tls::{Certificate, ClientCertificate, ClientTls};
+pub use tls::{Certificate, ClientCertificate, ClientCertificates, ClientTls};
 
 /// Listen addresses and limits.
 #[derive(Debug, Clone, Default)]

@@ -17,7 +17,7 @@ use tokio::task::JoinSet;
 use tokio::time::sleep;
 
 use super::choice::{Issued, Presented};
-use super::{checks, read_file};
+use super::{checks, read_file, trunks};
 use crate::config::{Acme, Config};
 use crate::failure::refused;
 
@@ -34,8 +34,10 @@ struct Follower {
     settings: Option<Arc<AcmeSettings>>,
     /// `None` on a node without a TLS listener.
     presented: Option<Presented>,
-    /// The certificate for carriers, unless files give it.
-    client: Option<ClientCertificate>,
+    /// The certificates for carriers.
+    client: ClientCertificate,
+    /// No files give the node's certificate for carriers.
+    is_client_by_acme: bool,
 }
 
 /// Starts the services. A node without `[acme]` runs them too, to present the tenants' certificates.
@@ -47,9 +49,16 @@ pub(super) fn start(
     client: &ClientCertificate,
 ) -> anyhow::Result<()> {
     let settings = config.acme.as_ref().map(settings_of).transpose()?.map(Arc::new);
-    let client = (config.tls.is_none() && settings.is_some()).then(|| Arc::clone(client));
-    let follower = Follower { cluster: cluster.clone(), settings: settings.clone(), presented, client };
+    let (client, is_client_by_acme) = (Arc::clone(client), config.tls.is_none() && settings.is_some());
+    let follower = Follower {
+        cluster: cluster.clone(),
+        settings: settings.clone(),
+        presented,
+        client,
+        is_client_by_acme,
+    };
     follower.present(&cluster.view());
+    trunks::follow(&cluster.view(), &follower.client);
     services.spawn("acme-certificates", move || follower.clone().follow());
     let listen = config.acme.as_ref().map(|acme| acme.listen.clone()).unwrap_or_default();
     let node = cluster.clone();
@@ -174,6 +183,8 @@ impl Follower {
             let (view, since) = (self.cluster.view(), Instant::now());
             self.present(&view);
             checks::report(&self.cluster, &view, self.settings.as_deref(), self.presented.as_ref());
+            let faults = trunks::follow(&view, &self.client);
+            self.cluster.warn("client certificates", faults.into_iter(), trunks::ADVICE);
             let known = view.certificates.by_name().clone();
             drop(view);
             sleep(FOLLOW_INTERVAL).await;
@@ -199,8 +210,8 @@ impl Follower {
         if let Err(error) = presented.set_issued(all) {
             tracing::warn!(%error, "cannot put the certificates into use");
         }
-        if let Some(client) = &self.client {
-            client.store(presented.default_by_acme());
+        if self.is_client_by_acme {
+            self.client.store(presented.default_by_acme());
         }
     }
 }

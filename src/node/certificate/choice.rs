@@ -41,14 +41,14 @@ struct Parsed {
 
 impl Parsed {
     fn key(&self) -> Option<Arc<CertifiedKey>> {
-        let parse = || {
-            let chain: Result<Vec<_>, _> =
-                CertificateDer::pem_slice_iter(self.issued.chain.as_bytes()).collect();
-            let key = PrivateKeyDer::from_pem_slice(self.issued.key.0.as_bytes()).ok()?;
-            CertifiedKey::from_der(chain.ok()?, key, &ring::default_provider()).ok().map(Arc::new)
-        };
-        self.key.get_or_init(parse).clone()
+        self.key.get_or_init(|| parse(&self.issued)).clone()
     }
+}
+
+pub(super) fn parse(issued: &IssuedCertificate) -> Option<Arc<CertifiedKey>> {
+    let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(issued.chain.as_bytes()).collect();
+    let key = PrivateKeyDer::from_pem_slice(issued.key.0.as_bytes()).ok()?;
+    CertifiedKey::from_der(chain.ok()?, key, &ring::default_provider()).ok().map(Arc::new)
 }
 
 impl Choice {

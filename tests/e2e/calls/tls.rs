@@ -184,7 +184,7 @@ fn requiring_client_certificate(own: &Path, client: &Path) -> Arc<ServerConfig> 
 }
 
 #[test]
-fn a_carrier_that_requires_mutual_tls_gets_the_nodes_certificate() {
+fn a_carrier_that_requires_mutual_tls_gets_the_nodes_certificate_unless_its_trunk_says_none() {
     let net = subnet();
     let (dir, at) = (scratch(&format!("carrier-{net}")), SocketAddrV4::new([127, 0, net, 91].into(), 5061));
     certificate(&dir, "carrier.example", at);
@@ -203,12 +203,17 @@ fn a_carrier_that_requires_mutual_tls_gets_the_nodes_certificate() {
     let trunk = serde_json::json!({"name": "carrier", "proxy": format!("sips:{at}"), "options_ping": "5s"});
     demo.apply(&serde_json::json!({"trunks": [trunk]}));
     // The other nodes have no certificate, so their handshakes fail.
-    let method = eventually(Duration::from_secs(30), "a request over mutual TLS", || {
-        let (socket, _) = carrier.accept().ok()?;
+    let request_of_n1 = || {
+        let (socket, _) = carrier.accept().ok().filter(|(_, from)| from.ip() == *demo.sip(1).ip())?;
         socket.set_read_timeout(Some(SOON)).ok()?;
         let (connection, mut method) = (ServerConnection::new(Arc::clone(&server)).ok()?, [0_u8; 7]);
-        StreamOwned::new(connection, socket).read_exact(&mut method).ok()?;
-        Some(method)
-    });
-    assert_eq!(&method, b"OPTIONS");
+        let read = StreamOwned::new(connection, socket).read_exact(&mut method);
+        Some(read.map(|()| method).map_err(|error| error.to_string()))
+    };
+    let patience = Duration::from_secs(30);
+    assert_eq!(eventually(patience, "a request over mutual TLS", request_of_n1), Ok(*b"OPTIONS"));
+
+    demo.apply(&serde_json::json!({"trunks": [{"name": "carrier", "client_certificate": "none"}]}));
+    let refusal = eventually(patience, "a connection without a certificate", || request_of_n1()?.err());
+    assert!(refusal.contains("no certificates"), "{refusal}");
 }

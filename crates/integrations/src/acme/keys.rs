@@ -35,6 +35,16 @@ pub fn check_ca(pem: &str) -> Result<(), &'static str> {
     chain_of(pem).map(drop).ok_or("has no certificate in PEM")
 }
 
+/// Whether a certificate lists its purposes, and authenticating a client is none of them.
+pub fn is_for_servers_only(der: &[u8]) -> bool {
+    let Ok((_, parsed)) = x509_parser::parse_x509_certificate(der) else { return false };
+    parsed
+        .extended_key_usage()
+        .ok()
+        .flatten()
+        .is_some_and(|usage| !usage.value.client_auth && !usage.value.any)
+}
+
 fn chain_of(pem: &str) -> Option<Vec<CertificateDer<'static>>> {
     let chain: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
     chain.ok().filter(|chain| !chain.is_empty())

@@ -94,8 +94,8 @@ pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{RECOVERY_CODES, User, UserRole, is_password_hash};
 pub use crate::trunks::trunk::{
-    Dialect, DialledIn, DirectRouting, EmergencyLocation, ForwardedCallerId, FromUser, IdentityHeader,
-    Network, NumberFormat, Proxy, QualityThresholds, Trunk, TrunkPreset,
+    ClientCertificateChoice, Dialect, DialledIn, DirectRouting, EmergencyLocation, ForwardedCallerId,
+    FromUser, IdentityHeader, Network, NumberFormat, Proxy, QualityThresholds, Trunk, TrunkPreset,
 };
 pub use crate::webhook::Webhook;
 

@@ -1,6 +1,7 @@
 //! The trunk resource: a SIP trunk to a PSTN carrier, with its routing prefixes, LCR settings, source IP ACL and
 //! quality thresholds.
 
+mod client_certificate;
 mod dialect;
 mod network;
 pub(crate) mod owner;
@@ -8,6 +9,7 @@ mod proxy;
 mod quality;
 mod teams;
 
+pub use client_certificate::ClientCertificateChoice;
 pub use dialect::{Dialect, DialledIn, FromUser, IdentityHeader, NumberFormat, TrunkPreset};
 pub use network::Network;
 pub use proxy::Proxy;
@@ -224,6 +226,12 @@ pub struct Trunk {
     #[n(220, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
+    /// Client certificate. What a carrier gets that asks for one over TLS: `node` for the node's, `none`, or the DNS
+    /// name of a certificate that the cluster has by ACME. Default: the node's. If omitted, an existing trunk keeps its
+    /// setting; `""` removes it. Example: `"none"`.
+    #[n(221, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub client_certificate: Option<String>,
 }
 
 /// How an INVITE carries the address of an emergency caller.
@@ -392,6 +400,7 @@ impl Resource for Trunk {
         }
         self.check_options()?;
         self.check_dialect()?;
+        self.check_client_certificate()?;
         let QualityThresholds { answered_percent, mos_x100, .. } = self.expected;
         if answered_percent.is_some_and(|percent| percent > 100) || mos_x100.is_some_and(|mos| mos > 450) {
             return Err(ValidationError::new(
@@ -421,6 +430,8 @@ impl Resource for Trunk {
         crate::emergency::location::complete_name(&mut self.emergency_caller_id, known);
         let known = former.and_then(|former| former.inbound_rate_deck.as_ref());
         crate::emergency::location::complete_name(&mut self.inbound_rate_deck, known);
+        let known = former.and_then(|former| former.client_certificate.as_ref());
+        crate::emergency::location::complete_name(&mut self.client_certificate, known);
         let location = self.emergency_location.or_else(|| former?.emergency_location);
         self.emergency_location = location.filter(|location| *location != EmergencyLocation::None);
         self.emergency_preferred = self

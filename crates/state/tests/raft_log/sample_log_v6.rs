@@ -30,7 +30,12 @@ fn emergency() -> Vec<Command> {
         to: NumberTarget::Extension("101".into()),
         ..Number::default()
     };
-    let trunk = Trunk { name: "north".into(), proxy: "sip:north.example".into(), ..Trunk::default() };
+    let trunk = Trunk {
+        name: "north".into(),
+        proxy: "sip:north.example".into(),
+        client_certificate: Some("none".into()),
+        ..Trunk::default()
+    };
     let confirmed = AddressRegistration {
         tenant: TenantId(1),
         number: did.number.clone(),
