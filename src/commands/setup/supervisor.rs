@@ -9,6 +9,7 @@ use std::process::{Child, Command, Stdio};
 
 use anyhow::Context;
 
+use crate::commands::owner::spawn_as_owner;
 use crate::config::Config;
 use crate::failure::{FOR_GOOD, refused};
 use crate::output::progress;
@@ -127,10 +128,7 @@ fn start_in_background(config: &Config) -> anyhow::Result<Child> {
     command.env_remove("TANDEM_TOKEN").env_remove(super::JOIN_TOKEN_VARIABLE);
     // In its own process group, the node gets no signal from the terminal.
     command.stdin(Stdio::null()).stdout(log.try_clone()?).stderr(log).process_group(0);
-    if let Some(owner) = owner(config).filter(|_| rustix::process::geteuid().is_root()) {
-        command.uid(owner.uid()).gid(owner.gid());
-    }
-    let child = command.spawn().context("cannot start the node")?;
+    let child = spawn_as_owner(&config.data, &mut command)?;
     progress(&format!(
         "started the node as process {}, with its log in {}\n\
          warning: no systemd unit runs this file, so nothing restarts the node after a failure or a reboot",
