@@ -141,6 +141,8 @@ def examples(api: Api) -> None:
     settings = api.call("put_tenants_tenant_emergency", "example", body={"default_location": "leeds"})
     assert settings["default_location"] == "leeds"
     api.call("put_tenants_tenant_emergency", "example", body={"default_location": ""})
+    guess = api.call("get_tenants_tenant_emergency_street_parts", "example", street="4 Park Row")
+    assert guess["parts"]["house_number"] == "4"
     codes = api.call("put_tenants_tenant_feature_codes", "example", body={"preset": "3cx"})
     assert codes["active"]["withhold"] == "*5"
     blocked = api.call("post_tenants_tenant_blocklist", "example", body={"add": ["+44871*"]})

@@ -149,3 +149,17 @@ async fn a_preview_refuses_an_emergency_number_and_that_of_a_shared_mailbox() {
     assert_eq!(refused.body["errors"], json!(expected), "{}", refused.text);
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_administrator_sees_the_parts_of_a_street_before_a_location_is_saved() {
+    let (node, admin) = with_office().await;
+    let path = "/v1/tenants/acme/emergency/street-parts?street=Unit%205,%2020a%20Mill%20Lane";
+    let guess = node.request("GET", path, &admin, None, &[]).await.body;
+    let found = [
+        &guess["parts"]["house_number"],
+        &guess["parts"]["house_suffix"],
+        &guess["parts"]["road"],
+        &guess["rest"],
+    ];
+    assert_eq!(found, ["20", "a", "Mill Lane", "Unit 5"]);
+}

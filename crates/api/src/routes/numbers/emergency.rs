@@ -3,22 +3,25 @@
 use axum::extract::Path;
 use serde::Deserialize;
 use tandem_state::config::Tenant;
-use utoipa::ToSchema;
+use tandem_state::emergency::street::StreetParts;
+use utoipa::{IntoParams, ToSchema};
 
 use crate::change::JsonRequest;
 use crate::freshness::ReadConsistency;
 use crate::problem::Problem;
+use crate::query::Query;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::routes::resources::edit;
 use crate::session::Session;
-use crate::views::numbers::emergency::EmergencyView;
+use crate::views::numbers::emergency::{EmergencyView, StreetGuessView};
 use crate::warnings::Warned;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(get), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(put), Access::TENANT_ADMIN, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(street_parts), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
 }
 
 /// The tenant's main number and default location. An omitted field keeps its value, and an empty string removes it.
@@ -64,4 +67,29 @@ async fn put(
     Ok(done.map(|(position, config)| {
         JsonResponse::ok(position, EmergencyView::of(&api.cluster.view(), id, &config))
     }))
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct StreetQuery {
+    /// The line `street` of an address.
+    #[serde(default)]
+    #[param(example = "Unit 5, 20 Mill Lane")]
+    street: String,
+}
+
+/// Split a street into its parts
+///
+/// Returns the parts that an emergency call sends for a location with this street and without `street_parts`. It changes
+/// nothing.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/emergency/street-parts", tag = "config",
+    params(("tenant" = String, Path), StreetQuery, ReadConsistency), responses((status = 200, body = StreetGuessView)))]
+async fn street_parts(
+    session: Session,
+    Path(tenant): Path<String>,
+    Query(query): Query<StreetQuery>,
+) -> Result<JsonResponse<StreetGuessView>, Problem> {
+    session.tenant(&tenant)?;
+    let (parts, rest) = StreetParts::guess(&query.street);
+    Ok(session.respond(StreetGuessView { parts, rest }))
 }

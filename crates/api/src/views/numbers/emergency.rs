@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_state::config::{PostalAddress, Tenant};
+use tandem_state::emergency::street::StreetParts;
 use tandem_state::emergency::{EmergencyCall, numbers, setup};
 use tandem_state::numbers::caller_id;
 use tandem_state::{State, TenantId};
@@ -24,6 +25,15 @@ pub struct EmergencyView {
     pub warnings: Vec<String>,
     /// Calls. The emergency calls of the last hour, the latest first.
     pub calls: Vec<EmergencyCallView>,
+}
+
+/// The parts that Tandem finds in a street line.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StreetGuessView {
+    /// Parts. The house number, its suffix and the road.
+    pub parts: StreetParts,
+    /// Rest. What is left of the line. It is sent as further location information. Example: `"Unit 5"`.
+    pub rest: String,
 }
 
 /// An emergency call.

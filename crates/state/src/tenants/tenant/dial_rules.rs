@@ -31,8 +31,8 @@ pub struct DialRules {
     #[serde(default)]
     pub emergency: Vec<String>,
     /// Service numbers. Up to 200 public short numbers of 2 to 6 digits, which reach the carrier as dialled. Internal
-    /// numbers come first. If omitted, those of the country apply, without its premium-rate ones. Example:
-    /// `["101","111","116123"]`.
+    /// numbers come first. If omitted, those of the country apply, without its premium-rate ones, unless the
+    /// tenant has a fallback trunk. Example: `["101","111","116123"]`.
     #[n(5, since = 6)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub service_numbers: Option<Vec<String>>,
