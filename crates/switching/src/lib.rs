@@ -25,6 +25,7 @@
 //! Start reading at [`call::Call`], whose `Input` and `Output` are the specification of a call.
 
 pub mod call;
+mod coarse_expiry;
 pub mod context;
 pub mod endpoint;
 pub mod failover;

@@ -21,6 +21,7 @@ use tandem_state::{
     State, UnbindReason,
 };
 
+use crate::coarse_expiry;
 use crate::endpoint::nat::request_flow;
 use crate::machine::Now;
 use crate::requests::authentication::{Claim, User, device_of, is_login_of, session_of};
@@ -54,10 +55,6 @@ impl Default for RegistrarLimits {
     }
 }
 
-/// The replicated (coarse) expiry is this multiple of the granted one, so that most refreshes need no Raft log entry.
-const COARSE_FACTOR: u64 = 8;
-/// A refresh is committed when fewer than this many granted periods remain of the coarse expiry.
-const COARSE_LEFT: u64 = 2;
 /// Stands for credentials that were revoked after their authentication. No login has this name, so `Bind` fails.
 const REVOKED: &str = " ";
 
@@ -364,7 +361,7 @@ fn new_binding(
     granted_s: u32,
     login: Login<'_>,
 ) -> NewBinding {
-    let granted_ms = u64::from(granted_s) * 1_000;
+    let expires = coarse_expiry::after(now.cluster, granted_s, (&source.user.party.number, &key));
     NewBinding {
         tenant: source.user.tenant,
         number: source.user.party.number.clone(),
@@ -376,7 +373,7 @@ fn new_binding(
         cseq: request.cseq().number,
         q_milli: contact.q_thousandths(),
         user_agent: truncated(request.header(Header::UserAgent).unwrap_or_default(), 128),
-        expires: now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_FACTOR)),
+        expires,
         device: login.device.to_owned(),
         session: login.session.to_owned(),
         login: login.name.unwrap_or_default().to_owned(),
@@ -392,11 +389,8 @@ fn bind(
     spec: NewBinding,
     granted_s: u32,
 ) -> Change {
-    let granted_ms = u64::from(granted_s) * 1_000;
-    let enough = now.cluster.plus_ms(granted_ms.saturating_mul(COARSE_LEFT));
-    if existing
-        .is_some_and(|binding| is_plain_refresh(&binding.spec, &spec) && binding.spec.expires >= enough)
-    {
+    let is_covered = |binding: &Binding| coarse_expiry::covers(binding.spec.expires, now.cluster, granted_s);
+    if existing.is_some_and(|binding| is_plain_refresh(&binding.spec, &spec) && is_covered(binding)) {
         let id = BindingId { tenant: spec.tenant, number: spec.number, key: spec.key };
         return Change::Refresh { id, expires_s: granted_s };
     }

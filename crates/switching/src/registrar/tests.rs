@@ -73,9 +73,11 @@ fn a_plain_refresh_needs_no_log_entry_until_the_coarse_expiry_is_near() {
     done(&mut state, 2_000, &register("101", "acme.example", 1, &[A, "Expires: 60"]));
     let again = |cseq| register("101", "acme.example", cseq, &[A, "Expires: 60"]);
     assert_eq!(done(&mut state, 50_000, &again(2)), ["refresh"]);
-    // The coarse expiry was set to 8 x 60 s at 2 s. It is renewed when less than 2 x 60 s remain.
-    assert_eq!(done(&mut state, 361_000, &again(3)), ["refresh"]);
-    assert_eq!(done(&mut state, 363_000, &again(4)), ["bind"]);
+    // The coarse expiry is renewed when less than 2 x 60 s remain.
+    let coarse = state.registrations.bindings().values().next().unwrap().spec.expires.0;
+    assert!((362_000..602_000).contains(&coarse), "{coarse}");
+    assert_eq!(done(&mut state, coarse - 121_000, &again(3)), ["refresh"]);
+    assert_eq!(done(&mut state, coarse - 119_000, &again(4)), ["bind"]);
 }
 
 #[test]
