@@ -1,13 +1,14 @@
 //! The read-only facts about this node that the pure machines use for their decisions.
 
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use tandem_state::config::Proxy;
-use tandem_state::{CallId, ClusterTime, FileHash, Flow, PhoneStatus, State};
+use tandem_state::config::{Proxy, Subscription};
+use tandem_state::{CallId, ClusterTime, FileHash, Flow, NodeEpoch, PhoneStatus, State};
 use tandem_switching::context::{DecisionContext, Load, NodeContext};
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::endpoint::transport::to_sip;
+use tandem_switching::presence::sent::SentNotifies;
 use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::routing::rating::LoadedRates;
 use tandem_switching::routing::trunks::Hop;
@@ -31,6 +32,7 @@ pub(crate) struct Environment {
     pub(crate) rate_decks: Arc<RateDeckCache>,
     pub(crate) calls: Arc<dyn Machines<CallId, Call>>,
     pub(crate) registrations: Arc<dyn Machines<BindingId, Registration>>,
+    pub(crate) sent_notifies: Mutex<SentNotifies>,
 }
 
 impl Environment {
@@ -50,6 +52,10 @@ impl Environment {
     pub(crate) fn decide<T>(&self, decide: impl FnOnce(&NodeContext<'_>) -> T) -> T {
         let view = self.node.cluster.view();
         decide(&self.context(&view))
+    }
+
+    pub(crate) fn sent_notifies(&self) -> MutexGuard<'_, SentNotifies> {
+        self.sent_notifies.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The exact expiry and reachability of a binding whose flow this node holds.
@@ -73,6 +79,10 @@ impl DecisionContext for Environment {
 
     fn exact_expiry(&self, binding: &BindingId) -> Option<ClusterTime> {
         Some(self.phone_status(binding)?.expires)
+    }
+
+    fn is_sole_notifier(&self, subscription: &Subscription, lease: NodeEpoch) -> bool {
+        self.sent_notifies().is_sole_notifier(subscription, lease)
     }
 
     fn calls(&self) -> usize {

@@ -1,6 +1,6 @@
 //! BLF subscriptions. [`tandem_switching::presence::blf`] builds the NOTIFY.
 
-use std::collections::HashMap;
+use std::ops::Bound;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -10,32 +10,22 @@ use tandem_state::config::Subscription;
 use tandem_state::{Flow, State, TenantId};
 use tandem_switching::endpoint::Input;
 use tandem_switching::presence::blf::{self, BusyExtensions, NotifyParams, Orphans};
-use tandem_switching::presence::numbering::{Numbers, Trigger};
+use tandem_switching::presence::numbering::Trigger;
 
 use crate::sip::client::Client;
 
 pub(crate) struct Subscriptions {
     client: Client,
-    state: Mutex<NotifierState>,
-}
-
-#[derive(Default)]
-struct NotifierState {
-    busy: BusyExtensions,
-    /// The last NOTIFY of each subscription that this node has notified.
-    last: HashMap<String, SentNotify>,
-}
-
-#[derive(Clone, Copy)]
-struct SentNotify {
-    tenant: TenantId,
-    numbers: Numbers,
+    /// Its lock also keeps the NOTIFYs of a subscription in the order of their numbers.
+    busy: Mutex<BusyExtensions>,
 }
 
 /// The interval between scans for expired subscriptions.
 const SCAN_INTERVAL: Duration = Duration::from_secs(10);
 /// The maximum number of subscriptions that one Raft log entry removes.
 const REMOVED_MAX: usize = 500;
+/// The subscriptions that one scan visits.
+const SCANNED_MAX: usize = 5_000;
 /// Lets the response to the SUBSCRIBE reach the phone before the first NOTIFY.
 const FIRST_NOTIFY_DELAY: Duration = Duration::from_millis(50);
 /// Lets the re-INVITEs of a lost node's calls finish before its phones get their NOTIFYs.
@@ -45,17 +35,17 @@ const ORPHANS_PAUSE: Duration = Duration::from_millis(20);
 
 impl Subscriptions {
     pub(crate) fn new(client: Client) -> Subscriptions {
-        Subscriptions { client, state: Mutex::default() }
+        Subscriptions { client, busy: Mutex::default() }
     }
 
-    fn with<T>(&self, act: impl FnOnce(&mut NotifierState) -> T) -> T {
-        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with<T>(&self, act: impl FnOnce(&mut BusyExtensions) -> T) -> T {
+        act(&mut self.busy.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
 /// Notifies the subscribers of each extension whose state has changed in this view.
 pub(crate) fn on_state_changed(subscriptions: &Arc<Subscriptions>, view: &Arc<State>) {
-    let (changed, losses) = subscriptions.with(|state| (state.busy.follow(view), state.busy.take_orphans()));
+    let (changed, losses) = subscriptions.with(|busy| (busy.follow(view), busy.take_orphans()));
     for (tenant, id) in changed {
         notify_of_change(subscriptions, view, tenant, &id);
     }
@@ -110,16 +100,13 @@ fn notify(
 ) {
     let ctx = subscriptions.client.env.context(view);
     let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
-    let request = subscriptions.with(|state| {
-        let last = state.last.get_mut(&subscription.id).map(|sent| &mut sent.numbers);
-        let numbers =
-            Numbers::next(last.as_deref().copied(), subscription, trigger, ctx.now.cluster, lease_epoch);
-        // Unless the NOTIFY is built below, another node sends it.
-        last.into_iter().for_each(Numbers::interrupt);
-        let (cseq, version) = (numbers.cseq, numbers.version);
-        let params = NotifyParams { tenant, subscription, subscribe_flow, cseq, version };
-        let request = blf::build_notify(&ctx, &state.busy, params, &subscriptions.client.product)?;
-        state.last.insert(subscription.id.clone(), SentNotify { tenant, numbers });
+    let request = subscriptions.with(|busy| {
+        let mut sent = subscriptions.client.env.sent_notifies();
+        let next = sent.next((tenant, subscription), trigger, (ctx.now.cluster, lease_epoch));
+        let (cseq, version, expires) = (next.numbers.cseq, next.numbers.version, next.expires);
+        let params = NotifyParams { tenant, subscription, subscribe_flow, cseq, version, expires };
+        let request = blf::build_notify(&ctx, busy, params, &subscriptions.client.product)?;
+        sent.record(&subscription.id, next);
         Some(request)
     });
     if let Some(request) = request {
@@ -140,30 +127,32 @@ pub(crate) fn on_response(subscriptions: &Arc<Subscriptions>, response: &Message
         .header(tandem_sip::header::Header::From)
         .and_then(|from| NameAddr::parse(from).ok()?.tag().map(str::to_owned));
     let Some(id) = id.filter(|_| ends_subscription) else { return };
-    if let Some(SentNotify { tenant, .. }) = subscriptions.with(|state| state.last.remove(&id)) {
+    let tenant = subscriptions.client.env.sent_notifies().remove(&id);
+    if let Some(tenant) = tenant {
         subscriptions.client.node.remove::<Subscription>(vec![(tenant, id)]);
     }
 }
 
-/// The service that removes expired subscriptions. Only the leader proposes the removal.
+/// The service that removes expired subscriptions. Each node removes those that it has granted. The leader goes through
+/// all in slices, for those whose node has restarted or gone.
 pub(crate) async fn serve(subscriptions: Arc<Subscriptions>) {
+    let (Client { node, env, .. }, mut after) = (&subscriptions.client, Bound::Unbounded);
     loop {
         tokio::time::sleep(SCAN_INTERVAL).await;
-        let view = subscriptions.client.node.cluster.view();
-        subscriptions.with(|state| {
-            state.last.retain(|id, sent| view.config().watches.contains_key(&(sent.tenant, id.clone())))
-        });
-        if !subscriptions.client.node.cluster.is_leader() {
-            continue;
+        let (view, now) = (node.cluster.view(), node.cluster.now());
+        // Without a lease, the view may lack a refresh at another node.
+        let mut expired = match node.lease.holds() {
+            true => env.sent_notifies().take_expired(&view, now, SCANNED_MAX),
+            false => Vec::new(),
+        };
+        if node.cluster.is_leader() {
+            let slice: Vec<_> =
+                view.config().watches.range((after, Bound::Unbounded)).take(SCANNED_MAX).collect();
+            after = slice
+                .get(SCANNED_MAX - 1)
+                .map_or(Bound::Unbounded, |(row, _)| Bound::Excluded((*row).clone()));
+            expired.extend(slice.into_iter().filter(|(_, one)| one.until < now).map(|(row, _)| row.clone()));
         }
-        let now = subscriptions.client.node.cluster.now();
-        let expired = view
-            .config()
-            .watches
-            .iter()
-            .filter(|(_, subscription)| subscription.until < now)
-            .take(REMOVED_MAX);
-        let expired = expired.map(|(row, _)| row.clone()).collect();
-        subscriptions.client.node.remove::<Subscription>(expired);
+        expired.chunks(REMOVED_MAX).for_each(|rows| node.remove::<Subscription>(rows.to_vec()));
     }
 }

@@ -227,6 +227,7 @@ fn assemble(
         rate_decks: Arc::default(),
         calls: call_registry.clone(),
         registrations: binding_registry.clone(),
+        sent_notifies: Default::default(),
     });
     let client = Client {
         node: node.clone(),

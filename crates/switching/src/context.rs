@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 
-use tandem_state::config::Proxy;
+use tandem_state::config::{Proxy, Subscription};
 use tandem_state::{CallId, ClusterTime, FileHash, Flow, InteractionId, LegId, NodeEpoch, NodeId, State};
 
 use crate::endpoint::dialog::DialogId;
@@ -35,6 +35,12 @@ pub trait DecisionContext {
 
     /// A binding's exact expiry, which only its flow node knows.
     fn exact_expiry(&self, binding: &BindingId) -> Option<ClusterTime>;
+
+    /// Whether this node has granted the subscription's present expiry under this lease, and has sent every NOTIFY
+    /// since. Only then can it refresh the subscription without the others.
+    fn is_sole_notifier(&self, _subscription: &Subscription, _lease: NodeEpoch) -> bool {
+        false
+    }
 
     /// The number of calls on this node.
     fn calls(&self) -> usize;

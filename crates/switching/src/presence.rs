@@ -7,3 +7,4 @@ pub mod instant_message;
 pub(crate) mod message_body;
 pub mod mwi;
 pub mod numbering;
+pub mod sent;

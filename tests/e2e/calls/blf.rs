@@ -129,3 +129,35 @@ fn blf_is_busy_during_a_calendar_event_and_idle_after_it() {
     }
     assert!(added.elapsed() >= Duration::from_secs(18), "BLF is busy until the event ends");
 }
+
+#[test]
+fn a_refreshed_subscription_is_not_audited_and_still_ends_on_time() {
+    let demo = Demo::start();
+    let (a, w) = (demo.account(), demo.account());
+    let mut subscriber = Phone::registered(&demo, &w, 2);
+    let stored = || {
+        let (_, body) = demo.get(2, "/v1/tenants/acme/shares").expect("the API answers");
+        let view: serde_json::Value = serde_json::from_str(&body).expect("JSON");
+        let shares = view["shares"].as_array().expect("a list");
+        shares.iter().find(|one| one["name"] == "subscriptions").expect("the share")["used"].clone()
+    };
+    let audit = "/v1/audit?limit=500";
+    let audited = demo.items(2, audit);
+    let mut subscription = subscriber.subscribe(&a.number, "dialog");
+    subscriber.await_notify("version=\"0\"");
+    for version in 1..=3 {
+        assert_eq!(subscriber.send_subscribe(&mut subscription, 600).status(), Some(200));
+        let notify = subscriber.await_notify(&format!("version=\"{version}\""));
+        assert_eq!(notify.get("Subscription-State"), Some("active;expires=600"));
+    }
+    assert!(stored() == 1 && !audited.is_empty());
+
+    assert_eq!(subscriber.send_subscribe(&mut subscription, 60).status(), Some(200));
+    subscriber.await_notify(IDLE);
+    crate::support::eventually(Duration::from_secs(100), "the subscription ends", || {
+        (stored() == 0).then_some(())
+    });
+    assert!(
+        demo.items(2, audit).iter().all(|one| audited.contains(one) || !one.to_string().contains("watch"))
+    );
+}

@@ -287,7 +287,8 @@ impl Simulation {
     ) {
         self.notifications += 1;
         let (cseq, version) = (self.notifications, self.notifications);
-        let params = NotifyParams { tenant, subscription, subscribe_flow: flow, cseq, version };
+        let expires = subscription.until;
+        let params = NotifyParams { tenant, subscription, subscribe_flow: flow, cseq, version, expires };
         if let Some(notify) = self.decide(node, |_, ctx| blf::build_notify(ctx, &self.busy, params, "Tandem"))
         {
             self.send(node, &notify.flow, notify.message);

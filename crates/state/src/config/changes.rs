@@ -26,6 +26,17 @@ fn notified(kind: Kind, owner: TenantId) -> TenantId {
     if kind.info().provider_owned { TenantId::PROVIDER } else { owner }
 }
 
+/// Whether a node makes the change for a phone. It is then not audited, and no change of its tenant.
+fn is_runtime_data(common: &Common, step: &ApplyStep<'_>, change: &ConfigChange) -> bool {
+    let kind = match change {
+        ConfigChange::Put { resource, .. } => resource.erased().kind(),
+        ConfigChange::Remove { kind, .. } => *kind,
+    };
+    kind == Kind::Subscription
+        && matches!(step.principal, Principal::Node(_))
+        && !crate::registrations::legacy::treats_subscriptions_as_config(common)
+}
+
 /// How many referring resources a refused removal names.
 const REFERRERS_SHOWN: usize = 5;
 /// An unknown extension of this length in a ring group is probably a PSTN number in national form.
@@ -68,9 +79,11 @@ impl State {
             let before = self.before_change(change);
             let Some((tenant, verb, name)) = change_one(self, step, change)? else { continue };
             follow_change(self, step, tenant, before, &mut billed);
-            step.effects.push(Publication::Audit(format!("{verb} {name}")));
+            if !is_runtime_data(&self.common, step, change) {
+                step.effects.push(Publication::Audit(format!("{verb} {name}")));
+                touched.push(tenant);
+            }
             names.push(name);
-            touched.push(tenant);
             claims.note(change);
         }
         claims.check(&self.common)?;

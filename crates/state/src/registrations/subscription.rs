@@ -44,8 +44,8 @@ pub struct Subscription {
     #[n(9)]
     #[schema(value_type = u64)]
     pub since: ClusterTime,
-    /// Expiry. When the subscription ends unless the phone refreshes it, in milliseconds since the Unix epoch. Example:
-    /// `1767229200000`.
+    /// Expiry. When the subscription ends at the latest, unless the phone refreshes it, in milliseconds since the Unix
+    /// epoch. With `granted_s`, it ends that long after its last refresh. Example: `1767229200000`.
     #[n(10)]
     #[schema(value_type = u64)]
     pub until: ClusterTime,
@@ -62,6 +62,9 @@ pub struct Subscription {
     #[n(13, since = 5)]
     #[serde(skip_serializing_if = "String::is_empty")]
     pub source: String,
+    /// Granted time. The seconds that each refresh is good for, or 0 if `until` is exact. Example: `3600`.
+    #[n(14, since = 6)]
+    pub granted_s: u32,
 }
 
 /// A SIP event package: `dialog` for call state (BLF, RFC 4235), `messages` for voicemail (MWI, RFC 3842),
@@ -85,6 +88,16 @@ pub enum EventPackage {
     /// The extension's DND and call forwarding, which the phone also sets (`as-feature-event`).
     #[n(130, since = 5)]
     Features,
+}
+
+impl Subscription {
+    /// The expiry if the last refresh was just now.
+    pub fn expiry_without_refresh(&self, now: ClusterTime) -> ClusterTime {
+        match self.granted_s {
+            0 => self.until,
+            granted_s => self.until.min(now.plus_ms(u64::from(granted_s) * 1_000)),
+        }
+    }
 }
 
 impl Resource for Subscription {

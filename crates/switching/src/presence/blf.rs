@@ -19,7 +19,7 @@ use tandem_sip::transport::Transport;
 use tandem_sip::uri::Uri;
 use tandem_state::config::{EventPackage, Extension, Kind, Reference, Subscription};
 use tandem_state::{
-    Binding, Call, Flow, LegDirection, LegId, LegRecord, NodeId, Party, Role, State, TenantId,
+    Binding, Call, ClusterTime, Flow, LegDirection, LegId, LegRecord, NodeId, Party, Role, State, TenantId,
 };
 
 use crate::context::NodeContext;
@@ -297,6 +297,8 @@ pub struct NotifyParams<'a> {
     pub cseq: u32,
     /// The version of a dialog-info document.
     pub version: u32,
+    /// When the subscription ends without a refresh.
+    pub expires: ClusterTime,
 }
 
 /// Builds the next NOTIFY. `None` if another node must send it, or if the phone is not registered.
@@ -306,13 +308,13 @@ pub fn build_notify(
     params: NotifyParams<'_>,
     product: &str,
 ) -> Option<Notify> {
-    let NotifyParams { tenant, subscription, subscribe_flow, cseq, version } = params;
+    let NotifyParams { tenant, subscription, subscribe_flow, cseq, version, expires } = params;
     let (view, now) = (ctx.view, ctx.now.cluster);
     let binding = binding_of(view, tenant, subscription)?;
     let flow = subscribe_flow.cloned().or_else(|| flow_from(ctx, binding))?;
     let sent_by = routing::sent_by(view, &flow);
     let domain = &view.tenant(tenant)?.domain;
-    let left_s = subscription.until.since_ms(now) / 1_000;
+    let left_s = expires.since_ms(now) / 1_000;
     let state = match left_s {
         0 => "terminated;reason=timeout".to_owned(),
         left_s => format!("active;expires={left_s}"),
@@ -434,7 +436,7 @@ mod tests {
     use super::*;
     use crate::fixture::{self, apply};
     use tandem_state::config::ConfigChange;
-    use tandem_state::{CallEpoch, CallId, ClusterTime, Command, NewBinding};
+    use tandem_state::{CallEpoch, CallId, Command, NewBinding};
 
     fn subscription(of: &str) -> Subscription {
         Subscription {
@@ -493,6 +495,7 @@ mod tests {
         let notify_body = |busy: &BusyExtensions, state: &State| {
             let ctx = node.context(state, 2_000);
             let params = NotifyParams {
+                expires: ClusterTime(61_000),
                 tenant: TenantId(1),
                 subscription: &subscription("101"),
                 subscribe_flow: None,
@@ -591,6 +594,7 @@ mod tests {
                 BTreeSet::from([(TenantId(1), "w1".to_owned())])
             );
             let params = NotifyParams {
+                expires: ClusterTime(61_000),
                 tenant: TenantId(1),
                 subscription: &subscription,
                 subscribe_flow: None,

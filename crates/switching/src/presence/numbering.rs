@@ -60,6 +60,16 @@ impl Numbers {
         Numbers { cseq, version, until: subscription.until, lease: Some(lease) }
     }
 
+    /// Whether no other node can have notified the phone since these numbers.
+    pub(super) fn are_latest(&self, subscription: &Subscription, lease: NodeEpoch) -> bool {
+        self.lease == Some(lease) && self.is_of(subscription)
+    }
+
+    /// Whether no refresh has been committed since these numbers.
+    pub(super) fn is_of(&self, subscription: &Subscription) -> bool {
+        self.until == subscription.until
+    }
+
     /// Notes that another node sends a NOTIFY.
     pub fn interrupt(&mut self) {
         self.lease = None;

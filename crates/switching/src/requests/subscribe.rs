@@ -12,6 +12,7 @@ use tandem_state::registrations::legacy;
 use tandem_state::{Command, Refusal, TenantId};
 
 use super::{Output as HandlerOutput, RequestHandler};
+use crate::coarse_expiry;
 use crate::context::NodeContext;
 use crate::endpoint::Request;
 use crate::features::settings;
@@ -45,6 +46,23 @@ struct PlannedSubscription {
     subscription: Subscription,
     expires_s: u32,
     trigger: Trigger,
+    /// The replicated subscription stays as it is.
+    is_unchanged: bool,
+}
+
+impl PlannedSubscription {
+    /// Keeps the stored subscription if the refresh changes only its expiry, which this node alone can keep track of.
+    fn keep_if_unchanged(&mut self, known: &NodeContext<'_>, tenant: TenantId) {
+        let is_same = |stored: &&Subscription| {
+            stored.granted_s > 0
+                && **stored == Subscription { until: stored.until, ..self.subscription.clone() }
+                && coarse_expiry::covers(stored.until, known.now.cluster, stored.granted_s)
+                && known.local.is_sole_notifier(stored, known.epoch())
+        };
+        if let Some(stored) = known.view.find::<Subscription>(tenant, &self.subscription.id).filter(is_same) {
+            (self.subscription.until, self.is_unchanged) = (stored.until, true);
+        }
+    }
 }
 
 impl RequestHandler {
@@ -57,6 +75,7 @@ impl RequestHandler {
         if !legacy::omits_subscriber_address(known.view) {
             planned.subscription.source = request.flow.remote.ip().to_string();
         }
+        planned.keep_if_unchanged(known, user.tenant);
         match self.ask_pacer(|intake| intake.acquire(known.now.steady_ms, known.local.random())) {
             Ok(()) => {
                 self.emit(HandlerOutput::QueueTask(Box::new(SubscribeTask::new(&user, request, planned))))
@@ -84,7 +103,10 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
     };
     let contact = request.contact().map(|contact| contact.uri.to_owned()).ok_or_else(|| Answer::of(400))?;
     let now = known.now.cluster;
-    let until = now.plus_ms(u64::from(expires_s) * 1_000);
+    let (until, granted_s) = match legacy::treats_subscriptions_as_config(known.view) {
+        true => (now.plus_ms(u64::from(expires_s) * 1_000), 0),
+        false => (coarse_expiry::after(now, expires_s, request.call_id()), expires_s),
+    };
     if let Some(id) = request.to().tag() {
         let known = known.view.find::<Subscription>(user.tenant, id);
         let known = known.filter(|subscription| {
@@ -94,8 +116,9 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         let subscription = known.cloned().ok_or_else(|| Answer::of(481).stateless())?;
         return Ok(PlannedSubscription {
             trigger: Trigger::Refreshed(subscription.until),
-            subscription: Subscription { contact, until, ..subscription },
+            subscription: Subscription { contact, until, granted_s, ..subscription },
             expires_s,
+            is_unchanged: false,
         });
     }
     let uri = Uri::parse(request.request_uri()).ok();
@@ -134,8 +157,9 @@ fn plan(known: &NodeContext<'_>, user: &User, request: &Message) -> Result<Plann
         code,
         event_id: event_id(request).filter(|_| !legacy::omits_event_id(known.view)).unwrap_or_default(),
         source: String::new(),
+        granted_s,
     };
-    Ok(PlannedSubscription { subscription, expires_s, trigger: Trigger::Subscribed })
+    Ok(PlannedSubscription { subscription, expires_s, trigger: Trigger::Subscribed, is_unchanged: false })
 }
 
 /// The mailbox of an MWI subscription. Many phones subscribe to their voicemail number or to a fixed name, which stands
@@ -194,6 +218,17 @@ impl SubscribeTask {
         self.outputs.push_back(Output::Propose(Box::new(command)));
     }
 
+    fn accept(&mut self, known: &NodeContext<'_>) {
+        let PlannedSubscription { subscription, expires_s, trigger, .. } = &self.planned;
+        let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
+        let contact = blf::contact(known.view, subscription, &flow);
+        let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
+        let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
+        let notify = Output::Notify(self.tenant, Box::new(subscription.clone()), flow, *trigger);
+        self.answer(answer);
+        self.outputs.push_back(notify);
+    }
+
     fn answer(&mut self, answer: Answer) {
         if let Some(request) = self.request.take() {
             self.outputs.push_back(Output::Answer(Box::new(request), answer));
@@ -203,19 +238,12 @@ impl SubscribeTask {
 
 impl RequestTask for SubscribeTask {
     fn handle_input(&mut self, known: &NodeContext<'_>, input: Input) {
-        let PlannedSubscription { subscription, expires_s, .. } = &self.planned;
         match input {
+            Input::Start if self.planned.is_unchanged && self.key_press.is_none() => self.accept(known),
             Input::Start => self.propose(known),
             // An unsubscribe also succeeds if the subscription is already gone or never existed.
-            Input::Proposed(Some(outcome)) if outcome.is_ok() || *expires_s == 0 => {
-                let Some(flow) = self.request.as_ref().map(|request| request.flow.clone()) else { return };
-                let contact = blf::contact(known.view, subscription, &flow);
-                let answer = Answer::of(200).with(Header::Expires, expires_s.to_string());
-                let answer = answer.with(Header::Contact, contact).tagged(subscription.id.clone());
-                let notify =
-                    Output::Notify(self.tenant, Box::new(subscription.clone()), flow, self.planned.trigger);
-                self.answer(answer);
-                self.outputs.push_back(notify);
+            Input::Proposed(Some(outcome)) if outcome.is_ok() || self.planned.expires_s == 0 => {
+                self.accept(known)
             }
             Input::Proposed(Some(Err(Refusal::ResourceChanged))) if self.conflicts < CONFLICTS_MAX => {
                 self.conflicts += 1;

@@ -207,3 +207,20 @@ fn voicemail_and_its_files_are_kept_until_the_extension_is_removed() {
     assert_eq!(removed, configured(&["extension acme/101"]));
     assert_eq!(state.files().count(), 0);
 }
+
+#[test]
+fn from_version_6_on_a_phones_subscription_is_not_audited_and_changes_no_tenant() {
+    let published = |version| {
+        let blf = Subscription { id: "w".into(), by: "101".into(), of: "102".into(), ..Default::default() };
+        let mut state = started().at_version(version);
+        let changes = [ConfigChange::put("acme", blf), ConfigChange::remove::<Subscription>("acme", "w")];
+        let mut count = 0;
+        for (change, seq) in changes.into_iter().zip(100..) {
+            let applied = run(&mut state, propose(1, seq, configure(vec![change])));
+            assert_eq!(applied.outcomes, [configured(&["watch acme/w"])]);
+            count += applied.archive.len();
+        }
+        count
+    };
+    assert_eq!([5, 6].map(published), [4, 0]);
+}
