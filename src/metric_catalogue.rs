@@ -792,6 +792,7 @@ const API: &[Metric] = &[
 
 const ACTORS: &[Metric] = &[
     gauge("tandem_actors", "Running actors. `kind` is `call` or `registration`.").by(&["kind"]),
+    counter("tandem_actor_starts_total", "Actors started. `kind` is `call` or `registration`.").by(&["kind"]),
     counter(
         "tandem_actor_restarts_total",
         "Actor panics, each normally followed by a restart. `kind` is `call`, `registration`, `tenant`, \

@@ -26,6 +26,11 @@ impl Ports for RegistrationPorts {
     /// Longer than the wait for a ping's response, and than a browser's time between pings.
     const HIBERNATES_BEYOND_MS: Option<u64> = Some(5_000);
 
+    fn is_routine(input: &registration::Input) -> bool {
+        use registration::Input::{PingAnswered, PingSkipped, Refreshed};
+        matches!(input, PingAnswered | PingSkipped | Refreshed { .. })
+    }
+
     fn now(&self) -> Now {
         self.registrations.client.node.now()
     }

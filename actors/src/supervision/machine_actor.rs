@@ -4,6 +4,7 @@
 //! from which a new actor resumes.
 
 use std::marker::PhantomData;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use ractor::{Actor, ActorId, ActorProcessingErr, ActorRef};
@@ -17,6 +18,8 @@ use crate::supervision::timer::Alarm;
 
 /// The reason with which a hibernating actor stops.
 pub(super) const HIBERNATES: &str = "hibernates";
+/// A machine that still has work after this many rounds of routine steps gets an actor.
+const ROUNDS_MAX: usize = 3;
 
 /// Connects one kind of machine to the node: executes its outputs and cleans up after it. No method may block. Slow
 /// work is spawned, and its result returns as an input.
@@ -30,6 +33,11 @@ pub(crate) trait Ports: Send + Sync + Sized + 'static {
     const STEPS_PER_COPY: usize = 1;
     /// The actor hibernates if the machine's next deadline is further away than this (decision 0121).
     const HIBERNATES_BEYOND_MS: Option<u64> = None;
+
+    /// Whether a hibernating machine takes this input without an actor, as it does its timeouts.
+    fn is_routine(_input: &<Self::Machine as Machine>::Input) -> bool {
+        false
+    }
 
     /// The current monotonic time and cluster time.
     fn now(&self) -> Now;
@@ -78,9 +86,8 @@ impl<P: Ports> Actor for MachineActor<P> {
         // The first wake-up must be this one, which executes the initial outputs and then empties the inbox.
         myself.cast(Wake::Timer)?;
         slot.set_actor(myself, supervisor)?;
-        let timed = Arc::downgrade(&slot);
-        let alarm = Alarm::new(move || timed.upgrade().iter().for_each(|slot| slot.wake(Wake::Timer)));
-        Ok(MachineActorState { slot, ports, supervision, alarm })
+        metrics::counter!("tandem_actor_starts_total", "kind" => P::KIND).increment(1);
+        Ok(MachineActorState::new(Member { slot, ports }, supervision))
     }
 
     async fn handle(
@@ -114,6 +121,16 @@ impl<P: Ports> Actor for MachineActor<P> {
 }
 
 impl<P: Ports> MachineActorState<P> {
+    fn new(Member { slot, ports }: Member<P>, supervision: Arc<Supervision>) -> Self {
+        let timed = Arc::downgrade(&slot);
+        let alarm = Alarm::new(move || timed.upgrade().iter().for_each(|slot| slot.wake(Wake::Timer)));
+        MachineActorState { slot, ports, supervision, alarm }
+    }
+
+    fn member(&self) -> Member<P> {
+        Member { slot: Arc::clone(&self.slot), ports: Arc::clone(&self.ports) }
+    }
+
     /// Handles an input, or a timeout for `None`. Outputs are executed only after the step has completed.
     fn step(&self, now: Now, input: Option<<P::Machine as Machine>::Input>) {
         self.execute(self.slot.step(now, input, P::STEPS_PER_COPY));
@@ -124,9 +141,46 @@ impl<P: Ports> MachineActorState<P> {
         if deadline_ms.is_some_and(|at_ms| at_ms.saturating_sub(self.ports.now().steady_ms) <= beyond_ms) {
             return false;
         }
-        let member = Member { slot: Arc::clone(&self.slot), ports: Arc::clone(&self.ports) };
-        let supervision = Arc::clone(&self.supervision);
-        self.slot.hibernate(actor, &mut self.alarm, move || supervision.adopt(member))
+        self.hibernate(Some(actor))
+    }
+
+    fn hibernate(&mut self, actor: Option<ActorId>) -> bool {
+        let (member, supervision) = (self.member(), Arc::clone(&self.supervision));
+        // A wake-up can come from the runtime's timer, also during a shutdown, or from a thread that holds a lock.
+        let runtime = tokio::runtime::Handle::current();
+        let resume = move || drop(runtime.spawn(async move { Self::new(member, supervision).wake_up() }));
+        self.slot.hibernate(actor, &mut self.alarm, resume)
+    }
+
+    /// Takes the routine steps of a hibernating machine. Anything else, also a panic, is left to a supervised actor.
+    fn wake_up(mut self) {
+        let has_hibernated = catch_unwind(AssertUnwindSafe(|| self.stays_asleep()));
+        if !has_hibernated.unwrap_or(false) {
+            self.supervision.adopt(self.member());
+        }
+    }
+
+    /// A ping's response can arrive while the ping's step is still running.
+    fn stays_asleep(&mut self) -> bool {
+        (0..ROUNDS_MAX)
+            .map_while(|_| self.take_routine_steps().then(|| self.hibernate(None)))
+            .any(|is_asleep| is_asleep)
+    }
+
+    /// Returns false if the machine has finished.
+    fn take_routine_steps(&mut self) -> bool {
+        self.alarm.clear();
+        while let Some(queued) = self.slot.next_if(P::is_routine) {
+            self.step(queued.time_of_step(self.ports.now()), Some(queued.input));
+        }
+        let now = self.ports.now();
+        if self.slot.with(Machine::poll_timeout).is_some_and(|at_ms| at_ms <= now.steady_ms) {
+            self.step(now, None);
+        }
+        let (is_finished, deadline) =
+            self.slot.with(|machine| (machine.is_finished(), machine.poll_timeout()));
+        deadline.into_iter().for_each(|deadline_ms| self.alarm.set(now.steady_ms, deadline_ms));
+        !is_finished
     }
 
     fn execute(&self, outputs: Vec<<P::Machine as Machine>::Output>) {

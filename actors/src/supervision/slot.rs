@@ -4,7 +4,7 @@
 //! the mailbox carries only wake-ups. After a panic the slot has the machine from before the step, the input that
 //! caused the panic (the poison), and the rest of the inbox.
 //!
-//! A slot also lets an idle actor hibernate: it keeps the timer, and has a new actor started for the next wake-up.
+//! A slot also lets an idle actor hibernate: it keeps the timer, and reports the next wake-up.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -56,7 +56,7 @@ impl<I> Queued<I> {
 /// The actor of a slot.
 #[derive(Default)]
 enum Runner {
-    /// A supervisor is about to start one, which will check the inbox and the time.
+    /// A supervisor is about to start one, or a task takes routine steps. Either will check the inbox and the time.
     #[default]
     Starting,
     Running(ActorRef<Wake>),
@@ -151,16 +151,16 @@ impl<M: Machine> Slot<M> {
 
     /// Takes over the actor's timer, and calls `resume` at the next wake-up. The actor must then stop without a further
     /// step. Returns false and changes nothing if a wake-up is already on its way to that actor, or if another actor
-    /// has replaced it, as after the failure of its supervisor.
+    /// has replaced it, as after the failure of its supervisor. `actor` is `None` after steps without one.
     pub(super) fn hibernate(
         &self,
-        actor: ActorId,
+        actor: Option<ActorId>,
         alarm: &mut Alarm,
         resume: impl FnOnce() + Send + 'static,
     ) -> bool {
         let mut runner = lock(&self.runner);
         let mut inbox = lock(&self.inbox);
-        if runner.actor() != Some(actor) || !inbox.is_empty() || alarm.has_fired() {
+        if runner.actor() != actor || !inbox.is_empty() || alarm.has_fired() {
             return false;
         }
         inbox.shrink_to_fit();
@@ -191,6 +191,12 @@ impl<M: Machine> Slot<M> {
     /// Dequeues the next input.
     pub(crate) fn next(&self) -> Option<Queued<M::Input>> {
         lock(&self.inbox).pop_front()
+    }
+
+    /// Dequeues the next input if it is of the wanted kind.
+    pub(super) fn next_if(&self, is_wanted: fn(&M::Input) -> bool) -> Option<Queued<M::Input>> {
+        let mut inbox = lock(&self.inbox);
+        inbox.front().is_some_and(|queued| is_wanted(&queued.input)).then(|| inbox.pop_front())?
     }
 
     /// The input whose step panicked.
@@ -298,7 +304,7 @@ mod tests {
 
         fn hibernate(&mut self) -> bool {
             let resumed = Arc::clone(&self.resumed);
-            self.slot.hibernate(self.actor, &mut self.alarm, move || {
+            self.slot.hibernate(Some(self.actor), &mut self.alarm, move || {
                 resumed.fetch_add(1, Ordering::Relaxed);
             })
         }
