@@ -164,8 +164,7 @@ impl Client<'_> {
         failures: u32,
     ) -> Result<(), RemoteError> {
         let (tenant, crm) = (self.name.0, &self.session.connection.crm);
-        let calls =
-            view.calls.active().values().filter(|call| call.tenant == tenant && job.is_due(view, crm, call));
+        let calls = view.calls.of_tenant(tenant).filter(|call| job.is_due(view, crm, call));
         for call in calls.filter_map(|call| CallFacts::of_active(view, call)).collect::<Vec<_>>() {
             if !self.is_current() {
                 break;

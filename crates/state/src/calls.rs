@@ -179,6 +179,6 @@ impl Calls {
             [&call.from, &call.to].into_iter().chain(attempts).chain(legs).any(|party| person.is_party(party))
                 || call.timeline.numbers().any(|number| person.is_in(number))
         };
-        self.active.values().any(|call| call.tenant == person.tenant && has_person(call))
+        self.of_tenant(person.tenant).any(has_person)
     }
 }

@@ -313,7 +313,7 @@ fn summary(counts: &[(usize, &str, &str)]) -> String {
 /// Whether this extension or number has an active call, in either direction.
 fn has_calls(state: &State, tenant: TenantId, number: &str) -> bool {
     let tried = |call: &Call| call.attempts.values().any(|attempt| attempt.to.number == number);
-    let mut calls = state.calls.active().values().filter(|call| call.tenant == tenant);
+    let mut calls = state.calls.of_tenant(tenant);
     calls.any(|call| call.from.number == number || call.to.number == number || tried(call))
 }
 

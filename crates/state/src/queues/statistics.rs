@@ -130,7 +130,7 @@ impl Queues {
             });
         }
         // The wait of a caller who is still talking is not stored as the longest yet.
-        let own = calls.active().values().filter(|call| call.tenant == tenant);
+        let own = calls.of_tenant(tenant);
         for queued in own.filter_map(|call| call.queued.as_ref()) {
             if let QueueStage::Served(_, answered) = &queued.stage {
                 now.count_longest_wait(tenant, queued, *answered);

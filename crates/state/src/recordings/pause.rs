@@ -38,7 +38,7 @@ pub(super) fn affected_calls(state: &State, tenant: TenantId) -> Vec<CallId> {
 }
 
 fn calls_of(state: &State, tenant: TenantId) -> impl Iterator<Item = &Call> {
-    state.calls.active().values().filter(move |call| call.tenant == tenant)
+    state.calls.of_tenant(tenant)
 }
 
 fn paused_extensions(state: &State, tenant: TenantId) -> BTreeSet<&str> {

@@ -92,7 +92,7 @@ fn phone_of_invite<'a>(
 
 /// The phone at which an extension has a call, which may be a hot desk.
 fn phone_in_call<'a>(view: &'a State, tenant: TenantId, extension: &'a str) -> CallingPhone<'a> {
-    let calls = view.calls.active().values().filter(|call| call.tenant == tenant);
+    let calls = view.calls.of_tenant(tenant);
     let legs = calls.flat_map(|call| &call.legs).filter_map(|leg| view.calls.legs().get(leg));
     let own = legs.filter(|leg| leg.party.number == extension && !linked_calls::is_loopback_flow(&leg.flow));
     let remotes: Vec<_> = own.map(|leg| leg.flow.remote).collect();

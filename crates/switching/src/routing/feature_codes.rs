@@ -169,7 +169,7 @@ pub(crate) fn find_pickup<'a>(
         let mut ringing = legs.filter(|leg| is_ringing(leg));
         ringing.any(|leg| is_meant(&leg.party.number))
     };
-    let calls = || state.calls.active().values().filter(|call| call.tenant == tenant);
+    let calls = || state.calls.of_tenant(tenant);
     let whole = |call| PickupTarget { call, replaces_leg: None };
     match code {
         FeatureCode::Park(slot) => parked_call(state, tenant, slot).map(whole),
@@ -203,8 +203,7 @@ pub(crate) fn dialled_slot<'a>(state: &State, tenant: TenantId, dialled: &'a str
 
 /// The call that is parked in this slot.
 pub(crate) fn parked_call<'a>(state: &'a State, tenant: TenantId, slot: &str) -> Option<&'a Call> {
-    let is_there = |call: &&Call| call.tenant == tenant && slot_of(call) == Some(slot);
-    state.calls.active().values().find(is_there)
+    state.calls.of_tenant(tenant).find(|call| slot_of(call) == Some(slot))
 }
 
 /// The call that an INVITE would pick up, so that the INVITE can be forwarded to the call's owner. Only a PBX's INVITE

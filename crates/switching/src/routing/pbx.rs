@@ -88,11 +88,9 @@ pub(crate) fn forwarded_call<'a>(
     let callers: Vec<String> = asserted_spellings(view, tenant, invite).collect();
     let is_original = |call: &&Call| {
         let mut open = call.attempts.values().filter(|attempt| attempt.end.is_none());
-        call.tenant == tenant
-            && callers.contains(&call.from.number)
-            && open.any(|attempt| attempt.to.number == extension)
+        callers.contains(&call.from.number) && open.any(|attempt| attempt.to.number == extension)
     };
-    let call = view.calls.active().values().find(is_original);
+    let call = view.calls.of_tenant(tenant).find(is_original);
     let history = call
         .and_then(|call| call.trail.as_deref())
         .map(|trail| trail.diversions.as_slice())

@@ -21,7 +21,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     list.read(move |session, page| {
         let (tenant, _) = session.tenant(&tenant)?;
-        let calls = session.view.calls.active().values().filter(|call| call.tenant == tenant);
+        let calls = session.view.calls.of_tenant(tenant);
         let mut parked: Vec<ParkedCallView> =
             calls.filter_map(|call| ParkedCallView::of(&session.view, call)).collect();
         parked.sort_by(|one, other| one.slot.cmp(&other.slot));

@@ -180,7 +180,7 @@ fn read(
         completeness.mark_incomplete();
     }
     // A consultation ends before the call that it belongs to.
-    let own_calls = session.view.calls.active().values().filter(|call| call.tenant == tenant);
+    let own_calls = session.view.calls.of_tenant(tenant);
     let active: BTreeSet<InteractionId> = own_calls.map(|call| call.interaction).collect();
     let mut items: Vec<InteractionView> = Vec::new();
     let next_cursor = reader.walk(&query, &mut |cdrs| {

@@ -78,7 +78,7 @@ fn calls_of(view: &State, tenant: TenantId, extension: &str) -> Vec<ScreenPop> {
     if !view.calls.legs_per_number().contains_key(&(tenant, extension.into())) {
         return Vec::new();
     }
-    let calls = view.calls.active().values().filter(|call| call.tenant == tenant);
+    let calls = view.calls.of_tenant(tenant);
     calls.filter_map(|call| pop(view, call, extension)).take(POPS_MAX).collect()
 }
 
