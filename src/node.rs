@@ -3,6 +3,7 @@
 //! The worker starts in this order: logging, open-files limit, cluster (which locks the data directory), PID file,
 //! switch, API. Shutdown is the reverse: refuse new work, hand over or end calls, close files.
 
+mod buffer_check;
 mod certificate;
 mod config_check;
 mod descriptor_table;
@@ -209,6 +210,8 @@ fn start_services(services: &Services, config: &Config, egress: &Egress, prometh
     if cluster.role() == Role::Full && !rtp.iter().all(std::net::IpAddr::is_loopback) {
         let node = cluster.clone();
         services.spawn("rtp-check", move || rtp_check::serve(node.clone(), sip_host.clone(), rtp.clone()));
+        let node = cluster.clone();
+        services.spawn("buffer-check", move || buffer_check::serve(node.clone()));
     }
     services.spawn("metrics", move || upkeep(prometheus.clone()));
 }

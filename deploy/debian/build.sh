@@ -32,6 +32,7 @@ put 644 ../coturn/turnserver.conf usr/share/doc/tandem/examples/turnserver.conf
 put 755 ../cloud/aws usr/share/tandem/cloud/aws
 put 755 ../cloud/hetzner usr/share/tandem/cloud/hetzner
 put 644 tandem.sysusers usr/lib/sysusers.d/tandem.conf
+put 644 tandem.sysctl usr/lib/sysctl.d/30-tandem.conf
 # Not a conffile, because `tandem setup` rewrites the config (Debian Policy 10.7.3). postinst copies it to /etc/tandem.
 put 644 tandem.toml usr/share/tandem/tandem.toml
 install -d "$root/etc/tandem"
