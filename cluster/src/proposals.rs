@@ -4,3 +4,4 @@ pub(crate) mod group_limit;
 mod pacing;
 pub(crate) mod pending;
 pub(crate) mod propose;
+mod stages;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use tandem_state::IntegrationAction;
@@ -156,10 +157,15 @@ impl Shared {
     }
 
     /// Completes this node's proposals in the batch with their outcomes.
-    pub(crate) fn complete_proposals(&self, position: u64, batch: &Batch, outcomes: Vec<Outcome>) {
+    pub(crate) fn complete_proposals(
+        &self,
+        (position, apply): (u64, Duration),
+        batch: &Batch,
+        outcomes: Vec<Outcome>,
+    ) {
         for (proposal, outcome) in batch.proposals.iter().zip(outcomes) {
             if proposal.origin.node == self.node && proposal.origin.incarnation == self.incarnation {
-                self.pending.complete(proposal.origin.seq, position, outcome);
+                self.pending.complete(proposal.origin.seq, (position, apply), outcome);
             }
         }
     }
@@ -186,7 +192,7 @@ impl Shared {
         {
             for seq in self.pending.waiting() {
                 if let Some(outcome) = window.outcomes.get(&seq) {
-                    self.pending.complete(seq, state.position, outcome.clone());
+                    self.pending.complete(seq, (state.position, Duration::ZERO), outcome.clone());
                 }
             }
         }

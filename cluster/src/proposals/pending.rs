@@ -2,14 +2,17 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use tandem_encoding::{ApplyVersion, decode, encode_with_capacity};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{Command, Incarnation, NodeId, Origin, Outcome, Principal, Proposal};
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 
 use crate::cluster::Committed;
+use crate::proposals::stages::{SlowCommits, Stages};
 
 /// Assigns sequence numbers to proposals and tracks their waiters.
 pub(crate) struct Pending {
@@ -22,6 +25,7 @@ pub(crate) struct Pending {
 struct Table {
     last_seq: u64,
     waiting: BTreeMap<u64, Box<Waiting>>,
+    slow: SlowCommits,
 }
 
 struct Waiting {
@@ -29,6 +33,7 @@ struct Waiting {
     idempotency: Option<IdempotencyKey>,
     command: EncodedCommand,
     reply: oneshot::Sender<Committed>,
+    stages: Stages,
 }
 
 /// A command with its encoding. The first send takes the command itself, and only a resend decodes a copy.
@@ -77,7 +82,13 @@ impl Pending {
         command: impl Into<EncodedCommand>,
     ) -> Option<(u64, oneshot::Receiver<Committed>)> {
         let (reply, receiver) = oneshot::channel();
-        let waiting = Box::new(Waiting { principal, idempotency, command: command.into(), reply });
+        let waiting = Box::new(Waiting {
+            principal,
+            idempotency,
+            command: command.into(),
+            reply,
+            stages: Stages::new(Instant::now()),
+        });
         let mut table = self.table();
         let oldest = table.waiting.first_key_value().map_or(table.last_seq, |(seq, _)| *seq);
         if table.last_seq - oldest >= SPREAD_MAX {
@@ -91,10 +102,11 @@ impl Pending {
 
     /// Those of these proposals that are still pending, ready to send.
     pub(crate) fn proposals(&self, seqs: &[u64]) -> Vec<Proposal> {
-        let mut table = self.table();
+        let (mut table, now) = (self.table(), Instant::now());
         let low_water = table.waiting.first_key_value().map_or(table.last_seq + 1, |(seq, _)| *seq);
         let proposal = |seq: &u64| {
             let waiting = table.waiting.get_mut(seq)?;
+            waiting.stages.note_sent(now);
             Some(Proposal {
                 origin: Origin { node: self.node, incarnation: self.incarnation, seq: *seq, low_water },
                 principal: waiting.principal.clone(),
@@ -119,12 +131,15 @@ impl Pending {
         Origin { node: self.node, incarnation: self.incarnation, seq, low_water: seq }
     }
 
-    /// Completes a proposal that this node has applied.
-    pub(crate) fn complete(&self, seq: u64, position: u64, outcome: Outcome) {
-        let waiting = self.table().waiting.remove(&seq);
-        if let Some(waiting) = waiting {
-            let _ = waiting.reply.send(Committed { position, outcome });
-        }
+    /// Completes a proposal that this node has applied, in an entry that took `apply`.
+    pub(crate) fn complete(&self, seq: u64, (position, apply): (u64, Duration), outcome: Outcome) {
+        let mut table = self.table();
+        let Some(waiting) = table.waiting.remove(&seq) else { return };
+        let slow = table.slow.pick(waiting.stages, apply, Instant::now());
+        drop(table);
+        let Waiting { reply, mut command, .. } = *waiting;
+        let _ = reply.send(Committed { position, outcome });
+        slow.into_iter().for_each(|slow| slow.log(position, command.for_sending().as_ref()));
     }
 
     /// Drops a proposal whose caller no longer waits.

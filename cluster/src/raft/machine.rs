@@ -117,7 +117,7 @@ impl Machine {
         self.shared.results.follow(&self.state, &applied);
         self.applied_total.increment(batch.proposals.len() as u64);
         self.apply_seconds.record(started.elapsed().as_secs_f64());
-        self.shared.complete_proposals(position, batch, applied.outcomes);
+        self.shared.complete_proposals((position, started.elapsed()), batch, applied.outcomes);
         self.shared.feed(position, self.state.time, batch, applied.events);
         Ok(())
     }
