@@ -49,7 +49,7 @@ pub struct Report {
     pub lost: u64,
     /// Packets received twice or out of order.
     pub late: u64,
-    /// Datagrams that no load phone sent.
+    /// Datagrams that the other phone of the call has not sent.
     pub foreign: u64,
     /// Phones that are in a call and received nothing.
     pub silent: u64,

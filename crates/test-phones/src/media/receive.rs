@@ -21,6 +21,26 @@ struct StreamStats {
     longest_gap: u64,
 }
 
+impl StreamStats {
+    /// Only a packet of the call's other phone has a `counter`: in music or a mix, those bytes are audio. A packet before
+    /// the 200 or after the BYE is compared with no other, which may be of another call.
+    fn add(&mut self, now: u64, is_in_call: bool, counter: Option<u32>) {
+        self.received += 1;
+        match (self.last, counter) {
+            _ if !is_in_call => self.last = None,
+            (Some(last), Some(counter)) if counter <= last => self.late += 1,
+            (Some(last), Some(counter)) => {
+                self.lost += u64::from(counter - last - 1);
+                self.longest_gap = self.longest_gap.max(now.saturating_sub(self.last_at));
+                self.last = Some(counter);
+            }
+            (None, Some(counter)) => self.last = Some(counter),
+            (_, None) => {}
+        }
+        self.last_at = now;
+    }
+}
+
 pub(super) struct Receiver {
     sides: Arc<Vec<Side>>,
     inbox: mpsc::Receiver<Command>,
@@ -127,25 +147,20 @@ impl Receiver {
             stats.last = None;
         }
         let before = side.last_received_at.swap(now, Ordering::Relaxed);
-        if let Some(monitor) = self.monitor.as_ref().filter(|_| side.to.load(Ordering::Relaxed) != 0) {
+        let (is_in_call, is_own) =
+            (side.to.load(Ordering::Relaxed) != 0, stamp.sender == sender(self.run, index ^ 1));
+        if let Some(monitor) = self.monitor.as_ref().filter(|_| is_in_call) {
             let at = |nanos| self.base + Duration::from_nanos(nanos);
             monitor.record_silence(index, at(before), at(now));
-            if stamp.sender != sender(self.run, index ^ 1) {
+            if !is_own {
                 monitor.record_crossed_packet();
             }
         }
-        stats.received += 1;
-        match stats.last {
-            Some(last) if stamp.counter <= last => stats.late += 1,
-            Some(last) => {
-                stats.lost += u64::from(stamp.counter - last - 1);
-                stats.longest_gap = stats.longest_gap.max(now.saturating_sub(stats.last_at));
-                stats.last = Some(stamp.counter);
-            }
-            None => stats.last = Some(stamp.counter),
+        stats.add(now, is_in_call, is_own.then_some(stamp.counter));
+        match is_own {
+            true => self.report.delay.add(now.saturating_sub(stamp.sent)),
+            false => self.report.foreign += 1,
         }
-        stats.last_at = now;
-        self.report.delay.add(now.saturating_sub(stamp.sent));
     }
 
     fn sum(&self) -> Report {
@@ -190,5 +205,21 @@ impl Stamp {
         let sender = u32::from_be_bytes(bytes.get(HEADER + 8..HEADER + 12)?.try_into().ok()?);
         let counter = u32::from_be_bytes(bytes.get(HEADER + 12..HEADER + 16)?.try_into().ok()?);
         Some(Stamp { sent, sender, counter })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn music_and_the_packets_around_a_call_add_no_loss_and_no_gap() {
+        let mut stats = StreamStats::default();
+        let call = [(0, true, Some(1)), (20, true, None), (40, true, Some(2)), (80, true, Some(4))];
+        let next_call = [(4_000, false, Some(300)), (4_020, true, Some(301))];
+        call.into_iter()
+            .chain(next_call)
+            .for_each(|(now, is_in_call, counter)| stats.add(now, is_in_call, counter));
+        assert_eq!((stats.received, stats.lost, stats.longest_gap), (6, 1, 40));
     }
 }
