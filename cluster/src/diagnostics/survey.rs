@@ -124,7 +124,7 @@ impl Node {
             epoch: view.nodes.records().get(&id).map_or(1, |record| record.epoch.0),
             lease_ms,
             calls: view.calls.active().values().filter(|call| call.owner == id).count() as u64,
-            registrations: u64::from(view.registrations.bindings_at(id)),
+            registrations: u64::from(view.registrations.bindings_at(&view.nodes, id)),
             joining: pong
                 .as_ref()
                 .filter(|_| state == MemberState::Joining)

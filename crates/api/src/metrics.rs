@@ -22,7 +22,7 @@ pub(crate) async fn refresh(api: &Api) {
     gauge!("tandem_state_registrations").set(saturating_u32(view.registrations.bindings().len()));
     let calls = view.calls.active().values().filter(|call| call.owner == own).count();
     gauge!("tandem_node_calls").set(saturating_u32(calls));
-    gauge!("tandem_node_registrations").set(view.registrations.bindings_at(own));
+    gauge!("tandem_node_registrations").set(view.registrations.bindings_at(&view.nodes, own));
     gauge!("tandem_state_position").set(u32::try_from(view.position).unwrap_or(u32::MAX));
     let (quorum, members) = (api.cluster.has_quorum(), api.liveness.members(&api.cluster).await);
     gauge!("tandem_quorum").set(u32::from(quorum));

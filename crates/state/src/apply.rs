@@ -124,11 +124,11 @@ impl State {
             }
             Command::MoveCall { call, epoch, to, change } => self.hand_over(step, *call, *epoch, *to, change),
             Command::Drain { node, is_repeat: true, .. } => {
-                self.nodes.drain_addresses(&self.calls, &mut self.registrations, step, *node);
+                self.nodes.drain_addresses(&self.calls, step, *node);
                 Ok(crate::outcome::Reply::Done)
             }
             Command::Drain { node, on, reason, is_repeat: false } => {
-                self.nodes.drain(&self.calls, &mut self.registrations, step, *node, *on, reason)
+                self.nodes.drain(&self.calls, step, *node, *on, reason)
             }
             Command::ReportAuthFailures { node_epoch, phones } => {
                 self.registrations.record_auth_failures(&self.common, &self.nodes, step, *node_epoch, phones)
@@ -171,7 +171,7 @@ impl State {
             Command::SetRecording { call, by, on } => self.set_recording(step, *call, by.as_deref(), *on),
             Command::OpenPeriods { periods } => self.open_periods(step, periods),
             Command::ServeSip { node_epoch, addresses } => {
-                self.nodes.serve_sip(&self.calls, &mut self.registrations, step, *node_epoch, addresses)
+                self.nodes.serve_sip(&self.calls, step, *node_epoch, addresses)
             }
             Command::Checkpoint { call, epoch, change } => self.checkpoint(step, *call, *epoch, change),
             Command::EndCall { call, epoch, change } => self.end_call(step, *call, *epoch, change),

@@ -269,7 +269,7 @@ mod tests {
         type Break = (u8, fn(&mut State));
         let breaks: [Break; 14] = [
             (1, |s| s.calls.edit().per_tenant.clear()),
-            (1, |s| s.registrations.edit().per_node.clear()),
+            (1, |s| s.registrations.edit().per_entry.clear()),
             (2, |s| s.common.last_tenant = TenantId(0)),
             (3, |s| {
                 let to = NumberTarget::Extension("9".into());

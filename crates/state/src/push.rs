@@ -14,7 +14,6 @@ use crate::bounds::{URI_MAX, USER_AGENT_MAX, check_len, check_non_blank_len, exc
 use crate::command::Command;
 use crate::config::{Common, Kind, User};
 use crate::ids::{ClusterTime, Revision, TenantId};
-use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
 use crate::registrations::bind::check_binding;
@@ -191,14 +190,13 @@ impl Push {
     pub(crate) fn push_action(
         &mut self,
         common: &Common,
-        nodes: &Nodes,
         registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         action: &PushAction,
     ) -> Outcome {
         match action {
             PushAction::Register(spec, address) => {
-                self.register_for_push(common, nodes, registrations, step, spec, address)?
+                self.register_for_push(common, registrations, step, spec, address)?
             }
             PushAction::Unregister(tenant, number, key) => {
                 self.remove_push_bindings(*tenant, Some(number), |one| one.last.spec.key == *key);
@@ -213,7 +211,6 @@ impl Push {
     fn register_for_push(
         &mut self,
         common: &Common,
-        nodes: &Nodes,
         registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         spec: &NewBinding,
@@ -228,7 +225,7 @@ impl Push {
         if !legacy::exempts_sleeping_phones(common) && !has_place {
             self.check_registration_limit(common, registrations, step, spec)?;
         }
-        self.drop_former_contacts(nodes, registrations, step, spec, address);
+        self.drop_former_contacts(registrations, step, spec, address);
         let since = self.bindings.remove(&row).map_or(step.now, |former| former.last.since);
         self.make_room_for_push_binding(spec);
         let user_agent = truncate(&spec.user_agent, USER_AGENT_MAX).to_owned();
@@ -241,7 +238,6 @@ impl Push {
     /// A phone without an instance ID wakes up with a new Contact. Its token shows that the earlier one is obsolete.
     fn drop_former_contacts(
         &mut self,
-        nodes: &Nodes,
         registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         spec: &NewBinding,
@@ -249,7 +245,7 @@ impl Push {
     ) {
         let is_former = |one: &PushBinding| one.is_replaced_by(spec, address);
         for row in self.remove_push_bindings(spec.tenant, Some(&spec.number), is_former) {
-            registrations.drop_binding(nodes, step, &row, UnbindReason::Unregistered);
+            registrations.drop_binding(step, &row, UnbindReason::Unregistered);
         }
     }
 

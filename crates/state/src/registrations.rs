@@ -22,7 +22,7 @@ use crate::privacy::Person;
 use crate::tables::{Counts, Owner, ResourceChange, SharedRows, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
-pub use binding::{Binding, BindingKey, Flow, NewBinding, PhoneStatus, Transport, UnbindReason};
+pub use binding::{Binding, BindingKey, Flow, FlowEntry, NewBinding, PhoneStatus, Transport, UnbindReason};
 pub use failure::{AuthFailure, AuthFailureKey, AuthFailureReason, AuthFailureReport, FailingHost};
 
 subject_tables! {
@@ -40,8 +40,8 @@ subject_tables! {
         derived {
             /// Bindings by coarse expiry, for `Tick`.
             expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
-            /// The number of bindings whose flow goes through each node.
-            per_node: OrdMap<NodeId, u32>,
+            /// The number of bindings at each entry. A service address that moves changes no count.
+            per_entry: OrdMap<FlowEntry, u32>,
             /// The bindings whose flow is a connection, by its node. The end of a lease removes them.
             connected: OrdMap<(NodeId, BindingRow), ()>,
             /// The number of bindings of each tenant.
@@ -87,8 +87,9 @@ impl Registrations {
     }
 
     /// The number of bindings whose flow goes through a node.
-    pub fn bindings_at(&self, node: NodeId) -> u32 {
-        self.per_node.get(&node).copied().unwrap_or(0)
+    pub fn bindings_at(&self, nodes: &Nodes, node: NodeId) -> u32 {
+        let served = self.per_entry.iter().filter(|(entry, _)| nodes.holder_at(**entry) == node);
+        served.map(|(_, count)| *count).sum()
     }
 
     /// The bindings of an extension, in key order.
@@ -113,12 +114,12 @@ impl Registrations {
         found.map(|((_, row), ())| row.clone()).collect()
     }
 
-    pub(crate) fn put_binding(&mut self, nodes: &Nodes, row: BindingRow, binding: Binding) {
+    pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {
         let (expires, connected) = (binding.spec.expires, connection(&row, &binding.spec.flow));
-        self.per_node.increment(nodes.holder_of(&binding.spec.flow));
+        self.per_entry.increment(binding.spec.flow.entry());
         match self.bindings.insert(row.clone(), binding) {
             Some(former) => {
-                self.per_node.decrement(nodes.holder_of(&former.spec.flow));
+                self.per_entry.decrement(former.spec.flow.entry());
                 self.expiries.remove(&expiry(&row, former.spec.expires));
                 if let Some(key) = connection(&row, &former.spec.flow) {
                     self.connected.remove(&key);
@@ -132,23 +133,15 @@ impl Registrations {
         }
     }
 
-    pub(crate) fn take_binding(&mut self, nodes: &Nodes, row: &BindingRow) -> Option<Binding> {
+    pub(crate) fn take_binding(&mut self, row: &BindingRow) -> Option<Binding> {
         let binding = self.bindings.remove(row)?;
         self.expiries.remove(&expiry(row, binding.spec.expires));
         if let Some(key) = connection(row, &binding.spec.flow) {
             self.connected.remove(&key);
         }
         self.per_tenant.decrement(row.0);
-        self.per_node.decrement(nodes.holder_of(&binding.spec.flow));
+        self.per_entry.decrement(binding.spec.flow.entry());
         Some(Arc::unwrap_or_clone(binding))
-    }
-
-    /// Recounts the bindings per node, by the current holder of each flow.
-    pub(crate) fn recount_bindings(&mut self, nodes: &Nodes) {
-        self.per_node = OrdMap::new();
-        for binding in self.bindings.clone().values() {
-            self.per_node.increment(nodes.holder_of(&binding.spec.flow));
-        }
     }
 }
 
@@ -158,7 +151,7 @@ impl Registrations {
         self.per_tenant.count(&tenant)
     }
 
-    /// Rebuilds the indexes, other than the count for each node.
+    /// Rebuilds the indexes.
     pub(crate) fn reindex(&mut self) {
         self.expiries = self.bindings.iter().map(|(row, one)| (expiry(row, one.spec.expires), ())).collect();
         self.connected = self
@@ -166,7 +159,10 @@ impl Registrations {
             .iter()
             .filter_map(|(row, one)| Some((connection(row, &one.spec.flow)?, ())))
             .collect();
-        self.per_tenant = OrdMap::new();
-        self.bindings.keys().for_each(|(tenant, ..)| self.per_tenant.increment(*tenant));
+        (self.per_tenant, self.per_entry) = Default::default();
+        for ((tenant, ..), binding) in self.bindings.clone().iter() {
+            self.per_tenant.increment(*tenant);
+            self.per_entry.increment(binding.spec.flow.entry());
+        }
     }
 }

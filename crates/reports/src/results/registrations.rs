@@ -58,7 +58,8 @@ impl Losses {
         }
         let of_node = |node: NodeId| {
             let own: Vec<_> = lost.iter().copied().filter(|(_, loss)| loss.node == node).collect();
-            let left = usize::try_from(state.registrations.bindings_at(node)).unwrap_or(usize::MAX);
+            let left =
+                usize::try_from(state.registrations.bindings_at(&state.nodes, node)).unwrap_or(usize::MAX);
             is_fall(state, &own, left).then(|| alert(state, &state.nodes.node_name(node), &own))
         };
         lost.iter()

@@ -84,7 +84,7 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
             state.speech.speech_action(&state.common, &mut state.commerce, &mut state.outbox, step, action)
         }
         IntegrationAction::Push(action) => {
-            state.push.push_action(&state.common, &state.nodes, &mut state.registrations, step, action)
+            state.push.push_action(&state.common, &mut state.registrations, step, action)
         }
         IntegrationAction::Chat(action) => state.chat_action(step, action),
         IntegrationAction::Sms(action) => state.sms_action(step, action),

@@ -11,7 +11,6 @@ use crate::config::*;
 use crate::event::EventKind;
 use crate::ids::*;
 use crate::logins::collisions::Claims;
-use crate::nodes::Nodes;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::push::Push;
 use crate::registrations::revocation::Registrant;
@@ -262,7 +261,6 @@ fn put_one(
     }
     if former.as_ref().is_some_and(|former| former.ends_registrations(Some(submitted))) {
         drop_bindings(
-            &state.nodes,
             &mut state.push,
             &mut state.registrations,
             step,
@@ -304,7 +302,7 @@ pub(crate) fn remove_one(
     state.push.forget_browsers(&state.common, id, kind, key);
     let registrant = Registrant::of(&state.common, step, id, kind, key);
     if state.common.remove_row(kind, id, key).is_some_and(|former| former.ends_registrations(None)) {
-        drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, Some(key));
+        drop_bindings(&mut state.push, &mut state.registrations, step, id, Some(key));
     }
     if let Some(registrant) = registrant {
         registrant.unbind_revoked(state, step);
@@ -369,7 +367,7 @@ fn remove_tenant(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Res
 }
 
 pub(crate) fn remove_tenant_rows(state: &mut State, step: &mut ApplyStep<'_>, id: TenantId, name: &str) {
-    drop_bindings(&state.nodes, &mut state.push, &mut state.registrations, step, id, None);
+    drop_bindings(&mut state.push, &mut state.registrations, step, id, None);
     release_holdings(state, step, id);
     state.common.remove_all_of(id);
     follow_resource(
@@ -386,7 +384,6 @@ fn name_of(common: &Common, owner: TenantId) -> String {
 
 /// Removes the registrations of a tenant, or of one of its extensions.
 fn drop_bindings(
-    nodes: &Nodes,
     push: &mut Push,
     registrations: &mut Registrations,
     step: &mut ApplyStep<'_>,
@@ -399,7 +396,7 @@ fn drop_bindings(
     let rows: Vec<BindingRow> =
         registrations.bindings().range(first..).map(|(row, _)| row.clone()).take_while(here).collect();
     for row in rows {
-        registrations.drop_binding(nodes, step, &row, UnbindReason::Removed);
+        registrations.drop_binding(step, &row, UnbindReason::Removed);
     }
 }
 

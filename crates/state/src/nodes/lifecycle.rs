@@ -59,7 +59,7 @@ impl State {
         on_node_lost(self, step, node, at, false, &lost);
         // End the calls that still await a takeover: no node can take them.
         self.end_calls(step, node, at);
-        self.nodes.remove_addresses(&mut self.registrations, node);
+        self.nodes.remove_addresses(node);
         self.nodes.records.remove(&node);
         self.nodes.leases.remove(&node);
         self.nodes.close_window(node);
@@ -79,11 +79,11 @@ pub(crate) fn on_node_lost(
     lost: &[BindingRow],
 ) {
     state.registrations.shorten_bindings_at(&state.nodes, node, step.now);
-    state.nodes.fail_over_addresses(&mut state.registrations, step, node);
+    state.nodes.fail_over_addresses(step, node);
     state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, lost);
     state.fail_over_calls(step, node, at, exit_confirmed);
     for row in lost {
-        state.registrations.drop_binding(&state.nodes, step, row, UnbindReason::ConnectionLost);
+        state.registrations.drop_binding(step, row, UnbindReason::ConnectionLost);
     }
 }
 

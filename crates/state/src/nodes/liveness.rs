@@ -8,7 +8,7 @@ use crate::bounds;
 use crate::ids::{NodeEpoch, NodeId};
 use crate::nodes::Nodes;
 use crate::outcome::Refusal;
-use crate::registrations::{Flow, Transport};
+use crate::registrations::{Flow, FlowEntry};
 
 impl Nodes {
     /// The proposing node, if it has announced this incarnation, `epoch` is its current epoch, and its lease is active.
@@ -57,10 +57,12 @@ impl Nodes {
 
     /// The node that currently serves a flow. UDP datagrams to a service address reach the address's holder.
     pub fn holder_of(&self, flow: &Flow) -> NodeId {
-        let address = (flow.transport == Transport::Udp)
-            .then(|| self.service_addresses.get(&flow.local.ip()))
-            .flatten();
-        address.map_or(flow.node, |address| address.holder)
+        self.holder_at(flow.entry())
+    }
+
+    pub(crate) fn holder_at(&self, entry: FlowEntry) -> NodeId {
+        let address = entry.address.and_then(|address| self.service_addresses.get(&address));
+        address.map_or(entry.node, |address| address.holder)
     }
 
     /// Whether the node that serves a flow holds a lease.

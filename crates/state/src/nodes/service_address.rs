@@ -15,13 +15,11 @@ use crate::event::{AddressMove, EventKind};
 use crate::ids::*;
 use crate::nodes::{NodeRecord, Nodes, ServiceAddress};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::Registrations;
 
 impl Nodes {
     pub(crate) fn serve_sip(
         &mut self,
         calls: &Calls,
-        registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         node_epoch: NodeEpoch,
         addresses: &[IpAddr],
@@ -44,7 +42,7 @@ impl Nodes {
         for address in addresses {
             self.service_addresses.entry(*address).or_insert(ServiceAddress { home: node, holder: node });
         }
-        self.return_addresses(calls, registrations, step, node);
+        self.return_addresses(calls, step, node);
         if !addresses.is_empty() {
             let is_left =
                 |_, known: &ServiceAddress| self.is_down(known.holder) && self.share_a_site(known.home, node);
@@ -52,50 +50,32 @@ impl Nodes {
                 self.move_address(step, address, node);
             }
         }
-        registrations.recount_bindings(self);
         step.event(None, EventKind::NodeServing(node));
         Ok(Reply::Done)
     }
 
     /// Moves the addresses of a drained node to a node of the same site that accepts calls, if there is one.
-    pub(crate) fn drain_addresses(
-        &mut self,
-        calls: &Calls,
-        registrations: &mut Registrations,
-        step: &mut ApplyStep<'_>,
-        node: NodeId,
-    ) {
+    pub(crate) fn drain_addresses(&mut self, calls: &Calls, step: &mut ApplyStep<'_>, node: NodeId) {
         if !self.is_node_draining(calls, node) {
             return;
         }
-        let held = self.addresses_where(|_, known| known.holder == node);
-        for address in &held {
+        for address in self.addresses_where(|_, known| known.holder == node) {
             if let Some(successor) =
-                self.address_successor(*address, node).filter(|successor| self.takes_calls(*successor))
+                self.address_successor(address, node).filter(|successor| self.takes_calls(*successor))
             {
-                self.move_address(step, *address, successor);
+                self.move_address(step, address, successor);
             }
-        }
-        if !held.is_empty() {
-            registrations.recount_bindings(self);
         }
     }
 
     /// Returns a node's own addresses to it, unless it is drained and a live node holds them.
-    pub(crate) fn return_addresses(
-        &mut self,
-        calls: &Calls,
-        registrations: &mut Registrations,
-        step: &mut ApplyStep<'_>,
-        node: NodeId,
-    ) {
+    pub(crate) fn return_addresses(&mut self, calls: &Calls, step: &mut ApplyStep<'_>, node: NodeId) {
         for address in self.addresses_where(|_, known| known.home == node) {
             let holder = self.service_addresses.get(&address).map(|known| known.holder);
             if !self.is_node_draining(calls, node) || holder.is_none_or(|holder| !self.is_live(holder)) {
                 self.move_address(step, address, node);
             }
         }
-        registrations.recount_bindings(self);
     }
 
     fn is_node_draining(&self, calls: &Calls, node: NodeId) -> bool {
@@ -105,25 +85,16 @@ impl Nodes {
 
     /// Fails over the addresses that a lost node held. If the site has no candidate, they wait for the next node that
     /// starts serving.
-    pub(crate) fn fail_over_addresses(
-        &mut self,
-        registrations: &mut Registrations,
-        step: &mut ApplyStep<'_>,
-        node: NodeId,
-    ) {
-        let held = self.addresses_where(|_, known| known.holder == node);
-        for address in &held {
-            if let Some(successor) = self.address_successor(*address, node) {
-                self.move_address(step, *address, successor);
+    pub(crate) fn fail_over_addresses(&mut self, step: &mut ApplyStep<'_>, node: NodeId) {
+        for address in self.addresses_where(|_, known| known.holder == node) {
+            if let Some(successor) = self.address_successor(address, node) {
+                self.move_address(step, address, successor);
             }
-        }
-        if !held.is_empty() {
-            registrations.recount_bindings(self);
         }
     }
 
     /// Deletes the addresses of a removed node, and returns those that it held for others to their homes.
-    pub(crate) fn remove_addresses(&mut self, registrations: &mut Registrations, node: NodeId) {
+    pub(crate) fn remove_addresses(&mut self, node: NodeId) {
         for address in self.addresses_where(|_, known| known.home == node) {
             self.service_addresses.remove(&address);
         }
@@ -132,7 +103,6 @@ impl Nodes {
                 known.holder = known.home;
             }
         }
-        registrations.recount_bindings(self);
     }
 
     /// Selects the next holder among the live nodes of the address's site that have service addresses. Prefers a node
@@ -195,7 +165,6 @@ impl Nodes {
     pub(crate) fn drain(
         &mut self,
         calls: &Calls,
-        registrations: &mut Registrations,
         step: &mut ApplyStep<'_>,
         node: NodeId,
         on: bool,
@@ -211,8 +180,8 @@ impl Nodes {
             step.event(None, EventKind::NodeDraining(node, on));
         }
         match on {
-            true => self.drain_addresses(calls, registrations, step, node),
-            false => self.return_addresses(calls, registrations, step, node),
+            true => self.drain_addresses(calls, step, node),
+            false => self.return_addresses(calls, step, node),
         }
         Ok(Reply::Done)
     }
@@ -333,8 +302,8 @@ mod tests {
         assert_eq!(
             (
                 state.registrations.bindings().clone(),
-                state.registrations.bindings_at(NodeId(1)),
-                state.registrations.bindings_at(NodeId(2))
+                state.registrations.bindings_at(&state.nodes, NodeId(1)),
+                state.registrations.bindings_at(&state.nodes, NodeId(2))
             ),
             (before, 0, 1)
         );

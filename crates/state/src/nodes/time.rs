@@ -11,7 +11,7 @@ use crate::tables::State;
 
 impl State {
     pub(crate) fn tick(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
-        self.registrations.expire_bindings(&self.nodes, step);
+        self.registrations.expire_bindings(step);
         self.registrations.shorten_orphans(&self.nodes, step.now);
         self.nodes.expire_keys(step);
         crate::shares::expire_tokens(self, step);

@@ -53,7 +53,7 @@ fn a_push_binding_outlives_its_binding_until_it_expires_itself() {
     cluster
         .state
         .registrations
-        .take_binding(&cluster.state.nodes, &(ACME, "101".into(), BindingKey::Contact("sip:a".into())))
+        .take_binding(&(ACME, "101".into(), BindingKey::Contact("sip:a".into())))
         .unwrap();
     assert_eq!(cluster.tokens(), ["one"]);
     assert!(
@@ -143,7 +143,7 @@ fn from_version_5_a_sleeping_phone_keeps_its_place_in_the_limit_of_registrations
         for contact in ["sip:a", "sip:a", "sip:b"] {
             cluster.register(contact, "one");
             let row = (ACME, "101".into(), BindingKey::Contact(contact.into()));
-            cluster.state.registrations.take_binding(&cluster.state.nodes, &row).unwrap();
+            cluster.state.registrations.take_binding(&row).unwrap();
         }
         let Command::Bind { binding, .. } = bind("102", 1) else { panic!("not a Bind") };
         let commands = [PushAction::Register(Box::new(binding), address("two")).into(), bind("102", 1)];

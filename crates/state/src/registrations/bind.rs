@@ -46,7 +46,7 @@ impl State {
         };
         let since = former.as_ref().map_or(step.now, |former| former.since);
         let binding = Binding { spec, revision: Revision(step.position), since };
-        self.registrations.put_binding(&self.nodes, row, binding.clone());
+        self.registrations.put_binding(row, binding.clone());
         self.distribute_calls(step, requested.tenant);
         match former {
             None => step.event(Some(requested.tenant), EventKind::RegistrationAdded(Box::new(binding))),
@@ -74,19 +74,13 @@ impl Registrations {
         if current != revision {
             return Err(Refusal::StaleRevision { current });
         }
-        self.drop_binding(nodes, step, row, reason);
+        self.drop_binding(step, row, reason);
         Ok(Reply::Done)
     }
 
     /// Removes a binding, if it exists, and emits `registration.removed`.
-    pub(crate) fn drop_binding(
-        &mut self,
-        nodes: &Nodes,
-        step: &mut ApplyStep<'_>,
-        row: &BindingRow,
-        reason: UnbindReason,
-    ) {
-        if let Some(binding) = self.take_binding(nodes, row) {
+    pub(crate) fn drop_binding(&mut self, step: &mut ApplyStep<'_>, row: &BindingRow, reason: UnbindReason) {
+        if let Some(binding) = self.take_binding(row) {
             step.event(Some(row.0), EventKind::RegistrationRemoved(Box::new(binding), reason));
         }
     }
@@ -154,7 +148,7 @@ pub(crate) fn check_binding(requested: &NewBinding) -> Result<(), Refusal> {
 }
 
 impl Registrations {
-    pub(crate) fn expire_bindings(&mut self, nodes: &Nodes, step: &mut ApplyStep<'_>) {
+    pub(crate) fn expire_bindings(&mut self, step: &mut ApplyStep<'_>) {
         for _ in 0..EXPIRED_PER_TICK_MAX {
             let Some(((expires, tenant, number, key), ())) = self.expiries.get_min().cloned() else {
                 return;
@@ -162,7 +156,7 @@ impl Registrations {
             if expires > step.now {
                 return;
             }
-            match self.take_binding(nodes, &(tenant, number.clone(), key.clone())) {
+            match self.take_binding(&(tenant, number.clone(), key.clone())) {
                 Some(binding) => {
                     let removed = EventKind::RegistrationRemoved(Box::new(binding), UnbindReason::Expired);
                     step.event(Some(tenant), removed);

@@ -70,7 +70,19 @@ pub struct Flow {
     pub connection: u64,
 }
 
+/// Where a flow enters the cluster: all that decides which node serves it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct FlowEntry {
+    pub(crate) node: NodeId,
+    /// The address to which datagrams are sent. A connection has none, because it cannot move.
+    pub(crate) address: Option<std::net::IpAddr>,
+}
+
 impl Flow {
+    pub(crate) fn entry(&self) -> FlowEntry {
+        FlowEntry { node: self.node, address: (!self.is_connection()).then(|| self.local.ip()) }
+    }
+
     /// Whether the flow is connection-oriented, and so ends when its node fails.
     pub fn is_connection(&self) -> bool {
         self.transport != Transport::Udp

@@ -17,7 +17,7 @@ impl Registrations {
 
     /// Shortens the bindings of all nodes that are down, in one slice.
     pub(crate) fn shorten_orphans(&mut self, nodes: &Nodes, now: ClusterTime) {
-        if self.per_node.keys().any(|node| nodes.is_down(*node)) {
+        if self.per_entry.keys().any(|entry| nodes.is_down(nodes.holder_at(*entry))) {
             self.shorten_slice(nodes, now, |holder| nodes.is_down(holder));
         }
     }
@@ -31,7 +31,7 @@ impl Registrations {
             .collect();
         for (row, mut binding) in shortened {
             binding.spec.expires = binding.spec.expiry_without_refresh(now);
-            self.put_binding(nodes, row, binding);
+            self.put_binding(row, binding);
         }
     }
 }
@@ -54,7 +54,7 @@ mod tests {
         let (row, binding) = state.registrations.bindings.iter().next().unwrap();
         let mut many = Registrations::default();
         for nth in 0..3 * SLICE {
-            many.put_binding(&state.nodes, (row.0, nth.to_string(), row.2.clone()), binding.clone());
+            many.put_binding((row.0, nth.to_string(), row.2.clone()), binding.clone());
         }
         let shortened = |many: &Registrations| {
             many.bindings.values().filter(|one| one.spec.expires <= ClusterTime(70_000)).count()

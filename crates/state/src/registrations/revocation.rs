@@ -80,7 +80,7 @@ impl Registrant {
 
     /// Removes the bindings that the change has left without credentials.
     pub(crate) fn unbind_revoked(&self, state: &mut State, step: &mut ApplyStep<'_>) {
-        let State { common, nodes, push, registrations, .. } = state;
+        let State { common, push, registrations, .. } = state;
         let common: &Common = common;
         let is_revoked = |spec: &NewBinding| self.holder.has_revoked(common, spec);
         for number in &self.numbers {
@@ -93,7 +93,7 @@ impl Registrant {
             let rows: Vec<BindingRow> =
                 revoked.map(|one| (self.tenant, number.clone(), one.spec.key.clone())).collect();
             for row in rows {
-                registrations.drop_binding(nodes, step, &row, UnbindReason::Removed);
+                registrations.drop_binding(step, &row, UnbindReason::Removed);
             }
         }
     }
@@ -106,7 +106,7 @@ pub(crate) fn keep_valid_bindings(
     step: &mut ApplyStep<'_>,
     tenant: TenantId,
 ) {
-    let State { common, nodes, push, registrations, .. } = state;
+    let State { common, push, registrations, .. } = state;
     let common: &Common = common;
     let is_valid = |spec: &NewBinding| {
         let former = before
@@ -119,7 +119,7 @@ pub(crate) fn keep_valid_bindings(
     };
     let own = before.registrations.bindings().range((tenant, String::new(), BindingKey::FIRST)..);
     for (row, binding) in own.take_while(|(row, _)| row.0 == tenant).filter(|(_, one)| is_valid(&one.spec)) {
-        registrations.put_binding(nodes, row.clone(), Binding::clone(binding));
+        registrations.put_binding(row.clone(), Binding::clone(binding));
     }
     push.copy_push_bindings(&before.push, tenant, is_valid);
     step.effects.retain(|effect| match effect {

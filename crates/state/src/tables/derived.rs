@@ -80,7 +80,6 @@ impl State {
         self.trash.reindex();
         self.nodes.reindex();
         self.registrations.reindex();
-        self.registrations.recount_bindings(&self.nodes);
         self.calls.reindex(&mut self.trunks);
         self.billing.clear_reservations();
         self.queues.clear_index();
