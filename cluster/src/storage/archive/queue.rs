@@ -36,6 +36,8 @@ struct QueueState {
 pub(crate) struct WriteBatch {
     /// The records of each Raft log entry, in order.
     pub(crate) appends: Vec<Vec<PendingRecord>>,
+    /// The size of all `appends`.
+    pub(super) bytes: usize,
     /// Callers waiting until these records are durable.
     pub(crate) syncs: Vec<oneshot::Sender<Result<(), String>>>,
     pub(crate) tasks: Vec<Task>,
@@ -53,19 +55,23 @@ const BATCH_DELAY: Duration = Duration::from_millis(200);
 const BATCH_FULL: usize = 512;
 /// `apply` blocks when the records of this many log entries are queued.
 const QUEUED_MAX: usize = 4096;
+/// Records of this size are written at once, and block further ones. One append that was fetched from a peer has
+/// megabytes, and the network can be faster than the index.
+const QUEUED_BYTES_MAX: usize = 32 * 1024 * 1024;
 
 impl Queue {
     /// Adds the records of one log entry. Blocks while the queue is full.
     pub(crate) fn push(&self, written: Vec<PendingRecord>) -> Result<(), Closed> {
-        let full = |state: &mut QueueState| state.batch.appends.len() >= QUEUED_MAX && !state.closed;
+        let full = |state: &mut QueueState| state.batch.is_full() && !state.closed;
         let state = self.has_space.wait_while(self.lock(), full);
         let mut state = state.unwrap_or_else(PoisonError::into_inner);
         if state.closed {
             return Err(Closed);
         }
         let was_empty = state.batch.is_empty();
+        state.batch.bytes += written.iter().map(|record| record.stored.0.len()).sum::<usize>();
         state.batch.appends.push(written);
-        state.urgent |= state.batch.appends.len() >= BATCH_FULL;
+        state.urgent |= state.batch.appends.len() >= BATCH_FULL || state.batch.is_full();
         if was_empty || state.urgent {
             self.wake();
         }
@@ -158,6 +164,10 @@ impl Queue {
 }
 
 impl WriteBatch {
+    fn is_full(&self) -> bool {
+        self.appends.len() >= QUEUED_MAX || self.bytes >= QUEUED_BYTES_MAX
+    }
+
     fn is_empty(&self) -> bool {
         self.appends.is_empty() && self.syncs.is_empty() && self.tasks.is_empty() && self.stop.is_none()
     }
@@ -167,6 +177,10 @@ impl WriteBatch {
 mod tests {
     use std::sync::Arc;
 
+    use tandem_state::archive::Stream;
+
+    use super::super::index::IndexKey;
+    use super::super::record::StoredRecord;
     use super::*;
 
     #[test]
@@ -178,6 +192,28 @@ mod tests {
         queue.sync(reply).unwrap();
         let batch = queue.take();
         assert_eq!((batch.appends.len(), batch.syncs.len(), batch.stop.is_some()), (2, 1, false));
+    }
+
+    #[test]
+    fn large_appends_are_taken_in_batches_of_bounded_size() {
+        const PARTS: usize = 12;
+        let queue = Arc::new(Queue::default());
+        let fetch = std::thread::spawn({
+            let queue = Arc::clone(&queue);
+            move || {
+                for _ in 0..PARTS {
+                    let stored = StoredRecord(vec![0; QUEUED_BYTES_MAX / 4]);
+                    let record = PendingRecord { stream: Stream::Audit, key: IndexKey::Audit, stored };
+                    queue.push(vec![record]).unwrap();
+                }
+            }
+        });
+        let mut taken = Vec::new();
+        while taken.iter().sum::<usize>() < PARTS {
+            taken.push(queue.take().appends.len());
+        }
+        fetch.join().unwrap();
+        assert!(taken.iter().all(|parts| *parts <= 4), "{taken:?}");
     }
 
     #[test]

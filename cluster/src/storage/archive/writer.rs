@@ -69,7 +69,7 @@ impl Writer {
     }
 
     fn write_batch(&mut self, round: WriteBatch) -> Option<oneshot::Sender<()>> {
-        let WriteBatch { appends, syncs, tasks, stop } = round;
+        let WriteBatch { appends, syncs, tasks, stop, .. } = round;
         let count = appends.len() as u64;
         let result = self.write(appends, !syncs.is_empty() || stop.is_some()).map_err(|e| e.to_string());
         if let Err(why) = &result {
