@@ -555,6 +555,10 @@ const RAFT: &[Metric] = &[
 const STORAGE: &[Metric] = &[
     gauge("tandem_disk_free_bytes", "Free space on the disk of this node's data directory."),
     gauge(
+        "tandem_disk_full_in_seconds",
+        "The time until that disk has only its reserve of 2 GB, at the growth of the last four weeks. `+Inf` without a forecast.",
+    ),
+    gauge(
         "tandem_storage_trouble",
         "1 while this node's disk is in the state `kind`, otherwise 0. `kind` is `slow`, `full` or \
          `failing`.",

@@ -5,6 +5,7 @@ pub(crate) mod damage;
 pub mod disk;
 pub(crate) mod fetch;
 pub(crate) mod files;
+pub(crate) mod growth;
 pub(crate) mod health;
 pub(crate) mod segment;
 pub(crate) mod thread;

@@ -11,6 +11,7 @@ use crate::diagnostics::reconciliation::ReconciliationResult;
 use crate::leadership::clock::wall_s;
 use crate::node::Node;
 use crate::storage::files::{DiskSpace, RESERVE};
+use crate::storage::growth::Growth;
 
 /// A feed is behind if its next CDR is older than this.
 const FEED_DELAY_MAX_MS: u64 = 5 * 60_000;
@@ -41,6 +42,11 @@ pub(crate) fn books(node: &str, result: &ReconciliationResult) -> Option<Alert> 
 fn disk_space(node: &Node) -> Option<Alert> {
     let (name, space) = (&node.record.name, DiskSpace::of(&node.data).ok()?);
     metrics::gauge!("tandem_disk_free_bytes").set(space.free as f64);
+    let mut growth = Growth::load(&node.data);
+    if let Err(error) = growth.record(&node.data, space, wall_s()) {
+        tracing::debug!(%error, "cannot store today's sample of the used disk space");
+    }
+    metrics::gauge!("tandem_disk_full_in_seconds").set(growth.forecast(space).seconds());
     let is_at_reserve = space.free <= RESERVE;
     let effect = match (node.is_witness(), is_at_reserve) {
         (true, _) => "",

@@ -6,13 +6,17 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use super::{Finding, Level};
+use crate::leadership::clock::wall_s;
 use crate::storage::files::{DiskSpace, RESERVE};
+use crate::storage::growth::{Forecast, Growth};
 
 const FLUSH_GOOD: Duration = Duration::from_millis(20);
 /// A flush this slow uses up the whole p99 target for commit latency.
 const FLUSH_BAD: Duration = Duration::from_millis(250);
 /// The measurement of the disk starts no flush after half of this time, and a disk that hangs is reported after it.
 const DISK_TIMEOUT: Duration = Duration::from_secs(3);
+/// The time that an operator gets to enlarge a disk.
+const FULL_NOTICE_DAYS: u64 = 30;
 /// Each call uses two sockets, and each TCP phone one.
 const FILES_GOOD: u64 = 65_536;
 /// The limit on open files that the packaged systemd unit sets.
@@ -65,7 +69,7 @@ fn flush(took: &io::Result<Vec<Duration>>) -> Finding {
 
 fn space(data: &Path) -> Finding {
     match DiskSpace::of(data) {
-        Ok(space) => evaluate_space(space),
+        Ok(space) => evaluate_space(space, Growth::load(data).forecast(space)),
         Err(error) => Finding::bad(
             "disk space",
             Level::Failure,
@@ -75,13 +79,14 @@ fn space(data: &Path) -> Finding {
     }
 }
 
-fn evaluate_space(space @ DiskSpace { free, total }: DiskSpace) -> Finding {
+fn evaluate_space(space @ DiskSpace { free, total }: DiskSpace, forecast: Forecast) -> Finding {
     let what = format!("{:.1} of {:.1} GB free", free as f64 / 1e9, total as f64 / 1e9);
     let todo = "free up space or enlarge the data directory's disk: below 2 GB a node stores no recordings or voicemail";
     if free <= RESERVE {
         return Finding::bad("disk space", Level::Failure, what, todo);
     }
-    if space.is_low() {
+    let what = format!("{what}; {}", forecast.describe(wall_s()));
+    if space.is_low() || matches!(forecast, Forecast::In { days, .. } if days <= FULL_NOTICE_DAYS) {
         return Finding::bad("disk space", Level::Warning, what, todo);
     }
     Finding::ok("disk space", what)
@@ -132,10 +137,18 @@ mod tests {
         assert_eq!(
             levels(
                 [(50 * gb, 100 * gb), (24 * gb, 271 * gb), (5 * gb, 100 * gb), (2 * gb, 8 * gb)]
-                    .map(|(free, total)| evaluate_space(DiskSpace { free, total }))
+                    .map(|(free, total)| evaluate_space(DiskSpace { free, total }, Forecast::Unknown))
             ),
             [Level::Ok, Level::Ok, Level::Warning, Level::Failure]
         );
+    }
+
+    #[test]
+    fn a_disk_that_is_full_within_a_month_is_a_warning() {
+        let space = DiskSpace { free: 500_000_000_000, total: 1_000_000_000_000 };
+        let found = [31, 30].map(|days| evaluate_space(space, Forecast::In { days, bytes_per_day: 1 }));
+        assert!(found.iter().all(|one| one.what.contains("will be full on 2")), "{found:?}");
+        assert_eq!(levels(found), [Level::Ok, Level::Warning]);
     }
 
     #[test]
