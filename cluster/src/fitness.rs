@@ -1,7 +1,7 @@
 //! A node is healthy if callers get calls through it, and not because its peers reach it.
 //!
-//! A node has a *call fault* while its public link is down, while no peer reaches its public addresses ([`probes`]), or
-//! while its disk is too slow to keep a lease.
+//! A node has a *call fault* while its public link is down, while it can open no socket, while no peer reaches its public
+//! addresses ([`probes`]), or while its disk is too slow to keep a lease.
 //!
 //! It then *steps back*, unless no other node is better off: it gives up its lease, so that its calls and service
 //! addresses move as after a partition, and its leadership. It still votes.

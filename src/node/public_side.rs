@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use pnet_datalink::NetworkInterface;
+use rustix::io::Errno;
 use tandem_actors::{SIP_PROBE, Services};
 use tandem_cluster::{Cluster, Probe};
 use tokio::net::UdpSocket;
@@ -33,14 +34,26 @@ async fn watch_links(cluster: Cluster, config: Config) {
         Mover::Command(_) => None,
     });
     let mut links = Links { addresses: addresses.collect(), service, seen: BTreeSet::new() };
-    while !links.addresses.is_empty() || links.service.is_some() {
-        // Without a free descriptor the list is empty, which says nothing about the links.
-        let interfaces = tokio::task::spawn_blocking(pnet_datalink::interfaces).await.unwrap_or_default();
-        if !interfaces.is_empty() {
-            cluster.set_link_fault(links.fault(&interfaces));
+    loop {
+        let lack = lack_of_sockets();
+        if lack.is_some() || (links.addresses.is_empty() && links.service.is_none()) {
+            cluster.set_link_fault(lack);
+        } else {
+            // Without a free descriptor the list is empty, which says nothing about the links.
+            let interfaces = tokio::task::spawn_blocking(pnet_datalink::interfaces).await.unwrap_or_default();
+            if !interfaces.is_empty() {
+                cluster.set_link_fault(links.fault(&interfaces));
+            }
         }
         tokio::time::sleep(LINK_INTERVAL).await;
     }
+}
+
+/// At the process's or the machine's limit on open files, a node gets no RTP socket and accepts no connection.
+fn lack_of_sockets() -> Option<String> {
+    let error = std::os::unix::net::UnixDatagram::unbound().err()?;
+    matches!(Errno::from_io_error(&error), Some(Errno::MFILE | Errno::NFILE))
+        .then(|| format!("it cannot open a socket ({error})"))
 }
 
 /// The addresses and the interface that calls need.

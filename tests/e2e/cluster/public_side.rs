@@ -4,6 +4,7 @@ use std::net::SocketAddrV4;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
+use rustix::process::{Pid, Resource, Rlimit, getrlimit, prlimit};
 use serde_json::json;
 use tandem_state::alerts::AlertKind;
 
@@ -112,6 +113,27 @@ fn a_leader_that_loses_its_public_link_hands_over_its_calls_and_leadership_until
         await_cleared(&demo, other, AlertKind::PublicAddressUnreachable);
         eventually(SOON, "the node is ready", || (readiness(&demo, node).0 == 200).then_some(()));
         assert_eq!(demo.metric(node, "tandem_node_step_backs_total"), Some(1.0));
+    });
+}
+
+#[test]
+fn a_node_at_its_limit_on_open_files_hands_over_its_calls_until_the_limit_is_raised() {
+    isolated(|| {
+        let demo = start_cluster();
+        let _call = call_at(&demo, 2);
+        let worker = Pid::from_raw(demo.pid(2).try_into().expect("a pid"));
+        let low = Rlimit { current: Some(8), ..getrlimit(Resource::Nofile) };
+        let former = prlimit(worker, Resource::Nofile, low).expect("a lower limit");
+        await_moved(&demo, 2, Instant::now());
+        let alert = await_raised(&demo, 1, AlertKind::PublicAddressUnreachable);
+        assert!(
+            alert["message"].to_string().contains("cannot open a socket (Too many open files"),
+            "{alert}"
+        );
+
+        prlimit(worker, Resource::Nofile, former).expect("the former limit");
+        await_cleared(&demo, 1, AlertKind::PublicAddressUnreachable);
+        eventually(SOON, "the node is ready", || (readiness(&demo, 2).0 == 200).then_some(()));
     });
 }
 
