@@ -68,7 +68,7 @@ export function Locations() {
   const save = (values: LocationValues, isNew: boolean) => {
     const name = values.name ?? toKey(values.display_name ?? "");
     const display_name = toDisplayName(name, values.display_name ?? "");
-    const body: LocationValues = { ...values, name, display_name, confirmedStreet: undefined };
+    const body: LocationValues = { ...values, name, display_name, confirmedStreet: undefined, copiedStreet: undefined };
     const request = { path: { tenant, key: name }, body };
     return isNew ? api.create(LOCATION, request, "display_name") : api.put(LOCATION, request);
   };

@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import { once } from "node:events";
-import type { Page } from "@playwright/test";
+import type { Locator, Page } from "@playwright/test";
 import { SIP_PASSWORD, type Schemas, TANDEM_URL, choose, expect, phoneText, test as base, unique } from "../fixtures";
 import { pageFaults, settled } from "../support/inspect";
 import { LOOPBACK, freePort, startSipp } from "./sipp";
@@ -119,6 +119,43 @@ test("a changed street is saved only after its parts are confirmed", async ({ pa
   await dialog.getByRole("button", { name: "Street in parts" }).click();
   await dialog.getByRole("button", { name: "Remove the parts" }).click();
   expect(await savedParts()).toBeUndefined();
+});
+
+test("the form shows how a street is split, and copies the parts", async ({ page, api, logIn, office }) => {
+  const { tenant, url, leeds } = office;
+  const dialog = page.getByRole("dialog");
+  const field = (name: string): Locator => dialog.getByRole("textbox", { name, exact: true });
+  const guess = dialog.getByRole("group", { name: "An emergency call sends the street as" });
+  const stored = (): Promise<Schemas["Location"]> => api.get(`${url}/locations/leeds`);
+  const submit = (): Promise<void> => dialog.getByRole("button", { name: "Save" }).click();
+  await api.put(`${url}/locations/leeds`, { callback: leeds, address: ADDRESS });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/emergency` });
+  await page.getByRole("button", { name: "leeds" }).click();
+  await field("Street").fill("Rose Cottage");
+  await expect(guess).toContainText("No house number was found");
+
+  await page.route(/street-parts\?street=9/, (route) => route.fulfill({ status: 500 }));
+  await field("Street").fill("9 Park Row");
+  await expect(dialog).toContainText("You can still save");
+  await submit();
+  await expect(dialog).toBeHidden();
+  expect((await stored()).address?.street).toBe("9 Park Row");
+
+  await page.getByRole("button", { name: "leeds" }).click();
+  await field("Street").fill("Unit 5, 20a Mill Lane");
+  await expect(guess).toContainText("House number20Number suffixaStreet nameMill LaneRest of the lineUnit 5");
+  await guess.getByRole("button", { name: "Correct these parts" }).click();
+  await expect(guess).toBeHidden();
+  await expect(field("House number")).toHaveValue("20");
+  await field("Street").fill("Unit 5, 22a Mill Lane");
+  await submit();
+  await expect(dialog).toContainText("The street has changed");
+  await field("House number").fill("22");
+  await dialog.getByRole("checkbox", { name: "These parts match" }).check();
+  await submit();
+  await expect(dialog).toBeHidden();
+  const parts = { house_number: "22", house_suffix: "a", road: "Mill Lane", unit: "Unit 5" };
+  expect((await stored()).street_parts).toMatchObject(parts);
 });
 
 test("an extension and a desk phone get and lose a location, and the route tester shows it", async ({
