@@ -42,6 +42,36 @@ test("an operator adds a trunk from a preset and sees it register", async ({ pag
   });
 });
 
+test("an operator chooses, keeps and removes a TLS trunk's client certificate", async ({ page, api, logIn }) => {
+  const [name, host] = [unique("trunk"), `${LOOPBACK}:${await freePort()}`];
+  const url = `/v1/trunks/${name}`;
+  const field = page.getByRole("combobox", { name: "Client certificate" });
+  const proxy = page.getByRole("textbox", { name: "SIP proxy" });
+  const saved = async (): Promise<string | undefined> => {
+    await page.getByRole("button", { name: "Save" }).click();
+    await expect(page.getByRole("link", { name: "Edit" })).toBeVisible();
+    return (await api.get<Schemas["Trunk"]>(url)).client_certificate ?? undefined;
+  };
+  await api.put(url, { proxy: `sip:${host}` });
+  await logIn("operator", { path: `/trunks/${name}/edit` });
+  await expect(proxy).toBeVisible();
+  await expect(field).toBeHidden();
+  await proxy.fill(`sip:${host};transport=tls`);
+  await choose(page, "Client certificate", "No certificate");
+  expect(await saved()).toBe("none");
+
+  await api.put(url, { proxy: `sips:${host}`, client_certificate: "sbc.example.com" });
+  await page.goto(`/trunks/${name}/edit`);
+  await expect(field).toHaveValue("sbc.example.com");
+  await page.getByRole("textbox", { name: "Channels" }).fill("10");
+  expect(await saved()).toBe("sbc.example.com");
+
+  await page.getByRole("link", { name: "Edit" }).click();
+  await choose(page, "Client certificate", /^Default/);
+  expect(await saved()).toBeUndefined();
+  await api.delete(url);
+});
+
 /** Tandem does not recognise the header of the prices, and refuses to guess whether "Tax" changes them. */
 const SHEET = `Destination,Dial code,Wholesale A,Increment,Tax
 Germany,49,0.028,60/1,0.19

@@ -31,10 +31,11 @@ export function validate(trunk: Trunk, saved?: Trunk): FormErrors {
 
 /** Leaves out the groups of settings that the user has emptied. */
 export function toBody(trunk: Trunk, isNew = false): Trunk {
-  const { name, preset, teams, proxy, backup_proxies, from, options_ping } = trunk;
+  const { name, preset, teams, proxy, backup_proxies, from, options_ping, client_certificate } = trunk;
   if (preset === "teams") {
     // The server fills in Microsoft's values where a new trunk has none. It keeps omitted emergency settings.
-    const changed = { options_ping, emergency_preferred: false, emergency_location: "none" as const };
+    const emergency = { emergency_preferred: false, emergency_location: "none" as const };
+    const changed = { options_ping, client_certificate, ...emergency };
     return { name, preset, teams, proxy, backup_proxies, from, ...(!isNew && changed) };
   }
   const hasHours = trunk.hours?.open?.length || trunk.hours?.holidays?.length;

@@ -5,6 +5,7 @@ import { FieldRow, NumberField, PickerField, SecretField, Section } from "../../
 import { SwitchField, TagsField, TextField, useField } from "../../kit";
 import { DtmfTonesSwitch } from "../../pbx/DtmfTonesSwitch";
 import { NameField, PrefixesField } from "../fields";
+import { ClientCertificateField } from "./ClientCertificateField";
 import type { Trunk } from "./model";
 import { PresetCards } from "./PresetCards";
 import { CODECS } from "./presets";
@@ -44,6 +45,7 @@ export function ConnectionSection({ isNew }: { isNew?: boolean }) {
           <TagsField name="backup_proxies" label="Backup proxies" description="Tried in order if the proxy fails." />
         )}
       </FieldRow>
+      <ClientCertificateField />
     </Section>
   );
 }

@@ -7,6 +7,7 @@ import { sentence, useField } from "../../kit";
 import { tenantName } from "../../kit/names";
 import { NationalCloud } from "../../microsoft/NationalCloud";
 import { NameField } from "../fields";
+import { ClientCertificateField } from "./ClientCertificateField";
 import type { Trunk } from "./model";
 
 function HostFields({ isNew }: { isNew?: boolean }) {
@@ -58,7 +59,10 @@ export function TeamsSection({ isNew }: { isNew?: boolean }) {
           <HostFields isNew />
         </NationalCloud>
       ) : (
-        <HostFields />
+        <>
+          <HostFields />
+          <ClientCertificateField isAlwaysTls />
+        </>
       )}
     </Section>
   );
