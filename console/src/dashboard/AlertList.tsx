@@ -1,4 +1,4 @@
-import { Code } from "@mantine/core";
+import { Code, Text } from "@mantine/core";
 import { ShieldCheck } from "lucide-react";
 import { useState } from "react";
 import { useSession } from "../api";
@@ -15,6 +15,11 @@ const runbookCommand = ({ runbook }: Alert) =>
 const details = (alert: Alert) => (
   <>
     {withCode(alert.message)}
+    {!!alert.hold_minutes && (
+      <Text size="xs" c="dimmed" mt={4}>
+        Stays listed for {alert.hold_minutes} min after it last happened, even if the cause is fixed.
+      </Text>
+    )}
     <Handling alert={alert} />
   </>
 );

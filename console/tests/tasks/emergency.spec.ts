@@ -230,6 +230,7 @@ test("the alert of a failed emergency call leads to the call", async ({ page, ap
   await logIn("operator", { path: "/alerts" });
   const alert = page.getByRole("row", { name: tenant }).filter({ hasText: "Emergency call failed" });
   await expect(alert).toContainText("tandem runbook emergency-call");
+  await expect(alert).toContainText(/Stays listed for \d+ min/);
   await alert.getByRole("link", { name: "Emergency call failed" }).click();
   await expect(page.getByRole("table", { name: "Emergency calls" })).toContainText(
     `900999${phoneText(leeds)}leeds${ADDRESS_LINE}Failed`,
