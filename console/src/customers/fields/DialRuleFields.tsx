@@ -52,7 +52,12 @@ function ServiceNumbers() {
     <>
       <Switch
         label={t("Use the country's service numbers")}
-        description={t("These are public short numbers, such as helplines. Premium-rate ones are left out.")}
+        description={
+          <>
+            {t("These are public short numbers, such as helplines. Premium-rate ones are left out.")}{" "}
+            {t("A customer with a fallback trunk gets none of them: turn this off and list those that it needs.")}
+          </>
+        }
         checked={!own}
         onChange={toggle}
       />
