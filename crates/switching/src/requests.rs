@@ -267,7 +267,10 @@ impl RequestHandler {
         if has_credentials {
             self.challenged.answered(from.ip(), &request.message);
         }
-        let nonces = Nonces { key: &self.config.nonces, used: &mut self.used_nonces, node: ctx.node() };
+        let holder = Some(ctx.view.nodes.holder_of(&request.flow)).filter(|holder| *holder != ctx.node());
+        let entry = holder.filter(|_| is_emergency_invite(ctx, &request.message, &request.flow));
+        let (node, entry) = (ctx.node(), entry.unwrap_or(ctx.node()));
+        let nonces = Nonces { key: &self.config.nonces, used: &mut self.used_nonces, node, entry };
         match authenticate(ctx.view, nonces, ctx.now, from.ip(), &claim) {
             AuthResult::Authenticated(user) => {
                 if claim.uses_sha256() {

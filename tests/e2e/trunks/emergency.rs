@@ -120,8 +120,9 @@ fn apply_and_doctor_warn_when_the_last_trunk_for_emergency_calls_goes() {
 #[test]
 fn another_node_places_the_emergency_call_that_the_carrier_ignores_or_forbids_from_the_first() {
     let demo = Demo::start();
-    let (mut ann, mut psap) = caller_and_psap(&demo, 1);
-    for refusal in [Some(403), None] {
+    let (registered, mut psap) = caller_and_psap(&demo, 1);
+    let unregistered = Phone::new(&demo, &demo.account_of("acme", "102"), 1);
+    for (refusal, mut ann) in [(Some(403), unregistered), (None, registered)] {
         let mut out = ann.call("999");
         let mut first = psap.incoming();
         refusal.into_iter().for_each(|status| psap.answer(&mut first, status, "Forbidden"));

@@ -63,6 +63,8 @@ pub struct Nonces<'a> {
     pub used: &'a mut UsedNonces,
     /// This node. It cannot know whether another node's nonce was already used there.
     pub node: NodeId,
+    /// The node at which the request has arrived: another one for an emergency call that it has passed on.
+    pub entry: NodeId,
 }
 
 /// The capacity for used nonces: several times the number of phones that register at one node within [`NONCE_MS`].
@@ -170,9 +172,8 @@ impl Nonces<'_> {
         from: IpAddr,
         request: &Message,
     ) -> bool {
-        if NonceKey::salt_of(credentials.nonce).map(|salt| salt >> NODE_BITS)
-            == Some(salt(self.node, 0) >> NODE_BITS)
-        {
+        let issuer = NonceKey::salt_of(credentials.nonce).map(|salt| salt >> NODE_BITS);
+        if [self.node, self.entry].iter().any(|node| issuer == Some(salt(*node, 0) >> NODE_BITS)) {
             return true;
         }
         let host = |uri: &str| Uri::parse(uri).ok().map(|uri| uri.host.to_ascii_lowercase());

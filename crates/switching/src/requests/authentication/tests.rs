@@ -44,7 +44,13 @@ fn check_with(used: &mut UsedNonces, request: &Message) -> AuthResult {
 
 fn check_at(state: &State, node: NodeId, used: &mut UsedNonces, request: &Message) -> AuthResult {
     let claim = Claim::of(state, request);
-    authenticate(state, Nonces { key: &key(), used, node }, now(NOW_MS), flow(0).remote.ip(), &claim)
+    authenticate(
+        state,
+        Nonces { key: &key(), used, node, entry: node },
+        now(NOW_MS),
+        flow(0).remote.ip(),
+        &claim,
+    )
 }
 
 fn of_acme(user: &str, password: &str) -> Message {
