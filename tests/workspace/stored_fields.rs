@@ -46,7 +46,7 @@ const FILES: [(&str, &[&str]); 4] = [
 
 /// Each time that the open version stores, by what a step of cluster time does to it.
 const TIMES: [(&str, &[&str]); 2] = [
-    ("`Subject::shift_times` or `config/shift.rs` moves it", &["Silence.until"]),
+    ("`Subject::shift_times` or `config/shift.rs` moves it", &["Silence.until", "EmergencyCall.began"]),
     (
         "it stays, as a record of the past or a date of the calendar",
         &["AlertRecord.raised", "AlertRecord.cleared"],

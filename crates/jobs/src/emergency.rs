@@ -1,7 +1,7 @@
 //! Reports this node's emergency calls: to the Raft log, and by e-mail to the location's contacts. The two do not wait
 //! for each other, so the e-mail goes out without a quorum. The leader sends what a lost node has left.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -12,13 +12,16 @@ use tandem_state::commerce::recipients;
 use tandem_state::config::{Location, User, UserRole};
 use tandem_state::emergency::calls::{KEPT_MS, alerts};
 use tandem_state::emergency::{EmergencyCall, legacy};
-use tandem_state::{CallId, Command, State, TenantId};
+use tandem_state::{CallId, ClusterTime, Command, State, TenantId};
+use tokio::time::Instant;
 
 use crate::TextMail;
 use crate::runner::{Failure, Job};
 
 /// After this time, the leader also sends the e-mails of a call. A duplicate has the same `Message-ID`.
 const ORPHANED_MS: u64 = 20_000;
+/// The e-mail about a failure waits this long for another node to place the call (decision 0158).
+const STAND_IN_WAIT_MS: u64 = 1_500;
 /// The most tasks of one tenant that run at once, so that a flood delays no other tenant's e-mail.
 const PER_TENANT: usize = 4;
 
@@ -35,6 +38,8 @@ pub(crate) struct Reports {
     egress: Egress,
     /// The e-mails that are sent, of the calls in the outbox.
     sent: Mutex<BTreeSet<SentMail>>,
+    /// When this node has first seen the failure of each call in the outbox.
+    failed: Mutex<BTreeMap<CallId, (Instant, ClusterTime)>>,
 }
 
 /// The call, whether it had failed, and the recipient.
@@ -46,11 +51,32 @@ fn sent_mail(call: &EmergencyCall, to: &str) -> SentMail {
 
 impl Reports {
     pub(crate) fn new(egress: &Egress) -> Reports {
-        Reports { cluster: egress.cluster().clone(), egress: egress.clone(), sent: Mutex::default() }
+        let (sent, failed) = Default::default();
+        Reports { cluster: egress.cluster().clone(), egress: egress.clone(), sent, failed }
     }
 
     fn sent(&self) -> MutexGuard<'_, BTreeSet<SentMail>> {
         self.sent.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn failed(&self) -> MutexGuard<'_, BTreeMap<CallId, (Instant, ClusterTime)>> {
+        self.failed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Whether a call has failed only here, and went on at once at another node. `None` until that can be known.
+    fn is_placed_elsewhere(&self, view: &State, call: &EmergencyCall) -> Option<bool> {
+        if call.failure.is_none() || call.is_notified || !self.cluster.has_quorum() {
+            return Some(false);
+        }
+        let (seen, at) = *self.failed().entry(call.id).or_insert((Instant::now(), self.cluster.now()));
+        // Of two attempts that both fail, only one can see the other as intact once its own failure is stored.
+        let stored =
+            view.emergency.calls().get(call.tenant, call.id).filter(|stored| stored.failure.is_some());
+        let retry = stored.and_then(|stored| view.emergency.calls().retry_of(stored));
+        let is_at_once = |retry: &EmergencyCall| {
+            retry.began.is_some_and(|began| began.0.abs_diff(at.0) <= STAND_IN_WAIT_MS)
+        };
+        (seen.elapsed() >= Duration::from_millis(STAND_IN_WAIT_MS)).then(|| retry.is_some_and(is_at_once))
     }
 
     /// Brings a call up to date, and returns what is left to do for it.
@@ -59,12 +85,14 @@ impl Reports {
         let is_over =
             self.cluster.now().since_ms(call.at) >= KEPT_MS && (stored.is_some() || call.is_notified);
         stored.into_iter().for_each(|stored| _ = call.merge(stored));
+        let is_elsewhere = self.is_placed_elsewhere(view, call);
+        call.is_notified |= is_elsewhere == Some(true);
         let mut unsent = if call.is_notified { BTreeSet::new() } else { contacts(view, call) };
         unsent.retain(|to| !self.sent().contains(&sent_mail(call, to)));
         call.is_notified |= unsent.is_empty();
         let is_news = stored.is_none_or(|stored| stored.clone().merge(call));
         let commits = is_news && !legacy::predates_call_records(view) && view.tenant(call.tenant).is_some();
-        let mails = unsent.into_iter().filter(|_| !is_over).map(Some);
+        let mails = unsent.into_iter().filter(|_| !is_over && is_elsewhere.is_some()).map(Some);
         mails
             .chain(commits.then_some(None))
             .map(|to| Task { tenant: call.tenant, call: call.id, to })
@@ -94,9 +122,11 @@ impl Job for Reports {
             tasks.extend(self.tasks_of(&view, call));
             // Until the cluster can store a failure, this node keeps it for its alert.
             let is_kept = legacy::predates_call_records(&view) && now.since_ms(call.at) < KEPT_MS;
-            tasks.len() > before || is_kept
+            let waits = call.failure.is_some() && !call.is_notified && now.since_ms(call.at) < KEPT_MS;
+            tasks.len() > before || is_kept || waits
         });
         self.sent().retain(|(id, ..)| pending.iter().any(|call| call.id == *id));
+        self.failed().retain(|id, _| pending.iter().any(|call| call.id == *id));
         self.cluster.alert_board().set("emergency calls", alerts(&view, pending.iter(), now));
         tasks
     }

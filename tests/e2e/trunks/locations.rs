@@ -180,6 +180,29 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
 }
 
 #[test]
+fn nobody_is_told_that_a_call_has_failed_which_another_node_has_connected() {
+    let mut office = Office::open("locations-passed-on");
+    let mut phone = office.phone("101");
+    let mut out = phone.call("999");
+    for _with_and_without_location in 0..2 {
+        let mut refused = office.psap.incoming();
+        office.psap.answer(&mut refused, 403, "Forbidden");
+    }
+    let mut refused = office.other.incoming();
+    office.other.answer(&mut refused, 403, "Forbidden");
+    let _connected = answer_next_call(&mut office.psap);
+    phone.expect(&mut out, 200);
+    eventually(SOON, "the alert names the second attempt", || {
+        let alert = await_raised(&office.demo, 3, AlertKind::EmergencyCallFailed);
+        alert["message"].to_string().contains("A further attempt").then_some(())
+    });
+    office.await_mail("london@acme.example");
+    std::thread::sleep(std::time::Duration::from_secs(3));
+    let mails = office.mails.mails();
+    assert!(mails.iter().all(|mail| !header(mail, "Subject").contains("FAILED")), "{mails:?}");
+}
+
+#[test]
 fn an_emergency_call_has_failed_if_its_caller_gives_up_on_silent_carriers() {
     let office = Office::open("locations-silent");
     let mut phone = office.phone("101");

@@ -25,6 +25,8 @@ const FLOOD_CALLS: usize = 10;
 const FLOOD_MS: u64 = 10 * 60_000;
 /// The most extensions that a callback rings.
 const CALLED_BACK_MAX: usize = 5;
+/// Two nodes' estimates of cluster time can differ by this much. Nobody dials twice within it.
+const TIME_ERROR_MS: u64 = 200;
 /// The most trunks that a call lists.
 pub const TRUNKS_MAX: usize = 10;
 
@@ -64,6 +66,9 @@ pub struct EmergencyCall {
     /// The phone offers audio only at an address of the other IP version. The call connects all the same.
     #[n(13)]
     pub lacks_audio: bool,
+    /// The time of its node's first report, which `at` can follow by hours. Set when the call is stored.
+    #[n(14, since = 6)]
+    pub began: Option<ClusterTime>,
 }
 
 impl EmergencyCall {
@@ -137,6 +142,20 @@ impl RecentCalls {
         self.0.range((tenant, CallId(0))..=(tenant, CallId(u128::MAX))).map(|(_, call)| call)
     }
 
+    /// The newest further attempt after a call: from the same extension and place to the same number, and not failed.
+    pub fn retry_of(&self, call: &EmergencyCall) -> Option<&EmergencyCall> {
+        let is_retry = |other: &&EmergencyCall| {
+            (&other.from.number, &other.callback, &other.dialled)
+                == (&call.from.number, &call.callback, &call.dialled)
+                && other.id != call.id
+                && other.began.zip(call.began).is_some_and(|(other, own)| other.plus_ms(TIME_ERROR_MS) >= own)
+        };
+        self.of_tenant(call.tenant)
+            .filter(is_retry)
+            .max_by_key(|other| other.began)
+            .filter(|other| other.failure.is_none())
+    }
+
     /// The extensions whose phones a call to this DID also rings, the latest caller first.
     pub fn called_back_at(&self, tenant: TenantId, did: &str) -> Vec<&str> {
         let mut calls: Vec<&EmergencyCall> =
@@ -183,6 +202,8 @@ impl RecentCalls {
 
 pub(crate) fn apply_report(state: &mut State, step: &mut ApplyStep<'_>, call: &EmergencyCall) -> Outcome {
     state.tenant(call.tenant).ok_or_else(|| Refusal::NoTenant(call.tenant.to_string()))?;
+    let began = Some(call.at).filter(|_| !legacy::predates_start_times(state));
+    let call = &EmergencyCall { began, ..call.clone() };
     if let Some(event) = state.emergency.calls.record(call, step.origin.node, step.now) {
         step.event(Some(call.tenant), event);
     }
@@ -210,7 +231,8 @@ fn failed_call(state: &State, cdr: &Cdr) -> Option<EmergencyCall> {
         let call = EmergencyCall::of(state, cdr.tenant, phone, &cdr.to.number);
         let tried = cdr.carriers.iter().map(|carrier| carrier.trunk.as_str()).chain([cdr.trunk.as_str()]);
         let trunks = EmergencyCall::list_trunks(tried);
-        EmergencyCall { id: cdr.call, interaction: cdr.interaction, failure: Some(failure), trunks, ..call }
+        let (id, interaction, at) = (cdr.call, cdr.interaction, cdr.start);
+        EmergencyCall { id, interaction, at, failure: Some(failure), trunks, ..call }
     })
 }
 
@@ -250,19 +272,26 @@ fn fault_of(call: &EmergencyCall) -> Option<String> {
 }
 
 fn failure_alert(state: &State, call: &EmergencyCall, fault: &str) -> Alert {
+    let retry = state.emergency.calls().retry_of(call).filter(|_| call.failure.is_some());
+    let retry = retry.map(|retry| format!(" A further attempt, at {}, has not failed.", retry.at.rfc3339()));
+    let message = describe(state, call, fault) + &retry.unwrap_or_default();
+    Alert::critical(AlertKind::EmergencyCallFailed, &call.from.number, message).since(call.at).of(call.tenant)
+}
+
+/// Says who has called, and where help is needed. `fault` is the rest of the first sentence.
+pub fn describe(state: &State, call: &EmergencyCall, fault: &str) -> String {
     let place =
         call.address.as_ref().map(|address| format!(" The phone is at {}.", address.lines().join(", ")));
     let callback =
         if call.callback.is_empty() { String::new() } else { format!(" Its number is {}.", call.callback) };
-    let message = format!(
+    format!(
         "The call of extension {} of {} to {} at {} {fault}{}{callback}",
         call.from.number,
         state.tenant_name(call.tenant),
         call.dialled,
         call.at.rfc3339(),
         place.unwrap_or_default()
-    );
-    Alert::critical(AlertKind::EmergencyCallFailed, &call.from.number, message).since(call.at).of(call.tenant)
+    )
 }
 
 impl Map for RecentCalls {

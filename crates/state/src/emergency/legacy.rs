@@ -12,6 +12,8 @@ crate::before_version! { 5:
 crate::before_version! { 6:
     /// The default emergency numbers depend on the calling code alone, and most codes have only 112.
     pub(super) fn knows_no_regions;
+    /// A stored emergency call has only the time at which it was stored.
+    pub(super) fn predates_start_times;
     /// A suspended tenant cannot call a free service number.
     pub(crate) fn suspends_free_services;
 }

@@ -66,9 +66,8 @@ impl Office {
     fn report(&mut self, stamp: u64, id: u128, failure: Option<Cause>) -> usize {
         let call =
             EmergencyCall::of(&self.0, ACME, CallingPhone { extension: "101", ..Default::default() }, "999");
-        self.run(stamp, Command::Emergency(Box::new(EmergencyCall { id: CallId(id), failure, ..call })))
-            .events
-            .len()
+        let call = EmergencyCall { id: CallId(id), at: crate::ClusterTime(stamp), failure, ..call };
+        self.run(stamp, Command::Emergency(Box::new(call))).events.len()
     }
 
     fn alerts(&self) -> Vec<AlertKind> {
@@ -251,4 +250,20 @@ fn the_alert_names_the_trunks_that_were_tried_or_the_lack_of_audio() {
     let trunks = EmergencyCall::list_trunks(["psap", "psap", "", "cheap"].into_iter());
     assert!(call.merge(&EmergencyCall { trunks, ..EmergencyCall::default() }));
     assert!(message(&call).contains("Trunks tried: psap, cheap."));
+}
+
+#[test]
+fn the_alert_says_whether_a_further_attempt_has_failed_too() {
+    let mut office = Office(Office::british().0.at_version(6));
+    let mentions = |office: &Office| {
+        let alerts = calls::alerts(&office.0, office.0.emergency.calls().all(), office.0.time);
+        alerts.iter().filter(|alert| alert.message.contains("A further attempt")).count()
+    };
+    office.report(10_000, 1, None);
+    office.report(20_000, 2, Some(Cause::Unreachable));
+    assert_eq!(mentions(&office), 0, "an earlier call is no retry");
+    office.report(30_000, 3, None);
+    assert_eq!(mentions(&office), 1);
+    office.report(31_000, 3, Some(Cause::Unreachable));
+    assert_eq!(mentions(&office), 0);
 }
