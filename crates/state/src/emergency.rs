@@ -34,6 +34,11 @@ subject_tables! {
 }
 
 impl Emergency {
+    /// Takes back the calls that the replacement of a tenant has removed.
+    pub(crate) fn keep_calls(&mut self, before: &Emergency) {
+        self.calls = before.calls.clone();
+    }
+
     pub(crate) fn expire_calls(&mut self, now: ClusterTime) {
         self.calls.expire(now);
     }

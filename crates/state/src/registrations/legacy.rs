@@ -22,7 +22,7 @@ crate::before_version! { 5:
 }
 
 crate::before_version! { 6:
-    /// A tenant that is restored from an archive loses all its bindings.
+    /// A tenant that is restored from an archive loses all its bindings, and its recent emergency calls.
     pub(crate) fn restore_drops_bindings;
     /// Each refresh of a subscription is committed and audited, and changes its tenant.
     pub fn treats_subscriptions_as_config;

@@ -117,6 +117,8 @@ impl Installer<'_> {
             self.remove_outdated(&mut state, step);
             if self.import.is_restore() && !legacy::restore_drops_bindings(&state.common) {
                 self.names.keys().for_each(|id| keep_valid_bindings(self.before, &mut state, step, *id));
+                state.emergency.keep_calls(&self.before.emergency);
+                state.alert_log = self.before.alert_log.clone();
             }
         }
         Ok(state)

@@ -288,3 +288,23 @@ fn a_restore_keeps_the_registrations_whose_password_it_does_not_change() {
     assert_eq!(registered_after_restore(6), ["101"]);
     assert_eq!(registered_after_restore(5), [""; 0]);
 }
+
+#[test]
+fn a_restore_keeps_emergency_callbacks_and_the_history_of_alerts() {
+    use crate::alerts::log::{AlertAction, AlertRecord};
+    let mut cluster = Cluster::with_acme(1);
+    cluster.state = cluster.state.clone().at_version(6);
+    let backup = cluster.export(cluster.id, true);
+    let tenant = TenantId(1);
+    let mut call = crate::emergency::EmergencyCall { tenant, callback: "+441".into(), ..Default::default() };
+    call.from.number = "101".into();
+    cluster.commit(crate::Command::Emergency(Box::new(call))).unwrap();
+    let raised = vec![AlertRecord { tenant: Some(tenant), ..AlertRecord::default() }];
+    cluster
+        .commit(crate::Command::Alerts(Box::new(AlertAction::Report { raised, cleared: Vec::new() })))
+        .unwrap();
+    cluster.state.common.put_resource(tenant, Tenant { staged: Some(true), ..paying("acme", "") });
+    cluster.import(&backup);
+    assert_eq!(cluster.state.emergency.calls().called_back_at(tenant, "+441"), ["101"]);
+    assert_eq!(cluster.state.alert_log.open().count(), 1);
+}
