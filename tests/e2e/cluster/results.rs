@@ -76,6 +76,7 @@ fn calls_without_audio_raise_an_alert_and_one_emergency_call_is_enough() {
         alert["message"].to_string().contains("An emergency call of acme at node n1 had no audio"),
         "{alert}"
     );
+    assert!(alert["message"].to_string().contains("extension 101 of acme to 999"), "{alert}");
 
     calls.iter_mut().for_each(ConnectedCall::hang_up);
     crate::support::eventually(crate::support::SOON, "the alert names the node", || {

@@ -11,7 +11,8 @@ use std::sync::Arc;
 use tandem_state::alerts::log::{EMERGENCY_CALL, Threshold};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::config::Trunk;
-use tandem_state::{CallDirection, Cause, Cdr, ClusterTime, NodeId, State, TenantId};
+use tandem_state::emergency::calls::describe;
+use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, NodeId, State, TenantId};
 
 use super::{age_ms, most_frequent};
 
@@ -37,7 +38,8 @@ struct Ended {
     /// A hash, so that redials count once.
     parties: u64,
     is_answered: bool,
-    is_emergency: bool,
+    /// Set for an emergency call without audio.
+    emergency: Option<CallId>,
     failure: Option<Failure>,
     /// The code of a media fault that leaves a party without audio.
     silence: Option<&'static str>,
@@ -74,7 +76,8 @@ impl Ended {
             tenant: last.tenant,
             parties: parties.finish(),
             is_answered: last.answer.is_some(),
-            is_emergency: silence.is_some() && state.is_emergency(last.tenant, &last.to.number),
+            emergency: (silence.is_some() && state.is_emergency(last.tenant, &last.to.number))
+                .then_some(last.call),
             failure: Failure::of(last),
             silence,
         }
@@ -202,7 +205,7 @@ impl RecentCalls {
         let call = Ended::of(state, last);
         let is_tenants =
             state.find::<Trunk>(TenantId::PROVIDER, &last.trunk).is_some_and(|trunk| trunk.tenant.is_some());
-        if !is_tenants || call.is_emergency {
+        if !is_tenants || call.emergency.is_some() {
             self.push((last.node, last.trunk.as_str().into()), call);
         }
     }
@@ -211,7 +214,7 @@ impl RecentCalls {
         let calls = self.0.entry(pair).or_default();
         if calls.len() >= KEPT_MAX {
             // The alert for a silent emergency call must outlast a busy minute.
-            calls.remove(calls.iter().position(|call| !call.is_emergency).unwrap_or(0));
+            calls.remove(calls.iter().position(|call| call.emergency.is_none()).unwrap_or(0));
         }
         calls.push_back(call);
     }
@@ -235,21 +238,24 @@ impl RecentCalls {
     }
 
     fn silent_emergency_calls(&self, state: &State) -> impl Iterator<Item = Alert> {
-        let pairs = self
-            .0
-            .iter()
-            .filter_map(|((node, _), calls)| Some((node, calls.iter().rfind(|call| call.is_emergency)?)));
+        let pairs = self.0.iter().filter_map(|((node, _), calls)| {
+            Some((node, calls.iter().rfind(|call| call.emergency.is_some())?))
+        });
         pairs.map(|(node, call)| {
             let (node, tenant) = (state.nodes.node_name(*node), state.tenant_name(call.tenant));
             let fault = call.silence.unwrap_or_default();
+            let stored = call.emergency.and_then(|id| state.emergency.calls().get(call.tenant, id));
+            let caller = stored.map(|stored| format!(" {}", describe(state, stored, "was answered.")));
             let message = format!(
-                "An emergency call of {tenant} at node {node} had no audio. Its media fault is `{fault}`."
+                "An emergency call of {tenant} at node {node} had no audio. Its media fault is `{fault}`.{}",
+                caller.unwrap_or_default()
             );
             Alert {
                 resource: EMERGENCY_CALL.to_owned(),
                 ..Alert::critical(AlertKind::CallsSilent, &node, message)
             }
             .since(call.at)
+            .of(call.tenant)
         })
     }
 

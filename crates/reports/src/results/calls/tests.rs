@@ -19,7 +19,7 @@ impl Traffic {
             tenant,
             parties,
             is_answered: failure.is_none(),
-            is_emergency: false,
+            emergency: None,
             failure,
             silence: None,
         };
