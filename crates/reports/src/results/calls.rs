@@ -27,9 +27,13 @@ const PARTIES_MIN: u32 = 3;
 /// A scope explains the harm if it has this share of the harmed calls of the worst scope.
 const EXPLAINS_PERCENT: usize = 80;
 
-/// The ended calls by node and trunk, oldest first. The trunk is empty for a call that used none.
 #[derive(Default)]
-pub(super) struct RecentCalls(BTreeMap<(NodeId, Arc<str>), VecDeque<Ended>>);
+pub(super) struct RecentCalls {
+    /// The ended calls by node and trunk, oldest first. The trunk is empty for a call that used none.
+    ended: BTreeMap<(NodeId, Arc<str>), VecDeque<Ended>>,
+    /// The scopes of the last alerts.
+    raised: Vec<(Measure, Option<NodeId>, Option<Arc<str>>)>,
+}
 
 #[derive(Debug, Clone, Copy)]
 struct Ended {
@@ -138,6 +142,13 @@ enum Measure {
 }
 
 impl Measure {
+    fn threshold(self, state: &State) -> Threshold {
+        state.alert_log.threshold(match self {
+            Measure::Failed => AlertKind::CallsFailing,
+            Measure::Silent => AlertKind::CallsSilent,
+        })
+    }
+
     fn counts(self, call: &Ended) -> bool {
         self == Measure::Failed || call.is_answered
     }
@@ -211,7 +222,7 @@ impl RecentCalls {
     }
 
     fn push(&mut self, pair: (NodeId, Arc<str>), call: Ended) {
-        let calls = self.0.entry(pair).or_default();
+        let calls = self.ended.entry(pair).or_default();
         if calls.len() >= KEPT_MAX {
             // The alert for a silent emergency call must outlast a busy minute.
             calls.remove(calls.iter().position(|call| call.emergency.is_none()).unwrap_or(0));
@@ -220,25 +231,43 @@ impl RecentCalls {
     }
 
     pub(super) fn alerts(&mut self, state: &State, now: ClusterTime) -> Vec<Alert> {
-        self.0.retain(|_, calls| {
+        self.ended.retain(|_, calls| {
             calls.retain(|call| age_ms(now, call.at) < AGE_MAX_MS);
             !calls.is_empty()
         });
-        let mut alerts: Vec<Alert> = self.silent_emergency_calls(state).collect();
-        for (measure, kind) in
-            [(Measure::Failed, AlertKind::CallsFailing), (Measure::Silent, AlertKind::CallsSilent)]
-        {
-            let (threshold, mut explained) = (state.alert_log.threshold(kind), Vec::new());
+        self.forget_repaired(state, now);
+        let (mut alerts, mut raised) = (Vec::from_iter(self.silent_emergency_calls(state)), Vec::new());
+        for measure in [Measure::Failed, Measure::Silent] {
+            let (threshold, mut explained) = (measure.threshold(state), Vec::new());
             while let Some((scope, calls)) = self.worst_scope((measure, threshold), now, &explained) {
                 alerts.push(measure.alert(state, scope, &calls));
                 explained.push(scope);
+                raised.push((measure, scope.node, scope.trunk.map(Arc::from)));
             }
         }
+        self.raised = raised;
         alerts
     }
 
+    /// Once a scope works again, its earlier harm must not count against a quieter scope that shares those calls.
+    fn forget_repaired(&mut self, state: &State, now: ClusterTime) {
+        for (measure, node, trunk) in std::mem::take(&mut self.raised) {
+            let scope = Scope { node, trunk: trunk.as_deref() };
+            let own = self.ended.iter().filter(|(pair, _)| scope.has(pair)).flat_map(|(_, calls)| calls);
+            let judged = newest(own.filter(|call| measure.counts(call)).collect(), now);
+            if measure.is_alarming(measure.threshold(state), &judged) {
+                continue;
+            }
+            let stays = |call: &Ended| {
+                !measure.is_harmed(call) || call.emergency.is_some() || age_ms(now, call.at) < RECENT_MS
+            };
+            let own = self.ended.iter_mut().filter(|(pair, _)| scope.has(pair));
+            own.for_each(|(_, calls)| calls.retain(stays));
+        }
+    }
+
     fn silent_emergency_calls(&self, state: &State) -> impl Iterator<Item = Alert> {
-        let pairs = self.0.iter().filter_map(|((node, _), calls)| {
+        let pairs = self.ended.iter().filter_map(|((node, _), calls)| {
             Some((node, calls.iter().rfind(|call| call.emergency.is_some())?))
         });
         pairs.map(|(node, call)| {
@@ -267,7 +296,7 @@ impl RecentCalls {
         explained: &[Scope<'_>],
     ) -> Option<(Scope<'_>, Vec<&Ended>)> {
         let pairs: Vec<_> =
-            self.0.iter().filter(|(pair, _)| !explained.iter().any(|scope| scope.has(pair))).collect();
+            self.ended.iter().filter(|(pair, _)| !explained.iter().any(|scope| scope.has(pair))).collect();
         let harmed = pairs.iter().filter(|(_, calls)| calls.iter().any(|call| measure.is_harmed(call)));
         let scopes = harmed.flat_map(|((node, trunk), _)| {
             let trunk = Some(&**trunk).filter(|trunk| !trunk.is_empty());

@@ -101,6 +101,17 @@ fn a_quiet_night_raises_nothing_but_five_failures_of_its_only_tenant_do() {
 fn redials_of_one_number_count_once() {
     let mut traffic = Traffic::default();
     (0..20).for_each(|_| traffic.call((1, "a"), 1, Some(UNREACHABLE)));
-    traffic.calls.0.values_mut().flatten().for_each(|call| call.parties = 7);
+    traffic.calls.ended.values_mut().flatten().for_each(|call| call.parties = 7);
+    assert_eq!(traffic.subjects(), [""; 0]);
+}
+
+#[test]
+fn a_repaired_nodes_failures_are_not_blamed_on_a_quiet_trunk() {
+    let mut traffic = Traffic::default();
+    (0..12).for_each(|turn| traffic.call((2, ["a", "b"][turn % 2]), 1, Some(UNREACHABLE)));
+    traffic.call((1, "a"), 1, None);
+    assert_eq!(traffic.subjects(), [name(2)]);
+    traffic.second += 120;
+    (0..10).for_each(|_| traffic.call((2, "a"), 1, None));
     assert_eq!(traffic.subjects(), [""; 0]);
 }
