@@ -25,6 +25,7 @@ pub(crate) async fn all(node: &Node, status: &Status, reported: Vec<Alert>) -> V
     let view = node.shared.view.load();
     let mut all = members::of_members(&view, status, &node.record.name);
     all.extend(of_state);
+    node.shared.results.explain(&view, &mut all);
     all.extend(node.shared.results.alerts(&view, node.shared.now()));
     all.extend(node.shared.alerts.list(node.shared.now()));
     all.extend(reported);

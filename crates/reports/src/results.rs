@@ -3,6 +3,7 @@
 //! Every node applies every entry of the Raft log, so each has the same results, and needs no other to raise them.
 
 mod calls;
+mod refusals;
 mod registrations;
 
 use std::collections::BTreeMap;
@@ -13,10 +14,17 @@ use tandem_state::{Applied, ClusterTime, State};
 
 /// The recent results of a cluster.
 #[derive(Default)]
-pub struct Results(Mutex<(calls::RecentCalls, registrations::Losses)>);
+pub struct Results(Mutex<Recent>);
+
+#[derive(Default)]
+struct Recent {
+    calls: calls::RecentCalls,
+    losses: registrations::Losses,
+    refusals: refusals::Refusals,
+}
 
 impl Results {
-    fn lock(&self) -> MutexGuard<'_, (calls::RecentCalls, registrations::Losses)> {
+    fn lock(&self) -> MutexGuard<'_, Recent> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -25,16 +33,23 @@ impl Results {
         if applied.events.is_empty() {
             return;
         }
-        let (calls, losses) = &mut *self.lock();
+        let Recent { calls, losses, refusals } = &mut *self.lock();
         for cdrs in crate::call_metrics::ended_calls(applied).chunk_by(|one, next| one.call == next.call) {
             calls.add(state, cdrs);
+            cdrs.iter().for_each(|cdr| refusals.add(cdr));
         }
         applied.events.iter().for_each(|event| losses.follow(event));
     }
 
     pub fn alerts(&self, state: &State, now: ClusterTime) -> Vec<Alert> {
-        let (calls, losses) = &mut *self.lock();
+        let Recent { calls, losses, .. } = &mut *self.lock();
         [calls.alerts(state, now), losses.alerts(state, now)].concat()
+    }
+
+    /// Adds what the recent calls say about the cause of these alerts.
+    pub fn explain(&self, state: &State, alerts: &mut [Alert]) {
+        let recent = self.lock();
+        alerts.iter_mut().for_each(|alert| recent.refusals.explain(state, alert));
     }
 }
 
