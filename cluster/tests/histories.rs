@@ -92,6 +92,7 @@ async fn a_quorum_of_older_copies_goes_on_and_never_joins_the_other_history() {
     }
     world.start(2).await;
     await_diverged(world.node(0), "n3").await;
+    await_diverged(world.node(2), "n3").await;
 
     world.kill(1).await;
     world.restart(1).await;

@@ -25,6 +25,11 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
         alerts.push(Alert::critical(AlertKind::NoNodeReady, "cluster", message));
     }
     alerts.extend(status.nodes.iter().flat_map(|node| of_node(view, node)).flatten());
+    if let Some(diverged) = stands_alone(status, own_name) {
+        // Their advice is to replace nodes that may be taking calls and payments.
+        alerts.retain(|alert| alert.kind != AlertKind::NodeDown);
+        alerts.push(diverged);
+    }
     // Without a quorum this node's lease ends too, but it runs.
     alerts.retain(|alert| status.quorum || alert.kind != AlertKind::NodeDown || alert.subject != own_name);
     // Without a quorum, a restarted node's cluster time lacks the downtime.
@@ -34,6 +39,22 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
         alerts.extend(unconfirmed_downtime(view));
     }
     alerts
+}
+
+/// Whether the nodes that this one refuses are enough for a quorum of their own.
+fn stands_alone(status: &Status, own_name: &str) -> Option<Alert> {
+    let refused = status
+        .nodes
+        .iter()
+        .filter(|node| node.refused.is_some() && node.state == MemberState::Down && node.name != own_name);
+    let refused: Vec<&str> = refused.map(|node| node.name.as_str()).collect();
+    let message = format!(
+        "Node {own_name} has the newest changes, and refuses {}, whose disks are older copies. They may have formed \
+         a quorum, and be taking calls and payments. Keep every data directory.",
+        refused.join(" and ")
+    );
+    (!status.quorum && refused.len() > status.nodes.len() / 2)
+        .then(|| Alert::critical(AlertKind::StateDiverged, own_name, message))
 }
 
 fn of_node(view: &State, node: &NodeStatus) -> [Option<Alert>; 4] {

@@ -81,8 +81,8 @@ fn alerts(node: &Node, refusals: &BTreeMap<NodeId, Refused>) -> Vec<Alert> {
     let alert = |peer: &NodeId| {
         let peer = node.name_of(&view, *peer);
         let message = format!(
-            "Node {own} runs on an older copy of its disk, so node {peer} refuses it. Changes that only {peer} has, \
-             such as payments, are missing from the cluster."
+            "Node {peer} has the newest changes, and refuses node {own}, which runs on an older copy of its disk. \
+             Changes that only {peer} has, such as payments, are missing from the cluster."
         );
         Alert::critical(AlertKind::StateDiverged, &peer, message)
     };
