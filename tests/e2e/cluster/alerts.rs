@@ -127,6 +127,11 @@ fn a_silenced_alert_is_sent_when_its_silence_ends_and_the_history_outlives_a_tim
 
     demo.kill(first);
     let id = await_entry("node_down", |_| true)["id"].clone();
+    for (subject, tenant) in [("n9".to_owned(), None), (format!("n{first}"), Some("acme"))] {
+        let miss =
+            json!({"kind": "node_down", "subject": subject, "tenant": tenant, "reason": "x", "minutes": 5});
+        assert_eq!(send("POST", "/v1/alerts/silences", &miss.to_string()).0, 422, "{miss}");
+    }
     assert_eq!(send("POST", &format!("/v1/alerts/history/{id}/acknowledge"), "").0, 204);
     let listed = demo.items(survivor, "/v1/alerts").into_iter().find(|one| one["id"] == id).unwrap();
     assert!(listed["acknowledged_by"].is_string() && listed["silenced_until"].is_string(), "{listed}");

@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use tandem_state::alerts::AlertKind;
 use tandem_state::alerts::log::{AlertAction, Threshold};
-use tandem_state::{Command, Reply};
+use tandem_state::{Command, Reply, State, TenantId};
 use utoipa::ToSchema;
 
 use crate::change::{JsonRequest, WriteRequest, execute};
@@ -111,6 +111,9 @@ async fn add_silence(
 ) -> Result<JsonResponse<AlertSilenceView>, Problem> {
     let AlertSilenceBody { kind, subject, tenant, reason, minutes } = body;
     let tenant = tenant.map(|name| session.tenant(&name).map(|(id, _)| id)).transpose()?;
+    if let Some(subject) = subject.as_deref().filter(|subject| !subject.is_empty()) {
+        check_subject(&api.cluster.view(), kind, subject, tenant)?;
+    }
     let (kind, subject) = (kind.name().to_owned(), subject.unwrap_or_default());
     let done = execute(
         &api,
@@ -124,6 +127,33 @@ async fn add_silence(
     let silence =
         view.alert_log.silences().get(&id).ok_or_else(|| Problem::not_found(format!("no silence {id}")))?;
     Ok(JsonResponse::created(done.position, AlertSilenceView::of(&view, id, silence)))
+}
+
+/// Refuses a silence that names no node, or that narrowly misses an alert which is up.
+fn check_subject(
+    view: &State,
+    kind: AlertKind,
+    subject: &str,
+    tenant: Option<TenantId>,
+) -> Result<(), Problem> {
+    let is_node = || view.nodes.records().values().any(|node| node.name == subject);
+    if matches!(kind, AlertKind::NodeDown | AlertKind::NodeDisk) && !is_node() {
+        return Err(Problem::invalid("subject", format!("there is no node {subject}")));
+    }
+    let open = view.alert_log.open().map(|(_, open)| open);
+    let near: Vec<_> =
+        open.filter(|open| open.kind == kind.name() && open.subject.eq_ignore_ascii_case(subject)).collect();
+    let fits = near.iter().any(|open| open.subject == subject && open.tenant.is_some() == tenant.is_some());
+    match near.first().filter(|_| !fits) {
+        None => Ok(()),
+        Some(open) if open.subject != subject => {
+            Err(Problem::invalid("subject", format!("the alert's subject is {}", open.subject)))
+        }
+        Some(_) if tenant.is_some() => Err(Problem::invalid("tenant", "that alert has no tenant")),
+        Some(_) => {
+            Err(Problem::invalid("tenant", "that alert is about a tenant, so the silence must name it"))
+        }
+    }
 }
 
 /// End a silence
