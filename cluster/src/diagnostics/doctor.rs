@@ -286,7 +286,11 @@ fn versions(
         .map(|(name, version)| format!("{name} runs {version}"))
         .collect();
     if mismatched.is_empty() && in_force == version::newest() {
-        return Finding::ok("versions", format!("all run {own}, state machine version {in_force} is active"));
+        let held = if is_held { ", and held" } else { "" };
+        return Finding::ok(
+            "versions",
+            format!("all run {own}, state machine version {in_force} is active{held}"),
+        );
     }
     let what = match mismatched.is_empty() {
         true => format!("state machine version {in_force} is active, this release has {}", version::newest()),
