@@ -44,6 +44,7 @@ mod trunks;
 
 pub use calls::control::CallControlError;
 pub use calls::hangup::CallHangupError;
+pub use calls::node_share::probed_pairs;
 pub use media::fax::has_fax_program;
 pub use sip::gate::SIP_PROBE;
 pub use sip::service_addresses::ServiceAddresses;

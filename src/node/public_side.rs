@@ -6,15 +6,16 @@ use std::time::Duration;
 
 use pnet_datalink::NetworkInterface;
 use rustix::io::Errno;
-use tandem_actors::{SIP_PROBE, Services};
+use tandem_actors::{SIP_PROBE, Services, probed_pairs};
 use tandem_cluster::{Cluster, Probe};
 use tokio::net::UdpSocket;
+use tokio::task::JoinSet;
 
 use crate::config::{Config, Mover};
 
 const LINK_INTERVAL: Duration = Duration::from_millis(250);
-/// A smaller range of RTP ports cannot spare a pair for probes.
-const PORTS_MIN: u16 = 100;
+/// A probe's socket takes the first free port of this many.
+const PORTS_TRIED: u16 = 16;
 
 /// Starts to watch a full node whose SIP sockets are open.
 pub(super) fn start(services: &Services, cluster: &Cluster, config: &Config) {
@@ -82,19 +83,27 @@ impl Links {
     }
 }
 
-/// Publishes this node's probes, and echoes the one for RTP. The media engine skips the port that this binds.
+/// Publishes this node's probes, and echoes those for RTP. The media engine skips the ports that this binds.
 async fn answer_probes(cluster: Cluster, config: Config) {
     let sip =
         sip_address(&config).map(|to| Probe { protocol: "SIP".to_owned(), to, request: SIP_PROBE.to_vec() });
     let mut secret = [0; 12];
-    let socket = bind_rtp_port(&config).await.filter(|_| getrandom::fill(&mut secret).is_ok());
-    let port = socket.as_ref().and_then(|socket| socket.local_addr().ok()).map(|local| local.port());
-    let to = port.map(|port| SocketAddr::new(config.rtp_advertise, port));
-    let rtp = to.map(|to| Probe { protocol: "RTP".to_owned(), to, request: secret.to_vec() });
+    let sockets =
+        if getrandom::fill(&mut secret).is_ok() { bind_rtp_ports(&config).await } else { Vec::new() };
+    let rtp = sockets.iter().filter_map(|socket| socket.local_addr().ok()).map(|local| {
+        let to = SocketAddr::new(config.rtp_advertise, local.port());
+        Probe { protocol: "RTP".to_owned(), to, request: secret.to_vec() }
+    });
     cluster.set_probes(sip.into_iter().chain(rtp).collect());
-    let (Some(socket), mut datagram) = (socket, [0; 16]) else { return };
+    let mut echoes = JoinSet::new();
+    sockets.into_iter().for_each(|socket| drop(echoes.spawn(echo(socket, secret))));
+    echoes.join_all().await;
+}
+
+/// Only members know the secret, so the port reflects nobody else's packets.
+async fn echo(socket: UdpSocket, secret: [u8; 12]) {
+    let mut datagram = [0; 16];
     loop {
-        // Only members know the secret, so the port reflects nobody else's packets.
         if let Ok((length, from)) = socket.recv_from(&mut datagram).await
             && datagram.get(..length) == Some(&secret[..])
         {
@@ -110,12 +119,18 @@ fn sip_address(config: &Config) -> Option<SocketAddr> {
     Some(SocketAddr::new(if is_rtps { config.rtp_advertise } else { listener.ip() }, listener.port()))
 }
 
-async fn bind_rtp_port(config: &Config) -> Option<UdpSocket> {
-    let (first, last) = (config.rtp_ports.first, config.rtp_ports.last);
-    for port in (first..=last).rev().take(if last - first >= PORTS_MIN { 16 } else { 0 }) {
-        if let Ok(socket) = UdpSocket::bind((config.rtp_listen, port)).await {
-            return Some(socket);
+/// Binds ports at even distances, from the end of the RTP range to its start.
+async fn bind_rtp_ports(config: &Config) -> Vec<UdpSocket> {
+    let (span, mut sockets) = (config.rtp_ports.last - config.rtp_ports.first, Vec::new());
+    let count = u16::try_from(probed_pairs(usize::from(span / 2 + span % 2))).unwrap_or(0);
+    let step = span.saturating_sub(PORTS_TRIED).checked_div(count.saturating_sub(1)).unwrap_or(0);
+    for highest in (0..count).map(|nth| config.rtp_ports.last - nth * step) {
+        for port in (0..PORTS_TRIED).map(|below| highest - below) {
+            if let Ok(socket) = UdpSocket::bind((config.rtp_listen, port)).await {
+                sockets.push(socket);
+                break;
+            }
         }
     }
-    None
+    sockets
 }

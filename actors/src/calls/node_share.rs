@@ -31,9 +31,18 @@ impl NodeShare {
 }
 
 /// The port pairs that only emergency calls get: enough for one to twenty calls. A range for a single call has none.
-/// From 50 pairs on, the peers' probes take one more, which counts as free.
+/// The pairs of the peers' probes are added, because they count as free.
 pub(crate) fn emergency_reserve(pairs: usize) -> usize {
-    if pairs < 4 { 0 } else { (pairs / 50).clamp(2, 40) + usize::from(pairs >= 50) }
+    if pairs < 4 { 0 } else { (pairs / 50).clamp(2, 40) + probed_pairs(pairs) }
+}
+
+/// How many pairs of an RTP range answer the peers' probes. Several show a firewall that closes a part of the range.
+pub fn probed_pairs(pairs: usize) -> usize {
+    match pairs {
+        ..50 => 0,
+        50..1_000 => 1,
+        _ => 5,
+    }
 }
 
 /// Opens the media of a call to `number`. A failure raises an alert with its cause.

@@ -92,8 +92,8 @@ impl Reach {
     }
 }
 
-/// By node and protocol. A port can change with a restart, and a restart can be what closes it.
-type Records = BTreeMap<(NodeId, String), Reach>;
+/// By node, protocol, and place in the node's list. A port can change with a restart, and a restart can be what closes it.
+type Records = BTreeMap<(NodeId, String, usize), Reach>;
 
 impl Cluster {
     /// Sets the probes by which the peers test this node. A node without open sockets has none.
@@ -126,7 +126,7 @@ async fn round(node: &Node, records: &mut Records) {
         Some(Visit { peer, status, responses })
     };
     let peers = node.others();
-    records.retain(|(peer, _), _| peers.contains(peer));
+    records.retain(|(peer, ..), _| peers.contains(peer));
     let visits: Vec<Visit> = join_all(peers.into_iter().map(visit)).await.into_iter().flatten().collect();
     // A node without its own link cannot judge others.
     let can_judge = node.fitness.faults().link.is_none();
@@ -142,8 +142,8 @@ async fn round(node: &Node, records: &mut Records) {
 /// Adds the addresses that have never responded to `never`.
 fn sighting(visit: &Visit, records: &mut Records, never: &mut Vec<String>) -> Sighting {
     let (mut silent, mut reached) = (Vec::new(), Vec::new());
-    for (probe, responds) in visit.status.own.iter().zip(&visit.responses) {
-        let record = records.entry((visit.peer, probe.protocol.clone())).or_default();
+    for (place, (probe, responds)) in visit.status.own.iter().zip(&visit.responses).enumerate() {
+        let record = records.entry((visit.peer, probe.protocol.clone(), place)).or_default();
         *record = record.after(*responds);
         let address = format!("{} at {}", probe.protocol, probe.to);
         match (record.has_responded, record.misses >= MISSES_MAX) {

@@ -72,13 +72,17 @@ fn await_probes() {
         let listed = String::from_utf8(listed.stdout).ok()?;
         let packets: u32 =
             listed.split_whitespace().skip_while(|word| *word != "packets").nth(1)?.parse().ok()?;
-        (packets >= 24).then_some(())
+        (packets >= 120).then_some(())
     });
 }
 
 fn drop_rtp(to: &str) {
+    drop_ports(to, "10000-32000");
+}
+
+fn drop_ports(to: &str, ports: &str) {
     nft(&format!(
-        "table ip fault {{ chain in {{ type filter hook input priority 0; ip daddr {to} udp dport 10000-32000 drop; }}; }}"
+        "table ip fault {{ chain in {{ type filter hook input priority 0; ip daddr {to} udp dport {ports} drop; }}; }}"
     ));
 }
 
@@ -152,7 +156,7 @@ fn closed_rtp_ports_move_one_nodes_calls_but_never_drain_the_cluster() {
         assert_eq!([1, 2, 3].map(|node| demo.metric(node, "tandem_node_step_backs_total")), [None; 3]);
 
         let _call = call_at(&demo, 2);
-        drop_rtp("192.0.2.2");
+        drop_ports("192.0.2.2", "21000-24000");
         await_moved(&demo, 2, Instant::now());
         let alert = await_raised(&demo, 1, AlertKind::PublicAddressUnreachable);
         assert!(alert["message"].to_string().contains("no response from RTP at 192.0.2.2:"), "{alert}");
