@@ -25,7 +25,7 @@ const FLOOD_CALLS: usize = 10;
 const FLOOD_MS: u64 = 10 * 60_000;
 /// The most extensions that a callback rings.
 const CALLED_BACK_MAX: usize = 5;
-/// Two nodes' estimates of cluster time can differ by this much. Nobody dials twice within it.
+/// Two nodes' estimates of cluster time can differ by this much. A redial takes longer.
 const TIME_ERROR_MS: u64 = 200;
 /// The most trunks that a call lists.
 pub const TRUNKS_MAX: usize = 10;

@@ -226,7 +226,7 @@ pub struct Trunk {
     #[n(220, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tenant: Option<String>,
-    /// Client certificate. What a carrier gets that asks for one over TLS: `node` for the node's, `none`, or the DNS
+    /// Client certificate. The certificate for a carrier that asks for one: `node` for the node's, `none`, or the DNS
     /// name of a certificate that the cluster has by ACME. Default: the node's. If omitted, an existing trunk keeps its
     /// setting; `""` removes it. Example: `"none"`.
     #[n(221, since = 6)]

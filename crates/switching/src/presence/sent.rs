@@ -1,4 +1,4 @@
-//! What a node knows about the subscriptions that it has notified: the numbers of the last NOTIFY, and the exact expiry
+//! The record of the subscriptions that a node has notified: the numbers of the last NOTIFY, and the exact expiry
 //! of those whose last SUBSCRIBE it has accepted (decision 0159).
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -32,7 +32,7 @@ pub struct EmergencyView {
 pub struct StreetGuessView {
     /// Parts. The house number, its suffix and the road.
     pub parts: StreetParts,
-    /// Rest. What is left of the line. It is sent as further location information. Example: `"Unit 5"`.
+    /// Rest. The rest of the line. It is sent as further location information. Example: `"Unit 5"`.
     pub rest: String,
 }
 
