@@ -320,7 +320,14 @@ impl Run<'_> {
 
     fn on_bye(&mut self, index: usize, message: &Message, from: SocketAddrV4) {
         self.reply(message, 200, "OK", from);
-        let Some(leg) = self.legs.get(index) else { return };
+        let Some(leg) = self.legs.get_mut(index) else { return };
+        // After a takeover, the callee can have a second dialog from the lost node. Its end leaves the call up.
+        if !leg.caller
+            && self.pairs.get(leg.pair).is_some_and(|pair| pair.callee.is_some_and(|own| own != index))
+        {
+            (leg.phase, leg.unacknowledged) = (Phase::Over, None);
+            return;
+        }
         let (pair, unexpected) = (leg.pair, !self.pairs.get(leg.pair).is_some_and(|pair| pair.ending));
         if unexpected {
             let reason = message.get("Reason").unwrap_or("no reason").to_owned();
@@ -364,8 +371,8 @@ impl Run<'_> {
         let Some(state) = self.pairs.get_mut(pair) else { return };
         let is_up = |leg: &usize| self.legs.get(*leg).is_some_and(|leg| leg.phase == Phase::Up);
         let callee = state.callee.filter(is_up);
-        let is_left_alone = |caller: &usize| is_up(caller) && callee.is_none() && !self.options.plateau;
-        let Some(caller) = state.caller.filter(|caller| !state.ending || is_left_alone(caller)) else {
+        let is_left = |caller: &usize| is_up(caller) && !self.options.plateau;
+        let Some(caller) = state.caller.filter(|caller| !state.ending || is_left(caller)) else {
             return;
         };
         state.ending = true;
