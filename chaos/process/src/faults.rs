@@ -142,7 +142,9 @@ pub(crate) fn inject(world: &World, step: &Step, at_ms: u64) -> anyhow::Result<A
     };
     let kills_process = matches!(undo, Undo::Start(_) | Undo::Replace(_));
     let label = step_label(step, &nodes);
-    let record = FaultRecord { label, nodes, from_ms: at_ms, until_ms: u64::MAX, kills_process };
+    let replaces_node = matches!(undo, Undo::Replace(_));
+    let record =
+        FaultRecord { label, nodes, from_ms: at_ms, until_ms: u64::MAX, kills_process, replaces_node };
     Ok(ActiveFault { record, undo })
 }
 

@@ -56,6 +56,8 @@ pub(crate) struct FaultRecord {
     pub(crate) until_ms: u64,
     /// The fault ended the node's process.
     pub(crate) kills_process: bool,
+    /// The repair removes the node from the cluster, and joins a new one.
+    pub(crate) replaces_node: bool,
 }
 
 /// One group of test phones and their observations.

@@ -156,6 +156,7 @@ pub(crate) fn history() -> History {
             from_ms: 4_000,
             until_ms: 9_000,
             kills_process: true,
+            replaces_node: false,
         }],
         phones: vec![phones(), prepaid_call()],
         registrations: (1..11).map(registration).collect(),

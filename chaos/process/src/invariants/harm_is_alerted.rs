@@ -39,8 +39,12 @@ pub(super) fn check(history: &History) -> CheckResult {
         }
     }
     let has_cause = |list: &&AlertList| {
-        let mut faults = history.faults.iter();
-        faults.any(|fault| (fault.from_ms..fault.until_ms.saturating_add(CLEARS_MS)).contains(&list.at_ms))
+        history.faults.iter().any(|fault| {
+            // The replacement of a node is complete only when its phones have registered again.
+            let harm = spells.iter().find(|spell| fault.replaces_node && spell.contains(&fault.until_ms));
+            let repaired_ms = harm.map_or(fault.until_ms, |spell| spell.end);
+            (fault.from_ms..repaired_ms.saturating_add(CLEARS_MS)).contains(&list.at_ms)
+        })
     };
     // An incident has to begin with a cause, and then stays for its hold time.
     let with_cause = raised().filter(has_cause).flat_map(|list| &list.alerts);

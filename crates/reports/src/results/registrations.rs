@@ -18,7 +18,14 @@ pub(super) struct Losses(BTreeMap<(TenantId, String), Loss>);
 struct Loss {
     at: ClusterTime,
     node: NodeId,
-    has_expired: bool,
+    cause: LossCause,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum LossCause {
+    Closed,
+    Expired,
+    NodeRemoved,
 }
 
 impl Losses {
@@ -34,21 +41,31 @@ impl Losses {
                 binding,
                 reason @ (UnbindReason::Expired | UnbindReason::ConnectionLost),
             ) if !matches!(binding.spec.flow.transport, Transport::Ws | Transport::Wss) => {
-                let (spec, has_expired) = (&binding.spec, *reason == UnbindReason::Expired);
+                let spec = &binding.spec;
+                let cause =
+                    if *reason == UnbindReason::Expired { LossCause::Expired } else { LossCause::Closed };
                 self.0.insert(
                     (spec.tenant, spec.number.clone()),
-                    Loss { at: event.at, node: spec.flow.node, has_expired },
+                    Loss { at: event.at, node: spec.flow.node, cause },
                 );
             }
+            EventKind::NodeRemoved(node) => self.blame_removal(*node),
             _ => {}
         }
+    }
+
+    fn blame_removal(&mut self, node: NodeId) {
+        self.0
+            .values_mut()
+            .filter(|loss| loss.node == node)
+            .for_each(|loss| loss.cause = LossCause::NodeRemoved);
     }
 
     /// One alert for the cluster, or else one for each node that has lost its phones.
     pub(super) fn alerts(&mut self, state: &State, now: ClusterTime) -> Vec<Alert> {
         self.0.retain(|_, loss| age_ms(now, loss.at) < COUNTED_MS.end);
         let is_lost = |((tenant, number), loss): &(&(TenantId, String), &Loss)| {
-            COUNTED_MS.contains(&age_ms(now, loss.at))
+            (loss.cause == LossCause::NodeRemoved || COUNTED_MS.contains(&age_ms(now, loss.at)))
                 && state.registrations.bindings_of(*tenant, number).next().is_none()
         };
         let lost: Vec<(TenantId, Loss)> =
@@ -71,19 +88,23 @@ impl Losses {
     }
 }
 
-/// One tenant's office can lose its power, so the tenant with most losses is left out.
+/// One tenant's office can lose its power, so the tenant with most losses is left out, unless its node was removed.
 fn is_fall(state: &State, lost: &[(TenantId, Loss)], left: usize) -> bool {
     let has_one_tenant = state.index().by_name.len() == 1;
     let worst = most_frequent(lost.iter().map(|(tenant, _)| *tenant)).filter(|_| !has_one_tenant);
-    let count = lost.iter().filter(|(tenant, _)| Some(*tenant) != worst).count();
+    let count = lost
+        .iter()
+        .filter(|(tenant, loss)| Some(*tenant) != worst || loss.cause == LossCause::NodeRemoved)
+        .count();
     state.alert_log.threshold(AlertKind::RegistrationsFalling).is_reached(count, count + left)
 }
 
 fn alert(state: &State, subject: &str, lost: &[(TenantId, Loss)]) -> Alert {
     let node = most_frequent(lost.iter().map(|(_, loss)| loss.node)).map(|node| state.nodes.node_name(node));
-    let cause = match most_frequent(lost.iter().map(|(_, loss)| loss.has_expired)) {
-        Some(true) => "their registrations have expired",
-        Some(false) | None => "their connections have closed",
+    let cause = match most_frequent(lost.iter().map(|(_, loss)| loss.cause)) {
+        Some(LossCause::Expired) => "their registrations have expired",
+        Some(LossCause::NodeRemoved) => "that node was removed",
+        Some(LossCause::Closed) | None => "their connections have closed",
     };
     let (count, node) = (lost.len(), node.unwrap_or_default());
     let message = format!(
@@ -98,7 +119,7 @@ mod tests {
 
     /// These many extensions of each tenant have expired at the time 0.
     fn losses(by_tenant: &[u32]) -> Losses {
-        let loss = Loss { at: ClusterTime(0), node: NodeId(1), has_expired: true };
+        let loss = Loss { at: ClusterTime(0), node: NodeId(1), cause: LossCause::Expired };
         let of_tenant = |(tenant, count): (u32, &u32)| {
             (0..*count).map(move |number| ((TenantId(tenant), number.to_string()), loss))
         };
@@ -127,6 +148,15 @@ mod tests {
         assert_eq!(kinds(&mut losses, 30), []);
         assert_raised(&mut losses, 50, AlertKind::RegistrationsFalling);
         assert_cleared(&mut losses, 1_800, AlertKind::RegistrationsFalling);
+    }
+
+    #[test]
+    fn the_phones_of_a_removed_node_count_even_if_one_tenant_has_them_all() {
+        let mut losses = losses(&[30]);
+        losses.blame_removal(NodeId(2));
+        assert_eq!(kinds(&mut losses, 50), []);
+        losses.blame_removal(NodeId(1));
+        assert_raised(&mut losses, 1, AlertKind::RegistrationsFalling);
     }
 
     #[test]
