@@ -45,8 +45,13 @@ impl Subscriptions {
 
 /// Notifies the subscribers of each extension whose state has changed in this view.
 pub(crate) fn on_state_changed(subscriptions: &Arc<Subscriptions>, view: &Arc<State>) {
+    follow(subscriptions, view, None);
+}
+
+/// The caller notifies the subscription `except` itself.
+fn follow(subscriptions: &Arc<Subscriptions>, view: &Arc<State>, except: Option<&str>) {
     let (changed, losses) = subscriptions.with(|busy| (busy.follow(view), busy.take_orphans()));
-    for (tenant, id) in changed {
+    for (tenant, id) in changed.into_iter().filter(|(_, id)| Some(id.as_str()) != except) {
         notify_of_change(subscriptions, view, tenant, &id);
     }
     for orphans in losses {
@@ -85,7 +90,7 @@ pub(crate) fn on_subscribed(
         tokio::time::sleep(FIRST_NOTIFY_DELAY).await;
         let view = subscriptions.client.node.cluster.view();
         // This view may be newer than the follower's, whose next one would then not show its changes.
-        on_state_changed(&subscriptions, &view);
+        follow(&subscriptions, &view, Some(&subscription.id));
         notify(&subscriptions, &view, tenant, &subscription, Some(&flow), trigger);
     });
 }
