@@ -196,7 +196,7 @@ impl CallPorts {
                 input.into_iter().for_each(|input| slot.answer(input));
             });
         }
-        response.input.into_iter().for_each(|input| slot.answer(input));
+        response.input.into_iter().for_each(|input| slot.answer_at_once(input));
     }
 
     fn call_webhook(&self, slot: &Arc<Slot<Call>>, number: u32, webhook: WebhookRequest) {

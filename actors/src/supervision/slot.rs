@@ -43,9 +43,15 @@ pub(crate) struct Queued<I> {
     pub(crate) input: I,
     /// For a SIP message, the earliest time at which it may have reached this node, on the monotonic clock.
     received_ms: Option<u64>,
+    /// It completes the last step.
+    is_at_once: bool,
 }
 
 impl<I> Queued<I> {
+    fn of(input: I) -> Queued<I> {
+        Queued { input, received_ms: None, is_at_once: false }
+    }
+
     /// The time for the input's step. The wait in this node's queues counts as a stall, so that it is not billed.
     pub(crate) fn time_of_step(&self, now: Now) -> Now {
         let waited_ms = self.received_ms.map_or(0, |received_ms| now.steady_ms.saturating_sub(received_ms));
@@ -106,20 +112,27 @@ impl<M: Machine> Slot<M> {
             metrics::counter!("tandem_inbox_refused_total").increment(1);
             return Err(InboxFull);
         }
-        self.push(inbox, Queued { input, received_ms });
+        self.push(inbox, Queued { received_ms, ..Queued::of(input) });
         Ok(())
     }
 
     /// Queues the result of one of the machine's own effects. This ignores the limit: the machine waits for the result,
     /// and the number of results is bounded by its effects.
     pub(crate) fn answer(&self, input: M::Input) {
-        self.push(lock(&self.inbox), Queued { input, received_ms: None });
+        self.push(lock(&self.inbox), Queued::of(input));
+    }
+
+    /// Like [`Slot::answer`] for a result that needs no waiting. It goes before the waiting inputs, so that they find
+    /// the machine as they would without a backlog.
+    pub(crate) fn answer_at_once(&self, input: M::Input) {
+        self.push(lock(&self.inbox), Queued { is_at_once: true, ..Queued::of(input) });
     }
 
     /// Only the first input wakes the actor, which then empties the inbox.
     fn push(&self, mut inbox: MutexGuard<'_, VecDeque<Queued<M::Input>>>, queued: Queued<M::Input>) {
         let is_first = inbox.is_empty();
-        inbox.push_back(queued);
+        let at = if queued.is_at_once { inbox.partition_point(|one| one.is_at_once) } else { inbox.len() };
+        inbox.insert(at, queued);
         drop(inbox);
         if is_first {
             self.wake(Wake::Inbox);
@@ -128,7 +141,7 @@ impl<M: Machine> Slot<M> {
 
     /// Replaces the whole inbox with this input, and returns the previous contents.
     pub(crate) fn replace_inbox(&self, input: M::Input) -> VecDeque<M::Input> {
-        let replacement = VecDeque::from([Queued { input, received_ms: None }]);
+        let replacement = VecDeque::from([Queued::of(input)]);
         let previous = std::mem::replace(&mut *lock(&self.inbox), replacement);
         self.wake(Wake::Inbox);
         previous.into_iter().map(|queued| queued.input).collect()
@@ -333,6 +346,15 @@ mod tests {
         assert_eq!(fixture.resumed_after(0).await, 1);
         assert_eq!(fixture.resumed_after(5_000).await, 1);
         assert_eq!(fixture.slot.next().map(|queued| queued.input), Some(7));
+    }
+
+    #[test]
+    fn results_that_need_no_waiting_keep_their_order_and_go_before_other_inputs() {
+        let slot = Slot::new(Inert);
+        slot.send(1).unwrap();
+        slot.answer(2);
+        [3, 4].into_iter().for_each(|input| slot.answer_at_once(input));
+        assert_eq!(Vec::from_iter(std::iter::from_fn(|| Some(slot.next()?.input))), [3, 4, 1, 2]);
     }
 
     #[test]
