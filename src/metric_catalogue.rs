@@ -610,6 +610,7 @@ const STORAGE: &[Metric] = &[
         "tandem_archive_index_percent",
         "Progress in percent of rebuilding the archive's index; 100 when no rebuild is running.",
     ),
+    gauge("tandem_archive_periods", "The closed periods of a stream of this node's archive.").by(&["stream"]),
     gauge(
         "tandem_cdr_catalog_lag",
         "CDRs that this node has yet to add to its search terms and traffic rollups.",
@@ -619,7 +620,7 @@ const STORAGE: &[Metric] = &[
     counter("tandem_archive_expired_total", "CDRs, events and audit records that this node has expired as leader."),
     counter(
         "tandem_archive_index_lost_total",
-        "Times that the archive's index failed, and was discarded to be rebuilt.",
+        "Times that the index of the open or a closed period failed, and was discarded to be rebuilt.",
     ),
     gauge(
         "tandem_files",
@@ -828,7 +829,7 @@ const ACTORS: &[Metric] = &[
     .by(&["service"]),
     counter(
         "tandem_job_tasks_total",
-        "Finished tasks of a background job. `service` is `account-reviews`, `backups`, \
+        "Finished tasks of a background job. `service` is `account-reviews`, `archive-periods`, `backups`, \
          `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `certificates`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, `invitations`, \

@@ -24,6 +24,11 @@ tandem_state::before_version! { 5:
     pub(crate) fn predates_ca_replacement;
 }
 
+tandem_state::before_version! { 6:
+    /// A node may still be downgraded to a release that knows no closed periods, and would erase nothing from them.
+    pub(crate) fn keeps_one_index;
+}
+
 /// Whether this node acts as a release that cannot read encrypted data, as in a test of upgrades.
 pub(crate) fn imitates_plain_release() -> bool {
     crate::version::newest() < 4

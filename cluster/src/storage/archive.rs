@@ -3,11 +3,12 @@
 //! `apply` passes records to [`store::ArchiveStore`]. They collect in a [`queue`], and the [`writer`] thread writes
 //! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
 //! checksum ([`read`]), and a damaged segment is replaced with the records of a peer ([`repair`]).
-//! A lost, corrupt or bloated index is rebuilt from the segments while the node runs ([`rebuild`]).
+//! The index is cut into [`periods`]. A lost, corrupt or bloated one is rebuilt from the segments while the node runs ([`rebuild`]).
 //! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
 //! [`catalog`]. Reads omit expired and erased data ([`edits`]), until a [`cleanup`] removes it from the disk.
 
 mod catalog;
+mod cdr_scan;
 mod chat;
 mod cleanup;
 mod edits;
@@ -38,7 +39,6 @@ use std::sync::Arc;
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, AuditRecord, Stream};
 use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, TenantId};
 
-use self::index::Index as _;
 use crate::storage::segment::SegmentError;
 pub use catalog::plain_number;
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
@@ -174,7 +174,7 @@ impl Archive {
 
     /// CDRs in creation order, from sequence number `first`, which must not have expired.
     pub fn cdrs_from(&self, first: u64, limit: usize) -> Result<Vec<Cdr>, ArchiveError> {
-        let (_, next) = self.shared.current_index()?.range(Stream::Cdrs)?;
+        let next = self.shared.current_index()?.next(Stream::Cdrs)?;
         if first < self.first_retained(Stream::Cdrs) {
             return Err(ArchiveError::Storage(format!("CDR {first} has expired")));
         }
@@ -217,8 +217,8 @@ impl Archive {
     pub fn audit(&self, cursor: Option<&str>, limit: usize) -> Result<Page<AuditRecord>, ArchiveError> {
         let before =
             cursor.map(|text| text.parse::<u64>().map_err(|_| ArchiveError::BadCursor)).transpose()?;
-        let (oldest, next) = self.shared.current_index()?.range(Stream::Audit)?;
-        let oldest = oldest.max(self.first_retained(Stream::Audit));
+        let next = self.shared.current_index()?.next(Stream::Audit)?;
+        let oldest = self.first_retained(Stream::Audit);
         let end = before.unwrap_or(next).min(next);
         let count = end.saturating_sub(oldest).min(limit as u64);
         let mut items = Vec::new();

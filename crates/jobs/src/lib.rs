@@ -9,6 +9,7 @@
 //! This crate never knows SIP, calls or actors.
 
 mod alerts;
+mod archive_periods;
 mod calendars;
 mod cdr_catalog;
 mod cdr_feeds;
@@ -116,11 +117,12 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
     ]
 }
 
-/// The CDR catalogue and feed files, which every node keeps, erasure and retention, and the leader's CDR feeds. `data`
-/// is the node's data directory.
+/// The archive's index and the feed files, which every node keeps, erasure and retention, and the leader's CDR feeds.
+/// `data` is the node's data directory.
 pub fn cdr_exports(egress: &Egress, data: PathBuf) -> Vec<Service> {
     let cluster = egress.cluster();
     vec![
+        Service::of(cluster, archive_periods::Periods(cluster.clone())),
         Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
         Service::of(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
         Service::of(cluster, cdr_feeds::Feeds::new(egress)),

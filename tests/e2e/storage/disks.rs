@@ -236,6 +236,28 @@ fn a_lost_archive_index_is_rebuilt_at_the_next_start() {
 }
 
 #[test]
+fn a_past_month_is_closed_and_its_lost_index_is_rebuilt_when_a_query_needs_it() {
+    let demo = Demo::start();
+    let audit = |node| demo.items(node, "/v1/audit?limit=500");
+    let before = audit(2);
+    demo.set_clocks_ahead(&[1, 2, 3], Duration::from_secs(34 * 86_400));
+    let archive = demo.dir.join("n2/data/archive");
+    eventually(LONG, "the open index is replaced", || (!archive.join("index").exists()).then_some(()));
+    assert!(demo.metric(2, r#"tandem_archive_periods{stream="audit"}"#) >= Some(1.0));
+    assert!(!before.is_empty() && audit(2).ends_with(&before));
+
+    for file in fs::read_dir(archive.join("periods")).expect("the periods") {
+        fs::remove_file(file.expect("a period").path()).expect("its file");
+    }
+    let status = || demo.get(2, "/v1/audit?limit=500").expect("a response").0;
+    eventually(LONG, "the period is rebuilt", || {
+        let is_rebuilt = fs::read_dir(archive.join("periods")).ok()?.next().is_some();
+        (status() == 200 && is_rebuilt).then_some(())
+    });
+    assert!(audit(2).ends_with(&before));
+}
+
+#[test]
 fn the_leader_stays_when_all_disks_are_slow_even_if_its_own_is_detected_first() {
     let demo = Demo::start();
     make_leader(&demo, 2);

@@ -1,7 +1,7 @@
 //! The CDR catalogue: search terms and traffic rollups, derived from the archived CDRs.
 //!
-//! The catalogue's rows are in the index's database, so they are discarded and rebuilt with the index. The archive's
-//! writer does not maintain them: a background job and each query call [`Archive::update_catalog`]. One atomic batch
+//! The catalogue's rows are in the index, so each period has its own. The archive's writer does not maintain those of
+//! the open period: a background job and each query call [`Archive::update_catalog`]. One atomic batch
 //! adds the rows of some CDRs and moves the position, so each CDR counts once.
 //!
 //! Keys: `W term 0 start seq` -> tenant; `R ...` -> totals (see [`traffic`]); `P`, `Q` -> the next CDR to add to
@@ -10,18 +10,20 @@
 //! A history that is far behind skips to the newest CDR, and adds the skipped ones from there backwards. `QL` and `QH`
 //! are the bounds of that gap.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, PoisonError};
+use std::sync::PoisonError;
 
-use tandem_encoding::encode;
+use tandem_encoding::{Record, encode};
 use tandem_reports::endpoints::is_impaired;
-use tandem_reports::quality::QualityRollups;
+use tandem_reports::quality::{QualityRollups, QualityTotals};
 use tandem_reports::traffic::{self, Totals};
-use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
 use tandem_state::{Cause, Cdr, InteractionId, TenantId};
 
 use super::index::Index;
+use super::index::keys::Rows;
 use super::sled_index::SledIndex;
 use super::{Archive, ArchiveError};
 use crate::version::read_stored;
@@ -33,9 +35,6 @@ pub(super) const BATCH_BYTES: usize = 128 * 1024;
 pub(super) const QUERY_LAG_MAX: u64 = 20_000;
 const GAP_START_KEY: &[u8] = b"QL";
 const GAP_END_KEY: &[u8] = b"QH";
-
-/// Keys and their values.
-pub(super) type Rows = Vec<(Vec<u8>, Vec<u8>)>;
 
 /// The rows that share a position. An index from an earlier release lacks the history, and answers searches while that
 /// is added.
@@ -121,8 +120,8 @@ pub(super) fn term_row(term: Term<'_>, seq: u64, cdr: &Cdr) -> (Vec<u8>, Vec<u8>
     (key, cdr.tenant.0.to_be_bytes().to_vec())
 }
 
-/// The search terms of some CDRs, and the rollups with those CDRs added.
-fn search_and_report_rows(index: &SledIndex, cdrs: &[(u64, Cdr)]) -> Result<Rows, ArchiveError> {
+/// The search terms and the rollups of some CDRs.
+fn search_and_report_rows(cdrs: &[(u64, Cdr)]) -> Rows {
     let (mut rows, mut rollups) = (Rows::new(), BTreeMap::<Vec<u8>, Totals>::new());
     let mut quality = QualityRollups::default();
     for (seq, cdr) in cdrs {
@@ -130,38 +129,85 @@ fn search_and_report_rows(index: &SledIndex, cdrs: &[(u64, Cdr)]) -> Result<Rows
         traffic::roll_up(cdr, &mut rollups);
         quality.add(cdr);
     }
-    for (key, mut totals) in rollups {
-        totals.add(&index.get(&key)?.map(|bytes| read_totals(&bytes)).transpose()?.unwrap_or_default());
-        rows.push((key, encode(&totals)));
+    rows.extend(rollups.into_iter().map(|(key, totals)| (key, encode(&totals))));
+    rows.extend(quality.0.into_iter().map(|(key, totals)| (key, encode(&totals))));
+    rows
+}
+
+/// All rows of consecutive records, for a closed period.
+pub(super) fn rows_of(records: Vec<ArchiveRecord>) -> Rows {
+    let (mut rows, mut cdrs) = (Rows::new(), Vec::new());
+    for record in records {
+        match record.payload {
+            ArchivePayload::Cdr(cdr) => cdrs.push((record.seq, *cdr)),
+            ArchivePayload::Entry(entry) => rows.extend(super::sales::row(record.seq, &entry)),
+            _ => {}
+        }
     }
-    super::quality::write_rollups(quality, index, &mut rows)?;
+    rows.extend(search_and_report_rows(&cdrs));
+    rows.extend(super::history::history_rows(&cdrs));
+    rows
+}
+
+fn is_rollup(key: &[u8]) -> bool {
+    matches!(key.first(), Some(b'R' | b'Q'))
+}
+
+/// The sum of a rollup's values. `None` for another kind of key.
+pub(super) fn sum(key: &[u8], values: &[Cow<'_, [u8]>]) -> Result<Option<Vec<u8>>, ArchiveError> {
+    fn fold<T: Record + Default>(
+        values: &[Cow<'_, [u8]>],
+        add: fn(&mut T, &T),
+    ) -> Result<Vec<u8>, ArchiveError> {
+        let mut sum = T::default();
+        for value in values {
+            add(&mut sum, &read(value)?);
+        }
+        Ok(encode(&sum))
+    }
+    match key.first() {
+        _ if !is_rollup(key) => Ok(None),
+        Some(b'R') => fold(values, Totals::add).map(Some),
+        _ => fold(values, QualityTotals::add).map(Some),
+    }
+}
+
+/// Adds the stored rollups to the new ones.
+fn with_stored_sums(index: &SledIndex, mut rows: Rows) -> Result<Rows, ArchiveError> {
+    for (key, value) in rows.iter_mut().filter(|(key, _)| is_rollup(key)) {
+        if let Some(stored) = index.get(key)?
+            && let Some(sum) = sum(key, &[Cow::Borrowed(&stored), Cow::Borrowed(value)])?
+        {
+            *value = sum;
+        }
+    }
     Ok(rows)
 }
 
 impl Archive {
     /// Adds one batch of new CDRs to the catalogue. Returns how many are still missing.
     pub fn update_catalog(&self) -> Result<u64, ArchiveError> {
-        let index = self.shared.index()?;
-        self.add_batch(&index, index.range(Stream::Cdrs)?.1)
+        let index = self.shared.open_index()?;
+        self.add_batch(&index, index.next(Stream::Cdrs)?)
     }
 
     /// The index, once its search terms and rollups have every CDR that was applied before the call.
-    pub(super) fn current_catalog(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+    pub(super) fn current_catalog(&self) -> Result<Index, ArchiveError> {
         let index = self.shared.current_index()?;
-        self.catch_up(&index, Part::SearchAndReports, index.range(Stream::Cdrs)?.1)?;
+        self.catch_up(index.open(), Part::SearchAndReports, index.next(Stream::Cdrs)?)?;
         Ok(index)
     }
 
     /// The index, once the call history has those CDRs too, except for its [gap](Archive::history_gap).
-    pub(super) fn current_history(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+    pub(super) fn current_history(&self) -> Result<Index, ArchiveError> {
         let index = self.shared.current_index()?;
-        let end = index.range(Stream::Cdrs)?.1;
-        match self.catch_up(&index, Part::SearchAndReports, end) {
+        let end = index.next(Stream::Cdrs)?;
+        match self.catch_up(index.open(), Part::SearchAndReports, end) {
             Ok(()) | Err(ArchiveError::Rebuilding { .. }) => {}
             Err(error) => return Err(error),
         }
-        self.skip_history(&index, end, QUERY_LAG_MAX)?;
-        self.catch_up(&index, Part::History, end)?;
+        self.skip_history(index.open(), end, QUERY_LAG_MAX)?;
+        self.catch_up(index.open(), Part::History, end)?;
         Ok(index)
     }
 
@@ -193,7 +239,7 @@ impl Archive {
         let mut cdrs = Vec::new();
         let next = self.read_batch(first..end, &mut cdrs)?;
         let mut rows = match part {
-            Part::SearchAndReports => search_and_report_rows(index, &cdrs)?,
+            Part::SearchAndReports => with_stored_sums(index, search_and_report_rows(&cdrs))?,
             Part::History => self.rows_of_history(index, &cdrs)?,
         };
         rows.push(number_row(part.position_key(), next));
@@ -265,10 +311,21 @@ impl Archive {
 
     /// The next CDR to add.
     fn position(&self, index: &SledIndex, part: Part) -> Result<u64, ArchiveError> {
-        Ok(index.get_u64(part.position_key())?.unwrap_or(0).max(self.shared.floor(Stream::Cdrs).count))
+        self.next_to_add(index, Stream::Cdrs, part.position_key())
+    }
+
+    /// The position in the row with this key, within the open period's records that are on the disk.
+    pub(super) fn next_to_add(
+        &self,
+        index: &SledIndex,
+        stream: Stream,
+        key: &[u8],
+    ) -> Result<u64, ArchiveError> {
+        let first = index.base(stream).first.max(self.shared.floor(stream).count);
+        Ok(index.get_u64(key)?.unwrap_or(0).max(first))
     }
 }
 
-pub(super) fn read_totals(bytes: &[u8]) -> Result<Totals, ArchiveError> {
+pub(super) fn read<T: Record>(bytes: &[u8]) -> Result<T, ArchiveError> {
     read_stored(bytes).map_err(|error| ArchiveError::Storage(error.to_string()))
 }

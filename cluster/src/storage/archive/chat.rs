@@ -6,7 +6,6 @@ use tandem_state::TenantId;
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::messaging::chat::{ChatMessage, ChatRecord, MessageId};
 
-use super::index::Index as _;
 use super::{Archive, ArchiveError, Page};
 
 impl Archive {
@@ -18,13 +17,8 @@ impl Archive {
         numbers: RangeInclusive<u64>,
         limit: usize,
     ) -> Result<Vec<ChatMessage>, ArchiveError> {
-        let index = self.shared.current_index()?;
-        let mut found = Vec::new();
-        for number in numbers.rev().take(limit) {
-            let Some(seq) = index.chat_message(MessageId { thread, number })? else { continue };
-            found.push(self.updated_message(seq)?);
-        }
-        Ok(found)
+        let found = self.shared.current_index()?.chat_messages(thread, numbers, limit)?;
+        found.into_iter().map(|seq| self.updated_message(seq)).collect()
     }
 
     pub fn chat_message(&self, id: MessageId) -> Result<Option<ChatMessage>, ArchiveError> {
@@ -52,7 +46,7 @@ impl Archive {
             return Err(ArchiveError::Storage(format!("record {seq} is not a chat message")));
         };
         if message.sms.is_some()
-            && let Some(seq) = self.shared.index()?.chat_update(message.id)?
+            && let Some(seq) = self.shared.index()?.chat_update(message.id, seq)?
             && let ChatRecord::Update(update) = self.chat_record(seq)?
         {
             message.sms = Some(update.sms);

@@ -18,7 +18,6 @@ use tandem_state::State;
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::privacy::{Digest, Erasure, Floor};
 
-use super::index::Index as _;
 use super::record::{STREAMS, StoredRecord, directory};
 use super::verify::Proof;
 use super::{Archive, ArchiveError};
@@ -31,11 +30,19 @@ impl Archive {
     /// Whether this node's disk has records or index rows that have expired in `state`.
     pub fn has_expired_records(&self, state: &State) -> bool {
         state.privacy.streams().iter().any(|(stream, edits)| {
-            let first = edits.floor.head.count;
-            let indexed = || self.shared.index().and_then(|index| index.range(*stream));
-            let is_indexed = || indexed().is_ok_and(|(oldest, next)| oldest < first.min(next));
-            first > 0 && (self.shared.floor(*stream).count < first || is_indexed())
+            let (first, closed) = (edits.floor.head.count, self.shared.periods.closed());
+            let is_in_period = closed.of(*stream).first().is_some_and(|oldest| oldest.records.start < first);
+            first > 0
+                && (self.shared.floor(*stream).count < first
+                    || is_in_period
+                    || self.is_open_below(*stream, first))
         })
+    }
+
+    /// Whether the open index has records below `first`.
+    fn is_open_below(&self, stream: Stream, first: u64) -> bool {
+        let indexed = self.shared.open_index().and_then(|index| index.range(stream));
+        indexed.is_ok_and(|(oldest, next)| oldest < first.min(next))
     }
 
     /// Removes the records that have expired in `state` from the disk. Blocks.
@@ -63,7 +70,11 @@ impl Archive {
             pass.run()?;
             digests.push((stream, pass.proof.digest));
         }
-        self.replace_index()?;
+        self.renew_periods()?;
+        let has_expired = |stream| self.is_open_below(stream, self.shared.floor(stream).count);
+        if !erasures.is_empty() || STREAMS.into_iter().any(has_expired) {
+            self.replace_index()?;
+        }
         Ok(digests)
     }
 
@@ -103,7 +114,7 @@ impl Archive {
     }
 
     /// Does one piece of work, and then rests for as long.
-    fn paced<T>(&self, work: impl FnOnce() -> Result<T, ArchiveError>) -> Result<T, ArchiveError> {
+    pub(super) fn paced<T>(&self, work: impl FnOnce() -> Result<T, ArchiveError>) -> Result<T, ArchiveError> {
         self.shared.check_open()?;
         let began = Instant::now();
         let done = work()?;
@@ -181,6 +192,7 @@ impl Pass<'_> {
             return Err(ArchiveError::Storage(why));
         }
         let Some(blanked) = blanked else { return Ok(false) };
+        self.archive.shared.periods.mark_stale(self.stream, &(number..number + 1))?;
         payload.copy_from_slice(&blanked.0);
         Ok(true)
     }

@@ -5,18 +5,16 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tandem_reports::history::{Interaction, is_accepted_outbound, numbers, proves_answer, summary_numbers};
 use tandem_reports::periods::{DAY_MS, HOUR_MS};
-use tandem_state::archive::Stream;
 use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
 
-use super::catalog::{Rows, Term, plain_number, term_row};
-use super::index::CdrRange;
-use super::runs::{self, Position};
-use super::sled_index::{SledIndex, cdr_prefix};
+use super::catalog::{Term, plain_number, term_row};
+use super::index::keys::{Rows, cdr_prefix};
+use super::index::{ALWAYS, CdrRange, Index};
+use super::runs::Position;
 use super::{Archive, ArchiveError, parse_cursor};
 
 /// The most CDRs of one interaction that are read.
@@ -27,6 +25,8 @@ const CHUNK: usize = 250;
 const ROWS_PER_READ: usize = 50;
 /// A number's first CDR can start this long after its interaction, as for the target of a transfer.
 const LATE_PARTY_MS: u64 = 4 * HOUR_MS;
+/// A list looks for the other CDRs of an interaction this far before and after the one that it has found.
+const INTERACTION_MS_MAX: u64 = 7 * DAY_MS;
 /// A call to the caller counts as a callback for this long.
 const CALLBACK_WITHIN_MS: u64 = 7 * DAY_MS;
 /// The most CDRs of the caller's number that are read in search of a callback.
@@ -108,7 +108,8 @@ impl Archive {
     pub fn history(&self) -> Result<HistoryReader<'_>, ArchiveError> {
         let index = self.current_history()?;
         // CDRs are in the order of their ends. An interaction that has a missing one can have later ones too.
-        let newest_missing = self.history_gap(&index)?.next_back().map(|seq| self.cdr(seq)).transpose()?;
+        let newest_missing =
+            self.history_gap(index.open())?.next_back().map(|seq| self.cdr(seq)).transpose()?;
         let complete_since = newest_missing.map_or(ClusterTime(0), |cdr| cdr.end.plus_ms(LATE_PARTY_MS));
         Ok(HistoryReader { archive: self, index, complete_since })
     }
@@ -118,7 +119,7 @@ impl Archive {
 #[derive(Debug)]
 pub struct HistoryReader<'a> {
     archive: &'a Archive,
-    index: Arc<SledIndex>,
+    index: Index,
     complete_since: ClusterTime,
 }
 
@@ -130,7 +131,7 @@ impl HistoryReader<'_> {
 
     /// The CDRs of an interaction.
     pub fn cdrs_of(&self, tenant: TenantId, id: InteractionId) -> Result<Vec<Cdr>, ArchiveError> {
-        Ok(self.numbered_cdrs(tenant, id)?.into_iter().map(|(_, cdr)| cdr).collect())
+        Ok(self.numbered_cdrs(tenant, id, ALWAYS)?.into_iter().map(|(_, cdr)| cdr).collect())
     }
 
     /// Visits interactions, newest first. Returns the cursor from which to go on, unless it has seen all.
@@ -141,7 +142,7 @@ impl HistoryReader<'_> {
         let before = query.cursor.map(parse_cursor).transpose()?;
         let mut range =
             CdrRange { tenant: Some(query.tenant), since: Some(since), until: Some(until), before };
-        let prefix = query.candidates.prefix(query.tenant);
+        let prefix = [query.candidates.prefix(query.tenant)];
         let (began, mut known, mut rows) = (Instant::now(), BTreeMap::new(), 0);
         loop {
             let found = self.index.cdrs_under(&prefix, &range, CHUNK)?;
@@ -149,7 +150,7 @@ impl HistoryReader<'_> {
                 let is_late =
                     rows > query.reads_min.saturating_mul(ROWS_PER_READ) && began.elapsed() > query.budget;
                 let is_own = tenant.is_none_or(|tenant| tenant == query.tenant) && !is_late;
-                let cdrs = if is_own { self.listed_at(position.1, query, &mut known)? } else { None };
+                let cdrs = if is_own { self.listed_at(*position, query, &mut known)? } else { None };
                 rows += if cdrs.is_some() { ROWS_PER_READ } else { 1 };
                 if is_late || !cdrs.map_or(Ok(true), &mut *visit)? {
                     return Ok(Some(cursor_at(*position)));
@@ -166,9 +167,9 @@ impl HistoryReader<'_> {
     pub fn callback(&self, tenant: TenantId, call: &Interaction) -> Result<Option<Cdr>, ArchiveError> {
         let period = call.start..call.end.plus_ms(CALLBACK_WITHIN_MS);
         let mut latest = None;
-        for seq in self.oldest_first(Term::Number(&call.from.number), tenant, period).take(CALLBACK_READS_MAX)
-        {
-            let cdr = self.archive.cdr(seq?)?;
+        let of_caller = Term::Number(&call.from.number).prefix();
+        for seq in self.index.oldest_with_term(&of_caller, tenant, period, CALLBACK_READS_MAX)? {
+            let cdr = self.archive.cdr(seq)?;
             let is_to_caller = plain_number(&cdr.to.number) == plain_number(&call.from.number);
             if cdr.direction == CallDirection::Outbound && is_to_caller && cdr.call != call.first_call {
                 if is_accepted_outbound(&cdr) {
@@ -183,12 +184,14 @@ impl HistoryReader<'_> {
     /// The CDRs of the interaction that is listed at this CDR. `known` has the answer for the CDRs that were read before.
     fn listed_at(
         &self,
-        seq: u64,
+        (start, seq): Position,
         query: &HistoryQuery<'_>,
         known: &mut BTreeMap<u64, Option<Vec<Cdr>>>,
     ) -> Result<Option<Vec<Cdr>>, ArchiveError> {
         if !known.contains_key(&seq) {
-            let cdrs = self.numbered_cdrs(query.tenant, self.archive.cdr(seq)?.interaction)?;
+            let near =
+                ClusterTime(start.0.saturating_sub(INTERACTION_MS_MAX))..start.plus_ms(INTERACTION_MS_MAX);
+            let cdrs = self.numbered_cdrs(query.tenant, self.archive.cdr(seq)?.interaction, near)?;
             let anchor = query.candidates.anchor(&cdrs).map(|(anchor, _)| *anchor);
             known.extend(cdrs.iter().map(|(other, _)| (*other, None)));
             known.extend(anchor.map(|anchor| (anchor, Some(cdrs.into_iter().map(|(_, cdr)| cdr).collect()))));
@@ -196,29 +199,15 @@ impl HistoryReader<'_> {
         Ok(known.remove(&seq).flatten())
     }
 
-    fn numbered_cdrs(&self, tenant: TenantId, id: InteractionId) -> Result<Vec<(u64, Cdr)>, ArchiveError> {
-        let always = ClusterTime(0)..ClusterTime(u64::MAX);
-        let read = |seq: Result<u64, ArchiveError>| seq.and_then(|seq| Ok((seq, self.archive.cdr(seq)?)));
-        self.oldest_first(Term::Interaction(id), tenant, always).take(CDRS_MAX).map(read).collect()
-    }
-
-    /// The sequence numbers of the tenant's retained CDRs that have a term, and started in a period.
-    fn oldest_first(
+    fn numbered_cdrs(
         &self,
-        term: Term<'_>,
         tenant: TenantId,
-        period: Range<ClusterTime>,
-    ) -> impl Iterator<Item = Result<u64, ArchiveError>> + use<> {
-        let (prefix, first) = (term.prefix(), self.archive.first_retained(Stream::Cdrs));
-        let [from, to] = [period.start, period.end].map(|at| [&prefix[..], &at.0.to_be_bytes()].concat());
-        let seq_at = from.len();
-        self.index.rows(from..to).filter_map(move |row| match row {
-            Ok((key, value)) => {
-                let is_own = value.starts_with(&tenant.0.to_be_bytes());
-                runs::number(&key, seq_at).filter(|seq| is_own && *seq >= first).map(Ok)
-            }
-            Err(error) => Some(Err(error)),
-        })
+        id: InteractionId,
+        started: Range<ClusterTime>,
+    ) -> Result<Vec<(u64, Cdr)>, ArchiveError> {
+        let found =
+            self.index.oldest_with_term(&Term::Interaction(id).prefix(), tenant, started, CDRS_MAX)?;
+        found.into_iter().map(|seq| Ok((seq, self.archive.cdr(seq)?))).collect()
     }
 }
 
@@ -229,7 +218,7 @@ fn cursor_at((start, seq): Position) -> String {
 
 #[cfg(test)]
 mod tests {
-    use tandem_state::archive::ArchivePayload;
+    use tandem_state::archive::{ArchivePayload, Stream};
 
     use super::*;
     use crate::storage::archive::cleanup::tests::{CDRS, OTHER, Replica, cdr};
@@ -265,7 +254,7 @@ mod tests {
     fn a_history_that_is_far_behind_lists_new_calls_at_once_and_adds_the_older_ones_later() {
         let mut node = Replica::filled();
         let index = node.archive().shared.current_index().unwrap();
-        node.archive().skip_history(&index, CDRS, 0).unwrap();
+        node.archive().skip_history(index.open(), CDRS, 0).unwrap();
         let ArchivePayload::Cdr(mut new) = cdr(CDRS, 1, OTHER) else { panic!() };
         (new.interaction, new.start, new.end) = (InteractionId(2), ClusterTime(DAY_MS), ClusterTime(DAY_MS));
         node.add(ArchivePayload::Cdr(new), Stream::Cdrs);

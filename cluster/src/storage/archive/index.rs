@@ -1,110 +1,242 @@
-//! The interface of the archive's index. An index holds only derived data, and can be rebuilt from the segments.
+//! The archive's index: sled for the open period of each stream, and one file for each closed [`Period`]. It holds only
+//! derived data, and can be rebuilt from the segments.
+//!
+//! A query visits the periods one after the other, and skips those whose times it does not need. It fails if it needs
+//! records that no period has, so it never returns a part as the whole.
 
-use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
-use tandem_state::messaging::chat::{ChatRecord, MessageId};
-use tandem_state::{CallId, ClusterTime, EventId, TenantId};
+mod cdrs;
+mod entry;
+pub(super) mod keys;
+mod part;
+#[cfg(test)]
+mod tests;
+
+use std::ops::{Range, RangeInclusive};
+use std::sync::Arc;
+
+use tandem_state::archive::Stream;
+use tandem_state::messaging::chat::MessageId;
+use tandem_state::{ClusterTime, EventId, TenantId};
 
 use super::ArchiveError;
+use super::periods::{ClosedPeriods, Period};
+use super::record::{PerStream, STREAMS, ordinal};
+use super::runs::{self, number};
+use super::sled_index::SledIndex;
 use crate::storage::segment::Location;
+pub(crate) use cdrs::CdrRange;
+pub(crate) use entry::{IndexEntry, IndexKey};
+use part::Part;
+pub(super) use part::{ALWAYS, Order, Row, RowIter};
 
-/// A record that is on disk, to be indexed.
+/// The index at one moment. It keeps the files of its periods on the disk, so it should not outlive a query.
 #[derive(Debug)]
-pub(crate) struct IndexEntry {
-    pub(crate) stream: Stream,
-    pub(crate) seq: u64,
-    pub(crate) location: Location,
-    pub(crate) key: IndexKey,
+pub(crate) struct Index {
+    open: Arc<SledIndex>,
+    closed: Arc<ClosedPeriods>,
+    /// The oldest record that has not expired. The rows of earlier ones stay until a cleanup.
+    first: PerStream<u64>,
 }
 
-/// The keys by which a record is indexed, besides its sequence number.
-#[derive(Debug, Clone, Copy)]
-pub(crate) enum IndexKey {
-    Cdr {
-        tenant: TenantId,
-        start: ClusterTime,
-        call: CallId,
-        attempt: u32,
-    },
-    Event(EventId),
-    /// An event with a phone's quality report.
-    PhoneReport(EventId, TenantId, tandem_state::phones::DialogKey),
-    Audit,
-    /// A ledger entry, with its number within the account.
-    Entry {
-        tenant: TenantId,
-        number: u64,
-    },
-    ChatMessage {
-        id: MessageId,
-        /// The tenant, if the message is an SMS.
-        sms_of: Option<TenantId>,
-    },
-    ChatUpdate(MessageId),
-}
+impl Index {
+    pub(super) fn new(open: Arc<SledIndex>, closed: Arc<ClosedPeriods>, first: PerStream<u64>) -> Index {
+        Index { open, closed, first }
+    }
 
-impl From<&ArchiveRecord> for IndexKey {
-    fn from(record: &ArchiveRecord) -> IndexKey {
-        match &record.payload {
-            ArchivePayload::Cdr(cdr) => {
-                IndexKey::Cdr { tenant: cdr.tenant, start: cdr.start, call: cdr.call, attempt: cdr.attempt }
+    pub(super) fn open(&self) -> &SledIndex {
+        &self.open
+    }
+
+    /// The sequence number that follows the stream's indexed records.
+    pub(super) fn next(&self, stream: Stream) -> Result<u64, ArchiveError> {
+        self.open.next(stream)
+    }
+
+    fn first(&self, stream: Stream) -> u64 {
+        self.first.get(ordinal(stream)).copied().unwrap_or_default()
+    }
+
+    /// The closed periods that this index uses, oldest first. The open period still has the records of later ones.
+    fn closed(&self, stream: Stream) -> &[Arc<Period>] {
+        let (all, base) = (self.closed.of(stream), self.open.base(stream).first);
+        all.get(..all.partition_point(|period| period.records.end <= base)).unwrap_or_default()
+    }
+
+    /// The runs of records before the open period that are in no closed one, oldest first.
+    pub(super) fn missing_records(&self, stream: Stream) -> Vec<Range<u64>> {
+        let closed = self.closed(stream).iter().map(|period| period.records.clone());
+        let (mut missing, mut next, base) = (Vec::new(), self.first(stream), self.open.base(stream).first);
+        for records in closed.chain(std::iter::once(base..base)) {
+            missing.extend((next < records.start).then_some(next..records.start));
+            next = next.max(records.end);
+        }
+        missing
+    }
+
+    /// The share of the records that are in a period, if some are not.
+    pub(super) fn percent_done(&self) -> Option<u8> {
+        let missing = STREAMS.into_iter().flat_map(|stream| self.missing_records(stream));
+        let missing: u64 = missing.map(|records| records.end - records.start).sum();
+        let all: u64 = STREAMS
+            .map(|stream| self.open.base(stream).first.saturating_sub(self.first(stream)))
+            .iter()
+            .sum();
+        (missing > 0).then(|| u8::try_from((all - missing) * 100 / all).unwrap_or(99))
+    }
+
+    /// The periods of a stream, oldest first.
+    fn parts(&self, stream: Stream) -> Vec<Part<'_>> {
+        let mut parts = Vec::from_iter(self.closed(stream).iter().cloned().map(Part::Closed));
+        for records in self.missing_records(stream).iter().rev() {
+            let at = self.closed(stream).partition_point(|period| period.records.end <= records.start);
+            parts.insert(at, self.missing(stream));
+        }
+        parts.push(Part::Open(&self.open));
+        parts
+    }
+
+    fn missing(&self, stream: Stream) -> Part<'_> {
+        Part::Missing { until: self.open.base(stream).until, percent: self.percent_done().unwrap_or(0) }
+    }
+
+    /// The rows of the periods that have records of these times. They are sorted within each period, and a key can
+    /// occur in several.
+    pub(super) fn rows_within(
+        &self,
+        stream: Stream,
+        keys: Range<Vec<u8>>,
+        times: Range<ClusterTime>,
+    ) -> impl Iterator<Item = Result<Row, ArchiveError>> {
+        let parts = self.parts(stream).into_iter().filter(move |part| part.overlaps(&times));
+        parts.flat_map(move |part| part.rows(keys.clone(), Order::Ascending))
+    }
+
+    /// The greatest keys, for a kind of key that grows with the stream. Returns the last eight bytes of each row.
+    fn newest(&self, stream: Stream, keys: Range<Vec<u8>>, limit: usize) -> Result<Vec<u64>, ArchiveError> {
+        let parts = self.parts(stream).into_iter().rev();
+        let rows = parts.flat_map(|part| part.rows(keys.clone(), Order::Descending)).take(limit);
+        rows.map(|row| row.map(|(key, value)| last_number(if value.is_empty() { &key } else { &value })))
+            .collect()
+    }
+
+    /// The location of a record in the segments.
+    pub(crate) fn location(&self, stream: Stream, seq: u64) -> Result<Option<Location>, ArchiveError> {
+        if seq >= self.open.base(stream).first {
+            return location_in(&Part::Open(&self.open), stream, seq).map(|run| run?.location(seq));
+        }
+        let closed = self.closed(stream);
+        let period = closed.get(closed.partition_point(|period| period.records.end <= seq));
+        match period.filter(|period| period.records.contains(&seq)) {
+            Some(period) => {
+                period.location(seq, || location_in(&Part::Closed(Arc::clone(period)), stream, seq))
             }
-            ArchivePayload::Event(event) => match (&event.kind, event.tenant) {
-                (tandem_state::EventKind::QualityReported(report), Some(tenant)) => {
-                    IndexKey::PhoneReport(event.id, tenant, report.dialog())
-                }
-                _ => IndexKey::Event(event.id),
-            },
-            ArchivePayload::Audit(_) => IndexKey::Audit,
-            ArchivePayload::Entry(entry) => IndexKey::Entry { tenant: entry.tenant, number: entry.number },
-            ArchivePayload::Chat(chat) => match &**chat {
-                ChatRecord::Message(message) => IndexKey::ChatMessage {
-                    id: message.id,
-                    sms_of: message.sms.as_ref().map(|_| message.tenant),
-                },
-                ChatRecord::Update(update) => IndexKey::ChatUpdate(update.id),
-            },
+            None if seq < self.first(stream) => Ok(None),
+            None => location_in(&self.missing(stream), stream, seq).map(|_| None),
         }
     }
-}
 
-/// A range of CDRs, newest first.
-#[derive(Debug, Clone, Copy, Default)]
-pub(crate) struct CdrRange {
-    pub(crate) tenant: Option<TenantId>,
-    pub(crate) since: Option<ClusterTime>,
-    pub(crate) until: Option<ClusterTime>,
-    /// Only CDRs whose start time and sequence number sort below these.
-    pub(crate) before: Option<(ClusterTime, u64)>,
-}
+    /// Sequence numbers of an account's ledger entries below entry number `before`, newest first.
+    pub(super) fn ledger(
+        &self,
+        tenant: TenantId,
+        before: u64,
+        limit: usize,
+    ) -> Result<Vec<u64>, ArchiveError> {
+        self.newest(Stream::Ledger, keys::ledger_entry(tenant, 0)..keys::ledger_entry(tenant, before), limit)
+    }
 
-impl CdrRange {
-    pub(crate) fn contains(&self, start: ClusterTime) -> bool {
-        self.since.is_none_or(|since| start >= since) && self.until.is_none_or(|until| start < until)
+    /// Sequence numbers of a conversation's messages, newest first.
+    pub(super) fn chat_messages(
+        &self,
+        thread: u64,
+        numbers: RangeInclusive<u64>,
+        limit: usize,
+    ) -> Result<Vec<u64>, ArchiveError> {
+        let key = |number: &u64| keys::chat_message(MessageId { thread, number: *number });
+        let keys = key(numbers.start())..keys::after(&key(numbers.end()));
+        self.newest(Stream::Chat, keys, numbers.take(limit).count())
+    }
+
+    /// The sequence number of the latest update of the chat message `seq`.
+    pub(super) fn chat_update(&self, id: MessageId, seq: u64) -> Result<Option<u64>, ArchiveError> {
+        let key = keys::chat_update(id);
+        for part in self.parts(Stream::Chat).into_iter().rev() {
+            if let Some(row) = part.rows(key.clone()..keys::after(&key), Order::Ascending).next() {
+                return Ok(Some(last_number(&row?.1)));
+            }
+            let has_message = match &part {
+                Part::Open(open) => open.base(Stream::Chat).first <= seq,
+                Part::Closed(period) => period.records.start <= seq,
+                Part::Missing { .. } => false,
+            };
+            if has_message {
+                break;
+            }
+        }
+        Ok(None)
+    }
+
+    /// Sequence numbers of a tenant's SMS below `before`, newest first.
+    pub(super) fn sms(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError> {
+        self.newest(Stream::Chat, keys::sms(tenant, 0)..keys::sms(tenant, before), limit)
+    }
+
+    /// The events after an id, oldest first.
+    pub(super) fn events_after(
+        &self,
+        after: Option<EventId>,
+        limit: usize,
+    ) -> Result<Vec<(EventId, u64)>, ArchiveError> {
+        let keys = after.map_or_else(|| vec![b'E'], |id| keys::after(&keys::event(id)))..vec![b'F'];
+        let (parts, mut found) = (self.parts_after(after)?, Vec::new());
+        for row in parts.iter().flat_map(|part| part.rows(keys.clone(), Order::Ascending)) {
+            found.extend(events_in(&row?).filter(|(id, _)| Some(*id) > after).take(limit - found.len()));
+            if found.len() == limit {
+                break;
+            }
+        }
+        Ok(found)
+    }
+
+    /// The periods that can have events after an id.
+    fn parts_after(&self, after: Option<EventId>) -> Result<Vec<Part<'_>>, ArchiveError> {
+        let closed_until = EventId { position: self.open.base(Stream::Events).position, index: u32::MAX };
+        if after >= Some(closed_until) {
+            return Ok(vec![Part::Open(&self.open)]);
+        }
+        let mut parts = self.parts(Stream::Events);
+        let mut from = parts.len();
+        for part in parts.iter().rev() {
+            from -= 1;
+            let first = part.rows(vec![b'E']..vec![b'F'], Order::Ascending).next().transpose()?;
+            if first.and_then(|row| events_in(&row).next()).is_some_and(|(id, _)| Some(id) <= after) {
+                break;
+            }
+        }
+        Ok(parts.split_off(from))
     }
 }
 
-/// An index over the archive's segments.
-pub(crate) trait Index: Send + Sync {
-    /// Adds records in order. For a record that is already indexed, only the location changes, and all later records of
-    /// its stream must follow in the same call.
-    fn put(&self, records: &[IndexEntry]) -> Result<(), ArchiveError>;
-    /// The oldest and the next sequence number of a stream in the index.
-    fn range(&self, stream: Stream) -> Result<(u64, u64), ArchiveError>;
-    /// The location of a record in the segments.
-    fn location(&self, stream: Stream, seq: u64) -> Result<Option<Location>, ArchiveError>;
-    /// Start times and sequence numbers of CDRs, newest start first.
-    fn cdrs(&self, range: &CdrRange, limit: usize) -> Result<Vec<(ClusterTime, u64)>, ArchiveError>;
-    /// Sequence numbers of a call's CDRs, by attempt.
-    fn cdrs_of_call(&self, call: CallId) -> Result<Vec<u64>, ArchiveError>;
-    /// Sequence numbers of an account's ledger entries below entry number `before`, newest first.
-    fn ledger(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError>;
-    /// The sequence number of a chat message.
-    fn chat_message(&self, id: MessageId) -> Result<Option<u64>, ArchiveError>;
-    /// The sequence number of a chat message's latest update.
-    fn chat_update(&self, id: MessageId) -> Result<Option<u64>, ArchiveError>;
-    /// Sequence numbers of a tenant's SMS below `before`, newest first.
-    fn sms(&self, tenant: TenantId, before: u64, limit: usize) -> Result<Vec<u64>, ArchiveError>;
-    /// The events after an id, oldest first.
-    fn events_after(&self, after: Option<EventId>, limit: usize)
-    -> Result<Vec<(EventId, u64)>, ArchiveError>;
+/// A row of locations.
+#[derive(Debug, Clone)]
+pub(super) struct LocationRun(Row);
+
+impl LocationRun {
+    pub(super) fn location(&self, seq: u64) -> Option<Location> {
+        runs::location(&self.0.1, seq.checked_sub(number(&self.0.0, 2)?)?)
+    }
+}
+
+/// The run that has the record's location, if any has.
+fn location_in(part: &Part<'_>, stream: Stream, seq: u64) -> Result<Option<LocationRun>, ArchiveError> {
+    let keys = keys::location(stream, 0)..keys::location(stream, seq.saturating_add(1));
+    Ok(part.rows(keys, Order::Descending).next().transpose()?.map(LocationRun))
+}
+
+fn events_in((key, value): &Row) -> impl Iterator<Item = (EventId, u64)> {
+    runs::events(key.get(1..).unwrap_or_default(), value)
+}
+
+pub(super) fn last_number(bytes: &[u8]) -> u64 {
+    bytes.last_chunk().map_or(0, |number| u64::from_be_bytes(*number))
 }

@@ -1,32 +1,14 @@
-//! Writes and reads the [quality rollups](tandem_reports::quality).
+//! Reads the [quality rollups](tandem_reports::quality).
 
 use std::ops::Range;
 
-use tandem_encoding::{Record, encode};
 use tandem_reports::periods::{period_key, pieces};
-use tandem_reports::quality::{QualityDimension, QualityReport, QualityRollups, count, grains};
+use tandem_reports::quality::{QualityDimension, QualityReport, count, grains};
+use tandem_state::archive::Stream;
 use tandem_state::{ClusterTime, TenantId};
 
-use super::sled_index::SledIndex;
+use super::catalog::read;
 use super::{Archive, ArchiveError};
-use crate::version::read_stored;
-
-/// Appends the changed rows, with the stored totals added.
-pub(super) fn write_rollups(
-    rollups: QualityRollups,
-    index: &SledIndex,
-    rows: &mut Vec<(Vec<u8>, Vec<u8>)>,
-) -> Result<(), ArchiveError> {
-    for (key, mut totals) in rollups.0 {
-        totals.add(&index.get(&key)?.map(|bytes| read(&bytes)).transpose()?.unwrap_or_default());
-        rows.push((key, encode(&totals)));
-    }
-    Ok(())
-}
-
-fn read<T: Record>(bytes: &[u8]) -> Result<T, ArchiveError> {
-    read_stored(bytes).map_err(|error| ArchiveError::Storage(error.to_string()))
-}
 
 impl Archive {
     /// The quality of the calls that started in the period, for these tenants or for all.
@@ -37,7 +19,7 @@ impl Archive {
         period: Range<ClusterTime>,
     ) -> Result<QualityReport, ArchiveError> {
         let (index, mut report) = (self.current_catalog()?, QualityReport::new());
-        // The rollups of expired CDRs stay until the index is replaced.
+        // The rollups of expired CDRs stay until a cleanup.
         let Some(retained) = index.cdr_span()? else { return Ok(report) };
         let period = period.start.max(retained.start)..period.end;
         for scope in tenants.unwrap_or(&[TenantId::PROVIDER]) {
@@ -53,7 +35,11 @@ impl Archive {
                 let [from, to] =
                     [piece.start, piece.end].map(|at| period_key(dimension.tag(), grain, *scope, at));
                 let group_at = from.len();
-                for row in index.rows(from..to) {
+                for row in index.rows_within(
+                    Stream::Cdrs,
+                    from..to,
+                    ClusterTime(piece.start)..ClusterTime(piece.end),
+                ) {
                     let (key, value) = row?;
                     count(
                         &mut report,

@@ -7,7 +7,6 @@ use std::sync::atomic::Ordering;
 use tandem_state::archive::Stream;
 
 use super::ArchiveError;
-use super::index::Index as _;
 use super::record::{StoredRecord, ordinal};
 use super::store::ArchiveShared;
 use crate::storage::segment::{Cursor, ScannedRecord, SegmentError};

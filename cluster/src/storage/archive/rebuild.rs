@@ -10,14 +10,16 @@ use tandem_state::archive::Stream;
 use tokio::time::Instant;
 
 use super::ArchiveError;
-use super::index::{Index, IndexEntry, IndexKey};
+use super::index::{IndexEntry, IndexKey};
 use super::record::{PerStream, STREAMS, StoredRecord};
-use super::sled_index::SledIndex;
+use super::sled_index::{Base, SledIndex};
 use crate::storage::segment::{Cursor, ScannedRecord, Segments};
 
 /// An index rebuild in progress.
 pub(crate) struct Rebuild {
     directory: PathBuf,
+    /// Where a new index begins.
+    bases: PerStream<Base>,
     state: RebuildState,
     /// The record that the last step could not read, and the cause.
     damage: Option<(Stream, u64, String)>,
@@ -48,17 +50,18 @@ impl Rebuild {
         directory: &Path,
         stores: &[Segments],
     ) -> Result<Rebuild, ArchiveError> {
+        let bases = STREAMS.map(|stream| index.base(stream));
         let state = RebuildState::begin(index, stores)?;
-        Ok(Rebuild { directory: directory.to_owned(), state, damage: None })
+        Ok(Rebuild { directory: directory.to_owned(), bases, state, damage: None })
     }
 
     /// Discards the index at once, and starts an empty one after a delay in which readers release the old one.
-    pub(crate) fn from_scratch(directory: &Path) -> Rebuild {
+    pub(crate) fn from_scratch(directory: &Path, bases: PerStream<Base>) -> Rebuild {
         if let Err(error) = SledIndex::discard(directory) {
             tracing::warn!(%error, "cannot move the unusable archive index out of the way");
         }
         let state = RebuildState::Wait(Instant::now() + RETRY_DELAY);
-        Rebuild { directory: directory.to_owned(), state, damage: None }
+        Rebuild { directory: directory.to_owned(), bases, state, damage: None }
     }
 
     /// The damage that has made a step fail, if any.
@@ -83,7 +86,7 @@ impl Rebuild {
             RebuildState::Wait(until) => {
                 let left = until.saturating_duration_since(Instant::now());
                 if left.is_zero() {
-                    let index = Arc::new(SledIndex::recreate(&self.directory)?);
+                    let index = Arc::new(SledIndex::recreate(&self.directory, self.bases)?);
                     self.state = RebuildState::begin(index, stores)?;
                 }
                 Ok(RebuildStep::InProgress(0, left))
@@ -114,8 +117,7 @@ impl RebuildState {
     fn begin(index: Arc<SledIndex>, stores: &[Segments]) -> Result<RebuildState, ArchiveError> {
         let mut cursors = [Cursor::at(0); STREAMS.len()];
         for ((stream, store), cursor) in STREAMS.into_iter().zip(stores).zip(&mut cursors) {
-            let (_, next) = index.range(stream)?;
-            *cursor = Cursor::at(next.max(store.floor().count));
+            *cursor = Cursor::at(index.next(stream)?.max(store.floor().count));
         }
         let already = cursors.iter().map(Cursor::number).sum();
         Ok(RebuildState::Index { index, cursors, already })

@@ -11,7 +11,6 @@ use tandem_encoding::encode;
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::privacy::Privacy;
 
-use super::index::Index as _;
 use super::record::{StoredRecord, directory};
 use super::{Archive, ArchiveError, SegmentId};
 use crate::storage::segment::{Replacement, Segments};
@@ -41,14 +40,17 @@ impl Archive {
         let mut peers = PeerRecords { stream, fetch, from: 0, answers: Vec::new() };
         let replacement = self.replacement(&file, &mut peers)?;
         self.shared.check_open()?;
-        if replacement.install(reader)? {
-            self.shared.on_writer(|writer| {
-                writer.moves += 1;
+        // The new records can be blanked where the old ones were not.
+        self.shared.periods.mark_stale(stream, &file)?;
+        let has_moved = replacement.install(reader)?;
+        self.shared.on_writer(move |writer| {
+            writer.moves += 1;
+            if has_moved {
+                writer.shared.periods.mark_moved(stream, &file);
                 writer.rebuild_index();
-                Ok(())
-            })?;
-        }
-        Ok(())
+            }
+            writer.shared.periods.mark_stale(stream, &file)
+        })
     }
 
     fn replacement(

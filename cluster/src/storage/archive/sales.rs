@@ -9,10 +9,10 @@ use std::sync::PoisonError;
 use tandem_encoding::encode;
 use tandem_state::archive::{ArchivePayload, Stream};
 use tandem_state::billing::money::Money;
-use tandem_state::{ClusterTime, EntryKind, TenantId};
+use tandem_state::{ClusterTime, EntryKind, LedgerEntry, TenantId};
 
-use super::catalog::{BATCH_BYTES, QUERY_LAG_MAX, Rows};
-use super::index::Index;
+use super::catalog::{BATCH_BYTES, QUERY_LAG_MAX};
+use super::index::keys::Rows;
 use super::runs::number;
 use super::sled_index::SledIndex;
 use super::{Archive, ArchiveError};
@@ -39,22 +39,32 @@ fn key(at: ClusterTime, seq: u64) -> Vec<u8> {
     [&b"Z"[..], &at.0.to_be_bytes(), &seq.to_be_bytes()].concat()
 }
 
+/// The row of a ledger entry, if that is a sale.
+pub(super) fn row(seq: u64, one: &LedgerEntry) -> Option<(Vec<u8>, Vec<u8>)> {
+    let seller = one.booking.as_ref().map(|booking| booking.reseller.unwrap_or(TenantId::PROVIDER));
+    KINDS.contains(&one.entry.kind).then(|| {
+        let mut key = key(one.at, seq);
+        key.extend(seller.into_iter().flat_map(|seller| u64::from(seller.0).to_be_bytes()));
+        (key, encode(&(one.tenant, one.entry.kind, one.entry.amount.negated())))
+    })
+}
+
 impl Archive {
-    /// Passes the sales that were booked in a period to `visit`, oldest first.
+    /// Passes the sales that were booked in a period to `visit`.
     pub fn visit_sales(
         &self,
         period: Range<ClusterTime>,
         visit: &mut dyn FnMut(Sale),
     ) -> Result<(), ArchiveError> {
         let index = self.shared.current_index()?;
-        let (done, end) = (self.sales_position(&index)?, index.range(Stream::Ledger)?.1);
+        let (done, end) = (self.sales_position(index.open())?, index.next(Stream::Ledger)?);
         if end.saturating_sub(done) > QUERY_LAG_MAX {
             return Err(ArchiveError::Rebuilding { percent: u8::try_from(done * 100 / end).unwrap_or(99) });
         }
-        while self.sales_position(&index)? < end {
-            self.add_sales(&index)?;
+        while self.sales_position(index.open())? < end {
+            self.add_sales(index.open())?;
         }
-        for row in index.rows(key(period.start, 0)..key(period.end.max(period.start), 0)) {
+        for row in index.rows_within(Stream::Ledger, key(period.start, 0)..key(period.end, 0), period) {
             let (found, value) = row?;
             let (tenant, kind, price) = read_stored::<(TenantId, EntryKind, Money)>(&value)
                 .map_err(|error| ArchiveError::Storage(error.to_string()))?;
@@ -67,21 +77,14 @@ impl Archive {
     /// Adds one batch of ledger records. Returns how many are still missing.
     pub(super) fn add_sales(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
         let _only_writer = self.shared.catalog_writer.lock().unwrap_or_else(PoisonError::into_inner);
-        let (first, end) = (self.sales_position(index)?, index.range(Stream::Ledger)?.1);
+        let (first, end) = (self.sales_position(index)?, index.next(Stream::Ledger)?);
         if first >= end {
             return Ok(0);
         }
         let (mut rows, mut next) = (Rows::new(), first);
         for (seq, stored) in (first..end).zip(self.shared.stored_from(Stream::Ledger, first, BATCH_BYTES)?) {
-            if let ArchivePayload::Entry(one) = stored.decode()?.payload
-                && KINDS.contains(&one.entry.kind)
-            {
-                let mut row = key(one.at, seq);
-                if let Some(booking) = &one.booking {
-                    let seller = booking.reseller.unwrap_or(TenantId::PROVIDER);
-                    row.extend_from_slice(&u64::from(seller.0).to_be_bytes());
-                }
-                rows.push((row, encode(&(one.tenant, one.entry.kind, one.entry.amount.negated()))));
+            if let ArchivePayload::Entry(one) = stored.decode()?.payload {
+                rows.extend(row(seq, &one));
             }
             next = seq + 1;
         }
@@ -94,14 +97,14 @@ impl Archive {
     }
 
     fn sales_position(&self, index: &SledIndex) -> Result<u64, ArchiveError> {
-        Ok(index.get_u64(POSITION)?.unwrap_or(0).max(self.shared.floor(Stream::Ledger).count))
+        self.next_to_add(index, Stream::Ledger, POSITION)
     }
 }
 
 #[cfg(test)]
 mod tests {
     use tandem_state::billing::Booking;
-    use tandem_state::{LedgerEntry, NewEntry, NodeId, Principal};
+    use tandem_state::{NewEntry, NodeId, Principal};
 
     use super::*;
     use crate::storage::archive::cleanup::tests::Replica;

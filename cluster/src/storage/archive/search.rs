@@ -113,7 +113,7 @@ impl Archive {
         let (mut chunk, mut rows) = (query.limit.saturating_add(1).min(CHUNK_MAX), 0);
         while rows < ROWS_MAX {
             let candidates = match &term {
-                Some(prefix) => index.cdrs_under(prefix, &range, chunk)?,
+                Some(prefix) => index.cdrs_under(std::slice::from_ref(prefix), &range, chunk)?,
                 None => index.cdrs_of_tenants(tenants.as_ref(), &range, chunk)?,
             };
             for (position, tenant) in &candidates {

@@ -12,10 +12,11 @@ use tandem_state::privacy::Privacy;
 use tokio::sync::oneshot;
 
 use super::index::{Index, IndexKey};
+use super::periods::PeriodFiles;
 use super::queue::Queue;
 use super::rebuild::{Rebuild, RebuildStep};
 use super::record::{PerStream, STREAMS, StoredRecord, directory, ordinal};
-use super::sled_index::SledIndex;
+use super::sled_index::{Base, SledIndex};
 use super::verify::VerifiedHeads;
 use super::writer::Writer;
 use super::{Archive, ArchiveError, SegmentId, index_slot};
@@ -29,6 +30,7 @@ use crate::storage::thread;
 /// The state that readers share with the writer thread.
 pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
+    pub(super) periods: PeriodFiles,
     readers: PerStream<Reader>,
     /// The number of records that the writer has passed to the kernel.
     pub(super) written: PerStream<AtomicU64>,
@@ -41,7 +43,7 @@ pub(crate) struct ArchiveShared {
     pub(super) catalog_writer: Mutex<()>,
     /// The expired records and the erasures, as of the last applied entry.
     pub(super) privacy: ArcSwap<Privacy>,
-    /// Held during a [`cleanup`](super::cleanup).
+    /// Held during a [`cleanup`](super::cleanup), and while a period is being closed.
     pub(super) cleanup: Mutex<()>,
     /// Backups and repairs read-lock it, and a cleanup write-locks it to change a file.
     pub(super) backups: RwLock<()>,
@@ -100,11 +102,14 @@ impl ArchiveStore {
             *head = last_head(&store)?;
             stores.push(store);
         }
+        let periods = PeriodFiles::open(path, heads.map(|head| head.count));
+        let periods = periods.map_err(|error| SegmentError::io(path, error))?;
         let index_path = index_slot::selected(path);
-        let (index, rebuild) = open_index(&index_path, &stores);
+        let (index, rebuild) = open_index(&index_path, &stores, periods.closed().bases());
         let readers = reader_array(&stores)?;
         let shared = Arc::new(ArchiveShared {
             index: RwLock::new(index),
+            periods,
             readers,
             written: heads.map(|head| AtomicU64::new(head.count)),
             damage,
@@ -259,20 +264,32 @@ impl ArchiveSync {
 }
 
 impl ArchiveShared {
-    pub(crate) fn index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
+    pub(crate) fn index(&self) -> Result<Index, ArchiveError> {
+        let first = STREAMS.map(|stream| self.first_visible(stream));
+        Ok(Index::new(self.open_index()?, self.periods.closed(), first))
+    }
+
+    /// Where a new open index begins.
+    pub(super) fn new_bases(&self) -> PerStream<Base> {
+        let (mut bases, open) = (self.periods.closed().bases(), self.open_index());
+        // A missing period is built by itself, and does not burden the open index.
+        for (stream, base) in STREAMS.into_iter().zip(&mut bases) {
+            *base = base.max(open.as_ref().map(|open| open.base(stream)).unwrap_or_default());
+        }
+        bases
+    }
+
+    pub(super) fn open_index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
         match &*self.index.read().unwrap_or_else(PoisonError::into_inner) {
-            IndexState::Ready(index) => {
-                index.hide_cdrs_below(self.first_visible(Stream::Cdrs));
-                Ok(Arc::clone(index))
-            }
+            IndexState::Ready(index) => Ok(Arc::clone(index)),
             IndexState::Rebuilding(percent) => Err(ArchiveError::Rebuilding { percent: *percent }),
             IndexState::Closed => Err(closed()),
         }
     }
 
     /// The index, after waiting for it to include the records queued before this call.
-    pub(crate) fn current_index(&self) -> Result<Arc<SledIndex>, ArchiveError> {
-        self.index()?;
+    pub(crate) fn current_index(&self) -> Result<Index, ArchiveError> {
+        self.open_index()?;
         self.wait_indexed();
         self.index()
     }
@@ -290,11 +307,12 @@ impl ArchiveShared {
         *self.index.write().unwrap_or_else(PoisonError::into_inner) = state;
     }
 
-    /// The percentage done, if the index is being rebuilt.
+    /// The percentage done, if the index or a missing period is being rebuilt.
     pub(crate) fn rebuilding(&self) -> Option<u8> {
-        match &*self.index.read().unwrap_or_else(PoisonError::into_inner) {
-            IndexState::Rebuilding(percent) => Some(*percent),
-            IndexState::Ready(_) | IndexState::Closed => None,
+        match self.index() {
+            Ok(index) => index.percent_done(),
+            Err(ArchiveError::Rebuilding { percent }) => Some(percent),
+            Err(_) => None,
         }
     }
 
@@ -361,15 +379,16 @@ const STARTUP_CATCH_UP_MAX: u64 = 20_000;
 
 /// Opens the index and catches it up if that is quick. Otherwise starts a background rebuild. A broken index never
 /// prevents the node from starting.
-fn open_index(path: &Path, stores: &[Segments]) -> (IndexState, Option<Rebuild>) {
+fn open_index(path: &Path, stores: &[Segments], bases: PerStream<Base>) -> (IndexState, Option<Rebuild>) {
     // An earlier process may have discarded an index and exited before deleting it.
     if let Err(error) = SledIndex::remove_discarded(path).and(index_slot::remove(&index_slot::other(path))) {
         tracing::warn!(%error, "cannot delete a discarded archive index");
     }
-    let opened = SledIndex::open(path).and_then(|index| check_and_catch_up(Arc::new(index), path, stores));
+    let opened = if path.exists() { SledIndex::open(path) } else { SledIndex::recreate(path, bases) };
+    let opened = opened.and_then(|index| check_and_catch_up(Arc::new(index), path, stores));
     opened.unwrap_or_else(|error| {
         tracing::warn!(%error, "the archive's index is unusable; rebuilding it");
-        (IndexState::Rebuilding(0), Some(Rebuild::from_scratch(path)))
+        (IndexState::Rebuilding(0), Some(Rebuild::from_scratch(path, bases)))
     })
 }
 
@@ -381,7 +400,8 @@ fn check_and_catch_up(
     let mut behind = 0;
     for (stream, store) in STREAMS.into_iter().zip(stores) {
         let (oldest, next) = index.range(stream)?;
-        if next > store.next() || (oldest < next && oldest > store.floor().count) {
+        let first = store.floor().count.max(index.base(stream).first);
+        if next > store.next() || (oldest < next && oldest > first) {
             return Err(ArchiveError::Storage(format!("the index does not match the stored {stream:?}")));
         }
         behind += store.next() - next.max(store.floor().count);

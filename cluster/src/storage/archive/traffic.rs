@@ -4,12 +4,12 @@ use std::ops::Range;
 
 use tandem_reports::periods::{period_key, pieces};
 use tandem_reports::traffic::{Dimension, Group, Totals, Traffic, contributions, grains};
+use tandem_state::archive::Stream;
 use tandem_state::{Cdr, ClusterTime, TenantId};
 
-use super::catalog::read_totals;
-use super::sled_index::SledIndex;
+use super::catalog::read;
+use super::index::Index;
 use super::{Archive, ArchiveError};
-use crate::version::read_stored;
 
 impl Archive {
     /// The traffic of each period, for these tenants or for all.
@@ -83,7 +83,7 @@ impl Archive {
 /// Sums the traffic of one scope.
 struct Reader<'a> {
     archive: &'a Archive,
-    index: &'a SledIndex,
+    index: &'a Index,
     scope: TenantId,
     dimension: Dimension,
     /// Replaces the groups' names: a single tenant's traffic by tenant is its total.
@@ -94,7 +94,7 @@ struct Reader<'a> {
 impl<'a> Reader<'a> {
     fn new(
         archive: &'a Archive,
-        index: &'a SledIndex,
+        index: &'a Index,
         scope: TenantId,
         dimension: Dimension,
         traffic: &'a mut Traffic,
@@ -116,13 +116,10 @@ impl<'a> Reader<'a> {
         let key = |start| period_key(self.dimension.tag(), grain, self.scope, start);
         let (from, to) = (key(whole.start), key(whole.end));
         let group_at = from.len();
-        for row in self.index.rows(from..to) {
+        let (index, times) = (self.index, ClusterTime(whole.start)..ClusterTime(whole.end));
+        for row in index.rows_within(Stream::Cdrs, from..to, times) {
             let (key, value) = row?;
-            let group = read_stored(key.get(group_at..).unwrap_or_default());
-            self.count(
-                group.map_err(|error| ArchiveError::Storage(error.to_string()))?,
-                &read_totals(&value)?,
-            );
+            self.count(read(key.get(group_at..).unwrap_or_default())?, &read(&value)?);
         }
         Ok(())
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 
 use super::ArchiveError;
-use super::index::{Index as _, IndexEntry};
+use super::index::IndexEntry;
 use super::queue::WriteBatch;
 use super::rebuild::{Rebuild, RebuildStep, index_entries};
 use super::record::{STREAMS, ordinal};
@@ -25,7 +25,7 @@ pub(crate) struct Writer {
     pub(crate) index_path: PathBuf,
     /// Set while the index is behind or unusable.
     pub(crate) rebuild: Option<Rebuild>,
-    /// Counts the times that records have moved to another file.
+    /// Counts the times that records have moved to another file, or have been repaired.
     pub(crate) moves: u64,
 }
 
@@ -116,7 +116,7 @@ impl Writer {
         if self.rebuild.is_some() || records.is_empty() {
             return;
         }
-        let put = self.shared.index().and_then(|index| index.put(records));
+        let put = self.shared.open_index().and_then(|index| index.put(records));
         if let Err(error) = put {
             tracing::error!(%error, "the archive's index failed; rebuilding it in the background");
             metrics::counter!("tandem_archive_index_lost_total").increment(1);
@@ -126,8 +126,9 @@ impl Writer {
 
     /// Discards the index, and builds a new one in the background.
     pub(super) fn rebuild_index(&mut self) {
+        let bases = self.shared.new_bases();
         self.shared.set_index(IndexState::Rebuilding(0));
-        self.rebuild = Some(Rebuild::from_scratch(&self.index_path));
+        self.rebuild = Some(Rebuild::from_scratch(&self.index_path, bases));
     }
 
     fn write(&mut self, appends: Vec<Vec<PendingRecord>>, sync: bool) -> Result<(), ArchiveError> {
@@ -173,7 +174,7 @@ impl Writer {
             }
         }
         if self.rebuild.is_some() && !entries.is_empty() {
-            self.rebuild = Some(Rebuild::from_scratch(&self.index_path));
+            self.rebuild = Some(Rebuild::from_scratch(&self.index_path, self.shared.new_bases()));
         }
         self.index(&entries);
         Ok(())

@@ -1,4 +1,4 @@
-//! Builds a new index beside the one in use, and switches to it. sled keeps deleted rows in dead pages, so only a new
+//! Builds a new open index beside the one in use, and switches to it. sled keeps deleted rows in dead pages, so only a new
 //! database is certain to have no erased number. Queries use the old index until the switch.
 
 use std::sync::Arc;
@@ -6,7 +6,6 @@ use std::time::Duration;
 
 use tandem_state::archive::Stream;
 
-use crate::storage::archive::index::Index as _;
 use crate::storage::archive::index_slot;
 use crate::storage::archive::rebuild::index_entries;
 use crate::storage::archive::record::{PerStream, STREAMS};
@@ -41,22 +40,27 @@ impl NewIndex {
 }
 
 impl Archive {
-    pub(super) fn replace_index(&self) -> Result<(), ArchiveError> {
+    pub(in crate::storage::archive) fn replace_index(&self) -> Result<(), ArchiveError> {
         let (old_path, moves) =
             self.shared.on_writer(|writer| Ok((writer.index_path.clone(), writer.moves)))?;
-        let index = Arc::new(SledIndex::recreate(&index_slot::other(&old_path))?);
-        let mut new = NewIndex { index, cursors: [Cursor::at(0); STREAMS.len()] };
+        let bases = self.shared.new_bases();
+        let index = Arc::new(SledIndex::recreate(&index_slot::other(&old_path), bases)?);
+        let mut new = NewIndex { index, cursors: bases.map(|base| Cursor::at(base.first)) };
         while self.paced(|| new.add_chunks(&self.shared))? > REST_MAX {}
-        let (_, end) = new.index.range(Stream::Cdrs)?;
+        let end = new.index.next(Stream::Cdrs)?;
         while self.paced(|| self.add_batch(&new.index, end))? > 0 {}
         new.index.flush()?;
         while self.paced(|| new.add_chunks(&self.shared))? > REST_MAX {}
         let old = self.shared.on_writer(move |writer| writer.switch_index(new, moves))?;
-        for _ in (0..QUERY_POLLS).take_while(|_| old.as_ref().is_some_and(|old| Arc::strong_count(old) > 1)) {
+        old.into_iter().for_each(|old| self.await_queries(&old));
+        index_slot::remove(&old_path).map_err(|error| ArchiveError::Storage(error.to_string()))
+    }
+
+    /// Waits for the queries that use a part of the index that has been replaced.
+    pub(in crate::storage::archive) fn await_queries<T>(&self, part: &Arc<T>) {
+        for _ in (0..QUERY_POLLS).take_while(|_| Arc::strong_count(part) > 1) {
             std::thread::sleep(QUERY_POLL);
         }
-        drop(old);
-        index_slot::remove(&old_path).map_err(|error| ArchiveError::Storage(error.to_string()))
     }
 }
 
@@ -73,7 +77,7 @@ impl Writer {
         while new.add_chunks(&self.shared)? > 0 {}
         let path = index_slot::other(&self.index_path);
         index_slot::select(&path).map_err(|error| ArchiveError::Storage(error.to_string()))?;
-        let old = self.shared.index().ok();
+        let old = self.shared.open_index().ok();
         (self.index_path, self.rebuild) = (path, None);
         self.shared.set_index(IndexState::Ready(new.index));
         Ok(old)

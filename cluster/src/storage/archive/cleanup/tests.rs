@@ -18,7 +18,7 @@ pub(in crate::storage::archive) const CDRS: u64 = 30;
 
 /// One node's archive, and a state that matches it.
 pub(in crate::storage::archive) struct Replica {
-    dir: tempfile::TempDir,
+    pub(in crate::storage::archive) dir: tempfile::TempDir,
     faults: Faults,
     store: ArchiveStore,
     pub(in crate::storage::archive) state: State,
@@ -44,7 +44,7 @@ pub(in crate::storage::archive) fn cdr(seq: u64, tenant: u32, number: &str) -> A
 }
 
 impl Replica {
-    fn empty() -> Replica {
+    pub(in crate::storage::archive) fn empty() -> Replica {
         let (dir, faults) = (tempfile::tempdir().unwrap(), Faults::default());
         Replica { store: open(dir.path(), &faults), dir, faults, state: State::default() }
     }
@@ -93,7 +93,13 @@ impl Replica {
 
     /// Expires the first `count` CDRs and events in the state.
     pub(in crate::storage::archive) fn expire(&mut self, count: u64) {
-        self.state.common.time = ClusterTime(1_001 + count);
+        self.expire_until(count, ClusterTime(count));
+    }
+
+    /// `last` is the time of the last record that expires.
+    pub(in crate::storage::archive) fn expire_until(&mut self, count: u64, last: ClusterTime) {
+        self.state.common.time = last.plus_ms(1_001);
+        self.archive().shared.wait_indexed();
         for (name, stream) in [("cdrs", Stream::Cdrs), ("events", Stream::Events)] {
             let rule = Retention { name: name.into(), keep: "1s".parse().unwrap(), allow_short: true };
             self.state.common.edit().0.retention.insert((TenantId::PROVIDER, name.into()), Arc::new(rule));

@@ -1,6 +1,10 @@
+use std::path::Path;
+
 use tandem_encoding::encode;
+use tandem_state::CallId;
 
 use super::*;
+use crate::storage::archive::runs::Position;
 
 const COUNT: u64 = 600;
 /// Where batches end. Some are longer than a run.
@@ -41,17 +45,22 @@ fn entries(numbers: Range<u64>, place: impl Fn(u64) -> Location) -> Vec<IndexEnt
     numbers.flat_map(both).collect()
 }
 
-fn filled(directory: &Path) -> SledIndex {
+fn whole(open: &Arc<SledIndex>, first: u64) -> Index {
+    Index::new(Arc::clone(open), Arc::default(), [first; 5])
+}
+
+fn filled(directory: &Path) -> Arc<SledIndex> {
     let (index, mut rows) = (SledIndex::open(directory).unwrap(), Vec::new());
     for n in 0..SINGLE_ROWS {
         for stream in [Stream::Cdrs, Stream::Events] {
-            rows.push((location_key(stream, n), encode(&place(n))));
-            rows.push((next_key(stream), seq(n + 1).to_vec()));
+            rows.push((keys::location(stream, n), encode(&place(n))));
+            rows.push((keys::of_stream(b'N', stream), (n + 1).to_be_bytes().to_vec()));
         }
         rows.extend(
-            [None, Some(tenant(n))].map(|scope| (cdr_key(&cdr_prefix(scope), (start(n), n)), Vec::new())),
+            [None, Some(tenant(n))]
+                .map(|scope| (keys::cdr(&keys::cdr_prefix(scope), (start(n), n)), Vec::new())),
         );
-        rows.push((event_key(id(n)), seq(n).to_vec()));
+        rows.push((keys::event(id(n)), n.to_be_bytes().to_vec()));
     }
     index.insert_all(rows).unwrap();
     assert_eq!(index.range(Stream::Cdrs).unwrap(), (0, SINGLE_ROWS));
@@ -60,12 +69,12 @@ fn filled(directory: &Path) -> SledIndex {
         index.put(&entries(from..end, place)).unwrap();
         from = end;
     }
-    index
+    Arc::new(index)
 }
 
-fn check_locations(index: &SledIndex, place: impl Fn(u64) -> Location) {
+fn check_locations(index: &Index, place: impl Fn(u64) -> Location) {
     for stream in [Stream::Cdrs, Stream::Events] {
-        assert_eq!(index.range(stream).unwrap(), (0, COUNT));
+        assert_eq!(index.open().range(stream).unwrap(), (0, COUNT));
         for n in 0..COUNT + 2 {
             assert_eq!(index.location(stream, n).unwrap(), (n < COUNT).then(|| place(n)), "{n}");
         }
@@ -73,7 +82,7 @@ fn check_locations(index: &SledIndex, place: impl Fn(u64) -> Location) {
     assert_eq!(index.location(Stream::Audit, 0).unwrap(), None);
 }
 
-fn check_events(index: &SledIndex) {
+fn check_events(index: &Index) {
     let between = (0..COUNT).map(|n| EventId { position: n, index: 7 });
     for after in (0..COUNT).map(id).chain(between).map(Some).chain([None]) {
         for limit in [0, 1, 70] {
@@ -83,7 +92,7 @@ fn check_events(index: &SledIndex) {
     }
 }
 
-fn check_cdrs(index: &SledIndex, first: u64) {
+fn check_cdrs(index: &Index, first: u64) {
     let starts = || (first..COUNT).map(start);
     let span = starts().min().zip(starts().max()).map(|(first, last)| first..last.plus_ms(1));
     assert_eq!(index.cdr_span().unwrap(), span);
@@ -110,11 +119,10 @@ fn check_cdrs(index: &SledIndex, first: u64) {
 fn queries_match_a_model_across_batches_and_layouts() {
     let dir = tempfile::tempdir().unwrap();
     let index = filled(dir.path());
-    check_locations(&index, place);
-    check_events(&index);
+    check_locations(&whole(&index, 0), place);
+    check_events(&whole(&index, 0));
     for first in [0, 50, 190, COUNT - 1, COUNT] {
-        index.hide_cdrs_below(first);
-        check_cdrs(&index, first);
+        check_cdrs(&whole(&index, first), first);
     }
 }
 
@@ -126,19 +134,20 @@ fn moved_records_change_only_their_locations() {
         let moved =
             |n: u64| if n < first { place(n) } else { Location { segment: first, offset: n * 9, size: 9 } };
         index.put(&entries(first..COUNT, moved)).unwrap();
-        check_locations(&index, moved);
-        check_events(&index);
-        check_cdrs(&index, 0);
+        check_locations(&whole(&index, 0), moved);
+        check_events(&whole(&index, 0));
+        check_cdrs(&whole(&index, 0), 0);
     }
 }
 
 #[test]
 fn records_that_a_floor_skipped_have_no_location() {
     let dir = tempfile::tempdir().unwrap();
-    let index = SledIndex::open(dir.path()).unwrap();
+    let index = Arc::new(SledIndex::open(dir.path()).unwrap());
     let records: Vec<_> = [5..8, 20..22].into_iter().flat_map(|numbers| entries(numbers, place)).collect();
     index.put(&records).unwrap();
-    let found: Vec<u64> = (0..30).filter(|n| index.location(Stream::Cdrs, *n).unwrap().is_some()).collect();
+    let found: Vec<u64> =
+        (0..30).filter(|n| whole(&index, 0).location(Stream::Cdrs, *n).unwrap().is_some()).collect();
     assert_eq!(found, [5, 6, 7, 20, 21]);
     assert_eq!(index.range(Stream::Cdrs).unwrap(), (5, 22));
 }
@@ -148,11 +157,12 @@ fn a_batch_needs_few_rows_besides_one_for_each_call() {
     let dir = tempfile::tempdir().unwrap();
     let index = SledIndex::open(dir.path()).unwrap();
     index.put(&entries(0..COUNT, place)).unwrap();
-    assert!(index.db.len() < 700, "{} rows", index.db.len());
+    let rows = index.rows(vec![0]..vec![u8::MAX]).count();
+    assert!(rows < 700, "{rows} rows");
 }
 
 #[test]
 fn a_release_without_runs_finds_the_index_ahead_of_its_records() {
     let dir = tempfile::tempdir().unwrap();
-    assert_eq!(filled(dir.path()).get_u64(&next_key(Stream::Cdrs)).unwrap(), Some(u64::MAX));
+    assert_eq!(filled(dir.path()).get_u64(&keys::of_stream(b'N', Stream::Cdrs)).unwrap(), Some(u64::MAX));
 }
