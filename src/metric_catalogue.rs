@@ -520,7 +520,8 @@ const RAFT: &[Metric] = &[
     counter(
         "tandem_leader_handovers_total",
         "Attempts by this node to transfer leadership because it should not lead. `why` is `disk` (slow, full \
-         or failing), `clock` (too far from the quorum's median), `calls` (it cannot carry calls) or `witness`.",
+         or failing), `clock` (too far from the quorum's median), `calls` (it cannot carry calls), `history` (it is still \
+         fetching that) or `witness`.",
     )
     .by(&["why"]),
     histogram(
@@ -610,6 +611,7 @@ const STORAGE: &[Metric] = &[
         "tandem_archive_index_percent",
         "Progress in percent of rebuilding the archive's index; 100 when no rebuild is running.",
     ),
+    gauge("tandem_history_missing_records", "Archive records that this node has yet to fetch from its peers."),
     gauge("tandem_archive_periods", "The closed periods of a stream of this node's archive.").by(&["stream"]),
     gauge(
         "tandem_cdr_catalog_lag",

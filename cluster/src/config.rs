@@ -95,6 +95,8 @@ pub struct Timing {
     pub snapshot_part_bytes: usize,
     /// The size at which the segment store rolls over to a new file.
     pub segment_bytes: u64,
+    /// A node that lacks more of a snapshot's archive records fetches them after it has installed the snapshot.
+    pub history_first_max: u64,
     /// The scrub waits this long after a start, while the node catches up and phones register.
     pub scrub_delay: Duration,
 }
@@ -119,6 +121,7 @@ impl Default for Timing {
             log_keep: 5_000,
             snapshot_part_bytes: 1024 * 1024,
             segment_bytes: 32 * 1024 * 1024,
+            history_first_max: 20_000,
             scrub_delay: Duration::from_secs(60),
         }
     }

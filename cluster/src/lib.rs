@@ -14,6 +14,7 @@ mod emergency_outbox;
 mod feed;
 mod files;
 mod fitness;
+mod history;
 mod integrity;
 mod leadership;
 mod legacy;

@@ -7,8 +7,6 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use openraft::{RaftMetrics, ReadPolicy};
-use tandem_encoding::encode;
-use tandem_state::archive::Stream;
 use tandem_state::{NodeId, NodeRecord};
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
@@ -17,7 +15,6 @@ use crate::cluster::ReadError;
 use crate::config::Timing;
 use crate::diagnostics::doctor::Warnings;
 use crate::diagnostics::reconciliation::ReconciliationResult;
-use crate::diagnostics::status::{JoinStep, Joining};
 use crate::fitness::Fitness;
 use crate::fitness::probes::Probes;
 use crate::integrity::comparison::Hashes;
@@ -46,8 +43,6 @@ use crate::security::encryption::Encryption;
 use crate::security::secrets::Secrets;
 use crate::shared::Shared;
 use crate::storage::archive::Archive;
-use crate::storage::archive::record::StoredRecord;
-use crate::storage::fetch::{Fetch, Fetched};
 use crate::storage::files::Files;
 use crate::storage::health::Health;
 use crate::version::read_message;
@@ -335,61 +330,5 @@ pub(crate) async fn sync_addresses(node: Arc<Node>) {
             return;
         }
         tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-}
-
-/// Fetches archive records from peers.
-pub(crate) struct PeerFetch {
-    peers: Arc<Peers>,
-    shared: Arc<Shared>,
-    /// The members known at startup, for a node that has no Raft membership yet.
-    known: Vec<NodeId>,
-    stop: watch::Receiver<bool>,
-}
-
-impl PeerFetch {
-    pub(crate) fn of(node: &Node) -> PeerFetch {
-        PeerFetch {
-            peers: Arc::clone(&node.peers),
-            shared: Arc::clone(&node.shared),
-            known: node.identity.members.iter().map(|(id, _)| *id).collect(),
-            stop: node.stop.subscribe(),
-        }
-    }
-}
-
-impl Fetch for PeerFetch {
-    fn records(&self, stream: Stream, seq: u64) -> Fetched<'_> {
-        const TIMEOUT: Duration = Duration::from_secs(5);
-        Box::pin(async move {
-            let membership = self.shared.membership.load_full();
-            let mut sources: Vec<NodeId> =
-                membership.membership().nodes().map(|(id, _)| NodeId(*id)).collect();
-            sources.extend(self.known.iter().copied());
-            sources.sort_unstable();
-            sources.dedup();
-            let mut answers = Vec::new();
-            for source in sources.into_iter().filter(|id| *id != self.shared.node) {
-                let request = encode(&(stream, seq)).into();
-                let answer = self.peers.call(source, Method::Records, request, TIMEOUT).await;
-                let records = answer.ok().and_then(|bytes| read_message::<Vec<Vec<u8>>>(&bytes).ok());
-                if let Some(records) = records.filter(|records| !records.is_empty()) {
-                    answers.push(records.into_iter().map(StoredRecord).collect());
-                    // One source normally suffices; the second is a fallback if the first is bad.
-                    if answers.len() >= 2 {
-                        break;
-                    }
-                }
-            }
-            answers
-        })
-    }
-
-    fn progress(&self, have: u64, of: u64) {
-        self.shared.set_join_progress(Some(Joining::at(JoinStep::Archive, have, of)));
-    }
-
-    fn stopping(&self) -> bool {
-        *self.stop.borrow()
     }
 }

@@ -8,10 +8,10 @@ use serde::{Deserialize, Serialize};
 use tandem_state::alerts::{Alert, AlertKind};
 use tokio::runtime::Handle;
 
-use crate::node::{Node, PeerFetch};
+use crate::history::PeerFetch;
+use crate::node::Node;
 use crate::storage::archive::SegmentId;
 use crate::storage::archive::record::{STREAMS, directory};
-use crate::storage::fetch::Fetch as _;
 use crate::storage::segment::{SegmentError, replace_file};
 
 /// The check under which a node warns of damage that it has not repaired.
@@ -57,7 +57,7 @@ pub(crate) async fn run(node: Arc<Node>) {
 
 async fn repair_segment(node: &Arc<Node>, segment: SegmentId) {
     let (archive, peers, runtime) = (node.archive.clone(), PeerFetch::of(node), Handle::current());
-    let repair = move || archive.repair(segment, &|seq| runtime.block_on(peers.records(segment.0, seq)));
+    let repair = move || archive.repair(segment, &|seq| runtime.block_on(peers.two_answers(segment.0, seq)));
     let why = match tokio::task::spawn_blocking(repair).await {
         Ok(Ok(())) => return node.archive.shared.damage.note_repaired(segment),
         Ok(Err(error)) => error.to_string(),

@@ -40,7 +40,7 @@ pub(crate) async fn run(node: Arc<Node>) {
     loop {
         let progress = Progress::load(&node.data);
         progress.publish();
-        if let Some(progress) = progress.due(wall_s()) {
+        if let Some(progress) = progress.due(wall_s()).filter(|_| node.archive.missing_records() == 0) {
             Pass { node: Arc::clone(&node), progress, saved: Instant::now() }.run().await;
         }
         tokio::time::sleep(POLL_INTERVAL).await;

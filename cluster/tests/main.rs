@@ -4,5 +4,6 @@
 mod cluster;
 mod damage;
 mod histories;
+mod history_later;
 mod identity;
 mod world;

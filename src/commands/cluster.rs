@@ -247,7 +247,7 @@ fn format_status(status: &StatusView) -> String {
     let sites: Vec<String> =
         survives.site.iter().map(|(site, survives)| format!("site {site}: {}", yes_no(*survives))).collect();
     let head = format!(
-        "cluster   {} (generation {}{})\nseen by   {}\nquorum    {}\nleader    {}\nsurvives  any one node: {}; {}\n\n",
+        "cluster   {} (generation {}{})\nseen by   {}\nquorum    {}\nleader    {}\nsurvives  any one node: {}; {}\n{}\n",
         status.cluster_id,
         status.generation,
         status.fork.as_ref().map_or_else(String::new, |fork| format!(", fork {fork}")),
@@ -256,6 +256,10 @@ fn format_status(status: &StatusView) -> String {
         status.leader.as_deref().unwrap_or("none"),
         yes_no(survives.any_one_node),
         sites.join("; "),
+        status.history_copies.map_or_else(String::new, |copies| format!(
+            "history   whole on {copies} of {} nodes\n",
+            status.nodes.len()
+        )),
     );
     let columns = [
         "NODE", "SITE", "ROLE", "STATE", "EPOCH", "LEASE", "RAFT", "LOG", "APPLIED", "CALLS", "PHONES",
@@ -294,6 +298,8 @@ fn notes(node: &MemberView) -> Vec<String> {
         .extend((!node.addresses.is_empty()).then(|| format!("{name}: holds {}", node.addresses.join(", "))));
     let joining = node.joining.as_ref().filter(|_| node.refused.is_none());
     notes.extend(joining.map(|at| format!("{name}: joining, has {} % of the {}", at.percent, at.step)));
+    let missing = node.missing_records;
+    notes.extend((missing > 0).then(|| format!("{name}: fetching the history, {missing} records to go")));
     let index = node.index_rebuild_percent;
     notes.extend(index.map(|percent| format!("{name}: rebuilding the archive index, {percent} % done")));
     notes
@@ -329,11 +335,12 @@ mod tests {
 
     #[test]
     fn the_status_shows_the_quorum_and_the_survivable_failures() {
-        let text = r#"{"cluster_id":"c","generation":1,"leader":"n1","quorum":true,
+        let text = r#"{"cluster_id":"c","generation":1,"leader":"n1","quorum":true,"history_copies":0,
             "survives":{"any_one_node":true,"site":{"east":false,"west":true}},
             "nodes":[{"name":"n1","id":"1","site":"east","role":"full","state":"up","raft":"leader","term":3,
             "last_log":120,"applied":120,"epoch":1,"lease_ms":1310,"calls":0,"registrations":2,"version":"0.1.0",
-            "rtt_ms":0.2,"storage":"full","storage_error":"0.seg: no space","joining":null,"index_rebuild_percent":40},
+            "rtt_ms":0.2,"storage":"full","storage_error":"0.seg: no space","joining":null,"index_rebuild_percent":40,
+            "missing_records":7},
             {"name":"n2","id":"2","site":"west","role":"full","state":"down","raft":"unreachable","term":0,
             "last_log":0,"applied":0,"epoch":1,"lease_ms":0,"calls":0,"registrations":0,"version":"0.1.0",
             "rtt_ms":null}]}"#;
@@ -344,11 +351,13 @@ seen by   -
 quorum    yes
 leader    n1
 survives  any one node: yes; site east: no; site west: yes
+history   whole on 0 of 2 nodes
 
 NODE  SITE  ROLE  STATE  EPOCH  LEASE    RAFT         LOG  APPLIED  CALLS  PHONES  RTT     VERSION
 n1    east  full  up     1      1310 ms  leader       120  120      0      2       0.2 ms  0.1.0
 n2    west  full  down   1      -        unreachable  0    0        0      0       -       0.1.0
 n1: its disk is full: 0.seg: no space
+n1: fetching the history, 7 records to go
 n1: rebuilding the archive index, 40 % done
 ";
         assert_eq!(format_status(&status), golden);

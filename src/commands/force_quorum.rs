@@ -68,6 +68,9 @@ fn with_hint(error: ForceQuorumError) -> anyhow::Error {
         }
         ForceQuorumError::Directory(_) => "the node must be stopped, and its data directory intact",
         ForceQuorumError::FailedEntry(_) => "refuse that entry first: see `tandem runbook apply-failed`",
+        ForceQuorumError::MissingHistory(_) => {
+            "use another survivor, or restore a backup: see `tandem runbook quorum-lost`"
+        }
         ForceQuorumError::NotAVoter(_) => "use the directory of a voter",
         ForceQuorumError::NoSuchVoter { .. } | ForceQuorumError::NotNamed(_) => {
             "name every other voter with --lost"

@@ -50,6 +50,7 @@ pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
                 node.reconciliation.publish(mismatches);
                 INTERVAL
             }
+            Err(ArchiveError::Rebuilding { .. }) => INTERVAL,
             Err(error) => {
                 tracing::warn!(%error, "ledger reconciliation failed; retrying");
                 INTERVAL

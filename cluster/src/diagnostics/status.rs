@@ -22,6 +22,8 @@ pub struct Status {
     pub quorum: bool,
     /// The further failures that the quorum would survive, given the members that keep up now.
     pub survives: Survives,
+    /// The reachable members that have the whole history.
+    pub history_copies: u64,
     /// All members, sorted by name.
     pub nodes: Vec<NodeStatus>,
     /// All alerts, the critical ones first.
@@ -88,12 +90,20 @@ pub struct NodeStatus {
     pub addresses: Vec<std::net::IpAddr>,
     /// The progress of its archive index rebuild, if one is running.
     pub index_rebuild_percent: Option<u8>,
+    /// The records of the history that it has yet to fetch.
+    pub missing_records: u64,
     /// The release it runs.
     pub version: String,
     /// The round-trip time of the ping; absent when it can't be reached, and 0 for the reporting node.
     pub rtt_ms: Option<f64>,
     /// How far its wall clock is ahead of cluster time; absent when it can't be reached.
     pub clock_ahead_ms: Option<i64>,
+}
+
+impl NodeStatus {
+    pub(crate) fn has_history(&self) -> bool {
+        self.raft != RaftRole::Unreachable && self.state != MemberState::Joining && self.missing_records == 0
+    }
 }
 
 /// The state of a member.

@@ -81,6 +81,7 @@ impl Node {
             leader: leader.map(|id| self.name_of(&view, id)),
             quorum,
             survives,
+            history_copies: nodes.iter().filter(|node| node.has_history()).count() as u64,
             nodes,
             alerts: Vec::new(),
         };
@@ -138,7 +139,11 @@ impl Node {
                 .get(&id)
                 .map_or_else(String::new, |record| record.drain_reason.clone()),
             addresses: addresses_held_by(view, id, pong.as_ref(), lease_ms),
-            index_rebuild_percent: pong.as_ref().and_then(|pong| pong.index_percent),
+            index_rebuild_percent: pong
+                .as_ref()
+                .filter(|pong| pong.missing_records == 0)
+                .and_then(|pong| pong.index_percent),
+            missing_records: pong.as_ref().map_or(0, |pong| pong.missing_records),
             storage: pong.as_ref().map_or(StorageState::Unknown, |pong| pong.storage),
             storage_error: pong.as_ref().and_then(|pong| pong.storage_error.clone()),
             audio_alarm: pong.as_ref().and_then(|pong| pong.audio_alarm.clone()),
@@ -283,6 +288,8 @@ mod tests {
             has_call_fault: false,
             has_stepped_back: false,
             probes: Default::default(),
+            missing_records: 0,
+            lacks_history: false,
             index_percent: None,
             has_quorum: None,
             refused: None,

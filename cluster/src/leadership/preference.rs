@@ -63,10 +63,13 @@ impl Node {
         if preferred_leaders.is_empty() {
             return;
         }
-        // A node with a skewed clock, or one that has stepped back, would give up leadership again.
+        // A node with a skewed clock, one that has stepped back, or one that lacks history would give up leadership again.
         let probes = self.probe_peers().await;
-        preferred_leaders
-            .retain(|id| !probes.iter().any(|(peer, probe)| peer == id && probe.pong.has_stepped_back));
+        preferred_leaders.retain(|id| {
+            !probes
+                .iter()
+                .any(|(peer, probe)| peer == id && (probe.pong.has_stepped_back || probe.pong.lacks_history))
+        });
         let skewed = self.skewed_clocks(&probes);
         for to in preferred_leaders.into_iter().filter(|id| !skewed.contains_key(id)) {
             match self.transfer_leadership_to(to).await {

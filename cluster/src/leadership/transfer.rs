@@ -1,5 +1,5 @@
-//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter. So do a witness, and a
-//! node that has [stepped back](crate::fitness).
+//! A leader with an unhealthy disk or a skewed clock transfers leadership to a healthy voter. So do a witness, a
+//! node that has [stepped back](crate::fitness), and one that lacks history, which the leader's jobs need.
 //!
 //! If there is none, it keeps leading: a slow leader is better than none, and a leader that cannot write still keeps
 //! the cluster running while the other voters form a quorum.
@@ -40,6 +40,8 @@ pub(crate) async fn run(node: Arc<Node>) {
             ("disk", format!("its disk is {}", disk.as_str()))
         } else if let Some(why) = node.fitness.stepped_back() {
             ("calls", why)
+        } else if node.archive.lacks_history() {
+            ("history", "it is still fetching or indexing the history".to_owned())
         } else if check_clocks
             && let Some(off_ms) = node.skewed_clocks(&node.probe_peers().await).get(&node.id())
         {
@@ -50,7 +52,7 @@ pub(crate) async fn run(node: Arc<Node>) {
             }
             continue;
         };
-        match node.successor().await {
+        match node.successor(kind == "history").await {
             Some(to) => {
                 tracing::warn!(%to, why, "this node gives up leadership");
                 metrics::counter!("tandem_leader_handovers_total", "why" => kind).increment(1);
@@ -86,14 +88,16 @@ impl Node {
     }
 
     /// The most up-to-date follower with a healthy disk, and a full node if possible. One with a skewed clock is chosen
-    /// only as a last resort.
-    async fn successor(&self) -> Option<NodeId> {
+    /// only as a last resort. So is one without the history, unless `needs_jobs` demands a full node that has it.
+    async fn successor(&self, needs_jobs: bool) -> Option<NodeId> {
         let voters: Vec<NodeId> = self.metrics().membership_config.voter_ids().map(NodeId).collect();
         let measured = self.probe_peers().await;
         let skewed_clocks = self.skewed_clocks(&measured);
         let healthy = measured.iter().filter(|(id, _)| voters.contains(id)).filter_map(|(id, measured)| {
             let (is_on_time, is_full) = (!skewed_clocks.contains_key(id), !self.is_known_witness(*id));
-            can_lead(measured).then_some((is_on_time, is_full, measured.pong.last_log, *id))
+            let runs_jobs = is_full && !measured.pong.lacks_history;
+            let is_fit = can_lead(measured) && (!needs_jobs || (runs_jobs && is_on_time));
+            is_fit.then_some((is_on_time, runs_jobs, is_full, measured.pong.last_log, *id))
         });
         healthy.max().map(|(.., id)| id)
     }

@@ -11,6 +11,7 @@ use tandem_state::archive::StreamHead;
 
 use crate::node::Node;
 use crate::rpc::Method;
+use crate::rpc::service::Pong;
 use crate::storage::archive::STILL_VERIFYING;
 use crate::storage::archive::record::STREAMS;
 use crate::version::read_message;
@@ -56,6 +57,25 @@ impl Node {
             let wanted = view.archive.head(stream);
             lacking(head, wanted).map(|what| format!("{stream:?}: {what}"))
         })
+    }
+
+    /// Why a learner cannot be promoted. One that fetches the history can, because a further voter loses no copy.
+    pub(crate) async fn archive_blocks_promotion(&self, id: NodeId, pong: &Pong) -> Option<String> {
+        if pong.missing_records > 0 { None } else { self.archive_defect(id).await }
+    }
+
+    /// Why a learner cannot be removed: it may have the last copy of the history.
+    pub(crate) async fn history_blocks_removal(&self, leaving: NodeId) -> Option<String> {
+        let is_whole = |pong: Pong| pong.missing_records == 0 && pong.joining.is_none();
+        for id in [self.id()].into_iter().chain(self.others()).filter(|id| *id != leaving) {
+            if self.ping(id).await.is_some_and(is_whole) {
+                return None;
+            }
+        }
+        Some(
+            "no other reachable node has the whole history: start it again, until one has fetched that"
+                .to_owned(),
+        )
     }
 
     /// Why a voter cannot be removed: fewer than a majority of the remaining voters have the complete archive.

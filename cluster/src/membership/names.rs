@@ -103,7 +103,7 @@ pub(crate) async fn maintain_cache(node: Arc<Node>) {
     let mut scanned = Cache::load(&node.data).events;
     loop {
         let count = node.shared.view.load().archive.count(Stream::Events);
-        if scanned < count {
+        if scanned < count && node.archive.missing_records() == 0 {
             let node = Arc::clone(&node);
             match tokio::task::spawn_blocking(move || scan(&node, scanned, count)).await {
                 Ok(Ok(reached)) => scanned = reached,

@@ -149,12 +149,9 @@ impl Machine {
     async fn install(&mut self, meta: &SnapshotMeta, received: SnapshotFile) -> io::Result<()> {
         let file = received.clone();
         let (_, state) = on_disk(move || file.read().map_err(io::Error::other)).await?;
-        for stream in STREAMS {
-            let wanted = state.archive.head(stream);
-            crate::storage::fetch::complete(&*self.fetch, &mut self.archive, stream, wanted)
-                .await
-                .map_err(io::Error::other)?;
-        }
+        crate::storage::fetch::reach(&*self.fetch, &mut self.archive, &state)
+            .await
+            .map_err(io::Error::other)?;
         self.archive.sync_handle().sync().await.map_err(io::Error::other)?;
         let (files, stored, health) = (self.snapshots.clone(), meta.clone(), Arc::clone(&self.health));
         on_disk(move || {

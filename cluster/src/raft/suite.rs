@@ -22,7 +22,11 @@ use crate::storage::health::Health;
 struct NoPeers;
 
 impl Fetch for NoPeers {
-    fn records(&self, _: Stream, _: u64) -> Fetched<'_> {
+    fn peers(&self) -> Vec<NodeId> {
+        Vec::new()
+    }
+
+    fn records(&self, _: NodeId, _: Stream, _: u64) -> Fetched<'_> {
         Box::pin(async { Vec::new() })
     }
 

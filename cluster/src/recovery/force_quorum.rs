@@ -26,6 +26,7 @@ use crate::membership::starts::Starts;
 use crate::raft::{Entry, LogId, Vote};
 use crate::rpc::handshake::random_number;
 use crate::security::storage_key::DataDirectory;
+use crate::storage::archive::gaps::Gaps;
 
 /// A summary of a stopped node's data directory.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -74,6 +75,9 @@ pub enum ForceQuorumError {
     /// The node is not a voter, so it may lack acknowledged entries.
     #[error("{0} is not a voter: a quorum can be forced only on a voter")]
     NotAVoter(String),
+    /// The other nodes have the only copies of these records.
+    #[error("this node lacks {0} records of the history, which it was still fetching")]
+    MissingHistory(u64),
     /// A name given as lost is not that of another voter.
     #[error("no voter is named {name}; the others are {}", others.join(", "))]
     NoSuchVoter {
@@ -120,7 +124,7 @@ pub async fn force_quorum(
     super::directory::check(data)?;
     Identity::load(data).map_err(StartError::from)?;
     let mut survivor = OfflineNode::open(&directory).await?;
-    let forced = match survivor.check(lost).await {
+    let forced = match survivor.check(data, lost).await {
         Ok(()) => survivor.rewrite(data).await.map_err(ForceQuorumError::from),
         Err(refused) => Err(refused),
     };
@@ -177,13 +181,18 @@ impl OfflineNode {
         }
     }
 
-    async fn check(&self, lost: &[String]) -> Result<(), ForceQuorumError> {
+    async fn check(&self, data: &Path, lost: &[String]) -> Result<(), ForceQuorumError> {
         if let Some(entry) = &self.failed {
             return Err(ForceQuorumError::FailedEntry(entry.clone()));
         }
         let me = self.identity.node;
         if !self.membership.voter_ids().any(|id| id == me.0) {
             return Err(ForceQuorumError::NotAVoter(self.name_of(me)));
+        }
+        let gaps =
+            Gaps::load(&crate::storage::disk::system(), &data.join("archive")).map_err(StartError::from)?;
+        if gaps.missing_records() > 0 {
+            return Err(ForceQuorumError::MissingHistory(gaps.missing_records()));
         }
         let others = self.others();
         if let Some(name) = lost.iter().find(|name| !others.iter().any(|other| other.name == **name)) {

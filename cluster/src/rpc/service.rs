@@ -96,6 +96,12 @@ pub(crate) struct Pong {
     pub(crate) has_stepped_back: bool,
     #[n(26)]
     pub(crate) probes: crate::fitness::probes::ProbeStatus,
+    /// The archive records that it has yet to fetch.
+    #[n(27)]
+    pub(crate) missing_records: u64,
+    /// It has yet to fetch or to index some.
+    #[n(28)]
+    pub(crate) lacks_history: bool,
 }
 
 impl Pong {
@@ -344,6 +350,8 @@ impl Node {
             has_call_fault: self.fitness.fault().is_some(),
             has_stepped_back: self.fitness.stepped_back().is_some(),
             probes: self.probes.status(),
+            missing_records: self.archive.missing_records(),
+            lacks_history: self.archive.lacks_history(),
         }
     }
 

@@ -13,6 +13,7 @@ mod chat;
 mod cleanup;
 mod edits;
 mod endpoints;
+pub(crate) mod gaps;
 mod history;
 pub(crate) mod index;
 mod index_slot;
@@ -110,9 +111,10 @@ pub enum ArchiveError {
     /// The cursor is malformed.
     #[error("the cursor is not valid")]
     BadCursor,
-    /// The index is being rebuilt. No records are lost; retry later.
+    /// The index is being rebuilt, or the records are being fetched. No records are lost; retry later.
     #[error(
-        "this node is indexing its records ({percent}% done); nothing is lost, and calls work: try again later"
+        "this node is fetching or indexing its records ({percent}% done); nothing is lost, and calls work: \
+         try again later, or use another node"
     )]
     Rebuilding {
         /// The progress of the rebuild.

@@ -1,23 +1,33 @@
-//! Completes the archive before a snapshot is installed. Missing records are fetched from peers and verified against
-//! the hash chain.
+//! Fetches the archive records that a snapshot requires from peers, and verifies them against the hash chain. A few are
+//! fetched before the snapshot is installed, and a long history [afterwards](crate::history).
 
 use std::future::Future;
 use std::pin::Pin;
 use std::time::Duration;
 
 use tandem_state::archive::{Stream, StreamHead};
+use tandem_state::{NodeId, State};
 
+use crate::legacy;
 use crate::storage::archive::ArchiveError;
-use crate::storage::archive::record::StoredRecord;
+use crate::storage::archive::record::{STREAMS, StoredRecord};
 use crate::storage::archive::store::ArchiveStore;
 
-/// The pending responses, one for each reachable peer.
-pub(crate) type Fetched<'a> = Pin<Box<dyn Future<Output = Vec<Vec<StoredRecord>>> + Send + 'a>>;
+/// A peer's pending response.
+pub(crate) type Fetched<'a> = Pin<Box<dyn Future<Output = Vec<StoredRecord>> + Send + 'a>>;
 
 /// A source of missing records.
 pub(crate) trait Fetch: Send + Sync {
-    /// Requests the records of `stream` from `seq` on. Responses may be short, empty or wrong.
-    fn records(&self, stream: Stream, seq: u64) -> Fetched<'_>;
+    /// The peers to ask, the best first.
+    fn peers(&self) -> Vec<NodeId>;
+
+    /// Requests the records of `stream` from `seq` on. The response may be short, empty or wrong.
+    fn records(&self, peer: NodeId, stream: Stream, seq: u64) -> Fetched<'_>;
+
+    /// The most records that are fetched before a snapshot is installed.
+    fn history_first_max(&self) -> u64 {
+        u64::MAX
+    }
 
     /// Reports how many of the required records are present.
     fn progress(&self, _have: u64, _of: u64) {}
@@ -26,9 +36,42 @@ pub(crate) trait Fetch: Send + Sync {
     fn stopping(&self) -> bool;
 }
 
+/// Brings each stream's head to that of a snapshot's state.
+pub(crate) async fn reach(
+    fetch: &dyn Fetch,
+    archive: &mut ArchiveStore,
+    state: &State,
+) -> Result<(), ArchiveError> {
+    let missing = |stream| state.archive.count(stream).saturating_sub(archive.head(stream).count);
+    if STREAMS.into_iter().map(missing).sum::<u64>() > fetch.history_first_max()
+        && !legacy::fetches_history_first(state)
+    {
+        archive.skip_to(state).await?;
+    }
+    for stream in STREAMS {
+        complete(fetch, archive, stream, state.archive.head(stream)).await?;
+    }
+    Ok(())
+}
+
+/// The records that follow `head`, up to `wanted`, from the first peer that has any.
+pub(crate) async fn next_records(
+    fetch: &dyn Fetch,
+    stream: Stream,
+    head: StreamHead,
+    wanted: StreamHead,
+) -> Option<Vec<StoredRecord>> {
+    for peer in fetch.peers() {
+        if let Some(records) = verified_records(head, fetch.records(peer, stream, head.count).await, wanted) {
+            return Some(records);
+        }
+    }
+    None
+}
+
 /// Fetches records of `stream` until its head reaches `wanted`. Retries until the node stops, because peers may be down
 /// for a while.
-pub(crate) async fn complete(
+async fn complete(
     fetch: &dyn Fetch,
     archive: &mut ArchiveStore,
     stream: Stream,
@@ -45,8 +88,7 @@ pub(crate) async fn complete(
         if head.count == wanted.count {
             return if head.chain == wanted.chain { Ok(()) } else { Err(diverged(stream)) };
         }
-        let answers = fetch.records(stream, head.count).await;
-        match answers.into_iter().find_map(|records| verified_records(head, records, wanted)) {
+        match next_records(fetch, stream, head, wanted).await {
             Some(records) => {
                 archive.append_fetched(stream, records)?;
                 pause = Duration::from_millis(50);

@@ -59,7 +59,8 @@ impl Job for Files {
     fn keys(&self) -> Vec<String> {
         let view = self.cluster.view();
         let written = view.all_of::<CdrFeed>(TenantId::PROVIDER).filter(|feed| feed.writes_files());
-        written.map(|feed| feed.name.clone()).collect()
+        let has_history = !self.cluster.archive().lacks_history();
+        written.filter(|_| has_history).map(|feed| feed.name.clone()).collect()
     }
 
     async fn run(&self, name: &String, _: u32) -> Result<(), RemoteError> {

@@ -75,6 +75,10 @@ impl Job for Privacy {
         self.memory().not_before.retain(|_, due| *due > now);
         let mut tasks = self.erasure_tasks(&view);
         tasks.extend(self.retention_tasks(&view));
+        // These two change the archive's files, which must be complete.
+        tasks.retain(|task| {
+            !matches!(task, Task::Erase | Task::Trim) || self.cluster.archive().missing_records() == 0
+        });
         tasks.retain(|task| !self.memory().not_before.contains_key(task));
         tasks
     }

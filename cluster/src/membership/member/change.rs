@@ -42,8 +42,8 @@ impl Node {
         if self.is_voter(node) {
             return Ok(MemberResponse::Done);
         }
-        self.check_can_vote(node).await.map_err(MemberResponse::Refused)?;
-        if let Some(why) = self.archive_defect(node).await {
+        let pong = self.check_can_vote(node).await.map_err(MemberResponse::Refused)?;
+        if let Some(why) = self.archive_blocks_promotion(node, &pong).await {
             return refused(format!("its archive is not complete yet: {why}"));
         }
         self.require_reachable_majority(self.voters().chain([node]).collect(), "would vote").await?;
@@ -101,6 +101,8 @@ impl Node {
                 return refused(why);
             }
             ChangeMembers::RemoveVoters(gone)
+        } else if let Some(why) = self.history_blocks_removal(node).await {
+            return refused(why);
         } else {
             ChangeMembers::RemoveNodes(gone)
         };
@@ -197,8 +199,8 @@ impl Node {
         }
         let mut all_ok = true;
         for learner in membership.non_write_voter_ids().map(NodeId) {
-            if self.check_can_vote(learner).await.is_ok_and(|pong| !pong.non_voting) {
-                if let Some(why) = self.archive_defect(learner).await {
+            if let Some(pong) = self.check_can_vote(learner).await.ok().filter(|pong| !pong.non_voting) {
+                if let Some(why) = self.archive_blocks_promotion(learner, &pong).await {
                     tracing::warn!(node = %learner, why, "cannot promote a learner: its archive is incomplete");
                     all_ok = false;
                     continue;

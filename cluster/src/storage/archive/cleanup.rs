@@ -60,6 +60,7 @@ impl Archive {
 
     fn clean(&self, state: &State, erasures: &[&Erasure]) -> Result<Vec<(Stream, Digest)>, ArchiveError> {
         let _only_cleanup = self.shared.cleanup.lock().unwrap_or_else(PoisonError::into_inner);
+        self.shared.gaps.check_none()?;
         let mut digests = Vec::new();
         for stream in STREAMS.into_iter().filter(|stream| *stream != Stream::Ledger) {
             let floor = state.privacy.edits(stream).floor;

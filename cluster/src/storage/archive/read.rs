@@ -54,7 +54,9 @@ impl ArchiveShared {
         let (mut found, mut bytes) = (Vec::<StoredRecord>::new(), 0);
         while bytes < bytes_max {
             let scanned = match self.scan_local(stream, &mut cursor) {
-                Err(ArchiveError::Damaged { .. }) if !found.is_empty() => break,
+                Err(ArchiveError::Damaged { .. } | ArchiveError::Rebuilding { .. }) if !found.is_empty() => {
+                    break;
+                }
                 scanned => scanned?,
             };
             if scanned.first().is_none_or(|first| first.number != seq + found.len() as u64) {
@@ -81,6 +83,7 @@ impl ArchiveShared {
         cursor: &mut Cursor,
     ) -> Result<Vec<ScannedRecord>, ArchiveError> {
         let reader = self.reader(stream)?;
+        self.gaps.check(stream, cursor.number().max(reader.floor().count))?;
         let written = self.written.get(ordinal(stream)).map_or(0, |written| written.load(Ordering::Acquire));
         let mut scanned = reader.scan_written(cursor, written);
         if scanned.is_err() && !self.damage.contains((stream, reader.file_of(cursor.number())?.start)) {

@@ -32,11 +32,13 @@ impl Archive {
         if reader.file_of(number)?.end == u64::MAX {
             self.shared.change_store(stream, Segments::close_file)?;
         }
-        let file = reader.file_of(number)?;
+        let mut file = reader.file_of(number)?;
         if file.end == u64::MAX {
             // The file had no records.
             return Ok(());
         }
+        file.end =
+            self.shared.gaps.after(stream, number).map_or(file.end, |gap| file.end.min(gap.from.count));
         let mut peers = PeerRecords { stream, fetch, from: 0, answers: Vec::new() };
         let replacement = self.replacement(&file, &mut peers)?;
         self.shared.check_open()?;

@@ -33,6 +33,7 @@ impl StreamScrub {
     /// repaired is skipped, so that it hides no later damage. Blocks.
     pub(crate) fn step(&mut self) -> Result<Option<u64>, ArchiveError> {
         let shared = &self.archive.shared;
+        shared.gaps.check_none()?;
         let reader = shared.reader(self.stream)?;
         let file = reader.file_of(self.cursor.number().max(reader.floor().count))?;
         if self.file.replace(file.start) != Some(file.start) {

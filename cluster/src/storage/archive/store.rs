@@ -11,6 +11,7 @@ use tandem_state::archive::{Archived, Stream, StreamHead};
 use tandem_state::privacy::Privacy;
 use tokio::sync::oneshot;
 
+use super::gaps::{Gap, Gaps};
 use super::index::{Index, IndexKey};
 use super::periods::PeriodFiles;
 use super::queue::Queue;
@@ -31,6 +32,7 @@ use crate::storage::thread;
 pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
     pub(super) periods: PeriodFiles,
+    pub(super) gaps: Gaps,
     readers: PerStream<Reader>,
     /// The number of records that the writer has passed to the kernel.
     pub(super) written: PerStream<AtomicU64>,
@@ -90,6 +92,7 @@ impl ArchiveStore {
     ) -> Result<ArchiveStore, ArchiveError> {
         let mut heads = PerStream::<StreamHead>::default();
         let (mut stores, damage) = (Vec::new(), DamageList::new("archive"));
+        let gaps = Gaps::load(disk, path)?;
         for (stream, head) in STREAMS.into_iter().zip(&mut heads) {
             let directory = path.join(directory(stream));
             let mut store = open_store(disk, &directory, segment_bytes, &|first, why| {
@@ -99,17 +102,20 @@ impl ArchiveStore {
             if store.oldest() > store.floor().count {
                 return Err(missing_records(&directory, store.floor().count, store.oldest()));
             }
-            *head = last_head(&store)?;
+            store.skip_to(gaps.base(stream).first)?;
+            let behind_gap = gaps.last(stream).map(|gap| gap.to).filter(|head| head.count == store.next());
+            *head = behind_gap.map_or_else(|| last_head(&store), Ok)?;
             stores.push(store);
         }
         let periods = PeriodFiles::open(path, heads.map(|head| head.count));
         let periods = periods.map_err(|error| SegmentError::io(path, error))?;
         let index_path = index_slot::selected(path);
-        let (index, rebuild) = open_index(&index_path, &stores, periods.closed().bases());
+        let (index, rebuild) = open_index(&index_path, &stores, &gaps, bases(&periods, &gaps));
         let readers = reader_array(&stores)?;
         let shared = Arc::new(ArchiveShared {
             index: RwLock::new(index),
             periods,
+            gaps,
             readers,
             written: heads.map(|head| AtomicU64::new(head.count)),
             damage,
@@ -196,6 +202,16 @@ impl ArchiveStore {
         self.enqueue(pending)
     }
 
+    /// Continues each stream at this state's head. The records before it are to be [fetched later](super::gaps).
+    pub(crate) async fn skip_to(&mut self, state: &State) -> Result<(), ArchiveError> {
+        let gaps = STREAMS.into_iter().filter_map(|stream| Gap::before(state, stream, self.head(stream)));
+        let (gaps, shared) = (Vec::from_iter(gaps), Arc::clone(&self.shared));
+        let added = gaps.clone();
+        tokio::task::spawn_blocking(move || shared.add_gaps(added)).await.map_err(|_| closed())??;
+        gaps.into_iter().for_each(|gap| *self.head_mut(gap.stream) = gap.to);
+        Ok(())
+    }
+
     /// The nodes that the fetched events name.
     pub(crate) fn fetched_names(&self) -> Names {
         self.fetched_names.clone()
@@ -271,7 +287,7 @@ impl ArchiveShared {
 
     /// Where a new open index begins.
     pub(super) fn new_bases(&self) -> PerStream<Base> {
-        let (mut bases, open) = (self.periods.closed().bases(), self.open_index());
+        let (mut bases, open) = (bases(&self.periods, &self.gaps), self.open_index());
         // A missing period is built by itself, and does not burden the open index.
         for (stream, base) in STREAMS.into_iter().zip(&mut bases) {
             *base = base.max(open.as_ref().map(|open| open.base(stream)).unwrap_or_default());
@@ -335,6 +351,13 @@ impl ArchiveShared {
     }
 }
 
+/// Where the closed periods and the gaps of each stream end.
+fn bases(periods: &PeriodFiles, gaps: &Gaps) -> PerStream<Base> {
+    let mut bases = periods.closed().bases();
+    STREAMS.into_iter().zip(&mut bases).for_each(|(stream, base)| *base = base.max(gaps.base(stream)));
+    bases
+}
+
 fn reader_array(stores: &[Segments]) -> Result<PerStream<Reader>, ArchiveError> {
     let readers: Vec<Reader> = stores.iter().map(Segments::reader).collect();
     readers.try_into().map_err(|_| ArchiveError::Storage("a stream is missing".into()))
@@ -379,13 +402,18 @@ const STARTUP_CATCH_UP_MAX: u64 = 20_000;
 
 /// Opens the index and catches it up if that is quick. Otherwise starts a background rebuild. A broken index never
 /// prevents the node from starting.
-fn open_index(path: &Path, stores: &[Segments], bases: PerStream<Base>) -> (IndexState, Option<Rebuild>) {
+fn open_index(
+    path: &Path,
+    stores: &[Segments],
+    gaps: &Gaps,
+    bases: PerStream<Base>,
+) -> (IndexState, Option<Rebuild>) {
     // An earlier process may have discarded an index and exited before deleting it.
     if let Err(error) = SledIndex::remove_discarded(path).and(index_slot::remove(&index_slot::other(path))) {
         tracing::warn!(%error, "cannot delete a discarded archive index");
     }
     let opened = if path.exists() { SledIndex::open(path) } else { SledIndex::recreate(path, bases) };
-    let opened = opened.and_then(|index| check_and_catch_up(Arc::new(index), path, stores));
+    let opened = opened.and_then(|index| check_and_catch_up(Arc::new(index), path, stores, gaps));
     opened.unwrap_or_else(|error| {
         tracing::warn!(%error, "the archive's index is unusable; rebuilding it");
         (IndexState::Rebuilding(0), Some(Rebuild::from_scratch(path, bases)))
@@ -396,12 +424,14 @@ fn check_and_catch_up(
     index: Arc<SledIndex>,
     path: &Path,
     stores: &[Segments],
+    gaps: &Gaps,
 ) -> Result<(IndexState, Option<Rebuild>), ArchiveError> {
     let mut behind = 0;
     for (stream, store) in STREAMS.into_iter().zip(stores) {
         let (oldest, next) = index.range(stream)?;
         let first = store.floor().count.max(index.base(stream).first);
-        if next > store.next() || (oldest < next && oldest > first) {
+        let has_gap = index.base(stream).first < gaps.base(stream).first;
+        if has_gap || next > store.next() || (oldest < next && oldest > first) {
             return Err(ArchiveError::Storage(format!("the index does not match the stored {stream:?}")));
         }
         behind += store.next() - next.max(store.floor().count);

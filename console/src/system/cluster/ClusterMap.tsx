@@ -44,6 +44,7 @@ function NodeCard({ node, cluster, children }: Props & { node: Member }) {
         </Text>
         {node.raft === "leader" && <StatusBadge tone="info">Leader</StatusBadge>}
         {node.non_voting && !node.joining && <StatusBadge tone="info">Non-voting</StatusBadge>}
+        {!!node.missing_records && <StatusBadge tone="info">Fetching history</StatusBadge>}
         {node.audio_alarm && <StatusBadge tone="warning">Audio at risk</StatusBadge>}
         <NodeState node={node} cluster={cluster} />
       </Group>

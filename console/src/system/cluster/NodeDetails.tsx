@@ -62,7 +62,7 @@ function Actions({ node: { name, state, role, raft } }: { node: Member }) {
 }
 
 export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster }) {
-  const { rtt_ms, addresses = [], index_rebuild_percent: rebuilt } = node;
+  const { rtt_ms, addresses = [], index_rebuild_percent: rebuilt, missing_records: missing = 0 } = node;
   return (
     <>
       <DescriptionList
@@ -74,6 +74,7 @@ export function NodeDetails({ node, cluster }: { node: Member; cluster: Cluster 
           addresses.length > 0 && { label: "Service addresses", value: addresses.join(", ") },
           !!node.drain_reason && { label: "Drain reason", value: node.drain_reason },
           !!node.refused && { label: "Refused", value: node.refused },
+          missing > 0 && { label: "History", value: `${formatNumber(missing)} records left to fetch` },
           typeof rebuilt === "number" && { label: "Index rebuild", value: `${rebuilt}%` },
         ]}
       />

@@ -20,7 +20,7 @@ pub(in crate::storage::archive) const CDRS: u64 = 30;
 pub(in crate::storage::archive) struct Replica {
     pub(in crate::storage::archive) dir: tempfile::TempDir,
     faults: Faults,
-    store: ArchiveStore,
+    pub(in crate::storage::archive) store: ArchiveStore,
     pub(in crate::storage::archive) state: State,
 }
 

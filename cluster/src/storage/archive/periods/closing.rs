@@ -44,6 +44,7 @@ impl Archive {
             return Ok(false);
         }
         let _only_cleanup = self.shared.cleanup.lock().unwrap_or_else(PoisonError::into_inner);
+        self.shared.gaps.check_none()?;
         let index = self.shared.index()?;
         let ends = self.shared.periods.closed().bases();
         let is_behind =

@@ -42,14 +42,21 @@ impl Segments {
             *self.floor.lock().unwrap_or_else(PoisonError::into_inner) = floor;
         }
         let first = self.floor().count;
+        self.skip_to(first)?;
+        self.firsts = scan::list(&*self.disk, &self.directory)?;
+        self.remove_below(first)
+    }
+
+    /// Starts a file at the record `first` or later, unless the current one does. Leaves out any records up to there.
+    /// After an error, the caller must repeat the call or stop.
+    pub(crate) fn skip_to(&mut self, first: u64) -> Result<(), SegmentError> {
         if self.segment() < first {
             self.sync()?;
             self.next = self.next.max(first);
             self.durable = self.next;
             self.roll()?;
         }
-        self.firsts = scan::list(&*self.disk, &self.directory)?;
-        self.remove_below(first)
+        Ok(())
     }
 
     /// Closes the current file if it has records, so that it can be rewritten.

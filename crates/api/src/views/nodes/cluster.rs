@@ -50,6 +50,9 @@ pub struct StatusView {
     pub quorum: bool,
     /// Fault tolerance. The failures that the current membership survives without intervention.
     pub survives: FaultToleranceView,
+    /// Copies of the history. The number of reachable nodes that have all CDRs, events and other records. Example: `3`.
+    #[serde(default)]
+    pub history_copies: Option<u64>,
     /// Nodes. All members, ordered by name.
     pub nodes: Vec<MemberView>,
     /// Alerts. The first 20 alerts on which an operator has to act. `/v1/alerts` lists all.
@@ -200,6 +203,10 @@ pub struct MemberView {
     /// Meanwhile, its requests for CDRs, events and audit records get 503. Example: `40`.
     #[serde(default)]
     pub index_rebuild_percent: Option<u8>,
+    /// Missing records. The records of the history that the node has yet to fetch from its peers. Meanwhile it takes
+    /// calls, and requests that need those records get 503. Example: `0`.
+    #[serde(default)]
+    pub missing_records: u64,
     /// Version. The Tandem release that the node runs. Example: `"1.0.0"`.
     pub version: String,
     /// Round-trip time. Measured from the responding node, in milliseconds. `null` if the node is unreachable.
@@ -272,6 +279,7 @@ impl From<Status> for StatusView {
                 any_one_node: status.survives.any_one_node,
                 site: status.survives.site,
             },
+            history_copies: Some(status.history_copies),
             nodes: status.nodes.into_iter().map(MemberView::from).collect(),
             alerts: alerts.take(STATUS_ALERTS_MAX).collect(),
         }
@@ -303,6 +311,7 @@ impl From<NodeStatus> for MemberView {
             drain_reason: node.drain_reason,
             addresses: node.addresses.iter().map(ToString::to_string).collect(),
             index_rebuild_percent: node.index_rebuild_percent,
+            missing_records: node.missing_records,
             version: node.version,
             rtt_ms: node.rtt_ms,
         }
