@@ -617,6 +617,8 @@ const STORAGE: &[Metric] = &[
         "tandem_cdr_catalog_lag",
         "CDRs that this node has yet to add to its search terms and traffic rollups.",
     ),
+    counter("tandem_backup_uploaded_bytes_total", "Bytes that this node has uploaded for scheduled backups."),
+    counter("tandem_backup_verified_bytes_total", "Bytes of older backups' pieces that this node has read back."),
     gauge("tandem_move_backlog", "CDRs, messages and notifications that wait for a moved tenant's new cluster."),
     gauge("tandem_erasure_open_seconds", "The age of the oldest erasure that some node has not completed, or 0."),
     counter("tandem_archive_expired_total", "CDRs, events and audit records that this node has expired as leader."),
@@ -831,8 +833,8 @@ const ACTORS: &[Metric] = &[
     .by(&["service"]),
     counter(
         "tandem_job_tasks_total",
-        "Finished tasks of a background job. `service` is `account-reviews`, `archive-periods`, `backups`, \
-         `billing-periods`, `calendars`, \
+        "Finished tasks of a background job. `service` is `account-reviews`, `archive-periods`, \
+         `backup-checks`, `backups`, `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `certificates`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, `invitations`, \
          `invoices`, `mail`, `night-modes`, `notices`, `object-stores`, `transcripts`, `webhooks`, \

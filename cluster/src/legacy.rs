@@ -29,6 +29,8 @@ tandem_state::before_version! { 6:
     pub(crate) fn keeps_one_index;
     /// Such a release would take a gap in the archive for damage.
     pub(crate) fn fetches_history_first;
+    /// Such a release cannot restore an incremental backup.
+    pub(crate) fn backs_up_whole;
 }
 
 /// Whether this node acts as a release that cannot read encrypted data, as in a test of upgrades.

@@ -55,6 +55,7 @@ pub use leadership::time_steps::TimeReport;
 pub use membership::invitation::{invited_node, invited_role, inviting_addresses, inviting_cluster};
 pub use membership::setup::{InitError, Initialised, JoinError, Joined, cluster_of, init, init_with, join};
 pub use membership::version_hold::MemberVersion;
+pub use recovery::backup::pieces::{PieceName, PieceSink, PieceSource, Pieces};
 pub use recovery::backup::stopped::{StoppedBackupError, backup_stopped};
 pub use recovery::backup::tenant::{
     ArchiveTotals, Copied, TenantArchiveError, TenantArchiveReader, VerifiedArchive, abandon_part,

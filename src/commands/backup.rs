@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use serde_json::json;
 use tandem_api::{BACKUP_FAILED, PASSPHRASE_MIN};
-use tandem_cluster::{BackupHead, RestoreError, Restored};
+use tandem_cluster::{BackupHead, PieceName, RestoreError, Restored};
+use tandem_integrations::buckets::PIECES;
 
 use super::owner::switch_to_owner;
 use crate::client::Client;
@@ -138,15 +139,25 @@ pub(super) async fn restore(
 ) -> anyhow::Result<()> {
     let config = Config::load(config)?;
     let passphrase = passphrase()?;
-    let from: Box<dyn Read> = match file.to_str().and_then(|file| file.strip_prefix("s3://")) {
-        Some(address) => Box::new(super::bucket_backup::open(address, s3_url, s3_region).await?),
-        None => {
-            Box::new(File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""))?)
+    let (from, bucket): (Box<dyn Read>, _) = match file.to_str().and_then(|file| file.strip_prefix("s3://")) {
+        Some(address) => {
+            let (bucket, key) = super::bucket_backup::open(address, s3_url, s3_region).await?;
+            (Box::new(bucket.open(&key).map_err(|error| with_hint(error.into()))?), Some(bucket))
         }
+        None => {
+            let opened =
+                File::open(file).map_err(|error| refused(format!("{}: {error}", file.display()), ""));
+            (Box::new(opened?), None)
+        }
+    };
+    let pieces = |name: &PieceName| match &bucket {
+        Some(bucket) => bucket.read(&format!("{PIECES}/{name}")),
+        None => piece_beside(file, name),
     };
     super::storage_key::create_and_announce(&config)?;
     switch_to_owner(&config.data)?;
-    let restored = tandem_cluster::restore(&config.data_directory(), BufReader::new(from), &passphrase).await;
+    let restored =
+        tandem_cluster::restore(&config.data_directory(), BufReader::new(from), &pieces, &passphrase).await;
     let Restored { node, head, is_migrated, object_stores } = restored.map_err(with_hint)?;
     print(&format!("{}\n", node.cluster_id))?;
     if is_migrated {
@@ -159,6 +170,14 @@ pub(super) async fn restore(
     }
     progress(&restore_summary(&head, &config));
     Ok(())
+}
+
+/// Reads a piece from beside the backup, or from beside its folder, as in a copy of the bucket.
+pub(super) fn piece_beside(backup: &Path, name: &PieceName) -> io::Result<Vec<u8>> {
+    let folder = backup.parent().unwrap_or(Path::new(""));
+    let base = if folder.join(PIECES).exists() { folder.to_owned() } else { folder.join("..") };
+    let path = base.join(PIECES).join(name.to_string());
+    std::fs::read(&path).map_err(|error| io::Error::other(format!("{}: {error}", path.display())))
 }
 
 fn restore_summary(head: &BackupHead, config: &Config) -> String {
@@ -183,6 +202,10 @@ fn with_hint(error: RestoreError) -> anyhow::Error {
         }
         RestoreError::Newer(_) => {
             "restore it with the release that wrote it, or a later one; nothing was restored"
+        }
+        RestoreError::Piece(_) => {
+            "restore from s3://, or copy the bucket's folder backup-pieces beside the file, for the node's user to \
+             read; nothing was restored"
         }
         RestoreError::Damaged(_) => "use another backup file; nothing was restored",
     };

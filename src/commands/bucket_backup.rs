@@ -1,27 +1,20 @@
 //! Reads a scheduled backup from its bucket, for `tandem restore s3://…`.
 
-use std::io::{self, Cursor, Read};
-use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-
 use tandem_integrations::HttpClient;
-use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket};
+use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, BlockingBucket, Bucket};
 use tandem_state::config::{ObjectStore, Secret};
 
 use crate::failure::refused;
 use crate::output::progress;
 
-/// The chunks that are downloaded ahead of the restore.
-const CHUNKS_MAX: usize = 16;
 const HINT: &str = "check the address, --s3-url, --s3-region and the key; nothing was restored";
 
-/// A backup while it is downloaded.
-pub(super) struct Download {
-    chunks: Receiver<io::Result<Vec<u8>>>,
-    chunk: Cursor<Vec<u8>>,
-}
-
-/// Opens `BUCKET/PREFIX/backups/NAME`, or the newest backup of `BUCKET/PREFIX`.
-pub(super) async fn open(address: &str, url: Option<String>, region: String) -> anyhow::Result<Download> {
+/// Finds `BUCKET/PREFIX/backups/NAME`, or the newest backup of `BUCKET/PREFIX`. Returns the bucket and the key.
+pub(super) async fn open(
+    address: &str,
+    url: Option<String>,
+    region: String,
+) -> anyhow::Result<(BlockingBucket, String)> {
     let (bucket, prefix, name) = split(address);
     let url = url.ok_or_else(|| refused("the S3 endpoint is missing", "give it with --s3-url"))?;
     let store = ObjectStore {
@@ -38,9 +31,9 @@ pub(super) async fn open(address: &str, url: Option<String>, region: String) -> 
     // The restore blocks this thread, so the download has its own thread, runtime and connection.
     let bucket = Bucket::open(&HttpClient::default(), &store).map_err(|error| refused(error.text, HINT))?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let (sender, chunks) = sync_channel(CHUNKS_MAX);
-    std::thread::spawn(move || runtime.block_on(download(&bucket, &name, &sender)));
-    Ok(Download { chunks, chunk: Cursor::default() })
+    let bucket = BlockingBucket::new(bucket, runtime.handle().clone());
+    std::thread::spawn(move || runtime.block_on(std::future::pending::<()>()));
+    Ok((bucket, format!("{BACKUPS}/{name}")))
 }
 
 /// The bucket, the prefix, and the backup's name if the address has one.
@@ -75,23 +68,6 @@ async fn select(store: &ObjectStore, wanted: Option<&str>) -> anyhow::Result<Str
         (Some(wanted), Some(newest)) => {
             Err(refused(format!("the bucket has no backup {wanted}"), format!("the newest one is {newest}")))
         }
-    }
-}
-
-async fn download(bucket: &Bucket, name: &str, sender: &SyncSender<io::Result<Vec<u8>>>) {
-    let mut pass_on = |chunk: &[u8]| chunk.is_empty() || sender.send(Ok(chunk.to_vec())).is_ok();
-    if let Err(error) = bucket.download(&format!("{BACKUPS}/{name}"), u64::MAX, &mut pass_on).await {
-        let _ = sender.send(Err(io::Error::other(format!("the download failed: {}", error.text))));
-    }
-}
-
-impl Read for Download {
-    fn read(&mut self, to: &mut [u8]) -> io::Result<usize> {
-        if self.chunk.position() == self.chunk.get_ref().len() as u64 {
-            // The channel closes at the end of the object.
-            self.chunk = Cursor::new(self.chunks.recv().unwrap_or_else(|_| Ok(Vec::new()))?);
-        }
-        self.chunk.read(to)
     }
 }
 

@@ -16,7 +16,7 @@ use tandem_integrations::buckets::Bucket;
 use tandem_state::config::ObjectStore;
 use tandem_state::object_store::ObjectId;
 
-use super::backup::{Download, NewFile, passphrase};
+use super::backup::{Download, NewFile, passphrase, piece_beside};
 use super::scoped;
 use crate::client::Client;
 use crate::failure::refused;
@@ -63,8 +63,14 @@ pub(super) fn export_of_backup(backup: &Path, tenant: &str, file: &Path) -> anyh
             }
         }
     };
-    export_tenant_of_backup(&mut from, &passphrase, tenant, &mut download, &mut &new.file)
-        .map_err(with_hint)?;
+    export_tenant_of_backup(
+        (&mut from, &|name| piece_beside(backup, name)),
+        &passphrase,
+        tenant,
+        &mut download,
+        &mut &new.file,
+    )
+    .map_err(with_hint)?;
     finish_export(new, file, &passphrase)
 }
 

@@ -4,17 +4,22 @@
 //! keys that encrypt the secrets in the state. All of it is encrypted with a passphrase ([`encryption`]). Of a file in
 //! an object store, it holds only the object's name.
 //!
+//! An incremental backup has most records and files in [`pieces`], which it shares with other backups.
+//!
 //! A restored cluster gets a new id and a new CA. It rejects the old cluster's nodes and certificates, so both clusters
 //! can run. It keeps the old cluster keys, to decrypt the secrets.
 
 mod encryption;
 mod format0;
+pub(crate) mod pieces;
+mod reader;
 pub(crate) mod stopped;
 pub(crate) mod tenant;
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::io::{self, BufWriter, Read, Write};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -23,7 +28,7 @@ use openraft::{BasicNode, Membership};
 use sha2::{Digest, Sha256};
 use tandem_encoding::Record;
 use tandem_encoding::{ApplyVersion, encode};
-use tandem_state::archive::Stream;
+use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::{
     Batch, ClusterId, ClusterTime, Command, FileHash, Incarnation, NodeId, Origin, Principal, Proposal, State,
 };
@@ -44,8 +49,10 @@ use crate::storage::archive::Archive;
 use crate::storage::archive::record::{STREAMS, StoredRecord};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
-use crate::version::{is_newer, is_newer_snapshot, newest, read_stored};
-use encryption::{DecryptError, Decryptor, Encryptor};
+use crate::version::{is_newer_snapshot, newest};
+use encryption::{DecryptError, Encryptor};
+use pieces::{PieceSource, Pieces};
+use reader::PartReader;
 
 /// The header of a backup.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -84,6 +91,9 @@ enum BackupPart {
     /// The names of present and former nodes.
     #[n(7, since = 5)]
     Names(#[n(1)] Vec<(NodeId, String)>),
+    /// Stands for the parts in a piece.
+    #[n(8, since = 6)]
+    Piece(#[n(1)] pieces::Piece),
     /// Marks the backup as complete. Holds the SHA-256 of the state.
     #[n(5)]
     End(#[n(1)] [u8; 32]),
@@ -117,6 +127,9 @@ pub enum RestoreError {
     /// Reading or writing failed.
     #[error(transparent)]
     Io(#[from] io::Error),
+    /// A piece of an incremental backup cannot be read.
+    #[error("the backup is incremental, and needs its pieces: {0}")]
+    Piece(String),
     /// The content is inconsistent.
     #[error("the backup is damaged: {0}")]
     Damaged(String),
@@ -148,6 +161,13 @@ impl Node {
         passphrase: &str,
         to: impl Write,
     ) -> Result<BackupHead, BackupError> {
+        self.with_source(|source| source.write(passphrase, &Pieces::default(), to))
+    }
+
+    fn with_source<T>(
+        self: &Arc<Self>,
+        back_up: impl FnOnce(&Source<'_>) -> Result<T, BackupError>,
+    ) -> Result<T, BackupError> {
         let pinned = self.archive.pin(&self.shared.view);
         let (_pin, state) = pinned.map_err(|e| BackupError::Archive(e.to_string()))?;
         let source = Source {
@@ -158,7 +178,7 @@ impl Node {
             unarchived: Vec::new(),
             read_file: &|hash| Ok(self.files.read(hash)?.or_else(|| self.read_elsewhere(hash))),
         };
-        source.write(passphrase, to)
+        back_up(&source)
     }
 
     /// The local copy may be damaged, a witness stores no audio, and a file can move to an object store meanwhile.
@@ -179,7 +199,13 @@ struct Source<'a> {
 }
 
 impl Source<'_> {
-    fn write(&self, passphrase: &str, to: impl Write) -> Result<BackupHead, BackupError> {
+    /// Writes all that is not in `pieces`.
+    fn write(
+        &self,
+        passphrase: &str,
+        pieces: &Pieces,
+        mut to: impl Write,
+    ) -> Result<BackupHead, BackupError> {
         let state = self.state;
         let head = BackupHead {
             cluster_id: self.cluster_id,
@@ -187,14 +213,22 @@ impl Source<'_> {
             time: state.time,
             records: STREAMS.map(|stream| state.archive.count(stream)).to_vec(),
         };
+        pieces.write_list(&mut to)?;
         let mut encryptor = Encryptor::new(to, passphrase)?;
         put(&mut encryptor, &BackupPart::Head(head.clone()))?;
         put(&mut encryptor, &BackupPart::Keys(self.keys.clone()))?;
         let checksum = put_state(&mut encryptor, state)?;
         for stream in STREAMS {
-            self.put_stream(&mut encryptor, stream)?;
+            self.put_stream(&mut encryptor, stream, pieces)?;
         }
-        for hash in state.local_files().collect::<BTreeSet<FileHash>>() {
+        let mut files: BTreeSet<FileHash> = state.local_files().collect();
+        for (piece, packed) in pieces.of_files() {
+            put(&mut encryptor, &BackupPart::Piece(piece.clone()))?;
+            for hash in packed {
+                files.remove(hash);
+            }
+        }
+        for hash in files {
             self.put_file(&mut encryptor, hash)?;
         }
         if !legacy::keeps_names_local(state) {
@@ -215,31 +249,55 @@ impl Source<'_> {
         Ok(put(to, &BackupPart::File(hash, last.to_vec(), true))?)
     }
 
-    fn put_stream(&self, to: &mut impl Write, stream: Stream) -> Result<(), BackupError> {
+    fn put_stream(&self, to: &mut impl Write, stream: Stream, pieces: &Pieces) -> Result<(), BackupError> {
         let mut newest = self.unarchived.iter().filter(|(of, _)| *of == stream);
-        self.put_records(to, stream, self.state.archive.count(stream) - newest.clone().count() as u64)?;
+        let mut seq = 0;
+        for (piece, records) in pieces.of_stream(stream) {
+            self.put_records(to, stream, seq..records.start)?;
+            put(to, &BackupPart::Piece(piece.clone()))?;
+            seq = records.end;
+        }
+        self.put_records(to, stream, seq..self.state.archive.count(stream) - newest.clone().count() as u64)?;
         Ok(newest
             .try_for_each(|(_, stored)| put(to, &BackupPart::Records(stream, vec![stored.0.clone()])))?)
     }
 
-    fn put_records(&self, to: &mut impl Write, stream: Stream, count: u64) -> Result<(), BackupError> {
-        let mut seq = 0;
-        while seq < count {
-            let found = self.archive.shared.stored_from(stream, seq, PART_BYTES);
-            let found = found.map_err(|e| BackupError::Archive(e.to_string()))?;
-            if found.is_empty() {
-                return Err(BackupError::Archive(format!("{stream:?} has only {seq} of {count} records")));
-            }
-            let wanted = usize::try_from(count - seq).unwrap_or(usize::MAX);
-            let floor = found.first().and_then(StoredRecord::as_floor);
-            if floor.is_some_and(|floor| floor.count > count) {
-                return Err(BackupError::Archive(format!("{stream:?} expired during the backup; try again")));
-            }
-            let records: Vec<Vec<u8>> = found.into_iter().take(wanted).map(|stored| stored.0).collect();
-            seq = floor.map_or(seq + records.len() as u64, |floor| floor.count);
-            put(to, &BackupPart::Records(stream, records))?;
+    fn put_records(
+        &self,
+        to: &mut impl Write,
+        stream: Stream,
+        mut left: Range<u64>,
+    ) -> Result<(), BackupError> {
+        while !left.is_empty() {
+            left.start = self.put_part(to, stream, left.clone())?.count;
         }
         Ok(())
+    }
+
+    /// Writes the first of these records, or the floor that stands for them. Returns the head after them.
+    fn put_part(
+        &self,
+        to: &mut impl Write,
+        stream: Stream,
+        left: Range<u64>,
+    ) -> Result<StreamHead, BackupError> {
+        let Range { start, end } = left;
+        let mut found = self.stored_from(stream, start, PART_BYTES)?;
+        found.truncate(usize::try_from(end - start).unwrap_or(usize::MAX));
+        let Some(last) = found.last() else {
+            return Err(BackupError::Archive(format!("{stream:?} has only {start} of {end} records")));
+        };
+        let head = StreamHead { count: start + found.len() as u64, chain: last.chain().unwrap_or_default() };
+        let head = last.as_floor().unwrap_or(head);
+        if head.count > end {
+            return Err(BackupError::Archive(format!("{stream:?} expired during the backup; try again")));
+        }
+        put(to, &BackupPart::Records(stream, found.into_iter().map(|stored| stored.0).collect()))?;
+        Ok(head)
+    }
+
+    fn stored_from(&self, stream: Stream, seq: u64, bytes: usize) -> Result<Vec<StoredRecord>, BackupError> {
+        self.archive.shared.stored_from(stream, seq, bytes).map_err(|e| BackupError::Archive(e.to_string()))
     }
 }
 
@@ -284,11 +342,11 @@ fn put(to: &mut impl Write, part: &BackupPart) -> io::Result<()> {
 pub async fn restore(
     to: &DataDirectory,
     from: impl Read,
+    pieces: PieceSource<'_>,
     passphrase: &str,
 ) -> Result<Restored, RestoreError> {
     let data = to.path.as_path();
-    let decryptor = Decryptor::new(from, passphrase).map_err(decryption_error)?;
-    let mut parts = PartReader { decryptor, buffer: Vec::new(), migration: None };
+    let mut parts = PartReader::open(from, passphrase)?.with(pieces);
     let BackupPart::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
     let BackupPart::Keys(keys) = parts.next()? else { return Err(damaged("it has no keys")) };
     let _lock = crate::membership::setup::claim(data)?;
@@ -307,7 +365,7 @@ pub async fn restore(
 
 async fn restore_into(
     to: &DataDirectory,
-    parts: &mut PartReader<impl Read>,
+    parts: &mut PartReader<'_, impl Read>,
     keys: Vec<Key>,
     head: &BackupHead,
 ) -> Result<(Identity, Vec<String>), RestoreError> {
@@ -345,7 +403,9 @@ async fn restore_into(
             }
             BackupPart::Names(listed) => node_names.extend(listed),
             BackupPart::End(checksum) => break checksum,
-            BackupPart::Head(_) | BackupPart::Keys(_) => return Err(damaged("a part is out of order")),
+            BackupPart::Head(_) | BackupPart::Keys(_) | BackupPart::Piece(_) => {
+                return Err(damaged("a part is out of order"));
+            }
         }
     };
     if !parts.is_at_end()? {
@@ -436,67 +496,6 @@ fn single_node_meta(node: NodeId, position: u64) -> SnapshotMeta {
     SnapshotMeta { last_log_id: Some(log_id), last_membership: StoredMembership::new(Some(log_id), members) }
 }
 
-/// Reads the parts of a backup.
-struct PartReader<R> {
-    decryptor: Decryptor<R>,
-    buffer: Vec<u8>,
-    /// Set if the backup is of format 0.
-    migration: Option<format0::Migration>,
-}
-
-impl<R: Read> PartReader<R> {
-    /// The first part, which determines the format.
-    fn first(&mut self) -> Result<BackupPart, RestoreError> {
-        let frame = self.frame()?;
-        if frame == tenant::MAGIC {
-            return Err(RestoreError::Decryption(
-                "this is a tenant archive, for `tandem tenant import`".to_owned(),
-            ));
-        }
-        self.migration = format0::is_first_frame(&frame).then(Default::default);
-        self.decode(&frame)
-    }
-
-    fn next(&mut self) -> Result<BackupPart, RestoreError> {
-        let frame = self.frame()?;
-        self.decode(&frame)
-    }
-
-    fn decode(&mut self, frame: &[u8]) -> Result<BackupPart, RestoreError> {
-        match &mut self.migration {
-            Some(migration) => migration.part(frame).map_err(|e| damaged(&e)),
-            None => read_stored(frame).map_err(|error| match is_newer(&error) {
-                true => RestoreError::Newer(error.to_string()),
-                false => damaged(&error),
-            }),
-        }
-    }
-
-    fn frame(&mut self) -> Result<Vec<u8>, RestoreError> {
-        let length = self.take(4)?;
-        let length: [u8; 4] = length.try_into().map_err(|_| damaged("a length is missing"))?;
-        let length = usize::try_from(u32::from_le_bytes(length)).map_err(|e| damaged(&e))?;
-        self.take(length)
-    }
-
-    fn is_at_end(&mut self) -> Result<bool, RestoreError> {
-        Ok(self.buffer.is_empty()
-            && self.decryptor.next().map_err(decryption_error)?.is_none()
-            && self.decryptor.is_at_end()?)
-    }
-
-    fn take(&mut self, count: usize) -> Result<Vec<u8>, RestoreError> {
-        while self.buffer.len() < count {
-            match self.decryptor.next().map_err(decryption_error)? {
-                Some(chunk) => self.buffer.extend(chunk),
-                None => return Err(damaged("it is truncated")),
-            }
-        }
-        let rest = self.buffer.split_off(count);
-        Ok(std::mem::replace(&mut self.buffer, rest))
-    }
-}
-
 fn sha256(bytes: &[u8]) -> [u8; 32] {
     Sha256::digest(bytes).into()
 }
@@ -507,6 +506,7 @@ fn damaged(why: &(impl Display + ?Sized)) -> RestoreError {
 
 fn decryption_error(error: DecryptError) -> RestoreError {
     match error {
+        DecryptError::Io(error) => RestoreError::Io(error),
         DecryptError::Newer => RestoreError::Newer(error.to_string()),
         _ => RestoreError::Decryption(error.to_string()),
     }

@@ -10,7 +10,7 @@
 mod catalog;
 mod cdr_scan;
 mod chat;
-mod cleanup;
+pub(crate) mod cleanup;
 mod edits;
 mod endpoints;
 pub(crate) mod gaps;

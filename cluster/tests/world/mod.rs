@@ -139,7 +139,9 @@ impl World {
         let (dir, mut backup) = (tempfile::tempdir().unwrap(), Vec::new());
         let data = dir.path().join("data");
         self.node(0).backup("open sesame, please", &mut backup).unwrap();
-        tandem_cluster::restore(&(&data).into(), &backup[..], "open sesame, please").await.unwrap();
+        tandem_cluster::restore(&(&data).into(), &backup[..], &|_| unreachable!(), "open sesame, please")
+            .await
+            .unwrap();
         let restored = self.start_at(8, &data).await.unwrap();
         assert!(restored.announced(WAIT).await);
         (dir, restored)

@@ -1,5 +1,6 @@
 //! The client of S3 buckets. Every request has a time limit, and its credentials come only from the store's settings.
 
+mod blocking;
 mod cache;
 mod error;
 mod reader;
@@ -19,6 +20,7 @@ use tandem_state::config::ObjectStore;
 use tandem_state::object_store::{ObjectId, UploadChecksum};
 use tandem_transport::http;
 
+pub use blocking::{BlockingBucket, ObjectReader};
 pub use error::BucketError;
 pub use reader::MovedFileReader;
 pub use upload::Upload;
@@ -26,6 +28,8 @@ pub use upload::Upload;
 /// The folder of the backups, and the end of their names.
 pub const BACKUPS: &str = "backups";
 pub const BACKUP_SUFFIX: &str = ".tandem";
+/// The folder of the pieces that incremental backups share.
+pub const PIECES: &str = "backup-pieces";
 
 /// The wait for the start of a download. A caller who listens to voicemail may be waiting.
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
@@ -37,6 +41,7 @@ const BYTES_PER_S_MIN: u64 = 256 * 1024;
 const LISTED_MAX: usize = 100_000;
 
 /// The folder of one object store.
+#[derive(Clone)]
 pub struct Bucket {
     s3: AmazonS3,
     prefix: String,
@@ -153,6 +158,15 @@ impl Bucket {
         }
         names.sort();
         Ok(names)
+    }
+
+    /// The names and sizes of the objects in a folder.
+    pub async fn sizes(&self, folder: &str) -> Result<Vec<(String, u64)>, BucketError> {
+        let (mut objects, mut found) = (self.s3.list(Some(&self.path(folder))), Vec::new());
+        while let Some(object) = within(TIMEOUT, objects.try_next()).await.map_err(BucketError::of_listing)? {
+            found.extend(object.location.filename().map(|name| (name.to_owned(), object.size)));
+        }
+        Ok(found)
     }
 
     /// Lists the bucket. Unless it is read-only, also writes, reads and deletes a small object with this unique name.

@@ -23,7 +23,7 @@ use tokio::task::spawn_blocking;
 use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
-pub(crate) use backups::Backups;
+pub(crate) use backups::{BackupChecks, Backups};
 use plan::Plan;
 use transfer::Pass;
 

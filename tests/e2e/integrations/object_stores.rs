@@ -206,7 +206,7 @@ fn an_outage_delays_only_the_move_and_the_next_leader_finishes_it_and_brings_fil
     second.assert_download(&demo, others[1]);
 }
 
-/// Stores prompts that make a backup longer than one part of an upload.
+/// Stores prompts that each fill a piece of a backup.
 fn store_large_files(demo: &Demo, node: u8) {
     for (name, hertz) in [("a", 400.0), ("b", 800.0)] {
         let file = demo.dir.join("large.wav");
@@ -278,6 +278,32 @@ fn scheduled_backups_are_pruned_raise_an_alert_when_late_and_restore_from_the_bu
     eventually(SOON * 3, "the first backup is deleted", || (s3.names("backups") == kept).then_some(()));
     assert!(last["backups"][0]["bytes"].as_u64() > Some(32 << 20), "{last}");
     await_cleared(&demo, other, AlertKind::BackupTooOld);
+
+    // The next backup reuses the prompts' pieces, and pruning keeps them.
+    let back_up = || {
+        call(&demo, other, "POST", &format!("{STORE}/backup"), &json!({}));
+        await_store(&demo, other, "a backup", |store| store["backup_due"] == false);
+    };
+    let pieces = s3.names("backup-pieces");
+    back_up();
+    back_up();
+    assert_eq!((pieces.len(), s3.names("backup-pieces")), (2, pieces.clone()));
+
+    // The next leader finds a damaged piece, and replaces it. The alert stays while a kept backup needs it.
+    demo.restart(leader);
+    s3.request("PUT", &format!("/live/backup-pieces/{}", pieces[0]), "damaged")
+        .expect("the piece is replaced");
+    let before = demo.leader(other).expect("a leader");
+    demo.kill(before);
+    demo.restart(before);
+    await_raised(&demo, other, AlertKind::JobFailing);
+    assert!(demo.get(other, "/v1/alerts").expect("the alerts").1.contains(&pieces[0]));
+    await_store(&demo, other, "the replacement", |store| store["backup_due"] == false);
+    back_up();
+    await_cleared(&demo, other, AlertKind::JobFailing);
+    eventually(SOON * 3, "the damaged piece is deleted", || {
+        Some(s3.names("backup-pieces")).filter(|left| left.len() == 2 && !left.contains(&pieces[0]))
+    });
 
     let restored = restore(&demo, &s3);
     assert_eq!(call(&restored, 1, "GET", STORE, &Value::Null)["read_only"], true);

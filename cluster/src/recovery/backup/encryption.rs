@@ -126,11 +126,11 @@ pub(crate) struct Decryptor<R> {
 }
 
 impl<R: Read> Decryptor<R> {
-    pub(crate) fn new(mut from: R, passphrase: &str) -> Result<Decryptor<R>, DecryptError> {
-        let (mut magic, mut salt) = ([0; 8], [0; 32]);
-        read_all(&mut from, &mut magic, DecryptError::NotABackup)?;
+    /// Continues a stream whose first bytes have been read.
+    pub(crate) fn after(magic: [u8; 8], mut from: R, passphrase: &str) -> Result<Decryptor<R>, DecryptError> {
+        let mut salt = [0; 32];
         read_all(&mut from, &mut salt, DecryptError::NotABackup)?;
-        if matches!(magic.strip_prefix(b"TANDEMB"), Some([b'2'..=b'9'])) {
+        if matches!(magic.strip_prefix(b"TANDEMB"), Some([b'3'..=b'9'])) {
             return Err(DecryptError::Newer);
         }
         if &magic != MAGIC {
@@ -175,7 +175,11 @@ impl<R: Read> Decryptor<R> {
     }
 }
 
-fn read_all(from: &mut impl Read, into: &mut [u8], short: DecryptError) -> Result<(), DecryptError> {
+pub(super) fn read_all(
+    from: &mut impl Read,
+    into: &mut [u8],
+    short: DecryptError,
+) -> Result<(), DecryptError> {
     match from.read_exact(into) {
         Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => Err(short),
         done => Ok(done?),
@@ -193,7 +197,8 @@ mod tests {
     }
 
     fn decrypted(encrypted: &[u8], passphrase: &str) -> Result<Vec<u8>, DecryptError> {
-        let mut decryptor = Decryptor::new(encrypted, passphrase)?;
+        let mut decryptor =
+            Decryptor::after(encrypted[..8].try_into().unwrap(), &encrypted[8..], passphrase)?;
         let mut bytes = Vec::new();
         while let Some(chunk) = decryptor.next()? {
             bytes.extend(chunk);

@@ -52,7 +52,7 @@ pub async fn backup_stopped(
             .collect(),
         read_file: &|hash| files.read(hash),
     };
-    let written = source.write(passphrase, to);
+    let written = source.write(passphrase, &Default::default(), to);
     archive.sync_handle().close().await;
     Ok(written?)
 }

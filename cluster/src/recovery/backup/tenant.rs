@@ -11,8 +11,8 @@ use std::io::{self, Read, Write};
 use tandem_encoding::{Record, encode};
 use tandem_state::tenant_archive::{ArchiveHead, ArchiveId, Row};
 
-use super::encryption::{Decryptor, Encryptor};
-use super::{PartReader, RestoreError, decryption_error};
+use super::encryption::Encryptor;
+use super::{PartReader, RestoreError};
 use crate::storage::archive::ArchiveError;
 use crate::version::{is_newer, read_stored};
 pub use export::{Copied, export_tenant_of_backup};
@@ -144,13 +144,8 @@ fn write_file(
     Ok(copied)
 }
 
-fn open<'a>(from: &'a mut dyn Read, passphrase: &str) -> Result<PartReader<&'a mut dyn Read>, RestoreError> {
-    let decryptor = Decryptor::new(from, passphrase).map_err(decryption_error)?;
-    Ok(PartReader { decryptor, buffer: Vec::new(), migration: None })
-}
-
 /// Reads the parts of an archive's file.
-pub struct TenantArchiveReader<'a>(PartReader<&'a mut dyn Read>);
+pub struct TenantArchiveReader<'a>(PartReader<'a, &'a mut dyn Read>);
 
 /// The result of [`TenantArchiveReader::verify`].
 #[derive(Debug, Clone)]
@@ -167,7 +162,7 @@ impl<'a> TenantArchiveReader<'a> {
         from: &'a mut dyn Read,
         passphrase: &str,
     ) -> Result<TenantArchiveReader<'a>, TenantArchiveError> {
-        let mut frames = open(from, passphrase).map_err(|error| match error {
+        let mut frames = PartReader::open(from, passphrase).map_err(|error| match error {
             RestoreError::Decryption(_) => {
                 TenantArchiveError::Damaged("this is not a tenant archive".to_owned())
             }

@@ -1,10 +1,16 @@
 //! Scheduled backups. The leader streams each one to the bucket, reads it back, and only then deletes older ones.
+//! A backup reuses the pieces of the one before it (decision 0162).
 
+mod checks;
+mod shelf;
+
+use std::collections::BTreeMap;
 use std::io::{self, Write};
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use tandem_cluster::Cluster;
-use tandem_integrations::buckets::{BACKUP_SUFFIX, BACKUPS, Bucket, BucketError, Hasher, Upload};
+use tandem_cluster::{Cluster, PieceName, Pieces};
+use tandem_integrations::buckets::{BucketError, Hasher, Upload};
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::CounterpartError;
 use tandem_state::config::ObjectStore;
@@ -15,13 +21,19 @@ use tokio::sync::mpsc;
 use super::gauges::Gauges;
 use super::{commit, counterpart};
 use crate::runner::{Failure, Job};
+pub(crate) use checks::BackupChecks;
+use shelf::{Shelf, backup_key, piece_key};
 
 /// A store's name, and the time of an operator's request. A new request skips the back-off.
 type Key = (String, Option<ClusterTime>);
 
+const NOT_LEADER: &str = "this node is no longer the leader";
+
 pub(crate) struct Backups {
     egress: Egress,
     gauges: Gauges,
+    /// The pieces of each store's failed attempts, which the next one need not upload.
+    unfinished: Mutex<BTreeMap<String, Pieces>>,
 }
 
 impl Job for Backups {
@@ -71,47 +83,70 @@ impl Job for Backups {
     fn report(&self, _: Vec<(&Key, &Failure)>) {
         self.gauges.update(self.cluster());
     }
+
+    fn stand_by(&self) {
+        self.unfinished().clear();
+    }
 }
 
 impl Backups {
     pub(crate) fn new(egress: &Egress) -> Backups {
-        Backups { egress: egress.clone(), gauges: Gauges::default() }
+        Backups { egress: egress.clone(), gauges: Gauges::default(), unfinished: Mutex::default() }
     }
 
     fn cluster(&self) -> &Cluster {
         self.egress.cluster()
     }
 
+    fn unfinished(&self) -> MutexGuard<'_, BTreeMap<String, Pieces>> {
+        self.unfinished.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
     async fn back_up(&self, store: &ObjectStore) -> Result<(), BucketError> {
-        let bucket = Bucket::open(self.egress.http(), store)?;
+        let shelf = Shelf::open(&self.egress, store)?;
         // The listing comes first, so that an unreachable bucket costs no backup.
-        let older = bucket.backups().await;
+        let older = shelf.backups().await;
         let older =
             older.inspect_err(|error| self.egress.report(counterpart(&store.name), Some(&error.text)))?;
         let missing = |file| format!("no reachable node has the file {file}");
         self.cluster().fetch_missing_files().await.map_err(missing)?;
+        let mut known = shelf.reusable_pieces(older.last(), store).await?;
+        known.append(self.unfinished().get(&store.name).cloned().unwrap_or_default());
+        known.retain_stored(&shelf.intact_pieces().await?);
         let time = self.cluster().view().time;
-        let name = format!("{}{}", time.rfc3339().replace(':', "-"), self.own_suffix());
-        let bytes = self.upload(&bucket, store, &format!("{BACKUPS}/{name}")).await?;
+        let name = shelf.backup_name(time);
+        let bytes = self.upload(&shelf, store, &name, known).await?;
+        self.unfinished().remove(&store.name);
         tracing::info!(store = store.name, name, bytes, "backup completed");
         let done = ObjectStoreAction::BackedUp(store.location(), StoredBackup { name, time, bytes });
         commit(self.cluster(), &store.name, done).await?;
-        let pruned = self.prune(&bucket, store, older).await;
+        let pruned = self.prune(&shelf, store, older, time).await;
         Ok(pruned.map_err(|error| format!("cannot delete an old backup: {}", error.text))?)
     }
 
-    /// The end of the names of this cluster's backups.
-    fn own_suffix(&self) -> String {
-        format!("-{}{BACKUP_SUFFIX}", self.cluster().cluster_id())
-    }
-
-    /// Returns the size of the verified object.
-    async fn upload(&self, bucket: &Bucket, store: &ObjectStore, key: &str) -> Result<u64, BucketError> {
-        let mut upload = Upload::new(bucket, key);
-        let result = match self.stream(&mut upload, store).await {
-            Ok((hash, bytes)) => bucket.verify(key, hash, bytes).await.map(|()| bytes),
-            Err(error) => Err(error),
+    /// Returns the size of the verified backup, with its pieces.
+    async fn upload(
+        &self,
+        shelf: &Shelf,
+        store: &ObjectStore,
+        name: &str,
+        known: Pieces,
+    ) -> Result<u64, BucketError> {
+        let key = backup_key(name);
+        let mut upload = Upload::new(&shelf.bucket, &key);
+        let verified = async {
+            let Written { hash, bytes, pieces } = self.stream(&mut upload, shelf, store, known).await?;
+            shelf.bucket.verify(&key, hash, bytes).await?;
+            // A former leader may have pruned before this backup's list was there.
+            let intact = shelf.intact_pieces().await?;
+            match pieces.names().find(|piece| !intact.contains_key(piece)) {
+                Some(piece) => {
+                    Err(BucketError::from(format!("the piece {piece} has gone during the backup")))
+                }
+                None => Ok(bytes + pieces.bytes()),
+            }
         };
+        let result = verified.await;
         if result.is_err() {
             upload.discard().await;
         }
@@ -121,36 +156,59 @@ impl Backups {
     async fn stream(
         &self,
         upload: &mut Upload<'_>,
+        shelf: &Shelf,
         store: &ObjectStore,
-    ) -> Result<(FileHash, u64), BucketError> {
+        mut known: Pieces,
+    ) -> Result<Written, BucketError> {
         let (sender, mut parts) = mpsc::channel(1);
-        let (cluster, passphrase) = (self.cluster().clone(), store.backup_passphrase.clone());
+        let (cluster, passphrase, bucket) =
+            (self.cluster().clone(), store.backup_passphrase.clone(), shelf.blocking());
         let writer = tokio::task::spawn_blocking(move || {
-            let mut to = PartWriter { sender, part: Vec::new(), hash: Hasher::default(), bytes: 0 };
-            cluster.backup(&passphrase.0, &mut to).map(|_| (to.part, to.hash.finish(), to.bytes))
+            let mut to =
+                PartWriter { sender: sender.clone(), part: Vec::new(), hash: Hasher::default(), bytes: 0 };
+            let mut put = |name: &PieceName, bytes: Vec<u8>| {
+                if sender.is_closed() || !cluster.is_leader() {
+                    return Err(io::Error::other(NOT_LEADER));
+                }
+                metrics::counter!("tandem_backup_uploaded_bytes_total").increment(bytes.len() as u64);
+                bucket.put_verified(&piece_key(name), name.hash, bytes)
+            };
+            let pieces = cluster.incremental_backup(&passphrase.0, &mut known, &mut put, &mut to);
+            (
+                known,
+                pieces.map(|pieces| (to.part, Written { hash: to.hash.finish(), bytes: to.bytes, pieces })),
+            )
         });
-        while let Some(part) = parts.recv().await {
-            self.check_leadership()?;
-            upload.part(part).await?;
+        let mut sent = Ok(());
+        while sent.is_ok()
+            && let Some(part) = parts.recv().await
+        {
+            sent = async { upload.part(self.check_leadership().map(|()| part)?).await }.await;
         }
-        let written = writer.await.map_err(|error| error.to_string())?;
-        let (last, hash, bytes) = written.map_err(|error| error.to_string())?;
+        drop(parts);
+        let (known, written) = writer.await.map_err(|error| error.to_string())?;
+        self.unfinished().insert(store.name.clone(), known);
+        sent?;
+        let (last, written) = written.map_err(|error| error.to_string())?;
         self.check_leadership()?;
         upload.finish(last).await?;
-        Ok((hash, bytes))
+        metrics::counter!("tandem_backup_uploaded_bytes_total").increment(written.bytes);
+        Ok(written)
     }
 
     /// The next leader makes the backup again, so this one gives up.
     fn check_leadership(&self) -> Result<(), RemoteError> {
-        if self.cluster().is_leader() { Ok(()) } else { Err("this node is no longer the leader".into()) }
+        if self.cluster().is_leader() { Ok(()) } else { Err(NOT_LEADER.into()) }
     }
 
-    /// Deletes this cluster's backups beyond the number to keep, and none that the state lists.
+    /// Deletes this cluster's backups beyond the number to keep, and none that the state lists. Then deletes the
+    /// pieces from before `time` that no backup needs.
     async fn prune(
         &self,
-        bucket: &Bucket,
+        shelf: &Shelf,
         store: &ObjectStore,
         mut older: Vec<String>,
+        time: ClusterTime,
     ) -> Result<(), BucketError> {
         let view = self.cluster().view();
         if view.object_store(&store.name) != Some(store) {
@@ -161,15 +219,20 @@ impl Backups {
             .store_contents(&store.name)
             .map(|contents| contents.backups.clone())
             .unwrap_or_default();
-        let suffix = self.own_suffix();
-        older.retain(|name| name.ends_with(&suffix));
         older.truncate((older.len() + 1).saturating_sub(store.backup_keep.into()));
         older.retain(|name| listed.iter().all(|backup| backup.name != *name));
         for name in older {
-            bucket.delete(&format!("{BACKUPS}/{name}")).await?;
+            shelf.bucket.delete(&backup_key(&name)).await?;
         }
-        Ok(())
+        shelf.delete_spare_pieces(time).await
     }
+}
+
+/// A backup's own object, and the pieces that it needs.
+struct Written {
+    hash: FileHash,
+    bytes: u64,
+    pieces: Pieces,
 }
 
 /// Cuts the backup into parts, and blocks while the upload is slow. The last part, which is never empty, stays here.

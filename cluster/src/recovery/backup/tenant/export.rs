@@ -11,9 +11,9 @@ use tandem_state::object_store::ObjectId;
 use tandem_state::tenant_archive::{ArchiveId, STREAMS, Selection, unfinished};
 use tandem_state::{FileHash, State, TenantId};
 
-use super::{ArchiveTotals, Content, Part, Sink, TenantArchiveError, damaged, decode, open, write_file};
+use super::{ArchiveTotals, Content, Part, Sink, TenantArchiveError, damaged, decode, write_file};
 use crate::Cluster;
-use crate::recovery::backup::{BackupPart, decode_state};
+use crate::recovery::backup::{BackupPart, PartReader, PieceSource, decode_state};
 use crate::storage::archive::record::StoredRecord;
 use crate::storage::files::hash_of;
 
@@ -174,13 +174,13 @@ impl Cluster {
 /// Writes the archive of a tenant that is in a backup, with the backup's passphrase. `download` reads the messages and
 /// recordings that had moved to an object store; those that it cannot read are left out.
 pub fn export_tenant_of_backup(
-    backup: &mut dyn Read,
+    (backup, pieces): (&mut dyn Read, PieceSource<'_>),
     passphrase: &str,
     tenant: &str,
     download: &mut dyn FnMut(&ObjectStore, ObjectId) -> Option<Vec<u8>>,
     to: &mut dyn Write,
 ) -> Result<Copied, TenantArchiveError> {
-    let mut parts = open(backup, passphrase)?;
+    let mut parts = PartReader::open(backup, passphrase)?.with(pieces);
     let BackupPart::Head(head) = parts.first()? else { return Err(damaged("it has no header")) };
     if parts.migration.is_some() {
         let why = "the backup is of format 0: restore it as a cluster, and export the tenant from there";

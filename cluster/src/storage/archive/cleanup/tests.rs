@@ -11,17 +11,17 @@ use crate::storage::archive::store::ArchiveStore;
 use crate::storage::archive::{CdrFilter, CdrQuery, EventsRead};
 use crate::storage::disk::faults::Faults;
 
-pub(in crate::storage::archive) const DANA: &str = "+442079460321";
-pub(in crate::storage::archive) const OTHER: &str = "+442079460999";
+pub(crate) const DANA: &str = "+442079460321";
+pub(crate) const OTHER: &str = "+442079460999";
 /// The CDRs of a new replica. They fill several files.
-pub(in crate::storage::archive) const CDRS: u64 = 30;
+pub(crate) const CDRS: u64 = 30;
 
 /// One node's archive, and a state that matches it.
-pub(in crate::storage::archive) struct Replica {
-    pub(in crate::storage::archive) dir: tempfile::TempDir,
+pub(crate) struct Replica {
+    pub(crate) dir: tempfile::TempDir,
     faults: Faults,
-    pub(in crate::storage::archive) store: ArchiveStore,
-    pub(in crate::storage::archive) state: State,
+    pub(crate) store: ArchiveStore,
+    pub(crate) state: State,
 }
 
 fn open(dir: &Path, faults: &Faults) -> ArchiveStore {
@@ -29,7 +29,7 @@ fn open(dir: &Path, faults: &Faults) -> ArchiveStore {
 }
 
 /// A CDR that costs one unit. It is built from bytes, so that fields with a default need no mention.
-pub(in crate::storage::archive) fn cdr(seq: u64, tenant: u32, number: &str) -> ArchivePayload {
+pub(crate) fn cdr(seq: u64, tenant: u32, number: &str) -> ArchivePayload {
     let mut to = tandem_encoding::Writer::default();
     macro_rules! put {
         ($($n:literal: $value:expr),*) => { $(tandem_encoding::Record::put_field(&$value, $n, &mut to);)* };
@@ -44,13 +44,13 @@ pub(in crate::storage::archive) fn cdr(seq: u64, tenant: u32, number: &str) -> A
 }
 
 impl Replica {
-    pub(in crate::storage::archive) fn empty() -> Replica {
+    pub(crate) fn empty() -> Replica {
         let (dir, faults) = (tempfile::tempdir().unwrap(), Faults::default());
         Replica { store: open(dir.path(), &faults), dir, faults, state: State::default() }
     }
 
     /// Every third CDR is Dana's. Each has an event.
-    pub(in crate::storage::archive) fn filled() -> Replica {
+    pub(crate) fn filled() -> Replica {
         let mut replica = Replica::empty();
         for seq in 0..CDRS {
             replica.add(cdr(seq, 1, if seq % 3 == 0 { DANA } else { OTHER }), Stream::Cdrs);
@@ -62,7 +62,7 @@ impl Replica {
         replica
     }
 
-    pub(in crate::storage::archive) fn add(&mut self, payload: ArchivePayload, stream: Stream) {
+    pub(crate) fn add(&mut self, payload: ArchivePayload, stream: Stream) {
         self.state.common.position += 1;
         let position = self.state.position;
         let head = self.state.archive.edit().heads.entry(stream).or_default();
@@ -71,12 +71,12 @@ impl Replica {
         self.store.append(&[record]).unwrap();
     }
 
-    pub(in crate::storage::archive) fn archive(&self) -> Archive {
+    pub(crate) fn archive(&self) -> Archive {
         self.store.follow(&self.state);
         self.store.reader()
     }
 
-    pub(in crate::storage::archive) fn start_erasure(&mut self) {
+    pub(crate) fn start_erasure(&mut self) {
         let person = Person { tenant: TenantId(1), numbers: vec![DANA.into()], ..Person::default() };
         let (at, files, reports, completed) = Default::default();
         let (tenant, position) = (person.tenant, self.state.position);
@@ -84,7 +84,7 @@ impl Replica {
         self.state.privacy.edit().erasures.insert(1, Arc::new(erasure));
     }
 
-    pub(in crate::storage::archive) fn complete_erasure(&mut self) {
+    pub(crate) fn complete_erasure(&mut self) {
         for (stream, digest) in self.archive().remove_erased(&self.state).unwrap() {
             self.state.privacy.edit().streams.entry(stream).or_default().digest = digest;
         }
@@ -92,12 +92,12 @@ impl Replica {
     }
 
     /// Expires the first `count` CDRs and events in the state.
-    pub(in crate::storage::archive) fn expire(&mut self, count: u64) {
+    pub(crate) fn expire(&mut self, count: u64) {
         self.expire_until(count, ClusterTime(count));
     }
 
     /// `last` is the time of the last record that expires.
-    pub(in crate::storage::archive) fn expire_until(&mut self, count: u64, last: ClusterTime) {
+    pub(crate) fn expire_until(&mut self, count: u64, last: ClusterTime) {
         self.state.common.time = last.plus_ms(1_001);
         self.archive().shared.wait_indexed();
         for (name, stream) in [("cdrs", Stream::Cdrs), ("events", Stream::Events)] {
@@ -112,19 +112,19 @@ impl Replica {
         }
     }
 
-    pub(in crate::storage::archive) fn restart(&mut self) {
+    pub(crate) fn restart(&mut self) {
         let runtime = tokio::runtime::Builder::new_current_thread().build().unwrap();
         runtime.block_on(self.store.sync_handle().close());
         self.store = open(self.dir.path(), &self.faults);
     }
 
-    pub(in crate::storage::archive) fn callers(&self, number: Option<&str>) -> Vec<String> {
+    pub(crate) fn callers(&self, number: Option<&str>) -> Vec<String> {
         let filter = CdrFilter { number: number.map(str::to_owned), ..CdrFilter::default() };
         let found = self.archive().search_cdrs(&CdrQuery { limit: 100, ..CdrQuery::default() }, &filter);
         found.unwrap().items.into_iter().map(|cdr| cdr.from.number).collect()
     }
 
-    pub(in crate::storage::archive) fn files_with(&self, text: &str) -> Vec<PathBuf> {
+    pub(crate) fn files_with(&self, text: &str) -> Vec<PathBuf> {
         let (mut open, mut found) = (vec![self.dir.path().to_owned()], Vec::new());
         while let Some(path) = open.pop() {
             if path.is_dir() {
@@ -136,13 +136,13 @@ impl Replica {
         found
     }
 
-    pub(in crate::storage::archive) fn assert_verifies(&self) {
+    pub(crate) fn assert_verifies(&self) {
         let heads = STREAMS.map(|stream| self.state.archive.head(stream));
         assert_eq!(self.archive().shared.verify(), Ok(heads));
     }
 
     /// A new node that has fetched this one's records.
-    pub(in crate::storage::archive) fn joined(&self) -> Replica {
+    pub(crate) fn joined(&self) -> Replica {
         let mut new = Replica { state: self.state.clone(), ..Replica::empty() };
         for (stream, head) in self.state.archive.heads() {
             while new.store.head(*stream).count < head.count {

@@ -1,0 +1,153 @@
+use std::cell::RefCell;
+
+use tandem_state::ClusterId;
+use tandem_state::config::Object;
+
+use super::*;
+use crate::storage::archive::cleanup::tests::{CDRS, DANA, OTHER, Replica, cdr};
+
+const PASSPHRASE: &str = "open sesame";
+
+#[derive(Default)]
+struct Bucket {
+    objects: RefCell<BTreeMap<PieceName, Vec<u8>>>,
+    known: Pieces,
+}
+
+fn content(nth: u8) -> Vec<u8> {
+    vec![nth; 300]
+}
+
+fn node() -> Replica {
+    let mut node = Replica::filled();
+    node.state.common.apply_version = 6;
+    node
+}
+
+/// The records and the files in a backup.
+type Contents = (Vec<Vec<u8>>, BTreeSet<Vec<u8>>);
+
+fn read(backup: &[u8], source: PieceSource<'_>) -> Result<Contents, RestoreError> {
+    let (mut parts, mut found) =
+        (PartReader::open(backup, PASSPHRASE)?.with(source), (Vec::new(), BTreeSet::new()));
+    loop {
+        match parts.next()? {
+            BackupPart::Records(_, records) => found.0.extend(records),
+            BackupPart::File(_, bytes, _) => assert!(found.1.insert(bytes)),
+            BackupPart::End(_) => return Ok(found),
+            _ => {}
+        }
+    }
+}
+
+impl Bucket {
+    /// Makes a backup, and compares it with a whole one. Returns it, and the numbers of its old and new pieces.
+    fn back_up(&mut self, node: &Replica) -> (Vec<u8>, [usize; 2]) {
+        let read_file = |hash| Ok((0..9).map(content).find(|bytes| hash_of(bytes) == hash));
+        let (archive, state, (keys, unarchived)) = (&node.archive(), &node.state, Default::default());
+        let source =
+            Source { cluster_id: ClusterId(7), keys, state, archive, unarchived, read_file: &read_file };
+        let (before, mut backup, mut whole) = (self.objects.borrow().len(), Vec::new(), Vec::new());
+        let mut sink = |name: &PieceName, bytes| {
+            self.objects.borrow_mut().insert(name.clone(), bytes);
+            Ok(())
+        };
+        let pieces = source.cut(&mut self.known, &mut sink, 600).unwrap();
+        source.write(PASSPHRASE, &pieces, &mut backup).unwrap();
+        source.write(PASSPHRASE, &Pieces::default(), &mut whole).unwrap();
+
+        // It restores with the pieces of its own list alone.
+        let listed = PieceName::listed_in(&backup[..]).unwrap();
+        let own = |name: &PieceName| {
+            Ok(self.objects.borrow()[listed.iter().find(|one| *one == name).unwrap()].clone())
+        };
+        assert!(read(&backup, &own).unwrap() == read(&whole, &own).unwrap());
+        self.known = Pieces::of_backup(&backup[..], PASSPHRASE).unwrap();
+        let new = self.objects.borrow().len() - before;
+        (backup, [listed.len() - new, new])
+    }
+
+    fn counts(&mut self, node: &Replica) -> [usize; 2] {
+        self.back_up(node).1
+    }
+}
+
+fn add_cdrs(node: &mut Replica, numbers: Range<u64>, number: &str) {
+    numbers.for_each(|seq| node.add(cdr(seq, 1, number), Stream::Cdrs));
+}
+
+#[test]
+fn a_backup_stores_only_new_records_and_the_rest_of_a_piece_with_expired_ones() {
+    let (mut node, mut bucket) = (node(), Bucket::default());
+    assert_eq!(bucket.counts(&node), [0, 2]);
+    add_cdrs(&mut node, CDRS..CDRS + 1, OTHER);
+    assert_eq!(bucket.counts(&node), [2, 0]);
+    add_cdrs(&mut node, CDRS + 1..2 * CDRS, OTHER);
+    assert_eq!(bucket.counts(&node), [2, 1]);
+    node.expire(CDRS - 1);
+    node.archive().remove_expired(&node.state).unwrap();
+    assert_eq!(bucket.counts(&node), [1, 1]);
+}
+
+#[test]
+fn a_backup_reuses_nothing_from_before_or_during_an_erasure() {
+    let (mut node, mut bucket) = (node(), Bucket::default());
+    bucket.counts(&node);
+    node.start_erasure();
+    assert_eq!(bucket.counts(&node), [0, 2]);
+    let open = node.state.privacy.erasures().get(&1).unwrap().clone();
+    node.complete_erasure();
+    let completed = tandem_state::privacy::Erasure { person: None, ..(*open).clone() };
+    node.state.privacy.edit().erasures.insert(1, completed.into());
+    assert_eq!([bucket.counts(&node), bucket.counts(&node)], [[0, 2], [2, 0]]);
+}
+
+#[test]
+fn a_piece_with_records_that_the_cluster_has_lost_is_not_reused() {
+    let (mut lost, mut rolled_back, mut bucket) = (node(), node(), Bucket::default());
+    bucket.counts(&lost);
+    add_cdrs(&mut lost, CDRS..2 * CDRS, OTHER);
+    bucket.counts(&lost);
+    add_cdrs(&mut rolled_back, CDRS..2 * CDRS, DANA);
+    assert_eq!(bucket.counts(&rolled_back), [2, 1]);
+}
+
+#[test]
+fn a_deleted_file_leaves_the_next_backup_with_its_pack_alone() {
+    let (mut node, mut bucket) = (node(), Bucket::default());
+    let store = |node: &mut Replica, files: &[u8]| {
+        let objects = &mut node.state.common.edit().0.objects;
+        *objects = Default::default();
+        for nth in files {
+            let object = Object { name: nth.to_string(), hash: hash_of(&content(*nth)), ..Object::default() };
+            objects.insert((tandem_state::TenantId(1), nth.to_string()), object.into());
+        }
+    };
+    store(&mut node, &[0, 1, 2, 3, 4, 5]);
+    assert_eq!(bucket.counts(&node), [0, 2 + 3]);
+    store(&mut node, &[0, 1, 2, 4, 5]);
+    assert_eq!(bucket.counts(&node), [2 + 2, 0]);
+}
+
+#[test]
+fn a_missing_or_changed_piece_is_named_and_is_made_again() {
+    let (node, mut bucket) = (node(), Bucket::default());
+    let (backup, _) = bucket.back_up(&node);
+    let missing = read(&backup, &|name| Err(io::Error::other(name.to_string()))).unwrap_err().to_string();
+    let changed = read(&backup, &|_| Ok(vec![0; 99])).unwrap_err().to_string();
+    let first = bucket.known.names().next().unwrap();
+    assert!([missing, changed].iter().all(|error| error.contains(&first.to_string())));
+    let mut sizes: BTreeMap<_, _> =
+        bucket.objects.borrow().iter().map(|(name, all)| (name.clone(), all.len() as u64)).collect();
+    sizes.remove(&first);
+    bucket.known.retain_stored(&sizes);
+    assert_eq!(bucket.counts(&node), [1, 1]);
+    assert_eq!(PieceName::parse(&format!("../1-{}", first.hash)), None);
+}
+
+#[test]
+fn a_backup_is_whole_while_the_version_is_held() {
+    let mut node = node();
+    node.state.common.apply_version = 5;
+    assert!(Bucket::default().back_up(&node).0.starts_with(b"TANDEMB1"));
+}

@@ -1,0 +1,111 @@
+//! Reads the frames of a backup or a tenant archive.
+
+use std::collections::VecDeque;
+use std::io::Read;
+
+use super::encryption::Decryptor;
+use super::pieces::{self, PieceSource};
+use super::{BackupPart, RestoreError, damaged, decryption_error, format0, tenant};
+use crate::version::{is_newer, read_stored};
+
+/// Reads the parts of a backup.
+pub(super) struct PartReader<'a, R> {
+    decryptor: Decryptor<R>,
+    buffer: Vec<u8>,
+    /// Without one, a piece is returned as a part.
+    source: Option<PieceSource<'a>>,
+    /// The remaining parts of a piece.
+    of_piece: VecDeque<BackupPart>,
+    /// Set if the backup is of format 0.
+    pub(super) migration: Option<format0::Migration>,
+}
+
+impl<'a, R: Read> PartReader<'a, R> {
+    pub(super) fn open(mut from: R, passphrase: &str) -> Result<PartReader<'a, R>, RestoreError> {
+        let (_, magic) = pieces::read_list(&mut from).map_err(decryption_error)?;
+        let decryptor = Decryptor::after(magic, from, passphrase).map_err(decryption_error)?;
+        Ok(PartReader {
+            decryptor,
+            buffer: Vec::new(),
+            source: None,
+            of_piece: VecDeque::new(),
+            migration: None,
+        })
+    }
+
+    pub(super) fn with(self, source: PieceSource<'a>) -> PartReader<'a, R> {
+        PartReader { source: Some(source), ..self }
+    }
+
+    /// The first part, which determines the format.
+    pub(super) fn first(&mut self) -> Result<BackupPart, RestoreError> {
+        let frame = self.frame()?;
+        if frame == tenant::MAGIC {
+            return Err(RestoreError::Decryption(
+                "this is a tenant archive, for `tandem tenant import`".to_owned(),
+            ));
+        }
+        self.migration = format0::is_first_frame(&frame).then(Default::default);
+        self.decode(&frame)
+    }
+
+    pub(super) fn next(&mut self) -> Result<BackupPart, RestoreError> {
+        loop {
+            if let Some(part) = self.of_piece.pop_front() {
+                return Ok(part);
+            }
+            let frame = self.frame()?;
+            match (self.decode(&frame)?, self.source) {
+                (BackupPart::Piece(piece), Some(source)) => {
+                    self.of_piece = self.parts_in(&piece.read(source)?)?
+                }
+                (part, _) => return Ok(part),
+            }
+        }
+    }
+
+    fn parts_in(&mut self, mut frames: &[u8]) -> Result<VecDeque<BackupPart>, RestoreError> {
+        let mut parts = VecDeque::new();
+        while let Some((length, rest)) = frames.split_first_chunk() {
+            let split = rest.split_at_checked(u32::from_le_bytes(*length) as usize);
+            let (frame, rest) = split.ok_or_else(|| damaged("a piece is truncated"))?;
+            parts.push_back(self.decode(frame)?);
+            frames = rest;
+        }
+        Ok(parts)
+    }
+
+    fn decode(&mut self, frame: &[u8]) -> Result<BackupPart, RestoreError> {
+        match &mut self.migration {
+            Some(migration) => migration.part(frame).map_err(|e| damaged(&e)),
+            None => read_stored(frame).map_err(|error| match is_newer(&error) {
+                true => RestoreError::Newer(error.to_string()),
+                false => damaged(&error),
+            }),
+        }
+    }
+
+    pub(super) fn frame(&mut self) -> Result<Vec<u8>, RestoreError> {
+        let length = self.take(4)?;
+        let length: [u8; 4] = length.try_into().map_err(|_| damaged("a length is missing"))?;
+        let length = usize::try_from(u32::from_le_bytes(length)).map_err(|e| damaged(&e))?;
+        self.take(length)
+    }
+
+    pub(super) fn is_at_end(&mut self) -> Result<bool, RestoreError> {
+        Ok(self.buffer.is_empty()
+            && self.decryptor.next().map_err(decryption_error)?.is_none()
+            && self.decryptor.is_at_end()?)
+    }
+
+    fn take(&mut self, count: usize) -> Result<Vec<u8>, RestoreError> {
+        while self.buffer.len() < count {
+            match self.decryptor.next().map_err(decryption_error)? {
+                Some(chunk) => self.buffer.extend(chunk),
+                None => return Err(damaged("it is truncated")),
+            }
+        }
+        let rest = self.buffer.split_off(count);
+        Ok(std::mem::replace(&mut self.buffer, rest))
+    }
+}
