@@ -85,7 +85,7 @@ bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into doc
 	@tests/tools/bench.sh
 	@tests/tools/browser.sh
 	$(CARGO) build --release -p tandem -p tandem-test-phones --bin tandem-phones
-	$(CARGO) build --release -p tandem-test-phones -p tandem-cluster -p tandem-media --features tandem-test-phones/bench --example etcd_commits --example commits --example failover --example storage --example sessions --example streams
+	$(CARGO) build --release -p tandem-test-phones -p tandem-cluster -p tandem-media --features tandem-test-phones/bench --example etcd_commits --example commits --example failover --example storage --example age --example sessions --example streams
 	$(CARGO) build --release -p tandem-api --example reports
 	@tests/bench/run.sh
 

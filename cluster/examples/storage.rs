@@ -10,22 +10,21 @@ mod support;
 use std::fs::File;
 use std::io::BufWriter;
 use std::path::Path;
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use support::Failed;
+use support::calls::{attempt, new_call, party};
+use support::{Failed, bytes_in, memory_kb, start};
 use tandem_cluster::{Cluster, init};
 use tandem_encoding::ApplyVersion;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
-    Attempt, Batch, CallChange, CallDirection, CallEpoch, CallId, ClusterTime, Command, DiskProgress,
-    Incarnation, InteractionId, NewCall, NodeEpoch, NodeId, NodeRecord, Origin, Party, Principal, Program,
-    Proposal, Reply, Revision, Role, State, TenantId,
+    Batch, CallChange, CallEpoch, CallId, ClusterTime, Command, DiskProgress, Incarnation, NewCall,
+    NodeEpoch, NodeId, NodeRecord, Origin, Principal, Proposal, Reply, Revision, Role, State, TenantId,
 };
 
 /// Concurrent proposals.
 const WRITERS: u64 = 256;
 const EXTENSIONS: u32 = 256;
-const WAIT: Duration = Duration::from_secs(20);
 
 #[tokio::main]
 async fn main() -> Result<(), Failed> {
@@ -44,25 +43,9 @@ fn print_line(line: &str) {
     println!("{line}");
 }
 
-async fn start(data: &Path) -> Result<Cluster, Failed> {
-    let node = Cluster::start(support::config("n1".into(), data.to_owned())).await?;
-    if !node.announced(WAIT).await {
-        return Err("the single node did not reach a quorum".into());
-    }
-    // A node may not act until it holds a lease.
-    let started = Instant::now();
-    while !node.lease().holds() {
-        if started.elapsed() > WAIT {
-            return Err("the node has no lease".into());
-        }
-        tokio::time::sleep(Duration::from_millis(5)).await;
-    }
-    Ok(node)
-}
-
 async fn bootstrap(data: &Path) -> Result<Cluster, Failed> {
     init(data)?;
-    let node = start(data).await?;
+    let node = start("n1", data).await?;
     let acting = Principal::Node(node.node_id());
     node.propose(acting, None, support::configure("acme", 100, EXTENSIONS)).await?.outcome?;
     Ok(node)
@@ -81,7 +64,7 @@ async fn restart(data: &Path, commands: u64) -> Result<String, Failed> {
     drop(node);
     let (log, snapshots) = (bytes_in(&data.join("raft"))?, bytes_in(&data.join("snapshots"))?);
     let started = Instant::now();
-    let node = start(data).await?;
+    let node = start("n1", data).await?;
     let took = started.elapsed().as_secs_f64();
     node.shutdown().await;
     Ok(format!(
@@ -144,40 +127,6 @@ async fn place_calls(node: Cluster, line: u64, times: u64) -> Result<(), Failed>
         node.propose(acting.clone(), None, end).await?.outcome?;
     }
     Ok(())
-}
-
-fn party(number: &str) -> Party {
-    Party { name: format!("Extension {number}"), number: number.into() }
-}
-
-fn attempt(start: ClusterTime, answer: Option<ClusterTime>) -> Attempt {
-    Attempt {
-        number: 1,
-        to: party("101"),
-        start,
-        answer,
-        end: None,
-        quality: None,
-        trunk: String::new(),
-        by: None,
-        charge: None,
-        carriers: Vec::new(),
-    }
-}
-
-fn new_call(owner: NodeId, id: CallId, start: ClusterTime) -> NewCall {
-    NewCall {
-        id,
-        interaction: InteractionId(id.0),
-        tenant: TenantId(1),
-        owner,
-        direction: CallDirection::Internal,
-        from: party("100"),
-        to: party("101"),
-        start,
-        program: Program { flow: String::new(), path: Vec::new(), recordings_done: 0, payer: None },
-        change: CallChange { attempts: vec![attempt(start, None)], ..CallChange::default() },
-    }
 }
 
 /// Writes and reads a snapshot of 10,000 tenants with ten registered phones each.
@@ -257,24 +206,7 @@ fn record(id: NodeId) -> NodeRecord {
     }
 }
 
-/// A value from `/proc/self/status`, in kilobytes.
-fn memory_kb(name: &str) -> Result<u64, Failed> {
-    let text = std::fs::read_to_string("/proc/self/status")?;
-    let line = text.lines().find(|line| line.starts_with(name)).ok_or("no such line")?;
-    Ok(line.split_whitespace().nth(1).ok_or("no value")?.parse()?)
-}
-
 /// Resets `VmHWM`, the peak resident set size.
 fn reset_peak_rss() -> std::io::Result<()> {
     std::fs::write("/proc/self/clear_refs", "5")
-}
-
-fn bytes_in(directory: &Path) -> std::io::Result<u64> {
-    let mut bytes = 0;
-    for entry in std::fs::read_dir(directory)? {
-        let entry = entry?;
-        let meta = entry.metadata()?;
-        bytes += if meta.is_dir() { bytes_in(&entry.path())? } else { meta.len() };
-    }
-    Ok(bytes)
 }

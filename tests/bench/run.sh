@@ -6,6 +6,7 @@
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
+#   BENCH_ONLY=age  runs only when named. It keeps its histories in target/bench-age. BENCH_TENANTS (10000) sizes it
 #   BENCH_ONLY=provider  runs only when named. BENCH_TENANTS (10000), BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
 #
 # Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
@@ -17,8 +18,8 @@ target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
 only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import}
-rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
-if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
+rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10 month_calls=100000
+if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5 month_calls=20000; fi
 
 for program in "$phones" "$bin/tandem" kamailio rtpengine etcd jq node; do
     command -v "$program" >/dev/null || { echo "bench: no $program; run make bench" >&2; exit 1; }
@@ -492,6 +493,15 @@ bench_storage() {
     take "$(one cdrs)" storage/index '.index_bytes_per_1000 / 1000'
 }
 
+bench_age() {
+    local months result field
+    for months in 6 60; do
+        say "a history of $months months with $month_calls calls each"
+        result=$("$bin/examples/age" "$target/bench-age" $months "$month_calls" "${BENCH_TENANTS:-10000}") || { say "age failed"; return; }
+        for field in $(jq -r 'keys[]' <<<"$result"); do take "$result" "age/$months/$field" ".$field"; done
+    done
+}
+
 await_scrub() { # await_scrub 0|1: until no node scrubs, or all do
     for _ in $(seq 1800); do
         [ "$(scrubbing)" != $((3 * $1)) ] || return 0
@@ -739,6 +749,20 @@ table() { # table PART
         row '1,000 CDRs with their events on disk, KB' storage/cdrs - ''
         row '... their index, KB' storage/index - ''
         ;;
+    age)
+        aged() { row "$1" "age/60/$2" "age/6/$2" 'Tandem at 6 months'; }
+        aged "The archive after 60 months of $month_calls calls, MB" disk_mb
+        aged 'Anonymous memory after a start, MB' memory_mb
+        aged 'Snapshot, MB' snapshot_mb
+        aged 'Restart, s' restart_s
+        aged "A new node's first call, s" first_call_s
+        aged '... its whole history, s' history_s
+        aged "A day's backup, MB" backup_mb
+        aged '... s' backup_s
+        aged 'A retention pass, s' retention_s
+        aged "A page of a tenant's recent calls, ms (goal: at most 50)" page_ms
+        aged "All calls of one number, ms (goal: at most 2,000)" number_ms
+        ;;
     scrub)
         row 'Set-up p99 at 50 calls per second, without a scrub, ms' scrub/without - ''
         row '... while all three nodes scrub, ms' scrub/during - ''
@@ -805,7 +829,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import provider; do section $part; done >"$work/section"
+for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage age scrub lists reports import provider; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }

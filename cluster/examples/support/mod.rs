@@ -1,9 +1,12 @@
 //! Shared by the benchmarks: the configuration of a local node, and command builders.
 #![allow(dead_code, reason = "each program uses a part of it")]
 
-use std::path::PathBuf;
+pub(crate) mod calls;
 
-use tandem_cluster::{NodeConfig, Timing};
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use tandem_cluster::{Cluster, NodeConfig, Timing};
 use tandem_state::config::{ConfigChange, Digests, Extension, Limits, Tenant};
 use tandem_state::{
     BindingKey, ClusterTime, Command, Flow, NewBinding, NodeEpoch, NodeId, Revision, TenantId, Transport,
@@ -14,6 +17,24 @@ pub(crate) type Failed = Box<dyn std::error::Error + Send + Sync>;
 /// A node on a free local port, with production timing.
 pub(crate) fn config(name: String, data: PathBuf) -> NodeConfig {
     NodeConfig { timing: Timing::default(), ..NodeConfig::test(name, data) }
+}
+
+/// Starts a node, and waits until it can take calls.
+pub(crate) async fn start(name: &str, data: &Path) -> Result<Cluster, Failed> {
+    const WAIT: Duration = Duration::from_secs(120);
+    let node = Cluster::start(config(name.into(), data.to_owned())).await?;
+    if !node.announced(WAIT).await {
+        return Err("the node did not reach a quorum".into());
+    }
+    // A node may not act until it holds a lease.
+    let started = Instant::now();
+    while !node.lease().holds() {
+        if started.elapsed() > WAIT {
+            return Err("the node has no lease".into());
+        }
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    Ok(node)
 }
 
 pub(crate) fn tenant(name: &str, limits: Limits) -> ConfigChange {
@@ -96,4 +117,21 @@ pub(crate) fn bind(
         },
         replaces,
     }
+}
+
+/// A value from `/proc/self/status`, in kilobytes.
+pub(crate) fn memory_kb(name: &str) -> Result<u64, Failed> {
+    let text = std::fs::read_to_string("/proc/self/status")?;
+    let line = text.lines().find(|line| line.starts_with(name)).ok_or("no such line")?;
+    Ok(line.split_whitespace().nth(1).ok_or("no value")?.parse()?)
+}
+
+pub(crate) fn bytes_in(directory: &Path) -> std::io::Result<u64> {
+    let mut bytes = 0;
+    for entry in std::fs::read_dir(directory)? {
+        let entry = entry?;
+        let meta = entry.metadata()?;
+        bytes += if meta.is_dir() { bytes_in(&entry.path())? } else { meta.len() };
+    }
+    Ok(bytes)
 }
