@@ -10,6 +10,7 @@ export { HoursInput, describeHours } from "./form/HoursInput";
 export { useLeaveGuard } from "./form/leaveGuard";
 export { MultiPicker, Picker } from "./form/Picker";
 export type { Option, PickerKind } from "./form/pickerSources";
+export { SearchSelect } from "./form/SearchSelect";
 export { toE164, toSlug } from "./form/tidy";
 export { type FormErrors, type FormState, useForm } from "./form/useForm";
 export * from "./format";

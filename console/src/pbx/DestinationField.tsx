@@ -1,8 +1,8 @@
-import { Select } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useAll } from "../api";
 import { t } from "../i18n";
 import { dropdownOf } from "../kit/failures";
+import { SearchSelect } from "../kit";
 import { labelOf } from "./mailboxes/mailbox";
 import { type Destination, describe, join, split } from "./routing/destination";
 
@@ -59,10 +59,9 @@ export function DestinationField({ tenant, value, onChange, ...input }: Props) {
     if (nextKey) onChange(join(nextKind, nextKey));
   };
   return (
-    <Select
+    <SearchSelect
       {...input}
       placeholder={t("Search extensions, groups, queues…")}
-      searchable
       allowDeselect={false}
       limit={SHOWN_OPTIONS}
       {...useOptions(tenant)}

@@ -44,8 +44,16 @@ test("the guided set-up counts what is done, and routes the main number", async 
   await logIn("tenant_admin", { tenant });
   await expect(region(page, "Set up your phone system")).toContainText("1 of 5 steps are done.");
 
-  await page.getByRole("link", { name: "Guided set-up" }).click();
-  await page.getByRole("combobox", { name: "Destination" }).fill("zoe muller");
+  // The options arrive when the user is about to type, and must leave the field's text alone.
+  let release = () => {};
+  const focused = new Promise<void>((resolve) => (release = resolve));
+  await page.route(`**${at}/extensions*`, (route) => focused.then(() => route.continue()));
+  await page.goto(await page.getByRole("link", { name: "Guided set-up" }).evaluate((a: HTMLAnchorElement) => a.href));
+  await page.getByRole("combobox", { name: "Destination" }).focus();
+  release();
+  await expect(page.getByRole("option", { name: "Zoë Müller" })).toBeVisible();
+  await page.keyboard.insertText("zoe muller");
+  await expect(page.getByRole("combobox", { name: "Destination" })).toHaveValue("zoe muller");
   await page.getByRole("option", { name: "Zoë Müller" }).click();
   await choose(page, "Main number", phoneText(did));
   await page.getByRole("button", { name: "Use as main number" }).click();

@@ -1,9 +1,8 @@
 // The certificate that a trunk presents if its carrier asks for one (mutual TLS).
 
-import { Select } from "@mantine/core";
 import type { ReactNode } from "react";
 import { useAll } from "../../api";
-import { useField, useFormContext } from "../../kit";
+import { SearchSelect, useField, useFormContext } from "../../kit";
 import type { Option } from "../../kit/form/pickerSources";
 import type { Trunk } from "./model";
 
@@ -26,7 +25,7 @@ export function ClientCertificateField({ isAlwaysTls = false }: { isAlwaysTls?: 
   const requested = certificates.filter(({ state }) => state !== "not_requested").map(({ name }) => name);
   const names = [...new Set([...requested, value ?? ""])].filter((name) => !FIXED.some(({ value }) => value === name));
   return (
-    <Select
+    <SearchSelect
       label={label}
       description="For a carrier that asks for one over TLS. The list includes the cluster's certificates by ACME."
       data={[...FIXED, ...names.map((name) => ({ value: name, label: name }))]}

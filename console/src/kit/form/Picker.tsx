@@ -1,9 +1,10 @@
-import { MultiSelect, Select } from "@mantine/core";
+import { MultiSelect } from "@mantine/core";
 import { useState } from "react";
 import { t } from "../../i18n";
 import { dropdownOf } from "../failures";
 import type { InputProps } from "./DurationInput";
 import { type Option, type PickerKind, usePickerOptions } from "./pickerSources";
+import { SearchSelect } from "./SearchSelect";
 
 export interface PickerSource {
   kind: PickerKind;
@@ -26,7 +27,7 @@ function useChoices({ kind, tenant, extra = [] }: PickerSource, chosen: string[]
 export function Picker({ kind, tenant, extra, value, onChange, ...props }: PickerSource & InputProps<string>) {
   const choices = useChoices({ kind, tenant, extra }, value ? [value] : []);
   return (
-    <Select
+    <SearchSelect
       {...choices}
       {...props}
       clearable={!props.required}

@@ -1,6 +1,6 @@
 // Inputs that are bound to the surrounding Form by `name`. An emptied input leaves its field out of the request.
 
-import { MultiSelect, NumberInput, PasswordInput, Select, Switch, TagsInput, TextInput, Textarea } from "@mantine/core";
+import { MultiSelect, NumberInput, PasswordInput, Switch, TagsInput, TextInput, Textarea } from "@mantine/core";
 import type { NumberInputProps, PasswordInputProps, TextInputProps } from "@mantine/core";
 import { useState } from "react";
 import { DurationInput, type InputProps } from "./DurationInput";
@@ -9,6 +9,7 @@ import { HoursInput } from "./HoursInput";
 import { MultiPicker, Picker, type PickerSource } from "./Picker";
 import type { Option } from "./pickerSources";
 import { toAmount } from "./tidy";
+import { SearchSelect } from "./SearchSelect";
 
 export type FieldProps = { name: string } & Omit<InputProps<unknown>, "value" | "onChange" | "error">;
 
@@ -108,7 +109,7 @@ export function SwitchField({ name, label, description, disabled }: FieldProps) 
 export function SelectField({ name, options, ...props }: FieldProps & { options: Option[]; clearable?: boolean }) {
   const { value, error, onChange } = useField<string>(name, props);
   return (
-    <Select
+    <SearchSelect
       searchable={options.length > 8}
       {...props}
       data={options}

@@ -1,9 +1,9 @@
-import { ActionIcon, Group, Select, Tooltip } from "@mantine/core";
+import { ActionIcon, Group, Tooltip } from "@mantine/core";
 import { Play, Plus, Square } from "lucide-react";
 import { type ReactNode, Suspense, lazy, useEffect, useState } from "react";
 import { apiUrl, fetchBlob, useAll, useGet, useMay } from "../../api";
 import { t } from "../../i18n";
-import { type Option, useAction } from "../../kit";
+import { type Option, SearchSelect, useAction } from "../../kit";
 import { dropdownOf } from "../../kit/failures";
 import { labelOf } from "../../kit/names";
 import { isCachedSpeech, promptUrl, useSpeech } from "../../speech/shared";
@@ -101,10 +101,9 @@ export function GreetingField({ tenant, value, onChange, isTenantsMusic, ...inpu
   );
   return (
     <>
-      <Select
+      <SearchSelect
         placeholder={t("Choose a greeting")}
         {...input}
-        searchable
         allowDeselect={false}
         {...dropdownOf([files])}
         data={options(uploaded, value, isTenantsMusic)}

@@ -1,7 +1,7 @@
-import { Checkbox, Divider, Select, SimpleGrid } from "@mantine/core";
+import { Checkbox, Divider, SimpleGrid } from "@mantine/core";
 import { type Schemas, api, useAll, useCurrent, useGet, useTenant } from "../../api";
 import { language, t } from "../../i18n";
-import { FieldRow, FormDialog, TextField, formatDate, useField, useForm, useNow } from "../../kit";
+import { FieldRow, FormDialog, SearchSelect, TextField, formatDate, useField, useForm, useNow } from "../../kit";
 import { nameError, toKey } from "../names";
 import { type DaysRow, toEntry, toRow } from "./closedDays";
 import { ClosedDaysField } from "./ClosedDaysField";
@@ -70,11 +70,10 @@ function PlaceField() {
   return (
     <>
       <FieldRow>
-        <Select
+        <SearchSelect
           label={t("Public holidays of")}
           description={known && t("They are known until the end of {year}.", { year: String(known.last_year) })}
           placeholder={t("No country")}
-          searchable
           clearable
           data={countries.sort(byLabel)}
           error={error}
@@ -82,10 +81,9 @@ function PlaceField() {
           onChange={(country) => onChange({ country: country ?? undefined })}
         />
         {regions.length > 0 && (
-          <Select
+          <SearchSelect
             label={t("Region")}
             description={t("Choose yours: many holidays are regional.")}
-            searchable
             allowDeselect={false}
             data={[
               { value: NATIONWIDE, label: t("Only nationwide holidays") },

@@ -3,7 +3,7 @@
 import { Select, Switch, Text } from "@mantine/core";
 import { useAll, useTenant } from "../../api";
 import { rich, t } from "../../i18n";
-import { FieldRow, PickerField, TextField, TextLink, tenantPath, useField } from "../../kit";
+import { FieldRow, PickerField, SearchSelect, TextField, TextLink, tenantPath, useField } from "../../kit";
 import { dropdownOf } from "../../kit/failures";
 import { labelOf } from "../../kit/names";
 import { GreetingField } from "../greetings/GreetingField";
@@ -52,10 +52,9 @@ function FlowTarget({ name, except }: { name: string; except?: string }) {
     ...(flows.data ?? []).map((flow) => ({ value: `flow:${flow.name}`, label: labelOf(flow) })),
   ];
   return (
-    <Select
+    <SearchSelect
       {...{ label, error }}
       required
-      searchable
       {...dropdownOf([groups, flows])}
       data={choices.filter((choice) => choice.value !== except || choice.value === value)}
       value={value ?? null}
