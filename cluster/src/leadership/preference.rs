@@ -63,7 +63,8 @@ impl Node {
         if preferred_leaders.is_empty() {
             return;
         }
-        // A node with a skewed clock, one that has stepped back, or one that lacks history would give up leadership again.
+        // A node with a skewed clock, one that has stepped back, or one that lacks history would give up leadership
+        // again.
         let probes = self.probe_peers().await;
         preferred_leaders.retain(|id| {
             !probes

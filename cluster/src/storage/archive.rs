@@ -3,8 +3,8 @@
 //! `apply` passes records to [`store::ArchiveStore`]. They collect in a [`queue`], and the [`writer`] thread writes
 //! them to one segment store per stream and then to the [`index`]. Reads use the index and verify each record's
 //! checksum ([`read`]), and a damaged segment is replaced with the records of a peer ([`repair`]).
-//! The index is cut into [`periods`]. A lost, corrupt or bloated one is rebuilt from the segments while the node runs ([`rebuild`]).
-//! Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
+//! The index is cut into [`periods`]. A lost, corrupt or bloated one is rebuilt from the segments while the node runs
+//! ([`rebuild`]). Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
 //! [`catalog`]. Reads omit expired and erased data ([`edits`]), until a [`cleanup`] removes it from the disk.
 
 mod catalog;

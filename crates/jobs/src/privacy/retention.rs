@@ -15,8 +15,8 @@ use crate::cdr_files::cleanup;
 /// Data expires in steps of this fraction of its retention time, and at least once in [`STEP_MAX`].
 const STEPS: u64 = 20;
 const STEP_MAX: Duration = Duration::from_secs(3_600);
-/// A trim indexes the oldest period again, so a node then waits this many times as long as that took, and at most a day or
-/// the shortest retention time.
+/// A trim indexes the oldest period again, so a node then waits this many times as long as that took, and at most a day
+/// or the shortest retention time.
 const TRIM_IDLE_FACTOR: u32 = 50;
 const TRIM_DELAY_MAX: Duration = Duration::from_secs(86_400);
 /// The most messages in one command. Calls wait while it is applied.

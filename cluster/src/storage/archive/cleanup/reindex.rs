@@ -1,5 +1,5 @@
-//! Builds a new open index beside the one in use, and switches to it. sled keeps deleted rows in dead pages, so only a new
-//! database is certain to have no erased number. Queries use the old index until the switch.
+//! Builds a new open index beside the one in use, and switches to it. sled keeps deleted rows in dead pages, so only a
+//! new database is certain to have no erased number. Queries use the old index until the switch.
 
 use std::sync::Arc;
 use std::time::Duration;
