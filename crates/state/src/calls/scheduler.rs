@@ -75,8 +75,11 @@ impl State {
         if !legacy::holds_restored_calls(self) {
             super::after_restore::release_scheduled_calls(self, now);
         }
-        let open = self.config().appointments.iter().filter(|(_, one)| one.is_due(now));
-        let open = open.filter_map(|(row, _)| Some((row.0, self.config().appointments.get_shared(row)?)));
+        let reached = self.index().scheduled_calls.keys().take_while(|(at, _, _)| *at <= now);
+        let rows: BTreeSet<(TenantId, String)> =
+            reached.map(|(_, tenant, id)| (*tenant, id.clone())).collect();
+        let open = rows.iter().filter_map(|row| Some((row.0, self.config().appointments.get_shared(row)?)));
+        let open = open.filter(|(_, one)| one.is_due(now));
         let (waiting, mut due): (Vec<Due>, Vec<Due>) = open.partition(|(_, one)| one.callback.is_some());
         due.retain(|(tenant, _)| !self.is_staged(*tenant));
         for (tenant, one) in within_dispatch_limits(&self.common, now, due) {

@@ -24,6 +24,8 @@ pub struct ConfigIndex {
     pub customers: OrdMap<(String, TenantId), ()>,
     /// The invoices and credit notes, by tenant, time of issue and number.
     pub invoices: OrdMap<(TenantId, ClusterTime, String), ()>,
+    /// The scheduled calls by their time.
+    pub scheduled_calls: OrdMap<(ClusterTime, TenantId, String), ()>,
     /// The networks from which PBXs call without credentials.
     pub pbx_networks: crate::trunks::PbxNetworks,
     /// The trunks by owner and by source address.
@@ -154,6 +156,9 @@ impl Common {
         if let Some((billed, issued)) = former.billed() {
             self.index.invoices.remove(&(billed, issued, key.to_owned()));
         }
+        if let Some(call) = former.downcast::<ScheduledCall>() {
+            self.index.scheduled_calls.remove(&(call.at, tenant, key.to_owned()));
+        }
         if let Some(hash) = former.secret_hash() {
             self.index.tokens.remove(&(hash, tenant, key.to_owned()));
         }
@@ -176,6 +181,9 @@ impl Common {
         }
         if let Some((billed, issued)) = one.billed() {
             self.index.invoices.insert((billed, issued, one.key().to_owned()), ());
+        }
+        if let Some(call) = one.downcast::<ScheduledCall>() {
+            self.index.scheduled_calls.insert((call.at, tenant, one.key().to_owned()), ());
         }
         if let Some(hash) = one.secret_hash() {
             self.index.tokens.insert((hash, tenant, one.key().to_owned()), ());

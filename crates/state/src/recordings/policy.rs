@@ -20,7 +20,7 @@ use crate::outcome::{Outcome, Reply};
 use crate::recordings::{RecordingStatus, Recordings, legacy};
 use crate::shares::{Share, TenantShares};
 use crate::tables::State;
-use crate::tables::slices::slice_of;
+use crate::tables::slices::tenants_in_turn;
 
 /// Recorded minutes are counted per day, over a window of [`DAYS`] days.
 const DAY_MS: u64 = 24 * 3_600_000;
@@ -226,26 +226,20 @@ impl Recordings {
             return;
         }
         let now = common.clock.confirmed(step.now);
-        let oldest = now.0 / DAY_MS;
-        let outdated = |((_, day), _): &(&(TenantId, u64), &u64)| day.saturating_add(DAYS + 1) < oldest;
-        let days: Vec<(TenantId, u64)> = self.daily_ms.iter().filter(outdated).map(|(row, _)| *row).collect();
-        for day in days {
+        let (first, last) = match legacy::scans_all_recorded_days(common) {
+            true => (TenantId(0), TenantId(u32::MAX)),
+            false => tenants_in_turn(common.last_tenant, step.now),
+        };
+        let outdated = |(_, day): &(TenantId, u64)| day.saturating_add(DAYS + 1) < now.0 / DAY_MS;
+        let days = self.daily_ms.range((first, 0)..=(last, u64::MAX)).map(|(row, _)| *row);
+        for day in Vec::from_iter(days.filter(outdated)) {
             self.daily_ms.remove(&day);
         }
-        let tenants = &common.config().tenants;
-        let visited: Vec<_> = match legacy::scans_all_tenants(common) {
-            false => slice_of(tenants.iter(), tenants.len(), step.now).collect(),
-            true => tenants.iter().collect(),
-        };
-        let retentions =
-            visited.into_iter().filter_map(|((tenant, _), of)| Some((*tenant, of.recording?.keep?)));
-        let addons = common
-            .config()
-            .addons
-            .keys()
-            .filter_map(|(tenant, _)| Some((*tenant, common.recording_quota(*tenant)?.keep?)));
-        let retentions = retentions.chain(addons);
-        for (tenant, keep) in retentions.collect::<Vec<_>>() {
+        let retentions = legacy::retentions(common, step.now).unwrap_or_else(|| {
+            let keep = |tenant: TenantId| Some((tenant, common.recording_quota(tenant)?.keep?));
+            (first.0..=last.0).map(TenantId).filter_map(keep).collect()
+        });
+        for (tenant, keep) in retentions {
             for _ in 0..REMOVED_MAX {
                 let first = common.all_of::<Recording>(tenant).next();
                 let first = first.filter(|recording| now.since_ms(recording.start) > keep.0);
