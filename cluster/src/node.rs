@@ -61,7 +61,7 @@ pub(crate) struct Node {
     pub(crate) raft: OnceLock<Raft>,
     pub(crate) archive: Archive,
     pub(crate) proposer: Proposer,
-    pub(crate) submissions: mpsc::Sender<Submission>,
+    pub(crate) submissions: crate::proposals::group_limit::ByLane<mpsc::Sender<Submission>>,
     /// Lease commands, which take priority over `submissions`.
     pub(crate) lease_lane: mpsc::Sender<Submission>,
     pub(crate) invitations: Invitations,

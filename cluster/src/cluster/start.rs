@@ -31,6 +31,7 @@ use crate::membership::starts::Starts;
 use crate::membership::version_hold::VersionHold;
 use crate::membership::{member, names};
 use crate::node::{Node, sync_addresses};
+use crate::proposals::group_limit::{ByLane, Lane};
 use crate::proposals::propose;
 use crate::proposals::propose::Proposer;
 use crate::raft::Raft;
@@ -135,7 +136,9 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         peers.set_address(*member, address);
     }
     let (proposer, queued) = Proposer::new(config.timing.proposals_max);
-    let (submissions, submissions_rx) = mpsc::channel(1024);
+    let ((calls, of_calls), (others, of_others)) = (mpsc::channel(1024), mpsc::channel(1024));
+    let (submissions, submissions_rx) =
+        (ByLane { calls, others }, ByLane { calls: of_calls, others: of_others });
     let (lease_lane, leases) = mpsc::channel(LANE_MAX);
     let node = Arc::new(Node {
         record,
@@ -196,7 +199,8 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::critical(&node, "halt", halt::run(Arc::clone(&node)));
     tasks::critical(&node, "refused-entries", failed_entry::purge_refused(Arc::clone(&node), refused));
     tasks::critical(&node, "refusals", history::follow_refusals(Arc::clone(&node)));
-    tasks::critical(&node, "proposals", propose::forward(Arc::clone(&node), queued));
+    tasks::critical(&node, "proposals", propose::forward(Arc::clone(&node), Lane::Others, queued.others));
+    tasks::critical(&node, "call-proposals", propose::forward(Arc::clone(&node), Lane::Calls, queued.calls));
     tasks::critical(&node, "lease", lease::run(Arc::clone(&node)));
     tasks::critical(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
     tasks::critical(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));

@@ -19,7 +19,7 @@ use crate::leadership::lease::Lanes;
 use crate::leadership::preference::Tenure;
 use crate::leadership::time_steps::step_after_start;
 use crate::node::Node;
-use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
+use crate::proposals::group_limit::{ByLane, GroupLimit, GroupPermit, LARGE, Lane};
 use crate::raft::{LogBatch, Types};
 use crate::version;
 
@@ -39,8 +39,6 @@ pub(crate) struct NotLeader {
     pub(crate) leader: Option<NodeId>,
 }
 
-/// The maximum number of proposals in one entry.
-const PROPOSALS_MAX: usize = 1024;
 /// The approximate size limit of one entry.
 const ENTRY_BYTES_MAX: usize = 256 * 1024;
 /// After the peers' clocks did not confirm a step, the leader waits this long before it asks again.
@@ -51,10 +49,9 @@ type Written = oneshot::Receiver<ClientWriteResult<Types>>;
 
 /// Batches submissions into entries until the node stops.
 pub(crate) async fn run_batcher(node: Arc<Node>, mut lanes: Lanes) {
-    let group_limit = GroupLimit::new();
     let mut step_tried: Option<Instant> = None;
-    let mut waiting = EntryBuilder::default();
-    while let Some((permit, mut entry)) = next_entry(&group_limit, &mut waiting, &mut lanes).await {
+    let mut gates = ByLane { calls: Gate::new(Lane::Calls), others: Gate::new(Lane::Others) };
+    while let Some((permit, mut entry)) = next_entry(&mut gates, &mut lanes).await {
         let may_query_clocks = permit.is_some() && step_tried.is_none_or(|at| at.elapsed() > STEP_PAUSE);
         if may_query_clocks && !node.shared.clock().is_running() {
             let mut clock_query = std::pin::pin!(step_after_start(&node));
@@ -120,7 +117,7 @@ impl EntryBuilder {
     fn of_leases(first: Submission, leases: &mut mpsc::Receiver<Submission>) -> EntryBuilder {
         let mut entry = EntryBuilder::default();
         entry.add(first);
-        entry.fill(leases);
+        entry.fill(Lane::Calls, leases);
         entry
     }
 
@@ -134,55 +131,67 @@ impl EntryBuilder {
         self.reply_to.push(submission.reply_to);
     }
 
-    fn fill(&mut self, submissions: &mut mpsc::Receiver<Submission>) {
-        while !self.is_full() {
+    fn fill(&mut self, lane: Lane, submissions: &mut mpsc::Receiver<Submission>) {
+        while !self.is_full(lane) {
             let Ok(next) = submissions.try_recv() else { return };
             self.add(next);
         }
     }
 
-    fn is_full(&self) -> bool {
-        self.proposals.len() >= PROPOSALS_MAX || self.bytes >= ENTRY_BYTES_MAX
+    fn is_full(&self, lane: Lane) -> bool {
+        self.proposals.len() >= lane.group_max() || self.bytes >= ENTRY_BYTES_MAX
     }
 }
 
-/// The next entry. Lease commands go at once. Other proposals need a group permit, and stay in `waiting` until then.
+/// The next entry. Lease commands go at once, and calls before the others.
 async fn next_entry(
-    group_limit: &GroupLimit,
-    waiting: &mut EntryBuilder,
+    gates: &mut ByLane<Gate>,
     lanes: &mut Lanes,
 ) -> Option<(Option<GroupPermit>, EntryBuilder)> {
     tokio::select! {
         biased;
         Some(first) = lanes.leases.recv() => Some((None, EntryBuilder::of_leases(first, &mut lanes.leases))),
-        permit = await_permit(group_limit, waiting, &mut lanes.submissions) =>
-            Some((Some(permit?), std::mem::take(waiting))),
+        entry = gates.calls.next(&mut lanes.submissions.calls) => entry,
+        entry = gates.others.next(&mut lanes.submissions.others) => entry,
     }
 }
 
-/// Waits for a group permit, and meanwhile adds submissions until the entry is full.
-async fn await_permit(
-    group_limit: &GroupLimit,
-    entry: &mut EntryBuilder,
-    submissions: &mut mpsc::Receiver<Submission>,
-) -> Option<GroupPermit> {
-    if entry.reply_to.is_empty() {
-        entry.add(submissions.recv().await?);
+/// Where the submissions of a lane wait for a group permit.
+struct Gate {
+    lane: Lane,
+    limit: GroupLimit,
+    entry: EntryBuilder,
+}
+
+impl Gate {
+    fn new(lane: Lane) -> Gate {
+        Gate { lane, limit: GroupLimit::new(lane), entry: EntryBuilder::default() }
     }
-    let mut permit = None;
-    while permit.is_none() && entry.proposals.len() < LARGE && !entry.is_full() {
-        tokio::select! {
-            biased;
-            alone = group_limit.exclusive() => permit = Some(alone?),
-            next = submissions.recv() => entry.add(next?),
+
+    /// Waits for a permit, and meanwhile adds submissions until the entry is full. Cancel safe.
+    async fn next(
+        &mut self,
+        submissions: &mut mpsc::Receiver<Submission>,
+    ) -> Option<(Option<GroupPermit>, EntryBuilder)> {
+        let Gate { lane, limit, entry } = self;
+        if entry.reply_to.is_empty() {
+            entry.add(submissions.recv().await?);
         }
+        let mut permit = None;
+        while permit.is_none() && entry.proposals.len() < LARGE && !entry.is_full(*lane) {
+            tokio::select! {
+                biased;
+                small = limit.small() => permit = Some(small?),
+                next = submissions.recv() => entry.add(next?),
+            }
+        }
+        let permit = match permit {
+            Some(small) => small,
+            None => limit.pipelined().await?,
+        };
+        entry.fill(*lane, submissions);
+        Some((Some(permit), std::mem::take(entry)))
     }
-    let permit = match permit {
-        Some(alone) => alone,
-        None => group_limit.pipelined().await?,
-    };
-    entry.fill(submissions);
-    Some(permit)
 }
 
 async fn write_result(written: Written) -> Result<(), NotLeader> {
@@ -286,5 +295,23 @@ mod tests {
             or_lease_commands(clock_query.as_mut(), &mut leases).await,
             ControlFlow::Break(Ok(7))
         ));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_call_does_not_wait_for_an_entry_of_other_work() {
+        let ((calls, of_calls), (others, of_others)) = (mpsc::channel(8), mpsc::channel(8));
+        let (_lease_lane, leases) = mpsc::channel(1);
+        let mut lanes = Lanes { leases, submissions: ByLane { calls: of_calls, others: of_others } };
+        let mut gates = ByLane { calls: Gate::new(Lane::Calls), others: Gate::new(Lane::Others) };
+        others.try_send(renewal(1)).unwrap();
+        let _in_flight = next_entry(&mut gates, &mut lanes).await;
+        others.try_send(renewal(2)).unwrap();
+        calls.try_send(renewal(3)).unwrap();
+        let began = Instant::now();
+        let (_, entry) = next_entry(&mut gates, &mut lanes).await.unwrap();
+        assert_eq!(
+            (entry.proposals.len(), entry.proposals[0].origin.seq, began.elapsed()),
+            (1, 3, Duration::ZERO)
+        );
     }
 }

@@ -323,8 +323,8 @@ async fn send_command(node: Arc<Node>, command: Command) {
     }
 }
 
-/// The batcher's two input queues.
+/// The batcher's input queues.
 pub(crate) struct Lanes {
     pub(crate) leases: mpsc::Receiver<Submission>,
-    pub(crate) submissions: mpsc::Receiver<Submission>,
+    pub(crate) submissions: crate::proposals::group_limit::ByLane<mpsc::Receiver<Submission>>,
 }

@@ -6,21 +6,19 @@ use std::time::Duration;
 
 use tandem_encoding::encode_with_capacity;
 use tandem_state::command::IdempotencyKey;
-use tandem_state::{Command, NodeId, Principal, Proposal, Refusal};
-use tokio::sync::{Semaphore, mpsc, oneshot};
+use tandem_state::{CallId, Command, NodeId, Principal, Proposal, Refusal};
+use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::Instant;
 
 use crate::cluster::{Committed, ProposeError};
 use crate::leadership::leader::{NotLeader, Submission};
 use crate::node::Node;
-use crate::proposals::group_limit::{GroupLimit, GroupPermit, LARGE};
+use crate::proposals::group_limit::{ByLane, GroupLimit, GroupPermit, LARGE, Lane};
 use crate::proposals::pacing::{Pacing, Urgency};
 use crate::proposals::pending::EncodedCommand;
 use crate::rpc::Method;
 use crate::version::{self, read_message};
 
-/// The maximum number of proposals in one group.
-const GROUP_MAX: usize = 512;
 /// How long a request waits for a state machine version to become active.
 const VERSION_WAIT: Duration = Duration::from_secs(4);
 const VERSION_POLL: Duration = Duration::from_millis(20);
@@ -30,7 +28,7 @@ const COMMAND_BYTES_MAX: usize = 4 * 1024 * 1024;
 /// The entry point for proposals, with admission control.
 pub(crate) struct Proposer {
     permits: Arc<Semaphore>,
-    queue: mpsc::UnboundedSender<Queued>,
+    queues: ByLane<mpsc::UnboundedSender<Queued>>,
     commit_seconds: metrics::Histogram,
 }
 
@@ -39,19 +37,21 @@ pub(crate) struct Proposer {
 pub(crate) struct Queued {
     seq: u64,
     urgency: Urgency,
+    call: Option<CallId>,
 }
 
 impl Proposer {
-    /// The receiver goes to [`forward`].
-    pub(crate) fn new(proposals_max: usize) -> (Proposer, mpsc::UnboundedReceiver<Queued>) {
-        // The semaphore bounds this channel.
-        let (queue, receiver) = mpsc::unbounded_channel();
+    /// Each receiver goes to [`forward`].
+    pub(crate) fn new(proposals_max: usize) -> (Proposer, ByLane<mpsc::UnboundedReceiver<Queued>>) {
+        // The semaphore bounds these channels.
+        let ((calls, of_calls), (others, of_others)) = (mpsc::unbounded_channel(), mpsc::unbounded_channel());
+        let (permits, queues) = (Arc::new(Semaphore::new(proposals_max)), ByLane { calls, others });
         let commit_seconds = metrics::histogram!("tandem_commit_seconds");
-        (Proposer { permits: Arc::new(Semaphore::new(proposals_max)), queue, commit_seconds }, receiver)
+        (Proposer { permits, queues, commit_seconds }, ByLane { calls: of_calls, others: of_others })
     }
 
-    fn send(&self, queued: Queued) {
-        let _ = self.queue.send(queued);
+    fn send(&self, lane: Lane, queued: Queued) {
+        let _ = self.queues.of(lane).send(queued);
     }
 }
 
@@ -78,7 +78,7 @@ impl Node {
             return Ok(Committed { position: view.position, outcome: Err(refusal) });
         }
         drop(view);
-        let urgency = Urgency::of(&command);
+        let (lane, urgency, call) = (Lane::of(&command), Urgency::of(&command), command.call());
         let command = EncodedCommand::from(command);
         if command.size() > COMMAND_BYTES_MAX {
             return Err(ProposeError::TooLong);
@@ -96,7 +96,7 @@ impl Node {
             return Err(ProposeError::Overloaded);
         };
         let _guard = PendingGuard(self, seq);
-        self.proposer.send(Queued { seq, urgency });
+        self.proposer.send(lane, Queued { seq, urgency, call });
         let mut stop = self.stop.subscribe();
         tokio::select! {
             biased;
@@ -133,41 +133,69 @@ impl Node {
     pub(crate) async fn submit(&self, proposals: Vec<Proposal>, bytes: usize) -> Result<(), NotLeader> {
         let (reply, result) = oneshot::channel();
         let no_leader = NotLeader { leader: None };
+        // A node of an earlier release mixes the lanes.
+        let lane =
+            if proposals.iter().any(|one| one.command.is_for_calls()) { Lane::Calls } else { Lane::Others };
         let submission = Submission { proposals, bytes, reply_to: reply };
-        self.submissions.send(submission).await.map_err(|_| no_leader)?;
+        self.submissions.of(lane).send(submission).await.map_err(|_| no_leader)?;
         result.await.unwrap_or(Err(no_leader))
     }
 }
 
-/// Sends queued proposals to the leader until the node stops.
-pub(crate) async fn forward(node: Arc<Node>, mut queue: mpsc::UnboundedReceiver<Queued>) {
-    let group_limit = GroupLimit::new();
+/// Sends the queued proposals of a lane to the leader until the node stops.
+pub(crate) async fn forward(node: Arc<Node>, lane: Lane, mut queue: mpsc::UnboundedReceiver<Queued>) {
+    let (group_limit, mut in_flight) = (GroupLimit::new(lane), InFlight::default());
     let mut pacing = Pacing::new(Instant::now());
     loop {
         let Some(mut group) = start_group(&mut queue, &pacing).await else { return };
         let Some(permit) = await_permit(&group_limit, &mut group, &mut queue).await else { return };
-        while group.len() < GROUP_MAX {
+        while group.len() < lane.group_max() {
             let Ok(next) = queue.try_recv() else { break };
-            group.push(next.seq);
+            group.push(next);
         }
         pacing.on_sent(Instant::now(), group.len());
-        let node = Arc::clone(&node);
+        let (node, (earlier, done)) = (Arc::clone(&node), in_flight.add(&group));
         tokio::spawn(async move {
-            deliver(&node, &group).await;
-            drop(permit);
+            for mut other in earlier {
+                let _ = other.changed().await;
+            }
+            deliver(&node, &Vec::from_iter(group.iter().map(|one| one.seq))).await;
+            drop((permit, done));
         });
     }
 }
 
+/// The calls of the groups in flight. After a change of leader, groups can overtake each other, so a call's proposal
+/// waits until its earlier ones are delivered.
+#[derive(Default)]
+struct InFlight(Vec<(Vec<CallId>, watch::Receiver<()>)>);
+
+impl InFlight {
+    /// Returns the channels that must close before the group is sent, and the group's own.
+    fn add(&mut self, group: &[Queued]) -> (Vec<watch::Receiver<()>>, Option<watch::Sender<()>>) {
+        let mut own = Vec::from_iter(group.iter().filter_map(|one| one.call));
+        if own.is_empty() {
+            return (Vec::new(), None);
+        }
+        own.sort_unstable();
+        self.0.retain(|(_, done)| done.has_changed().is_ok());
+        let earlier =
+            self.0.iter().filter(|(calls, _)| calls.iter().any(|call| own.binary_search(call).is_ok()));
+        let (earlier, (sender, done)) = (earlier.map(|(_, done)| done.clone()).collect(), watch::channel(()));
+        self.0.push((own, done));
+        (earlier, Some(sender))
+    }
+}
+
 /// Starts a group, and adds proposals until one of them is due or the group is large.
-async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>, pacing: &Pacing) -> Option<Vec<u64>> {
+async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>, pacing: &Pacing) -> Option<Vec<Queued>> {
     let first = queue.recv().await?;
-    let (mut group, started) = (vec![first.seq], Instant::now());
+    let (mut group, started) = (vec![first], Instant::now());
     let mut due = pacing.due(started, first.urgency);
     while due > started && group.len() < LARGE {
         let Ok(next) = tokio::time::timeout_at(due, queue.recv()).await else { break };
         let next = next?;
-        group.push(next.seq);
+        group.push(next);
         due = due.min(pacing.due(started, next.urgency));
     }
     Some(group)
@@ -176,14 +204,14 @@ async fn start_group(queue: &mut mpsc::UnboundedReceiver<Queued>, pacing: &Pacin
 /// Waits for a group permit, and meanwhile adds proposals to the group.
 async fn await_permit(
     group_limit: &GroupLimit,
-    group: &mut Vec<u64>,
+    group: &mut Vec<Queued>,
     queue: &mut mpsc::UnboundedReceiver<Queued>,
 ) -> Option<GroupPermit> {
     while group.len() < LARGE {
         tokio::select! {
             biased;
-            permit = group_limit.exclusive() => return permit,
-            next = queue.recv() => group.push(next?.seq),
+            permit = group_limit.small() => return permit,
+            next = queue.recv() => group.push(next?),
         }
     }
     group_limit.pipelined().await
@@ -235,4 +263,23 @@ async fn send_to(
         .await
         .map_err(|_| no_leader)?;
     read_message::<Result<(), NotLeader>>(&answer).unwrap_or(Err(no_leader))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_group_waits_only_for_groups_in_flight_with_one_of_its_calls() {
+        let mut in_flight = InFlight::default();
+        let mut add = |calls: &[u128]| {
+            let queued = |id: &u128| Queued { seq: 0, urgency: Urgency::Call, call: Some(CallId(*id)) };
+            let (earlier, done) = in_flight.add(&Vec::from_iter(calls.iter().map(queued)));
+            (earlier.len(), done)
+        };
+        let (first, second, third) = (add(&[1, 2]), add(&[3]), add(&[4, 2]));
+        assert_eq!([first.0, second.0, third.0], [0, 0, 1]);
+        drop(first);
+        assert_eq!([add(&[1]).0, add(&[2, 3]).0], [0, 2]);
+    }
 }

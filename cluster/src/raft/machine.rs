@@ -10,6 +10,7 @@ use openraft::{EntryPayload, OptionalSend};
 use tandem_encoding::DecodeError;
 use tandem_state::archive::Archived;
 use tandem_state::{Batch, Command, Refusal, State};
+use tokio::runtime::{Handle, RuntimeFlavor};
 
 use super::snapshot::{SnapshotFile, SnapshotFiles};
 use super::{LogId, Snapshot, SnapshotMeta, StoredMembership, Types};
@@ -197,7 +198,8 @@ impl RaftStateMachine<Types> for Machine {
                     // Check first, because an older release may not even be able to decode the entry.
                     self.check_apply_version().map_err(io::Error::other)?;
                     let decoded = batch.batch().map_err(|error| unreadable(&entry.log_id, &error))?;
-                    self.apply_batch(entry.log_id, decoded, batch.received_us)?;
+                    let mut apply = || self.apply_batch(entry.log_id, decoded, batch.received_us);
+                    if may_be_slow(decoded) { tokio::task::block_in_place(apply) } else { apply() }?;
                 }
                 EntryPayload::Membership(membership) => {
                     self.applied = Some(entry.log_id);
@@ -263,6 +265,17 @@ impl RaftSnapshotBuilder<Types> for Builder {
         metrics::gauge!("tandem_raft_snapshot_bytes").set(snapshot.snapshot.bytes as f64);
         Ok(snapshot)
     }
+}
+
+/// Whether the runtime should move its other tasks off this thread first. For the short entries of calls and phones,
+/// that would cost more than it saves.
+fn may_be_slow(batch: &Batch) -> bool {
+    let is_short = |command: &Command| {
+        command.is_for_calls()
+            || matches!(command, Command::Bind { .. } | Command::Unbind { .. } | Command::Renew { .. })
+    };
+    !batch.proposals.iter().all(|proposal| is_short(&proposal.command))
+        && Handle::current().runtime_flavor() == RuntimeFlavor::MultiThread
 }
 
 /// Skipping the entry would make the state diverge, so the node stops with this error.

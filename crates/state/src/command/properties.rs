@@ -1,6 +1,6 @@
 //! The properties of a command that the Raft log and the API read before it is applied.
 
-use super::Command;
+use super::{Command, IntegrationAction};
 use crate::calls::{CallChange, CallEvent, NewCall};
 use crate::config::ConfigChange;
 use crate::ids::CallId;
@@ -125,6 +125,25 @@ impl Command {
             | Command::Time(_)
             | Command::Emergency(_)
             | Command::UseClusterKey { .. } => None,
+        }
+    }
+
+    /// Whether it takes the calls' lane to the Raft log. Commands of different lanes can overtake each other.
+    pub fn is_for_calls(&self) -> bool {
+        let is_of_call = |action: &IntegrationAction| {
+            matches!(action, IntegrationAction::Stream(_) | IntegrationAction::TryMailboxPin(_))
+        };
+        match self {
+            Command::Integration(action) => is_of_call(action),
+            Command::Tick
+            | Command::JoinInteraction { .. }
+            | Command::SetAgentStatus { .. }
+            | Command::OfferCalls { .. }
+            | Command::RingGroup(..)
+            | Command::Moderate { .. }
+            | Command::Drain { .. }
+            | Command::Emergency(_) => true,
+            _ => self.call().is_some(),
         }
     }
 
