@@ -36,6 +36,22 @@ fn is_runtime_data(common: &Common, step: &ApplyStep<'_>, change: &ConfigChange)
         && !crate::registrations::legacy::treats_subscriptions_as_config(common)
 }
 
+/// Whether a node stores what a call has left, or what is on its way to a phone or a mail server. No user has ordered
+/// that, so it is not audited. Programs still learn of it by `tenant.changed`.
+fn is_result_of_traffic(common: &Common, step: &ApplyStep<'_>, change: &ConfigChange) -> bool {
+    let is_result = match change {
+        ConfigChange::Put { resource: AnyResource::Object(file), .. } => !file.text.is_empty(),
+        ConfigChange::Put { resource, .. } => {
+            matches!(
+                resource.erased().kind(),
+                Kind::Recording | Kind::VoicemailMessage | Kind::Mail | Kind::InstantMessage
+            )
+        }
+        ConfigChange::Remove { kind, .. } => matches!(kind, Kind::Mail | Kind::InstantMessage),
+    };
+    is_result && matches!(step.principal, Principal::Node(_)) && !legacy::audits_traffic(common)
+}
+
 /// How many referring resources a refused removal names.
 const REFERRERS_SHOWN: usize = 5;
 /// An unknown extension of this length in a ring group is probably a PSTN number in national form.
@@ -79,7 +95,9 @@ impl State {
             let Some((tenant, verb, name)) = change_one(self, step, change)? else { continue };
             follow_change(self, step, tenant, before, &mut billed);
             if !is_runtime_data(&self.common, step, change) {
-                step.effects.push(Publication::Audit(format!("{verb} {name}")));
+                if !is_result_of_traffic(&self.common, step, change) {
+                    step.effects.push(Publication::Audit(format!("{verb} {name}")));
+                }
                 touched.push(tenant);
             }
             names.push(name);

@@ -16,3 +16,8 @@ crate::before_version! { 5:
 pub(super) fn is_always_removed(table: u64) -> bool {
     [16, 20, 23, 25, 26, 28, 30, 32, 36, 39, 45, 72, 91].contains(&table)
 }
+
+crate::before_version! { 6:
+    /// A node's recordings, messages, e-mails, instant messages and cached speech are audited.
+    pub(super) fn audits_traffic;
+}

@@ -224,3 +224,18 @@ fn from_version_6_on_a_phones_subscription_is_not_audited_and_changes_no_tenant(
     };
     assert_eq!([5, 6].map(published), [4, 0]);
 }
+
+#[test]
+fn a_recording_that_a_node_stores_has_an_event_and_from_version_6_no_audit_record() {
+    let published = |version: u16, change: ConfigChange| {
+        let mut state = started().at_version(version);
+        let known = Recording { id: "known".into(), ..Recording::default() };
+        run(&mut state, propose(1, 90, configure(vec![ConfigChange::put("acme", known)])));
+        let applied = run(&mut state, propose(1, 91, configure(vec![change])));
+        let audit = applied.archive.iter().filter(|one| one.record.stream == crate::archive::Stream::Audit);
+        (audit.count(), applied.events.len())
+    };
+    let new = || ConfigChange::put("acme", Recording { id: "new".into(), ..Recording::default() });
+    assert_eq!([published(5, new()), published(6, new())], [(1, 1), (0, 1)]);
+    assert_eq!(published(6, ConfigChange::remove::<Recording>("acme", "known")), (1, 1));
+}
