@@ -3,6 +3,8 @@
 //!
 //! A difference of even one unit is an alarm: `doctor` reports it, and the gauge `tandem_books_wrong` counts it.
 
+mod checkpoint;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -35,11 +37,19 @@ pub(crate) struct ReconciliationResult(Mutex<Option<Vec<String>>>);
 
 /// Reconciles new records until the node stops.
 pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
-    let mut reconciler = Reconciler::default();
+    let (archive, data) = (node.archive.clone(), node.data.clone());
+    let Ok(mut reconciler) = tokio::task::spawn_blocking(move || Reconciler::resumed(&data, &archive)).await
+    else {
+        return;
+    };
     loop {
+        let data = node.data.clone();
         let (archive, view, started) = (node.archive.clone(), node.shared.view.load_full(), Instant::now());
         let read = tokio::task::spawn_blocking(move || {
             let found = reconciler.step(&archive, &view);
+            if matches!(&found, Ok(Some(mismatches)) if mismatches.is_empty()) {
+                reconciler.save_if_due(&data, &view);
+            }
             (reconciler, found)
         });
         let Ok((kept, found)) = read.await else { return };
@@ -99,6 +109,8 @@ struct Reconciler {
     tallies: [StreamTally; 3],
     sums: BTreeMap<TenantId, Sums>,
     audit: Audit,
+    /// The records of each stream that the last checkpoint has.
+    saved: [u64; 3],
 }
 
 #[derive(Debug)]
@@ -110,7 +122,7 @@ struct StreamTally {
 }
 
 /// The totals of an account's records.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize)]
 struct Sums {
     /// The sum of its ledger entries. Must equal its balance.
     entries: i128,
@@ -133,6 +145,7 @@ impl Default for Reconciler {
             tallies: [Stream::Ledger, Stream::Cdrs, Stream::Chat].map(tally),
             sums: BTreeMap::new(),
             audit: Audit::default(),
+            saved: [0; 3],
         }
     }
 }
@@ -152,6 +165,11 @@ impl Archive {
 impl Reconciler {
     /// Reads one chunk. Returns the mismatched accounts once all records up to `state` are read.
     fn step(&mut self, archive: &Archive, state: &State) -> Result<Option<Vec<String>>, ArchiveError> {
+        // After a start, the node may still be replaying the entries of the checkpoint.
+        if self.tallies.iter().zip(self.saved).any(|(tally, saved)| state.archive.count(tally.stream) < saved)
+        {
+            return Ok(None);
+        }
         self.skip_expired(state);
         let mut is_done = true;
         for tally in &mut self.tallies {
@@ -309,6 +327,32 @@ mod tests {
     #[track_caller]
     fn assert_cleared(result: &ReconciliationResult, kind: AlertKind) {
         assert_ne!(crate::alerts::own::books("n1", result).map(|alert| alert.kind), Some(kind));
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_restart_goes_on_from_the_checkpoint_unless_the_archive_has_other_records() {
+        let data = tempfile::tempdir().unwrap();
+        let filled = |name: &str, amounts: &[i64]| {
+            let path = data.path().join(name);
+            let mut store = ArchiveStore::open(&system(), &Arc::default(), &path, 64 * 1024).unwrap();
+            (0..).zip(amounts).for_each(|(seq, amount)| store.append(&[entry(seq, *amount).into()]).unwrap());
+            store.reader().shared.wait_indexed();
+            store
+        };
+        let (store, mut saved, mut reconciler) =
+            (filled("saved", &[100, 100]), state(2, 200), Reconciler::default());
+        saved.archive.edit().heads.insert(Stream::Ledger, store.head(Stream::Ledger));
+        assert_eq!(run_to_end(&mut reconciler, &store.reader(), &saved), [""; 0]);
+        reconciler.save(data.path(), &saved);
+
+        for (name, amounts, first_read) in [("grown", [100, 100, 5], 2), ("other", [150, 50, 5], 0)] {
+            let store = filled(name, &amounts);
+            let mut resumed = Reconciler::resumed(data.path(), &store.reader());
+            assert_eq!(resumed.tallies[0].cursor.number(), first_read);
+            let replaying = resumed.step(&store.reader(), &state(1, amounts[0])).unwrap();
+            assert!(replaying.is_none_or(|mismatches| mismatches.is_empty()));
+            assert_eq!(run_to_end(&mut resumed, &store.reader(), &state(3, 205)), [""; 0]);
+        }
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

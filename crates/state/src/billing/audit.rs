@@ -10,7 +10,7 @@ use crate::ids::TenantId;
 use crate::tables::State;
 
 /// The sums of an account's ledger entries.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct LedgerSums {
     /// The cost of all that is on a document, or waits for one.
     invoiced: Money,
