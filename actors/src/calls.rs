@@ -6,6 +6,7 @@ pub(crate) mod hangup;
 pub(crate) mod media_events;
 pub(crate) mod media_faults;
 pub(crate) mod node_share;
+mod older_voicemail;
 pub(crate) mod ports;
 mod quality;
 pub(crate) mod scheduled;

@@ -10,6 +10,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::BoxFuture;
 use tandem_state::alerts::Alert;
+use tandem_state::bundles::FileRef;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::{
     ClusterId, ClusterTime, Command, FileHash, Incarnation, KeyId, NodeEpoch, NodeId, Origin, Outcome,
@@ -522,13 +523,17 @@ impl Cluster {
     }
 
     /// The file's total size and one chunk that starts at `offset`. `None` as for [`Cluster::file`].
-    pub async fn file_part(&self, hash: FileHash, offset: u64) -> std::io::Result<Option<(u64, Vec<u8>)>> {
-        self.node().file_part(hash, offset).await
+    pub async fn file_part(
+        &self,
+        file: impl Into<FileRef>,
+        offset: u64,
+    ) -> std::io::Result<Option<(u64, Vec<u8>)>> {
+        self.node().file_part(file.into(), offset).await
     }
 
     /// Reads a file from the local disk, from a peer or from its object store. `None` if none of them supplies it.
-    pub async fn file(&self, hash: FileHash) -> std::io::Result<Option<Vec<u8>>> {
-        self.node().file(hash).await
+    pub async fn file(&self, file: impl Into<FileRef>) -> std::io::Result<Option<Vec<u8>>> {
+        self.node().file(file.into()).await
     }
 
     /// Sends a request to another node's [`PeerHandler`] and waits for the response.

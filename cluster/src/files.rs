@@ -2,6 +2,7 @@
 //! write is confirmed once a second full node has the file, at another site if there is one. Missing and damaged
 //! files are fetched from peers. A file that has moved to an object store is read from there ([`remote`]).
 
+mod bundled;
 mod damage;
 mod remote;
 mod upkeep;
@@ -14,6 +15,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tandem_encoding::{Record, encode};
 use tandem_state::bounds::FILE_MAX;
+use tandem_state::bundles::{BundleKey, FileRef};
 use tandem_state::{FileHash, NodeId, Role};
 
 use crate::node::Node;
@@ -43,6 +45,9 @@ pub(crate) enum FileRequest {
     /// Asks whether the receiver has the disk space for files.
     #[n(3)]
     HasSpace,
+    /// Like `Part`, for a file in this bundle.
+    #[n(4, since = 6)]
+    BundledPart(#[n(1)] BundleKey, #[n(2)] FileHash, #[n(3)] u64),
 }
 
 /// Why a file was not stored.
@@ -74,6 +79,11 @@ impl Node {
         match request {
             FileRequest::Part { hash, offset } => {
                 let part = self.read_part(hash, offset).await.map_err(|error| error.to_string())?;
+                Ok(encode(&part).into())
+            }
+            FileRequest::BundledPart(key, hash, offset) => {
+                let part =
+                    self.read_bundled_part(key, hash, offset).await.map_err(|error| error.to_string())?;
                 Ok(encode(&part).into())
             }
             FileRequest::Replicate { hash } => Ok(encode(&self.fetch_file(hash, vec![from]).await).into()),
@@ -149,13 +159,17 @@ impl Node {
     }
 
     /// See `Cluster::file`.
-    pub(crate) async fn file(self: &Arc<Self>, hash: FileHash) -> io::Result<Option<Vec<u8>>> {
+    pub(crate) async fn file(self: &Arc<Self>, file: impl Into<FileRef>) -> io::Result<Option<Vec<u8>>> {
+        let file @ FileRef { hash, .. } = file.into();
+        if file.bundle.is_some() {
+            return self.bundled_file(file).await;
+        }
         let mut found = self.read_file(hash).await?;
         if found.is_none() && !self.is_replaced(hash) {
             found = self.file_of_peers(hash).await?;
         }
         if found.is_none() && self.is_moved(hash) {
-            found = self.read_moved(hash).await.map(Arc::unwrap_or_clone);
+            found = self.read_moved(file).await.map(Arc::unwrap_or_clone);
         }
         Ok(found)
     }
@@ -164,7 +178,7 @@ impl Node {
         if !self.is_witness() && self.fetch_file(hash, self.replica_nodes()).await {
             return self.read_file(hash).await;
         }
-        Ok(if self.reads_through(hash).await { self.read_from_peers(hash).await } else { None })
+        Ok(if self.reads_through(hash).await { self.read_from_peers(hash.into()).await } else { None })
     }
 
     /// Whether a read takes a peer's copy without storing it. A disk that has damaged a file may refuse the repair.
@@ -191,12 +205,15 @@ impl Node {
     /// See `Cluster::file_part`.
     pub(crate) async fn file_part(
         self: &Arc<Self>,
-        hash: FileHash,
+        file: FileRef,
         offset: u64,
     ) -> io::Result<Option<(u64, Vec<u8>)>> {
-        let found = self.part_of_nodes(hash, offset).await?;
-        if found.is_none() && self.is_moved(hash) {
-            return Ok(self.moved_part(hash, offset).await);
+        if let Some((key, _)) = file.bundle {
+            return self.bundled_part(key, file, offset).await;
+        }
+        let found = self.part_of_nodes(file.hash, offset).await?;
+        if found.is_none() && self.is_moved(file.hash) {
+            return Ok(self.moved_part(file, offset).await);
         }
         Ok(found)
     }
@@ -213,7 +230,11 @@ impl Node {
         if !self.is_witness() && self.fetch_file(hash, self.replica_nodes()).await {
             return self.read_part(hash, offset).await;
         }
-        Ok(if self.reads_through(hash).await { self.part_from_peers(hash, offset).await } else { None })
+        Ok(if self.reads_through(hash).await {
+            self.part_from_peers(hash.into(), offset).await
+        } else {
+            None
+        })
     }
 
     async fn read_part(self: &Arc<Self>, hash: FileHash, offset: u64) -> io::Result<Option<(u64, Vec<u8>)>> {
@@ -239,7 +260,7 @@ impl Node {
             return true;
         }
         for source in from {
-            let Some(bytes) = self.fetch_from(hash, source).await else { continue };
+            let Some(bytes) = self.fetch_from(hash.into(), source).await else { continue };
             if hash_of(&bytes) != hash {
                 tracing::warn!(%hash, %source, "a peer sent a corrupt file");
                 continue;
@@ -254,11 +275,11 @@ impl Node {
         false
     }
 
-    async fn fetch_from(&self, hash: FileHash, source: NodeId) -> Option<Vec<u8>> {
+    async fn fetch_from(&self, file: FileRef, source: NodeId) -> Option<Vec<u8>> {
         let mut bytes = Vec::new();
         loop {
             let offset = u64::try_from(bytes.len()).ok()?;
-            let (length, part) = self.part_from(hash, offset, source).await?;
+            let (length, part) = self.part_from(file, offset, source).await?;
             if length > FILE_MAX || (part.is_empty() && offset < length) {
                 return None;
             }
@@ -269,8 +290,17 @@ impl Node {
         }
     }
 
-    async fn part_from(&self, hash: FileHash, offset: u64, source: NodeId) -> Option<(u64, Vec<u8>)> {
-        let request = encode(&FileRequest::Part { hash, offset }).into();
+    async fn part_from(
+        &self,
+        FileRef { hash, bundle }: FileRef,
+        offset: u64,
+        source: NodeId,
+    ) -> Option<(u64, Vec<u8>)> {
+        let request = match bundle {
+            Some((key, _)) => FileRequest::BundledPart(key, hash, offset),
+            None => FileRequest::Part { hash, offset },
+        };
+        let request = encode(&request).into();
         let response = self.peers.call(source, Method::File, request, PART_TIMEOUT).await.ok()?;
         read_message::<Option<(u64, Vec<u8>)>>(&response).ok()?
     }
@@ -283,6 +313,8 @@ impl Node {
     }
 }
 
-async fn blocking<T: Send + 'static>(work: impl FnOnce() -> io::Result<T> + Send + 'static) -> io::Result<T> {
+pub(crate) async fn blocking<T: Send + 'static>(
+    work: impl FnOnce() -> io::Result<T> + Send + 'static,
+) -> io::Result<T> {
     tokio::task::spawn_blocking(work).await.unwrap_or_else(|error| Err(io::Error::other(error)))
 }

@@ -50,7 +50,7 @@ pub(crate) async fn run(node: Arc<Node>) {
 }
 
 fn publish(node: &Node, failure: Option<&String>) {
-    let (missing, name) = (node.archive.missing_records(), &node.record.name);
+    let (missing, name) = (node.archive.missing_records() + node.bundles.unfetched(), &node.record.name);
     metrics::gauge!("tandem_history_missing_records").set(missing as f64);
     let why = failure.map_or("it is fetching them from its peers", String::as_str);
     let fault = (missing > 0).then(|| format!("{name} lacks {missing} records of the history: {why}"));

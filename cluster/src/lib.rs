@@ -7,6 +7,7 @@
 //! It must not depend on SIP, RTP, actors or HTTP. It is the only crate that uses openraft and sled.
 
 mod alerts;
+mod bundles;
 mod cluster;
 mod config;
 mod diagnostics;
@@ -34,6 +35,8 @@ mod storage;
 mod version;
 
 pub use alerts::{AlertBoard, SentAlerts};
+pub use bundles::BundleEdit;
+pub use bundles::reader::{AudioQuery, AudioReader, FoundAudio};
 pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,
 };

@@ -70,6 +70,7 @@ pub(crate) struct Node {
     pub(crate) incoming: Mutex<Option<IncomingSnapshot>>,
     pub(crate) snapshots: SnapshotFiles,
     pub(crate) files: Files,
+    pub(crate) bundles: crate::bundles::upkeep::BundleUpkeep,
     /// When this node last heard from its leader.
     pub(crate) last_contact: LastContact,
     /// The voters' reports that the leader is gone.

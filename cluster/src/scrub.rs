@@ -7,8 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use tandem_state::FileHash;
 use tandem_state::archive::Stream;
+use tandem_state::{FileHash, TenantId};
 use tokio::time::Instant;
 
 use crate::leadership::clock::wall_s;
@@ -62,6 +62,8 @@ struct Progress {
     record: u64,
     /// The last file that it has verified. Files follow the streams, in the order of their hashes.
     file: Option<FileHash>,
+    /// The tenant and the number of the last bundle that it has verified. Bundles follow the other files.
+    bundle: Option<(u32, u64)>,
 }
 
 impl Progress {
@@ -118,7 +120,23 @@ impl Pass {
             self.read_stream(stream).await?;
             (self.progress.streams, self.progress.record) = (self.progress.streams + 1, 0);
         }
-        self.read_files().await
+        self.read_files().await?;
+        self.read_bundles().await;
+        Ok(())
+    }
+
+    async fn read_bundles(&mut self) {
+        let bundles = self.node.shared.view.load().bundles.all().clone();
+        let after = self.progress.bundle.map(|(tenant, number)| (TenantId(tenant), number));
+        let left = bundles.range((after.map_or(Bound::Unbounded, Bound::Excluded), Bound::Unbounded));
+        for key in Vec::from_iter(left.filter(|(_, bundle)| bundle.store.is_none()).map(|(key, _)| *key)) {
+            let progress = self.progress.clone();
+            let read = self.node.scrub_bundle(key, move |took| progress.rest(took, wall_s())).await;
+            let read = read
+                .inspect_err(|error| tracing::warn!(%error, "the scrub skips a bundle that it cannot read"));
+            self.progress.bundle = Some((key.0.0, key.1));
+            self.finish_step(read.unwrap_or(0), Instant::now()).await;
+        }
     }
 
     async fn read_stream(&mut self, stream: Stream) -> Result<(), String> {

@@ -1,6 +1,7 @@
 //! On-disk storage: segment files, the archive built on them, content-addressed files, and disk health.
 
 pub mod archive;
+pub(crate) mod bundles;
 pub(crate) mod damage;
 pub mod disk;
 pub(crate) mod fetch;

@@ -1,6 +1,7 @@
 //! A cluster of nodes in one process.
 #![allow(clippy::unwrap_used, clippy::indexing_slicing, clippy::panic, reason = "tests")]
 
+mod bundles;
 mod cluster;
 mod damage;
 mod histories;

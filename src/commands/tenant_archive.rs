@@ -14,7 +14,7 @@ use tandem_cluster::{
 use tandem_integrations::HttpClient;
 use tandem_integrations::buckets::Bucket;
 use tandem_state::config::ObjectStore;
-use tandem_state::object_store::ObjectId;
+use tandem_state::object_store::StoredObject;
 
 use super::backup::{Download, NewFile, passphrase, piece_beside};
 use super::scoped;
@@ -50,10 +50,10 @@ pub(super) fn export_of_backup(backup: &Path, tenant: &str, file: &Path) -> anyh
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     // A bucket that fails as a whole is not asked again.
     let mut buckets: BTreeMap<String, Option<Bucket>> = BTreeMap::new();
-    let mut download = |store: &ObjectStore, id: ObjectId| -> Option<Vec<u8>> {
+    let mut download = |store: &ObjectStore, object: StoredObject| -> Option<Vec<u8>> {
         let bucket = buckets.entry(store.name.clone());
         let bucket = bucket.or_insert_with(|| Bucket::open(&HttpClient::default(), store).ok());
-        match runtime.block_on(bucket.as_ref()?.file(id)) {
+        match runtime.block_on(bucket.as_ref()?.file(object)) {
             Ok(bytes) => Some(bytes),
             Err(error) if error.is_about_one_object => None,
             Err(error) => {

@@ -23,7 +23,7 @@ const FILES: [(&str, &[&str]); 4] = [
     ),
     (
         "`State::files` lists it, and it is never in the trash",
-        &["Invoice.document", "Invoice.pdf", "Invoice.ubl", "SystemPrompt.hash"],
+        &["BundleContents.index", "Invoice.document", "Invoice.pdf", "Invoice.ubl", "SystemPrompt.hash"],
     ),
     (
         "a command passes it to a row that is listed",
@@ -40,7 +40,13 @@ const FILES: [(&str, &[&str]); 4] = [
     ),
     (
         "it names a file without keeping it",
-        &["Erasure.files", "ObjectId.hash", "ObjectStoreAction.Upload.1", "Transcript.sound"],
+        &[
+            "BundleChange.Erase.2",
+            "Erasure.files",
+            "ObjectId.hash",
+            "ObjectStoreAction.Upload.1",
+            "Transcript.sound",
+        ],
     ),
 ];
 
@@ -49,7 +55,13 @@ const TIMES: [(&str, &[&str]); 2] = [
     ("`Subject::shift_times` or `config/shift.rs` moves it", &["Silence.until", "EmergencyCall.began"]),
     (
         "it stays, as a record of the past or a date of the calendar",
-        &["AlertRecord.raised", "AlertRecord.cleared"],
+        &[
+            "Bundle.deleted",
+            "BundleContents.newest",
+            "BundleContents.oldest",
+            "AlertRecord.raised",
+            "AlertRecord.cleared",
+        ],
     ),
 ];
 

@@ -16,7 +16,7 @@ use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
 use crate::calls::hangup::hang_up_on_owner;
 use crate::calls::quality::{party_media, quality_stats};
-use crate::calls::{Calls, node_share, webhooks};
+use crate::calls::{Calls, node_share, older_voicemail, webhooks};
 use crate::media::plan_order::PlanOrder;
 use crate::media::{fax, open_end, prompts};
 use crate::supervision::machine_actor::Ports;
@@ -180,6 +180,14 @@ impl CallPorts {
     }
 
     fn feature(&self, slot: &Arc<Slot<Call>>, request: features::Request) {
+        if older_voicemail::Wanted::by(&self.calls.node.cluster.view(), self.tenant, &request).is_some() {
+            let (calls, slot, tenant) = (Arc::clone(&self.calls), Arc::clone(slot), self.tenant);
+            tokio::spawn(async move {
+                let input = older_voicemail::answer(&calls, &slot, tenant, request).await;
+                input.into_iter().for_each(|input| slot.answer(input));
+            });
+            return;
+        }
         let response = self.calls.env.decide(|ctx| slot.with(|call| features::handle(ctx, call, request)));
         if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
             let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);

@@ -10,8 +10,10 @@ use tandem_integrations::speech::prompt_sets::{self, PromptAudio};
 use tandem_media::audio::Audio;
 use tandem_media::plan::MediaPlan;
 use tandem_state::config::{Object, VoicemailMessage};
+use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{FileHash, State, TenantId};
 use tandem_switching::call::{CALLER_NAME_SOURCE, VOICEMAIL_SOURCE_PREFIX};
+use tokio::runtime::Handle;
 
 use super::speech::is_speech;
 
@@ -22,6 +24,8 @@ pub(crate) enum PromptSource {
     BuiltIn(Language, String),
     /// A file of a tenant or of the provider.
     File(FileHash),
+    /// The voicemail message with this ID, which may be in a bundle.
+    OlderMessage(TenantId, String),
 }
 
 /// The decoded samples of recently played prompts.
@@ -52,13 +56,15 @@ impl PromptCache {
         for clip in
             plan.segments_mut().filter(|clip| clip.name != CALLER_NAME_SOURCE && !is_speech(&clip.name))
         {
-            let message = clip
-                .name
-                .strip_prefix(VOICEMAIL_SOURCE_PREFIX)
-                .and_then(|id| state.find::<VoicemailMessage>(tenant, id));
-            let own = message.map(|message| message.sound);
+            let id = clip.name.strip_prefix(VOICEMAIL_SOURCE_PREFIX);
+            let own =
+                id.and_then(|id| state.find::<VoicemailMessage>(tenant, id)).map(|message| message.sound);
             let own = own.or_else(|| Some(Object::played_as(state, tenant, &clip.name)?.hash));
-            let file = own.map_or_else(|| built_in(state, tenant, &clip.name), PromptSource::File);
+            let older = id.filter(|_| state.bundles.has_messages(tenant));
+            let file = own
+                .map(PromptSource::File)
+                .or_else(|| Some(PromptSource::OlderMessage(tenant, older?.to_owned())));
+            let file = file.unwrap_or_else(|| built_in(state, tenant, &clip.name));
             clip.samples = self.cached(&file);
             to_load.extend(Some(file).filter(|_| clip.samples.is_none()));
         }
@@ -102,7 +108,11 @@ fn built_in(state: &State, tenant: TenantId, name: &str) -> PromptSource {
 pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
     for file in files {
         // A bucket may be slow, and the prompts of other calls must not wait for it.
-        let is_moved = matches!(&file, PromptSource::File(hash) if cache.cluster.view().object_stores.moved_file(*hash).is_some());
+        let is_moved = match &file {
+            PromptSource::BuiltIn(..) => false,
+            PromptSource::File(hash) => cache.cluster.view().object_stores.moved_file(*hash).is_some(),
+            PromptSource::OlderMessage(..) => true,
+        };
         let _loading = if is_moved { None } else { Some(cache.loading.lock().await) };
         if cache.cached(&file).is_some() {
             continue;
@@ -112,6 +122,14 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
                 let (language, name) = (*language, name.clone());
                 tokio::task::spawn_blocking(move || {
                     Audio::from_wav(&prompt_sets::shipped(language, &name)?).ok()
+                })
+            }
+            PromptSource::OlderMessage(tenant, id) => {
+                let (cluster, key) =
+                    (cache.cluster.clone(), AudioKey::new(*tenant, AudioKind::Voicemail, id));
+                tokio::task::spawn_blocking(move || {
+                    let found = cluster.audio().find(&cluster.view(), &key).ok()??;
+                    Audio::from_wav(&Handle::current().block_on(cluster.file(found.sound())).ok()??).ok()
                 })
             }
             PromptSource::File(hash) => {

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use tandem_state::config::VoicemailMessage;
+use tandem_state::shares::Share;
 use tandem_state::{Binding, State};
 use tandem_switching::presence::{instant_message, mwi};
 use tandem_switching::registrar::registration::BindingId;
@@ -75,7 +75,7 @@ pub(crate) fn on_registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
     let has_texts = !instant_message::undelivered(&view, id.tenant, &id.number).is_empty();
     let is_active = || {
         mwi.active.with(|active| active.contains(id))
-            || (is_new && view.all_of::<VoicemailMessage>(id.tenant).next().is_some())
+            || (is_new && Share::Voicemail.used_by(&view, id.tenant) > 0)
     };
     if !has_texts && !mwi::is_needed(&view, id.tenant, &id.number) && !is_active() {
         return;

@@ -157,6 +157,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         incoming: Mutex::default(),
         snapshots: stores.snapshots.clone(),
         files,
+        bundles: Default::default(),
         last_contact: LastContact::never(),
         loss_reports: SharedLossReports::default(),
         newest_seen,
@@ -212,6 +213,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "member-announcement", member::announce);
     tasks::restarted(&node, "membership", member::maintain_membership);
     tasks::restarted(&node, "file-replication", files::run);
+    tasks::restarted(&node, "bundle-replication", crate::bundles::upkeep::run);
     tasks::restarted(&node, "damage-repair", crate::repair::run);
     tasks::restarted(&node, "history-fetch", crate::history::run);
     tasks::restarted(&node, "state-comparison", comparison::compare_regularly);

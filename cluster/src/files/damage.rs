@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use tandem_state::FileHash;
+use tandem_state::bundles::BundleKey;
 
 use super::{blocking, witness};
 use crate::node::Node;
@@ -49,24 +50,42 @@ impl Node {
             return Ok(0);
         }
         let node = Arc::clone(self);
+        blocking(move || Ok(node.files.verify(hash, node.pauses(rest))?.unwrap_or(0))).await
+    }
+
+    /// Like [`Node::scrub_file`], for all files in the folder of a bundle. The upkeep fetches the damaged ones.
+    pub(crate) async fn scrub_bundle(
+        self: &Arc<Self>,
+        key: BundleKey,
+        rest: impl Fn(Duration) -> Duration + Send + 'static,
+    ) -> io::Result<u64> {
+        let node = Arc::clone(self);
         blocking(move || {
-            let mut began = Instant::now();
-            let pause = || {
-                if !node.stopping() {
-                    std::thread::sleep(rest(began.elapsed()).min(PART_REST_MAX));
-                }
-                began = Instant::now();
-            };
-            Ok(node.files.verify(hash, pause)?.unwrap_or(0))
+            let (folders, mut pause) = (&node.files.bundles, node.pauses(rest));
+            let files = folders.files_in(key)?.into_iter().take_while(|_| !node.stopping());
+            let bytes = files.map(|hash| folders.verify(key, hash, &mut pause)).sum();
+            // A file may be absent.
+            folders.suspect(key);
+            bytes
         })
         .await
+    }
+
+    fn pauses(&self, rest: impl Fn(Duration) -> Duration) -> impl FnMut() {
+        let mut began = Instant::now();
+        move || {
+            if !self.stopping() {
+                std::thread::sleep(rest(began.elapsed()).min(PART_REST_MAX));
+            }
+            began = Instant::now();
+        }
     }
 
     async fn is_lost(&self, hash: FileHash) -> bool {
         let are_all_up = self.others().into_iter().all(|id| !self.shared.view.load().nodes.is_down(id));
         are_all_up
             && !self.is_moved(hash)
-            && self.part_from_peers(hash, 0).await.is_none()
+            && self.part_from_peers(hash.into(), 0).await.is_none()
             && self.shared.view.load_full().files().any(|file| file == hash)
     }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use futures_util::future::BoxFuture;
 use tandem_state::FileHash;
+use tandem_state::bundles::FileRef;
 
 use crate::Cluster;
 use crate::node::Node;
@@ -13,7 +14,7 @@ use crate::storage::files::PART;
 /// The reader of moved files.
 pub trait RemoteFiles: Send + Sync {
     /// The verified content of a file, within a bounded time. `None` if its store cannot supply it.
-    fn read(&self, hash: FileHash) -> BoxFuture<'_, Option<Arc<Vec<u8>>>>;
+    fn read(&self, file: FileRef) -> BoxFuture<'_, Option<Arc<Vec<u8>>>>;
 }
 
 impl fmt::Debug for dyn RemoteFiles {
@@ -40,13 +41,13 @@ impl Node {
         self.shared.view.load().object_stores.moved_file(hash).is_some_and(|moved| moved.replaces_copies())
     }
 
-    pub(crate) async fn read_moved(&self, hash: FileHash) -> Option<Arc<Vec<u8>>> {
-        self.files.remote.get()?.read(hash).await
+    pub(crate) async fn read_moved(&self, file: FileRef) -> Option<Arc<Vec<u8>>> {
+        self.files.remote.get()?.read(file).await
     }
 
     /// A moved file's size and one chunk.
-    pub(super) async fn moved_part(&self, hash: FileHash, offset: u64) -> Option<(u64, Vec<u8>)> {
-        let bytes = self.read_moved(hash).await?;
+    pub(super) async fn moved_part(&self, file: FileRef, offset: u64) -> Option<(u64, Vec<u8>)> {
+        let bytes = self.read_moved(file).await?;
         let rest = bytes.get(usize::try_from(offset).ok()?..).unwrap_or_default();
         Some((u64::try_from(bytes.len()).ok()?, rest.get(..PART).unwrap_or(rest).to_vec()))
     }

@@ -15,6 +15,8 @@ use crate::node::Node;
 
 /// How often the state is checked for changed references.
 const SCAN_INTERVAL: Duration = Duration::from_secs(1);
+/// After a long scan, the task rests this many times as long.
+const REST_FACTOR: u32 = 50;
 /// The retry interval for missing files.
 const RETRY_INTERVAL: Duration = Duration::from_secs(30);
 /// How long an unreferenced file is kept. A file can arrive before the entry that references it.
@@ -33,6 +35,7 @@ struct ScannedTables {
     prompts: Rows<SystemPrompt>,
     transcripts: Transcripts,
     moved: MovedFiles,
+    bundles: tandem_state::bundles::BundleTable,
 }
 
 impl ScannedTables {
@@ -47,6 +50,7 @@ impl ScannedTables {
             prompts: state.config().system_prompts.clone(),
             transcripts: state.speech.transcripts().clone(),
             moved: state.object_stores.moved_files().clone(),
+            bundles: state.bundles.all().clone(),
         }
     }
 
@@ -60,6 +64,7 @@ impl ScannedTables {
             && self.prompts.ptr_eq(&state.config().system_prompts)
             && self.transcripts.ptr_eq(state.speech.transcripts())
             && self.moved.ptr_eq(state.object_stores.moved_files())
+            && self.bundles.ptr_eq(state.bundles.all())
     }
 }
 
@@ -67,15 +72,18 @@ impl ScannedTables {
 pub(crate) async fn run(node: Arc<Node>) {
     let mut unreferenced = BTreeMap::<FileHash, Instant>::new();
     let mut seen: Option<(ScannedTables, Instant)> = None;
+    let mut rest = SCAN_INTERVAL;
     loop {
-        tokio::time::sleep(SCAN_INTERVAL).await;
+        tokio::time::sleep(rest).await;
         let view = node.shared.view.load_full();
         if seen.as_ref().is_some_and(|(seen, at)| seen.matches(&view) && at.elapsed() < RETRY_INTERVAL) {
             continue;
         }
         seen = Some((ScannedTables::of(&view), Instant::now()));
         // The runtime is shutting down, or the scan has panicked. Nothing is deleted until the next one.
+        let began = Instant::now();
         let Some(sorted) = sort_files(&node, view).await else { continue };
+        rest = SCAN_INTERVAL.max(began.elapsed() * REST_FACTOR).min(RETRY_INTERVAL);
         node.fetch_all(&sorted.missing).await;
         for hash in &sorted.moved {
             node.remove_moved_file(*hash).await;
@@ -139,7 +147,11 @@ impl Node {
     /// Checks the newest state under the lock of the writers, because the file may be returning from its bucket.
     async fn remove_moved_file(self: &Arc<Self>, hash: FileHash) {
         let node = Arc::clone(self);
-        if let Err(error) = blocking(move || node.files.remove_if(hash, || node.is_replaced(hash))).await {
+        let remove = move || {
+            node.arrange_bundles()?;
+            node.files.remove_if(hash, || node.is_replaced(hash))
+        };
+        if let Err(error) = blocking(remove).await {
             tracing::warn!(%hash, %error, "cannot delete a file that has moved to an object store");
         }
     }

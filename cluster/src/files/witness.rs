@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use tandem_state::bundles::FileRef;
 use tandem_state::{FileHash, Role, State};
 
 use crate::node::Node;
@@ -26,10 +27,12 @@ pub(super) fn kept_files(state: &State, role: Role) -> BTreeSet<FileHash> {
 
 impl Node {
     /// Reads a whole file from the first peer that has an intact copy.
-    pub(crate) async fn read_from_peers(&self, hash: FileHash) -> Option<Vec<u8>> {
+    pub(crate) async fn read_from_peers(&self, file: FileRef) -> Option<Vec<u8>> {
         let _permit = self.files.fetches.acquire().await.ok()?;
         for source in self.replica_nodes() {
-            if let Some(bytes) = self.fetch_from(hash, source).await.filter(|bytes| hash_of(bytes) == hash) {
+            if let Some(bytes) =
+                self.fetch_from(file, source).await.filter(|bytes| hash_of(bytes) == file.hash)
+            {
                 return Some(bytes);
             }
         }
@@ -37,9 +40,9 @@ impl Node {
     }
 
     /// Reads a file's size and one chunk from the first peer that has the file.
-    pub(super) async fn part_from_peers(&self, hash: FileHash, offset: u64) -> Option<(u64, Vec<u8>)> {
+    pub(super) async fn part_from_peers(&self, file: FileRef, offset: u64) -> Option<(u64, Vec<u8>)> {
         for source in self.replica_nodes() {
-            if let Some(part) = self.part_from(hash, offset, source).await {
+            if let Some(part) = self.part_from(file, offset, source).await {
                 return Some(part);
             }
         }
@@ -50,6 +53,6 @@ impl Node {
     /// audio to witnesses.
     pub(super) async fn holds_last_copy(&self, hash: FileHash) -> bool {
         let is_referenced = self.is_witness() && self.shared.view.load().files().any(|file| file == hash);
-        is_referenced && self.part_from_peers(hash, 0).await.is_none()
+        is_referenced && self.part_from_peers(hash.into(), 0).await.is_none()
     }
 }

@@ -9,6 +9,7 @@
 //! A restored cluster gets a new id and a new CA. It rejects the old cluster's nodes and certificates, so both clusters
 //! can run. It keeps the old cluster keys, to decrypt the secrets.
 
+mod bundles;
 mod encryption;
 mod format0;
 pub(crate) mod pieces;
@@ -29,6 +30,7 @@ use sha2::{Digest, Sha256};
 use tandem_encoding::Record;
 use tandem_encoding::{ApplyVersion, encode};
 use tandem_state::archive::{Stream, StreamHead};
+use tandem_state::bundles::{BundleKey, FileRef};
 use tandem_state::{
     Batch, ClusterId, ClusterTime, Command, FileHash, Incarnation, NodeId, Origin, Principal, Proposal, State,
 };
@@ -94,6 +96,12 @@ enum BackupPart {
     /// Stands for the parts in a piece.
     #[n(8, since = 6)]
     Piece(#[n(1)] pieces::Piece),
+    /// The row with this number in the index of a bundle. Its files follow, unless an object store has them.
+    #[n(9, since = 6)]
+    BundleRow(#[n(1)] BundleKey, #[n(2)] u32, #[n(3)] Vec<u8>),
+    /// Like `File`, for the row before it.
+    #[n(10, since = 6)]
+    BundledFile(#[n(1)] BundleKey, #[n(2)] FileHash, #[n(3)] Vec<u8>, #[n(4)] bool),
     /// Marks the backup as complete. Holds the SHA-256 of the state.
     #[n(5)]
     End(#[n(1)] [u8; 32]),
@@ -176,14 +184,15 @@ impl Node {
             state: &state,
             archive: &self.archive,
             unarchived: Vec::new(),
-            read_file: &|hash| Ok(self.files.read(hash)?.or_else(|| self.read_elsewhere(hash))),
+            read_file: &|file| self.read_anywhere(file),
         };
         back_up(&source)
     }
 
     /// The local copy may be damaged, a witness stores no audio, and a file can move to an object store meanwhile.
-    fn read_elsewhere(self: &Arc<Self>, hash: FileHash) -> Option<Vec<u8>> {
-        tokio::runtime::Handle::try_current().ok()?.block_on(self.file(hash)).ok()?
+    fn read_anywhere(self: &Arc<Self>, file: FileRef) -> io::Result<Option<Vec<u8>>> {
+        let elsewhere = || tokio::runtime::Handle::try_current().ok()?.block_on(self.file(file)).ok()?;
+        Ok(self.files.find(file)?.or_else(elsewhere))
     }
 }
 
@@ -195,7 +204,7 @@ struct Source<'a> {
     archive: &'a Archive,
     /// The newest records that the state counts, if `archive` lacks them.
     unarchived: Vec<(Stream, StoredRecord)>,
-    read_file: &'a dyn Fn(FileHash) -> io::Result<Option<Vec<u8>>>,
+    read_file: &'a dyn Fn(FileRef) -> io::Result<Option<Vec<u8>>>,
 }
 
 impl Source<'_> {
@@ -221,7 +230,7 @@ impl Source<'_> {
         for stream in STREAMS {
             self.put_stream(&mut encryptor, stream, pieces)?;
         }
-        let mut files: BTreeSet<FileHash> = state.local_files().collect();
+        let mut files = self.plain_files();
         for (piece, packed) in pieces.of_files() {
             put(&mut encryptor, &BackupPart::Piece(piece.clone()))?;
             for hash in packed {
@@ -229,8 +238,9 @@ impl Source<'_> {
             }
         }
         for hash in files {
-            self.put_file(&mut encryptor, hash)?;
+            self.put_file(&mut encryptor, hash.into())?;
         }
+        self.put_bundles(&mut encryptor, pieces)?;
         if !legacy::keeps_names_local(state) {
             put(&mut encryptor, &BackupPart::Names(names::listed(state)))?;
         }
@@ -239,14 +249,29 @@ impl Source<'_> {
         Ok(head)
     }
 
-    fn put_file(&self, to: &mut impl Write, hash: FileHash) -> Result<(), BackupError> {
-        let bytes = (self.read_file)(hash)?.ok_or(BackupError::File(hash))?;
+    /// The index of a bundle is stored row by row.
+    fn plain_files(&self) -> BTreeSet<FileHash> {
+        let mut files: BTreeSet<FileHash> = self.state.local_files().collect();
+        for index in self.state.bundles.indexes() {
+            files.remove(&index);
+        }
+        files
+    }
+
+    fn read(&self, file: FileRef) -> Result<Vec<u8>, BackupError> {
+        (self.read_file)(file)?.ok_or(BackupError::File(file.hash))
+    }
+
+    fn put_file(&self, to: &mut impl Write, file: FileRef) -> Result<(), BackupError> {
+        let part = |chunk: &[u8], is_last| match file.bundle {
+            Some((key, _)) => BackupPart::BundledFile(key, file.hash, chunk.to_vec(), is_last),
+            None => BackupPart::File(file.hash, chunk.to_vec(), is_last),
+        };
+        let bytes = self.read(file)?;
         let mut chunks = bytes.chunks(PART_BYTES);
         let last = chunks.next_back().unwrap_or_default();
-        for chunk in chunks {
-            put(to, &BackupPart::File(hash, chunk.to_vec(), false))?;
-        }
-        Ok(put(to, &BackupPart::File(hash, last.to_vec(), true))?)
+        chunks.try_for_each(|chunk| put(to, &part(chunk, false)))?;
+        Ok(put(to, &part(last, true))?)
     }
 
     fn put_stream(&self, to: &mut impl Write, stream: Stream, pieces: &Pieces) -> Result<(), BackupError> {
@@ -382,6 +407,7 @@ async fn restore_into(
     let mut archive = archive.map_err(|e| damaged(&e))?;
     let files = Files::open(&disk, data.join("files")).map_err(|e| damaged(&e))?;
     let (mut encoded, mut file, mut node_names) = (Vec::new(), Vec::new(), names::Names::new());
+    let mut indexes = bundles::Indexes::new(&files);
     let checksum = loop {
         match parts.next()? {
             BackupPart::State(chunk) => encoded.extend(chunk),
@@ -398,6 +424,13 @@ async fn restore_into(
             BackupPart::File(hash, chunk, is_complete) => {
                 file.extend(chunk);
                 if is_complete && files.write(&std::mem::take(&mut file))? != hash {
+                    return Err(damaged("a file does not match its hash"));
+                }
+            }
+            BackupPart::BundleRow(key, nth, frame) => indexes.add(key, nth, &frame)?,
+            BackupPart::BundledFile(key, hash, chunk, is_complete) => {
+                file.extend(chunk);
+                if is_complete && files.bundles.write(key, &std::mem::take(&mut file))? != hash {
                     return Err(damaged("a file does not match its hash"));
                 }
             }
@@ -422,6 +455,7 @@ async fn restore_into(
     if state.position != head.position || !STREAMS.iter().all(is_complete) {
         return Err(damaged("the state and the archive are at different positions"));
     }
+    indexes.finish(&state)?;
     store_names(data, node_names, &state, &archive)?;
     let object_stores = state.object_stores.detach_object_stores(&mut state.common);
     // This holds for a backup of an older format too: the only node raises the version when it starts.

@@ -350,7 +350,7 @@ impl Node {
             has_call_fault: self.fitness.fault().is_some(),
             has_stepped_back: self.fitness.stepped_back().is_some(),
             probes: self.probes.status(),
-            missing_records: self.archive.missing_records(),
+            missing_records: self.archive.missing_records() + self.bundles.unfetched(),
             lacks_history: self.archive.lacks_history(),
         }
     }

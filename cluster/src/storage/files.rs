@@ -3,7 +3,7 @@
 //!
 //! A damaged file counts as absent until a write replaces it. It stays on the disk, because it may be the last copy.
 
-mod checksums;
+pub(super) mod checksums;
 
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -13,9 +13,11 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use sha2::{Digest, Sha256};
 use tandem_state::FileHash;
+use tandem_state::bundles::FileRef;
 use tokio::sync::Semaphore;
 
 use crate::files::RemoteFiles;
+use crate::storage::bundles::BundleFolders;
 use crate::storage::damage::{DamageList, is_damage};
 use crate::storage::disk::{Disk, replace_file};
 pub(crate) use checksums::PART;
@@ -36,10 +38,13 @@ pub(crate) struct Files {
     pub(crate) fetches: Semaphore,
     /// Reads the files that have moved to an object store.
     pub(crate) remote: OnceLock<Arc<dyn RemoteFiles>>,
+    pub(crate) bundles: BundleFolders,
 }
 
 /// The number of files that a node fetches at once.
 const FETCHES_MAX: usize = 4;
+/// With this many files, one that leaves a bundle is deleted at once. Each takes memory.
+const ADOPTED_MAX: usize = 2_000_000;
 
 impl Files {
     /// Opens the store, and removes temporary files left by a crash.
@@ -55,6 +60,7 @@ impl Files {
         }
         Ok(Files {
             disk: Arc::clone(disk),
+            bundles: BundleFolders::new(&directory),
             directory,
             present: Mutex::new(present),
             damage: DamageList::new("file"),
@@ -96,6 +102,23 @@ impl Files {
             self.damage.note_repaired(hash);
         }
         Ok(hash)
+    }
+
+    /// Takes a file that leaves a bundle's folder.
+    pub(super) fn adopt(&self, from: &Path, hash: FileHash) -> io::Result<()> {
+        let _writing = self.writing.lock().unwrap_or_else(PoisonError::into_inner);
+        if self.count() >= ADOPTED_MAX || self.present().contains(&hash) {
+            return std::fs::remove_file(from);
+        }
+        std::fs::rename(from, self.path(hash))?;
+        self.present().insert(hash);
+        Ok(())
+    }
+
+    /// Like [`Files::read`], also for a file in a bundle.
+    pub(crate) fn find(&self, FileRef { hash, bundle }: FileRef) -> io::Result<Option<Vec<u8>>> {
+        let bundled = bundle.map(|(key, _)| self.bundles.read(key, hash)).transpose()?.flatten();
+        if bundled.is_some() { Ok(bundled) } else { self.read(hash) }
     }
 
     /// Reads a file. `None` if it is absent or damaged.

@@ -146,10 +146,13 @@ test("an operator hangs up a recorded call, refunds it and plays it", async ({ p
     items: [{ kind: "refund", amount: "0.50", balance: "10.00" }, { kind: "call" }, { kind: "opening" }],
   });
 
+  const callPage = new URL(page.url()).pathname;
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/recordings` });
   await page.getByRole("row", { name: phoneText(number) }).getByRole("button", { name: "Play" }).click();
   const player = page.getByRole("row", { name: phoneText(number) }).getByLabel(/^recording of/);
   await expect.poll(() => player.evaluate((audio: HTMLAudioElement) => audio.currentTime)).toBeGreaterThan(0);
+  await logIn("operator", { path: callPage });
+  await expect(page.getByRole("region", { name: "Recording" }).getByRole("button", { name: "Play" })).toBeVisible();
   carrier.stop();
   await api.delete(`/v1/trunks/${trunk}`);
 });

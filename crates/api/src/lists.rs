@@ -14,6 +14,7 @@ mod search;
 mod selection;
 mod text;
 
+use std::ops::Range;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
@@ -25,6 +26,7 @@ use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
+use tandem_state::ClusterTime;
 
 pub(crate) use self::probe::{Found, find_text, write_field};
 use self::routes::ListRoute;
@@ -71,6 +73,8 @@ pub(crate) struct Listing {
     /// `None` if the caller wants a page as the route gives it.
     searched: Option<&'static ListRoute>,
     completeness: Completeness,
+    /// The fields by which the route sorts, if it is searched page by page in this request.
+    own_order: Option<&'static [&'static str]>,
 }
 
 /// Whether a list lacks items that its node has yet to index. A page says so, and a CSV file is refused.
@@ -112,7 +116,14 @@ impl FromRequestParts<Api> for Listing {
         let route = parts.extensions.get::<&'static Route>().copied().ok_or_else(Problem::internal)?;
         let searched = routes::searched(route, parts.uri.query().unwrap_or_default()).await;
         let completeness = Completeness::default();
-        Ok(Listing { api: api.clone(), session, uri: parts.uri.clone(), searched, completeness })
+        Ok(Listing {
+            api: api.clone(),
+            session,
+            uri: parts.uri.clone(),
+            searched,
+            completeness,
+            own_order: None,
+        })
     }
 }
 
@@ -142,6 +153,33 @@ impl Listing {
         self.respond(Box::new(read)).await
     }
 
+    pub(crate) fn session(&self) -> &Session {
+        &self.session
+    }
+
+    fn selection(&self) -> Option<Selection> {
+        Selection::of(self.searched?, &self.uri).ok()
+    }
+
+    /// The times that `since` and `until` select, for a route that can skip other items.
+    pub(crate) fn period(&self) -> Range<ClusterTime> {
+        self.selection()
+            .and_then(|selection| selection.period())
+            .unwrap_or(ClusterTime(0)..ClusterTime(u64::MAX))
+    }
+
+    /// The value that `filter` wants in a field, for a route that can skip other items.
+    pub(crate) fn filter_on(&self, field: &str) -> Option<String> {
+        self.selection()?.filter_on(field)
+    }
+
+    /// Has a list that is too long for memory searched like the archive. The route's own order stands for a sort by one
+    /// of these fields. Returns whether the route must reverse it.
+    pub(crate) fn search_in_pages(&mut self, own_order: &'static [&'static str]) -> bool {
+        self.own_order = Some(own_order);
+        self.selection().is_some_and(|selection| selection.is_sorted_by(own_order) && selection.is_descending)
+    }
+
     pub(crate) fn completeness(&self) -> Completeness {
         self.completeness.clone()
     }
@@ -161,7 +199,7 @@ impl Listing {
     }
 
     async fn respond(self, read: Box<Pager>) -> Listed {
-        let Listing { api, session, uri, searched, completeness } = self;
+        let Listing { api, session, uri, searched, completeness, own_order } = self;
         let (page, position) = (parse_uri::<PageQuery>(&uri)?, session.view.position);
         let Some(route) = searched else {
             let work = move || {
@@ -169,7 +207,7 @@ impl Listing {
             };
             return workers::run(&api.pools.list_pages, Priority::Normal, work).await?;
         };
-        let selection = match Selection::of(route, &uri) {
+        let mut selection = match Selection::of(route, &uri) {
             Ok(selection) => selection,
             // A caller without the right to the list learns that first.
             Err(problem) => {
@@ -179,7 +217,11 @@ impl Listing {
         };
         let deadline = Instant::now() + api.limits.request_timeout;
         let read = if selection.columns.is_some() { completeness.clone().require(read) } else { read };
-        let search = Search { route, session, read, selection, deadline };
+        if own_order.is_some_and(|fields| selection.is_sorted_by(fields)) {
+            selection.sort = None;
+        }
+        let is_archive = route.is_archive || own_order.is_some();
+        let search = Search { route, is_archive, session, read, selection, deadline };
         if search.selection.columns.is_some() {
             return export::csv(api, search).await;
         }

@@ -28,6 +28,10 @@ pub(crate) struct Warned<T> {
 }
 
 impl<T> Warned<T> {
+    pub(crate) fn without_warnings(value: T) -> Warned<T> {
+        Warned { value, warnings: Vec::new() }
+    }
+
     /// The result alone, for a change of fields that refer to nothing.
     pub(crate) fn into_value(self) -> T {
         self.value

@@ -17,7 +17,7 @@ use ring::digest::{Context, SHA256};
 use tandem_state::FileHash;
 use tandem_state::bounds::FILE_MAX;
 use tandem_state::config::ObjectStore;
-use tandem_state::object_store::{ObjectId, UploadChecksum};
+use tandem_state::object_store::{ObjectId, StoredObject, UploadChecksum};
 use tandem_transport::http;
 
 pub use blocking::{BlockingBucket, ObjectReader};
@@ -85,7 +85,7 @@ impl Bucket {
 
 /// The name of a file's object, below the store's prefix.
 pub fn file_key(id: ObjectId) -> String {
-    format!("files/{}-{}", id.hash, id.serial)
+    StoredObject::from(id).key
 }
 
 impl Bucket {
@@ -132,18 +132,33 @@ impl Bucket {
     }
 
     /// Downloads a file, and verifies it.
-    pub async fn file(&self, id: ObjectId) -> Result<Vec<u8>, BucketError> {
-        let (key, mut bytes) = (file_key(id), Vec::new());
+    pub async fn file(&self, object: impl Into<StoredObject>) -> Result<Vec<u8>, BucketError> {
+        let (StoredObject { key, hash: wanted, is_search }, mut bytes) = (object.into(), Vec::new());
+        let key = if is_search { self.key_below(&key, wanted).await? } else { key };
         let mut collect = |chunk: &[u8]| {
             bytes.extend_from_slice(chunk);
             true
         };
         let found = within(transfer_time(FILE_MAX), self.download(&key, FILE_MAX, &mut collect)).await;
         match found {
-            Ok(hash) if hash == id.hash => Ok(bytes),
+            Ok(hash) if hash == wanted => Ok(bytes),
             Ok(_) => Err(BucketError::damaged(&key)),
             Err(error) => Err(error.about(&key)),
         }
+    }
+
+    /// The name of an object with this hash, in any folder below this one.
+    async fn key_below(&self, folder: &str, hash: FileHash) -> Result<String, BucketError> {
+        let (path, start) = (self.path(folder), format!("{hash}-"));
+        let mut objects = self.s3.list(Some(&path));
+        while let Some(object) = within(TIMEOUT, objects.try_next()).await.map_err(BucketError::of_listing)? {
+            if object.location.filename().is_some_and(|name| name.starts_with(&start))
+                && let Some(rest) = object.location.as_ref().strip_prefix(path.as_ref())
+            {
+                return Ok(format!("{folder}{rest}"));
+            }
+        }
+        Err(BucketError::of_one_object(format!("no bundle has the file {hash}")))
     }
 
     /// The names of all clusters' backups, oldest first.

@@ -7,7 +7,7 @@ mod turns;
 
 use serde::{Deserialize, Serialize};
 use tandem_cluster::Cluster;
-use tandem_state::speech::Transcript;
+use tandem_state::bundles::FileRef;
 
 pub use client::SpeechClient;
 pub use turns::{Channels, Turn};
@@ -42,9 +42,9 @@ pub fn plain_text(segments: &[Segment]) -> String {
 /// Reads the segments of a transcript. One without a file has none.
 pub async fn read_segments(
     cluster: &Cluster,
-    transcript: &Transcript,
+    file: Option<FileRef>,
 ) -> Result<Vec<Segment>, TranscriptError> {
-    let Some(file) = transcript.file else { return Ok(Vec::new()) };
+    let Some(file) = file else { return Ok(Vec::new()) };
     let bytes = cluster.file(file).await?;
     let bytes = bytes.ok_or(TranscriptError::Missing)?;
     serde_json::from_slice(&bytes).map_err(|_| TranscriptError::Damaged)

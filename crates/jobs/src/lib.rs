@@ -10,6 +10,7 @@
 
 mod alerts;
 mod archive_periods;
+mod bundles;
 mod calendars;
 mod cdr_catalog;
 mod cdr_feeds;
@@ -95,6 +96,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, Outbox::new(egress, mail::Mails::default())),
         Service::of(cluster, Outbox::new(egress, transcripts::Transcripts::default())),
         Service::of(cluster, object_stores::Mover::new(egress)),
+        Service::of(cluster, bundles::Bundling::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, object_stores::BackupChecks::new(egress)),
         Service::of(cluster, invoices::Invoicing(cluster.clone())),

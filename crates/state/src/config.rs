@@ -133,6 +133,11 @@ impl Common {
         self.index.by_name.insert(name.to_owned(), id);
     }
 
+    /// For the recordings that count towards a tenant's limits, but are not among its resources.
+    pub(crate) fn usage_mut(&mut self) -> &mut crate::shares::Usage {
+        &mut self.index.usage
+    }
+
     pub fn index(&self) -> &ConfigIndex {
         &self.index
     }

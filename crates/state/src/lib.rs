@@ -47,6 +47,7 @@ pub mod apply;
 pub mod archive;
 pub mod billing;
 pub mod bounds;
+pub mod bundles;
 pub mod callflows;
 pub mod calls;
 pub mod certificates;

@@ -11,6 +11,7 @@ use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
+use crate::bundles::{BundleContents, FileRef, object_in};
 use crate::config::{Common, Kind, unmovable_files};
 use crate::counterparts::Counterparts;
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -79,6 +80,22 @@ impl MovedFile {
     }
 }
 
+/// The object of a file.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct StoredObject {
+    /// Its name below the store's prefix.
+    pub key: String,
+    pub hash: FileHash,
+    /// `key` names a folder, somewhere below which the object is.
+    pub is_search: bool,
+}
+
+impl From<ObjectId> for StoredObject {
+    fn from(id: ObjectId) -> StoredObject {
+        StoredObject { key: format!("files/{}-{}", id.hash, id.serial), hash: id.hash, is_search: false }
+    }
+}
+
 /// The contents of a store. The row outlives a removed store for as long as files are in it.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct StoreContents {
@@ -123,6 +140,24 @@ impl State {
     pub fn local_files(&self) -> impl Iterator<Item = FileHash> {
         let movable = self.movable_files().map(|(hash, _)| hash);
         movable.filter(|hash| self.object_stores.moved_file(*hash).is_none()).chain(unmovable_files(self))
+    }
+
+    /// The name of the store that has a file, and its object there.
+    pub fn object_of(&self, FileRef { hash, bundle }: FileRef) -> Option<(&str, StoredObject)> {
+        if let Some((key, serial)) = bundle {
+            return Some((self.bundles.get(key)?.store.as_deref()?, object_in(key, serial, hash)));
+        }
+        let moved = self.object_stores.moved_file(hash)?;
+        Some((&moved.store, ObjectId { hash, serial: moved.serial }.into()))
+    }
+
+    /// Where a moved file is if it was bundled later than this state knows, as after the restore of a backup. This
+    /// scans the tables.
+    pub fn later_object_of(&self, hash: FileHash) -> Option<StoredObject> {
+        let messages = self.config().messages.iter().map(|((tenant, _), one)| (tenant, one.sound));
+        let recordings = self.config().recordings.iter().map(|((tenant, _), one)| (tenant, one.sound));
+        let (tenant, _) = messages.chain(recordings).find(|(_, sound)| *sound == hash)?;
+        Some(StoredObject { key: format!("bundles/{}", tenant.0), hash, is_search: true })
     }
 
     /// The files that can move to a bucket, also from the trash, each with the start of its recording.
@@ -203,6 +238,21 @@ impl ObjectStores {
             contents.scheduled_since = schedule.map(|now| contents.scheduled_since.unwrap_or(now));
             contents.backup_requested = schedule.and(contents.backup_requested);
             contents.backup_error.clear();
+        });
+    }
+
+    /// Counts a bundle's recordings among the files of its store.
+    pub(crate) fn follow_bundle(
+        &mut self,
+        common: &Common,
+        name: &str,
+        old: Option<&BundleContents>,
+        new: Option<&BundleContents>,
+    ) {
+        let [old, new] = [old, new].map(|one| one.map_or((0, 0), |one| (u64::from(one.count), one.bytes)));
+        self.change_contents(common, name, |contents| {
+            contents.files = contents.files.saturating_sub(old.0).saturating_add(new.0);
+            contents.bytes = contents.bytes.saturating_sub(old.1).saturating_add(new.1);
         });
     }
 

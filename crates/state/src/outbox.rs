@@ -270,6 +270,13 @@ impl Outbox {
         }
     }
 
+    /// Whether a transcript or an e-mail waits for the audio.
+    pub(crate) fn needs_audio(&self, key: &AudioKey) -> bool {
+        let is_own = |(task, _): (&Task, _)| matches!(task, Task::Mail(of, mail) if *of == key.tenant && Mail::voicemail_in(mail) == key.id);
+        self.transcript_status(key).is_some()
+            || self.tasks.range(Task::Mail(key.tenant, key.id.clone())..).next().is_some_and(is_own)
+    }
+
     /// Removes the mails that carry a voicemail message or a fax to one of these addresses. An invoice is the tenant's,
     /// so its mail stays.
     pub(crate) fn remove_voicemail_to(&mut self, tenant: TenantId, is_meant: &dyn Fn(&str) -> bool) {

@@ -31,6 +31,7 @@ pub(crate) use admission::{admit, expire_tokens, is_event_of};
 pub use defaults::DefaultShare;
 pub use table::{Share, ShareTerms};
 pub use usage::Usage;
+pub(crate) use usage::stored_bytes;
 
 /// The shares of one tenant, or of the provider.
 #[derive(Debug, Clone, Copy)]
@@ -103,7 +104,8 @@ impl<'a> TenantShares<'a> {
     /// The size of the cluster's table at which this owner can add no more. Tenants on probation stop first, so any
     /// number of sign-ups leaves room for customers.
     pub(crate) fn ceiling(self, share: Share) -> Option<u32> {
-        let terms = Some(share.terms()).filter(|_| !legacy::predates_shares(self.common))?;
+        let terms =
+            Some(share.built_in_terms(self.common)).filter(|_| !legacy::predates_shares(self.common))?;
         match (self.tenant, self.is_on_probation) {
             (TenantId::PROVIDER, _) => terms.cluster,
             (_, false) => terms.for_tenants(),

@@ -64,6 +64,7 @@ subjects! {
     ring_groups: crate::ring_groups::RingGroups,
     conferences: crate::conferences::Conferences,
     recordings: crate::recordings::Recordings,
+    bundles: crate::bundles::Bundles,
     billing: crate::billing::Billing,
     commerce: crate::commerce::Commerce,
     chat: crate::messaging::chat::Chat,

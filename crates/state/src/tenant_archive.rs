@@ -39,7 +39,8 @@ pub const STREAMS: [Stream; 3] = [Stream::Ledger, Stream::Cdrs, Stream::Chat];
 pub type Row = (u64, Vec<u8>);
 /// The table of a [`Row`] that is a resource with its owner. Lower numbers are those of the subjects' tables.
 const RESOURCES: u64 = 100;
-/// Like [`RESOURCES`], for call recordings. There can be too many for one log entry, so they follow their tenant.
+/// Like [`RESOURCES`], for call recordings and older messages. There can be too many for one log entry, so they follow
+/// their tenant.
 const RECORDINGS: u64 = 101;
 /// The pending rows that keep a file on the nodes. They sort last.
 const FILES: u64 = 102;

@@ -19,7 +19,7 @@ pub(crate) mod tenant;
 pub(crate) mod token;
 pub(crate) mod user;
 
-use crate::config::{Common, Extension, Kind, Object, Recording, Reference, Tenant, Token, VoicemailMessage};
+use crate::config::{Common, Extension, Kind, Reference, Tenant, Token};
 use crate::ids::TenantId;
 
 pub use brand::brand_for;
@@ -96,12 +96,7 @@ impl Common {
     pub fn has_storage(&self, tenant: TenantId, more: u64) -> bool {
         let limit = self.tenant(tenant).and_then(|config| config.limits.storage_mb);
         let Some(limit) = limit.map(|limit| u64::from(limit) * 1_000_000) else { return true };
-        let objects = self.all_of::<Object>(tenant).map(|object| object.bytes);
-        let messages =
-            self.all_of::<VoicemailMessage>(tenant).map(|message| u64::from(message.seconds) * 8_000);
-        // Two channels.
-        let recordings = self.all_of::<Recording>(tenant).map(|one| u64::from(one.seconds) * 16_000);
-        objects.chain(messages).chain(recordings).sum::<u64>().saturating_add(more) <= limit
+        self.index().usage.storage_of(tenant).saturating_add(more) <= limit
     }
 
     /// Looks up a token and its owner by the SHA-256 of its secret.

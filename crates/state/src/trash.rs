@@ -156,11 +156,13 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: TrashAc
                 entry,
                 &trash.items_of(id).collect::<Vec<_>>(),
             )?);
+            crate::bundles::restore_mailbox(state, entry);
             state.trash.remove(id);
             "restore what does not conflict of"
         }
         TrashAction::Restore(_) => {
             restore(state, step, entry, &trash.items_of(id).collect::<Vec<_>>())?;
+            crate::bundles::restore_mailbox(state, entry);
             state.trash.remove(id);
             "restore"
         }

@@ -25,7 +25,7 @@ pub(crate) fn start_message(demo: &Demo, caller: &Account, node: u8) -> Baresip 
 }
 
 /// Waits for an MWI NOTIFY with this state. Skips other NOTIFYs, because earlier states are repeated for a while.
-fn await_mwi(phone: &mut Phone, waiting: &str, count: &str) {
+pub(crate) fn await_mwi(phone: &mut Phone, waiting: &str, count: &str) {
     let expected = format!("Messages-Waiting: {waiting}\r\n");
     let notify = phone.next(Duration::from_secs(20), |m| {
         m.method() == Some("NOTIFY")

@@ -1,5 +1,6 @@
 //! Audio and backups in SeaweedFS, across an outage of the bucket and the loss of the leader.
 
+mod bundles;
 mod personal_data;
 mod seaweedfs;
 mod tenant_archive;

@@ -57,7 +57,7 @@ commands! {
     IntegrationAction {
         generated: ;
         others: Certificate Sms Stream NoteError Webhook Identity Speech Crm Chat Push QualityReport LineTest ObjectStore Task
-            Skipped NoteRecovery NoteFullMailbox TryMailboxPin;
+            Skipped NoteRecovery NoteFullMailbox TryMailboxPin Bundle;
     }
     SmsAction {
         generated: Send Report;

@@ -1,7 +1,8 @@
 //! The pieces of incremental backups (decision 0162).
 //!
-//! A piece is a run of one stream's records, or a pack of files. It has a random key, which only the backups that use it
-//! hold. Such a backup begins with `TANDEMB2 | length u32 | names`, in the clear, so that pruning needs no passphrase.
+//! A piece is a run of one stream's records, a pack of files, or rows of bundles with their files. It has a random key,
+//! which only the backups that use it hold. Such a backup begins with `TANDEMB2 | length u32 | names`, in the clear, so
+//! that pruning needs no passphrase.
 
 #[cfg(test)]
 mod tests;
@@ -16,6 +17,7 @@ use tandem_encoding::Record;
 use tandem_state::archive::{Stream, StreamHead};
 use tandem_state::{ClusterTime, FileHash};
 
+use super::bundles::{Run, Runs};
 use super::encryption::{DecryptError, read_all};
 use super::{BackupError, BackupPart, PartReader, RestoreError, Source, damaged, decryption_error};
 use crate::rpc::handshake::{Key, random};
@@ -100,6 +102,8 @@ enum Content {
     Records(#[n(1)] Stream, #[n(2)] u64, #[n(3)] StreamHead),
     #[n(2)]
     Files(#[n(1)] Vec<FileHash>),
+    #[n(3)]
+    Bundles(#[n(1)] Vec<Run>),
 }
 
 impl Piece {
@@ -169,14 +173,21 @@ impl Pieces {
     pub(super) fn of_files(&self) -> impl Iterator<Item = (&Piece, &[FileHash])> {
         self.0.iter().filter_map(|piece| match &piece.content {
             Content::Files(files) => Some((piece, files.as_slice())),
-            Content::Records(..) => None,
+            _ => None,
+        })
+    }
+
+    pub(super) fn of_bundles(&self) -> impl Iterator<Item = (&Piece, &[Run])> {
+        self.0.iter().filter_map(|piece| match &piece.content {
+            Content::Bundles(runs) => Some((piece, runs.as_slice())),
+            _ => None,
         })
     }
 }
 
 impl Cluster {
-    /// Like [`Cluster::backup`], but leaves out what `known` pieces have, and cuts most of the rest into new ones. Those
-    /// are added to `known`, also if the backup fails. Returns the pieces that the backup needs.
+    /// Like [`Cluster::backup`], but leaves out what `known` pieces have, and cuts most of the rest into new ones.
+    /// Those are added to `known`, also if the backup fails. Returns the pieces that the backup needs.
     pub fn incremental_backup(
         &self,
         passphrase: &str,
@@ -203,6 +214,7 @@ impl Source<'_> {
         let mut cutter = Cutter { source: self, erasure, bytes, known, sink, used: Pieces::default() };
         STREAMS.into_iter().try_for_each(|stream| cutter.cut_stream(stream, &old))?;
         cutter.pack_files(&old)?;
+        cutter.pack_bundles(&old)?;
         Ok(cutter.used)
     }
 
@@ -279,7 +291,7 @@ impl Cutter<'_, '_> {
     /// A pack with a deleted file is made again. Files are packed by their age, as retention deletes them.
     fn pack_files(&mut self, old: &Pieces) -> Result<(), BackupError> {
         let state = self.source.state;
-        let mut left: BTreeSet<FileHash> = state.local_files().collect();
+        let mut left = self.source.plain_files();
         for (piece, files) in old.of_files() {
             if files.iter().all(|hash| left.contains(hash)) {
                 self.used.0.push(piece.clone());
@@ -292,13 +304,36 @@ impl Cutter<'_, '_> {
         let by_age: BTreeSet<_> = left.into_iter().map(|hash| (times.get(&hash).copied(), hash)).collect();
         let (mut files, mut frames) = (Vec::new(), Vec::new());
         for (_, hash) in by_age {
-            self.source.put_file(&mut frames, hash)?;
+            self.source.put_file(&mut frames, hash.into())?;
             files.push(hash);
             if frames.len() >= self.bytes {
                 self.add(Content::Files(std::mem::take(&mut files)), &std::mem::take(&mut frames))?;
             }
         }
         Ok(())
+    }
+
+    /// A piece is made again if a row has left one of its bundles, unless only later rows have.
+    fn pack_bundles(&mut self, old: &Pieces) -> Result<(), BackupError> {
+        let (source, mut kept) = (self.source, Runs::default());
+        let current = source.current_runs(Runs::of(old))?;
+        for (piece, runs) in old.of_bundles() {
+            if runs.iter().all(|run| current.contains(run) && !kept.overlaps(run)) {
+                self.used.0.push(piece.clone());
+                kept.add(runs);
+            }
+        }
+        let (mut runs, mut frames) = (Vec::<Run>::new(), Vec::new());
+        source.for_new_rows(&kept, |row, parts| {
+            frames.extend(parts);
+            if !runs.last_mut().is_some_and(|last| last.extend(row)) {
+                runs.push(row);
+            }
+            if frames.len() >= self.bytes {
+                self.add(Content::Bundles(std::mem::take(&mut runs)), &std::mem::take(&mut frames))?;
+            }
+            Ok(())
+        })
     }
 
     fn add(&mut self, content: Content, frames: &[u8]) -> io::Result<()> {

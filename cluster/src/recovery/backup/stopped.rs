@@ -50,7 +50,7 @@ pub async fn backup_stopped(
             .into_iter()
             .flat_map(|stream| unarchived(&archive, stream, &node.replayed))
             .collect(),
-        read_file: &|hash| files.read(hash),
+        read_file: &|file| files.find(file),
     };
     let written = source.write(passphrase, &Default::default(), to);
     archive.sync_handle().close().await;

@@ -190,7 +190,7 @@ impl<'a> TenantArchiveReader<'a> {
         let totals = loop {
             parts += 1;
             match decode::<Part>(&self.next_part()?)?.content {
-                Content::Rows(_) if parts_to_check == 0 => {}
+                Content::Rows(_) => {}
                 Content::Check => parts_to_check = parts,
                 Content::Records(_) | Content::File(_) if parts_to_check > 0 => {}
                 Content::End(totals) if parts_to_check > 0 => break totals,

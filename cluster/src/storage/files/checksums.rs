@@ -16,20 +16,24 @@ pub(crate) const PART: usize = 128 * 1024;
 /// The files whose checksums are kept, at up to 1 KiB each. The oldest makes way, and is verified again if it is read.
 const CACHED_MAX: usize = 1024;
 
-pub(super) fn mismatch() -> io::Error {
+pub(in crate::storage) fn mismatch() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "its content does not match its hash")
 }
 
 /// The length of an intact file, and the CRC-32 of each part.
 #[derive(Debug)]
-pub(super) struct Checksums {
-    pub(super) length: u64,
+pub(in crate::storage) struct Checksums {
+    pub(in crate::storage) length: u64,
     parts: Vec<u32>,
 }
 
 impl Checksums {
     /// Reads the whole file, and calls `after_part` after each part. Fails unless the file has this hash.
-    pub(super) fn verify(file: File, hash: FileHash, mut after_part: impl FnMut()) -> io::Result<Checksums> {
+    pub(in crate::storage) fn verify(
+        file: File,
+        hash: FileHash,
+        mut after_part: impl FnMut(),
+    ) -> io::Result<Checksums> {
         let (mut sha, mut part) = (Sha256::new(), Vec::with_capacity(PART));
         let mut checksums = Checksums { length: 0, parts: Vec::new() };
         while (&file).take(PART as u64).read_to_end(&mut part)? > 0 {
@@ -62,11 +66,16 @@ impl Checksums {
 
 /// Reads parts of files.
 #[derive(Debug, Default)]
-pub(super) struct PartReader(Mutex<VecDeque<(FileHash, Arc<Checksums>)>>);
+pub(in crate::storage) struct PartReader(Mutex<VecDeque<(FileHash, Arc<Checksums>)>>);
 
 impl PartReader {
     /// The file's length, and its bytes from `offset` to the end of that part.
-    pub(super) fn read(&self, path: &Path, hash: FileHash, offset: u64) -> io::Result<(u64, Vec<u8>)> {
+    pub(in crate::storage) fn read(
+        &self,
+        path: &Path,
+        hash: FileHash,
+        offset: u64,
+    ) -> io::Result<(u64, Vec<u8>)> {
         let checksums = self.checksums(path, hash)?;
         Ok((checksums.length, checksums.read(path, offset)?))
     }

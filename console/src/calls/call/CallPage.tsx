@@ -126,7 +126,14 @@ export default function CallPage() {
       {parties && may("GET /v1/sip/trace") && <SipTrace call={id} carriers={carriers} isLive={Boolean(active)} />}
       {withAudio && <Quality cdr={withAudio} />}
       {withAudio && <PhoneQuality cdr={withAudio} />}
-      {parties && <CallRecordings tenant={parties.tenant} filter={`call:${id}`} />}
+      {parties && (
+        <CallRecordings
+          tenant={parties.tenant}
+          call={id}
+          start={parties.start}
+          end={active ? undefined : attempts.at(-1)?.end}
+        />
+      )}
       {attempts.map((cdr) => cdr.answer && (cdr.cost ?? cdr.carrier_cost) && <Charges key={cdr.id} cdr={cdr} />)}
     </Page>
   );

@@ -5,9 +5,16 @@ import { t } from "../../i18n";
 import { Section, SimpleTable } from "../../kit";
 import { recordingColumns } from "../recordingColumns";
 
-/** `filter` is `call:ID`. */
-export function CallRecordings({ tenant, filter }: { tenant: string; filter: string }) {
-  const query = { filter };
+/** A recording of a conference can begin before the call. */
+const MARGIN_MS = 86_400_000;
+
+const shifted = (time: string, ms: number) => new Date(Date.parse(time) + ms).toISOString();
+
+type Props = { tenant: string; call: string; start: string; end?: string };
+
+/** The call's times spare the node a search of all older recordings. */
+export function CallRecordings({ tenant, call, start, end }: Props) {
+  const query = { filter: `call:${call}`, since: shifted(start, -MARGIN_MS), until: end && shifted(end, MARGIN_MS) };
   const recordings = useAll("/v1/tenants/{tenant}/recordings", { path: { tenant }, query }).data;
   return <Recordings tenant={tenant} recordings={recordings} />;
 }

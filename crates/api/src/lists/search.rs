@@ -20,6 +20,8 @@ const SCANNED_PAGES_MAX: usize = 200;
 
 pub(super) struct Search {
     pub(super) route: &'static ListRoute,
+    /// Whether the list is read page by page.
+    pub(super) is_archive: bool,
     pub(super) session: Session,
     pub(super) read: Box<Pager>,
     pub(super) selection: Selection,
@@ -51,12 +53,12 @@ impl Matches<'_> {
 impl Search {
     /// A long scan of the archive shares locks with its writer, so it must not be slowed down.
     pub(super) fn priority(&self) -> Priority {
-        if self.route.is_archive { Priority::Normal } else { Priority::Low }
+        if self.is_archive { Priority::Normal } else { Priority::Low }
     }
 
     /// The page that the caller asks for.
     pub(super) fn page(&self, page: &PageQuery) -> Result<Rendered, Problem> {
-        if self.route.is_archive && self.selection.sort.is_none() {
+        if self.is_archive && self.selection.sort.is_none() {
             return self.scan(page);
         }
         let bad =
@@ -66,7 +68,7 @@ impl Search {
         match page.cursor().map_or(Some(Cursor::Offset(0)), Cursor::parse).ok_or_else(bad)? {
             Cursor::Offset(offset) => first = offset,
             Cursor::Remaining(key, count) => matches.order.skip_to(&key, Ties::Last(count)),
-            Cursor::Row(..) if self.route.is_archive => return Err(bad()),
+            Cursor::Row(..) if self.is_archive => return Err(bad()),
             Cursor::Row(key, own) => {
                 let following = (self.read)(&self.session, &PageQuery::all(Some(own)))?.count();
                 matches.order.skip_to(&key, Ties::From(matches.last.count().saturating_sub(following)));
@@ -85,7 +87,7 @@ impl Search {
         if key.len() > KEY_BYTES_MAX {
             return Ok(Cursor::Offset(rank));
         }
-        if ties == 0 || self.route.is_archive {
+        if ties == 0 || self.is_archive {
             return Ok(Cursor::Remaining(key, ties));
         }
         Ok(match (self.read)(&self.session, &PageQuery::at(None, row + 1))?.next_cursor {
@@ -126,7 +128,7 @@ impl Search {
         loop {
             self.check_deadline()?;
             let extent =
-                if self.route.is_archive { PageQuery::at(cursor, LIMIT_MAX) } else { PageQuery::all(cursor) };
+                if self.is_archive { PageQuery::at(cursor, LIMIT_MAX) } else { PageQuery::all(cursor) };
             let page = (self.read)(&self.session, &extent)?;
             let is_last = page.next_cursor.is_none();
             for (at, row) in page.rows().enumerate() {
@@ -135,7 +137,7 @@ impl Search {
                     earlier.extend((!is_last).then(|| row.json()));
                 }
             }
-            if self.route.is_archive && order.count() > SORTED_MAX {
+            if self.is_archive && order.count() > SORTED_MAX {
                 let why = format!("more than {SORTED_MAX} records match; narrow the search, or omit sort");
                 return Err(Problem::bad_parameter("sort", why));
             }

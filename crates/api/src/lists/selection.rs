@@ -68,6 +68,20 @@ impl Selection {
         })
     }
 
+    pub(super) fn period(&self) -> Option<Range<ClusterTime>> {
+        self.period.as_ref().map(|(_, period)| period.clone())
+    }
+
+    /// Only a value of digits, because a filter ignores case and a leading plus sign.
+    pub(super) fn filter_on(&self, field: &str) -> Option<String> {
+        let wanted = self.filters.iter().find(|(path, _)| *path == [field]).map(|(_, value)| value.clone());
+        wanted.filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit()))
+    }
+
+    pub(super) fn is_sorted_by(&self, fields: &[&str]) -> bool {
+        matches!(self.sort.as_deref(), Some([field]) if fields.contains(&field.as_str()))
+    }
+
     pub(super) fn has_conditions(&self) -> bool {
         !self.text.is_empty() || !self.filters.is_empty() || self.period.is_some()
     }

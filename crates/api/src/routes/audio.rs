@@ -5,6 +5,7 @@ pub(crate) mod objects;
 pub(crate) mod prompt_sets;
 pub(crate) mod recordings;
 pub(crate) mod speech;
+pub(crate) mod stored;
 pub(crate) mod transcripts;
 
 use crate::route_table::RouteTable;

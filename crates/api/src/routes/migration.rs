@@ -7,15 +7,19 @@ mod returns;
 
 use serde::Deserialize;
 use sha2::{Digest, Sha256};
+use tandem_cluster::FoundAudio;
 use tandem_state::billing::money::Money;
 use tandem_state::bounds::{DISPLAY_NAME_MAX, PARTY_NUMBER_MAX, truncate};
+use tandem_state::bundles::{BundleRow, BundledAudio};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, CutoverAction, TenantAction};
-use tandem_state::config::VoicemailMessage;
+use tandem_state::config::{ConfigChange, VoicemailMessage};
+use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{CallId, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
 use super::audio::objects::refusal;
+use super::audio::stored;
 use super::{Shared, blocking};
 use crate::api::Api;
 use crate::change::{JsonRequest, Upload, WriteRequest, execute};
@@ -214,8 +218,12 @@ async fn add_message(
     let mailbox = old.mailbox.clone();
     let (fingerprint, seconds, bytes) = blocking(move || prepare(&mailbox, bytes)).await??;
     let message_id = VoicemailMessage::id_of(time, fingerprint, 0);
-    let is_new = session.view.find::<VoicemailMessage>(id, &message_id).is_none();
-    if is_new && !session.view.has_storage(id, u64::from(seconds) * 8_000) {
+    let audio = AudioKey::new(id, AudioKind::Voicemail, &message_id);
+    let known = stored::lookup(&api, &session, audio.clone()).await?;
+    if let Some(found) = known.as_ref().filter(|one| one.bundle.is_some()) {
+        return repeat_of_bundled(&api, (&session, key), (&tenant, found), old.heard).await;
+    }
+    if known.is_none() && !session.view.has_storage(id, u64::from(seconds) * 8_000) {
         return Err(Problem::conflict("the tenant's storage quota (`limits.storage_mb`) is used up"));
     }
     let sound = api.cluster.store_file(bytes).await?;
@@ -233,8 +241,29 @@ async fn add_message(
     let position =
         commit(&api, &session, key, id, CutoverAction::AddMessage(Box::new(message.clone()))).await?;
     let view = api.cluster.view();
-    let stored = view.find::<VoicemailMessage>(id, &message.id).unwrap_or(&message);
-    Ok(JsonResponse::ok(position, VoicemailView::of(&view, id, stored)))
+    let row = BundleRow::of(&view, &audio).unwrap_or_else(|| BundledAudio::Message(message).into());
+    Ok(JsonResponse::ok(position, VoicemailView::of(&view, id, &row).ok_or_else(Problem::internal)?))
+}
+
+/// A message that is imported again can only have been heard meanwhile.
+async fn repeat_of_bundled(
+    api: &Api,
+    (session, key): (&Session, Option<IdempotencyKey>),
+    (tenant, found): (&str, &FoundAudio),
+    is_heard: bool,
+) -> Result<JsonResponse<VoicemailView>, Problem> {
+    let (mut row, mut position) = (found.row.clone(), session.view.position);
+    if let BundledAudio::Message(message) = &mut row.audio
+        && is_heard
+        && !message.heard
+    {
+        message.heard = true;
+        position =
+            stored::change(api, (session, key), found, vec![ConfigChange::put(tenant, message.clone())])
+                .await?;
+    }
+    let view = VoicemailView::of(&session.view, session.tenant(tenant)?.0, &row);
+    Ok(JsonResponse::ok(position, view.ok_or_else(Problem::internal)?))
 }
 
 /// A message's fingerprint, which takes the place of the call in its ID, its seconds, and the file to store.

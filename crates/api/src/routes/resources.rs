@@ -16,7 +16,7 @@ use tandem_state::commerce::ownership::is_ownable;
 use tandem_state::config::*;
 use tandem_state::{State, TenantId};
 
-use self::conditional::{expected_version, until_settled};
+use self::conditional::expected_version;
 use super::commerce::is_repeated;
 use crate::api::Api;
 use crate::caller_id;
@@ -31,7 +31,7 @@ use crate::response::{JsonResponse, NoContent};
 use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
 
-pub(crate) use conditional::{edit, if_all_unchanged, if_unchanged, import as import_all};
+pub(crate) use conditional::{edit, if_all_unchanged, if_unchanged, import as import_all, until_settled};
 pub(crate) use patch::MergePatch;
 pub(crate) use rights::Served;
 pub(super) use row::ResourceRow;
@@ -331,7 +331,7 @@ pub(super) async fn remove(
     until_settled(api, session, |session| try_remove(api, kind, session, key.clone(), place.clone())).await
 }
 
-async fn try_remove(
+pub(super) async fn try_remove(
     api: &Api,
     kind: Kind,
     mut session: Session,

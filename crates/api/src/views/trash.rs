@@ -60,7 +60,12 @@ impl TrashEntryView {
             deleted: rfc3339(entry.deleted),
             deleted_by: entry.deleted_by.as_ref().map(|by| super::principal(state, by)),
             expires: rfc3339(entry.expires(state)),
-            audio_files: state.trash.items_of(id).filter(|item| item.resource.audio().is_some()).count(),
+            audio_files: state.trash.items_of(id).filter(|item| item.resource.audio().is_some()).count()
+                + state
+                    .bundles
+                    .in_trash(entry)
+                    .filter_map(|(_, one)| Some(one.contents.as_ref()?.count as usize))
+                    .sum::<usize>(),
             needs_operator: resource.is_some_and(DeletedResource::needs_operator),
         }
     }

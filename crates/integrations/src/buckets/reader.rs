@@ -5,8 +5,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use futures_util::future::BoxFuture;
 use tandem_cluster::RemoteFiles;
 use tandem_state::Counterpart;
+use tandem_state::bundles::FileRef;
 use tandem_state::config::ObjectStore;
-use tandem_state::object_store::ObjectId;
+use tandem_state::object_store::StoredObject;
 use tandem_state::{FileHash, TenantId};
 use tokio::sync::Semaphore;
 use tokio::time::Instant;
@@ -26,8 +27,8 @@ pub struct MovedFileReader {
 }
 
 impl RemoteFiles for MovedFileReader {
-    fn read(&self, hash: FileHash) -> BoxFuture<'_, Option<Arc<Vec<u8>>>> {
-        Box::pin(self.cached_or_downloaded(hash))
+    fn read(&self, file: FileRef) -> BoxFuture<'_, Option<Arc<Vec<u8>>>> {
+        Box::pin(self.cached_or_downloaded(file))
     }
 }
 
@@ -41,7 +42,8 @@ impl MovedFileReader {
         }));
     }
 
-    async fn cached_or_downloaded(&self, hash: FileHash) -> Option<Arc<Vec<u8>>> {
+    async fn cached_or_downloaded(&self, file: FileRef) -> Option<Arc<Vec<u8>>> {
+        let hash = file.hash;
         let cached = || lock(&self.cache).get(hash, Instant::now());
         if let Some(bytes) = cached() {
             return Some(bytes);
@@ -50,19 +52,25 @@ impl MovedFileReader {
         if let Some(bytes) = cached() {
             return Some(bytes);
         }
-        let bytes = Arc::new(self.download(hash).await?);
+        let bytes = Arc::new(self.download(file).await?);
         lock(&self.cache).insert(hash, Arc::clone(&bytes), Instant::now());
         tokio::spawn(expire(Arc::clone(&self.cache), hash));
         Some(bytes)
     }
 
     /// Reports only a failure. The leader's job clears it, because a successful read says nothing about writes.
-    async fn download(&self, hash: FileHash) -> Option<Vec<u8>> {
+    async fn download(&self, file: FileRef) -> Option<Vec<u8>> {
         let view = self.egress.cluster().view();
-        let moved = view.object_stores.moved_file(hash)?.clone();
-        let store = view.object_store(&moved.store)?.clone();
+        let (store, object) = view.object_of(file)?;
+        let store = view.object_store(store)?.clone();
         drop(view);
-        let result = self.file(&store, ObjectId { hash, serial: moved.serial }).await;
+        let mut result = self.file(&store, object).await;
+        if file.bundle.is_none()
+            && result.as_ref().is_err_and(|error| error.is_about_one_object)
+            && let Some(later) = self.later_object_of(file.hash).await
+        {
+            result = self.file(&store, later).await.or(result);
+        }
         let label = if result.is_ok() { "ok" } else { "error" };
         metrics::counter!("tandem_object_store_downloads_total", "result" => label).increment(1);
         if let Err(error) = &result {
@@ -72,8 +80,13 @@ impl MovedFileReader {
         result.ok()
     }
 
-    async fn file(&self, store: &ObjectStore, id: ObjectId) -> Result<Vec<u8>, BucketError> {
-        Bucket::open(self.egress.http(), store)?.file(id).await
+    async fn later_object_of(&self, hash: FileHash) -> Option<StoredObject> {
+        let view = self.egress.cluster().view();
+        tokio::task::spawn_blocking(move || view.later_object_of(hash)).await.ok()?
+    }
+
+    async fn file(&self, store: &ObjectStore, object: StoredObject) -> Result<Vec<u8>, BucketError> {
+        Bucket::open(self.egress.http(), store)?.file(object).await
     }
 }
 

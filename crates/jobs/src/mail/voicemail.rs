@@ -103,7 +103,7 @@ pub(super) async fn transcript(
     let key = AudioKey::new(tenant, AudioKind::Voicemail, message);
     let known = state.speech.transcripts().get(&key).filter(|transcript| !transcript.text.is_empty());
     let Some(transcript) = known else { return String::new() };
-    let text = match read_segments(cluster, transcript).await {
+    let text = match read_segments(cluster, transcript.file.map(Into::into)).await {
         Ok(segments) if segments.is_empty() => transcript.text.clone(),
         Ok(segments) => plain_text(&segments),
         Err(_) => format!("{}…", transcript.text),

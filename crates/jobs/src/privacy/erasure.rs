@@ -22,7 +22,7 @@ impl Privacy {
         let unpurged =
             completed.map(|(position, _)| position).filter(|position| *position > self.memory().purged);
         let mut tasks: Vec<Task> = unpurged.map(Task::Purge).into_iter().collect();
-        tasks.extend((!self.has_reported(view)).then_some(Task::Erase));
+        tasks.extend((!self.has_reported(view) && !view.has_unerased_bundles()).then_some(Task::Erase));
         if oldest.is_some() && self.cluster.is_leader() {
             let members = self.cluster.member_ids();
             // A completion includes all earlier erasures.
@@ -45,10 +45,8 @@ impl Privacy {
 
     pub(super) async fn erase(&self) -> Result<(), RemoteError> {
         let view = self.cluster.view();
-        let Some((id, position)) = view.privacy.open_erasures().next().map(|(id, last)| (id, last.position))
-        else {
-            return Ok(());
-        };
+        let last = view.privacy.open_erasures().next().filter(|_| !view.has_unerased_bundles());
+        let Some((id, position)) = last.map(|(id, last)| (id, last.position)) else { return Ok(()) };
         let known = self.memory().cleaned.clone().filter(|(cleaned, _)| *cleaned == id);
         let (cluster, data) = (self.cluster.clone(), self.data.clone());
         let digests = match known {

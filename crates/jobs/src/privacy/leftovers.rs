@@ -72,7 +72,10 @@ pub(super) fn awaited_store(view: &State) -> Option<(u64, &str)> {
             left.remove(&hash);
         }
     }
-    left.into_values().min()
+    let of_bundles = view.bundles_in_erasure().filter(|(_, _, bundle)| bundle.has_leftovers);
+    let of_bundles = of_bundles
+        .filter_map(|(id, _, bundle)| Some((id, view.object_store(bundle.store.as_deref()?)?.name.as_str())));
+    left.into_values().chain(of_bundles).min()
 }
 
 #[cfg(test)]

@@ -9,9 +9,15 @@ pub fn name(state: &State, hash: FileHash) -> Option<String> {
     let objects = config.objects.iter().filter(|(_, one)| one.hash == hash);
     let messages = config.messages.iter().filter(|(_, one)| one.sound == hash);
     let recordings = config.recordings.iter().filter(|(_, one)| one.sound == hash);
+    let indexes =
+        state.bundles.all().iter().filter_map(|((tenant, _), one)| Some((*tenant, one.contents.as_ref()?)));
+    let indexes = indexes.filter(|(_, one)| one.index == hash);
     let of_tenants = objects
         .map(|((tenant, name), _)| (*tenant, format!("prompt or document {name}")))
         .chain(messages.map(|((tenant, id), one)| (*tenant, format!("voicemail {id} for {}", one.extension))))
+        .chain(indexes.map(|(tenant, one)| {
+            (tenant, format!("the index of {} older recordings or messages", one.count))
+        }))
         .chain(recordings.map(|((tenant, id), _)| (*tenant, format!("recording {id}"))));
     let prompts = config.system_prompts.iter().filter(|(_, one)| one.hash == hash);
     let decks = config.rate_tables.values().filter(|one| one.file == hash);

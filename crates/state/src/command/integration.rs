@@ -54,6 +54,8 @@ pub enum IntegrationAction {
     Skipped(#[n(1)] crate::outbox::SkippedAction),
     #[n(330, since = 5)]
     Certificate(#[n(1)] Box<crate::certificates::CertificateAction>),
+    #[n(331, since = 6)]
+    Bundle(#[n(1)] Box<crate::bundles::BundleCommand>),
 }
 
 impl From<IntegrationAction> for Command {
@@ -104,6 +106,7 @@ fn integrate(state: &mut State, step: &mut ApplyStep<'_>, action: &IntegrationAc
             crate::messaging::mailbox::pin::try_pin(&mut state.common, step, attempt)
         }
         IntegrationAction::Certificate(action) => crate::certificates::apply(state, step, action),
+        IntegrationAction::Bundle(command) => crate::bundles::apply(state, step, command),
         IntegrationAction::NoteRecovery => {
             state.archive.note_recovery(step.position);
             Ok(Reply::Done)

@@ -109,8 +109,8 @@ macro_rules! each {
                     $((self.state.config.owned_by(Kind::$type, id).count(), $type::NOUN, stringify!($list)),)*
                     (self.state.own_trunks(&self.state.tenant_name(id)).count(), "trunk", "trunks"),
                     (self.state.all_of::<Object>(id).count(), "uploaded file", "uploaded files"),
-                    (self.state.all_of::<VoicemailMessage>(id).count(), MESSAGE, MESSAGES),
-                    (self.state.all_of::<Recording>(id).count(), "recording", "recordings"),
+                    (crate::shares::Share::Voicemail.used_by(self.state, id), MESSAGE, MESSAGES),
+                    (crate::shares::Share::Recordings.used_by(self.state, id), "recording", "recordings"),
                 ])
             }
         }
@@ -231,6 +231,12 @@ impl Planner<'_> {
             let own = Reference { kind, key: one.key().to_owned() };
             let messages =
                 state.referring_to(id, &own).filter(|by| by.kind == Kind::VoicemailMessage).count();
+            let bundles = state
+                .bundles
+                .of_mailbox(id, one.key())
+                .filter(|_| matches!(kind, Kind::Extension | Kind::SharedMailbox));
+            let messages = messages
+                + bundles.filter_map(|(_, one)| Some(one.contents.as_ref()?.count as usize)).sum::<usize>();
             self.remove((id, of.name), &**one, busy, &summary(&[(messages, MESSAGE, MESSAGES)]));
         }
         Ok(())

@@ -110,6 +110,7 @@ pub(super) fn follow_resource(state: &mut State, step: &mut ApplyStep<'_>, chang
     subjects.for_each(|subject| subject.follow_resource(common, change));
     state.speech.transcribe_new(&state.common, &mut state.commerce, &mut state.outbox, step, change);
     crate::certificates::follow_change(state, change);
+    crate::bundles::follow_mailbox(state, change);
     crate::outbox::adopt_mail(state, change);
     crate::outbox::queue_invitation(state, change);
     if change.kind == Kind::CdrFeed {

@@ -54,6 +54,7 @@ pub(crate) fn unmovable_files(state: &State) -> impl Iterator<Item = FileHash> {
         .chain(state.config.invoices.values().flat_map(|invoice| invoice.pdf.into_iter().chain(invoice.ubl)))
         .chain(state.commerce.ports().values().flat_map(|port| &port.documents).map(|document| document.file))
         .chain(state.commerce.customers().values().filter_map(|customer| customer.cutover?.report))
+        .chain(state.bundles.indexes())
         .chain(state.moves.files())
         .chain(state.trash.unmovable_files())
         .chain(state.imports.files())

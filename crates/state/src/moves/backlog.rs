@@ -159,6 +159,7 @@ fn interception<'a>(
             IntegrationAction::Sms(SmsAction::Receive(sms)) => {
                 Some((moving(state, state.find_did(&sms.did)?.0)?, Some(Late::Sms(sms.clone()))))
             }
+            IntegrationAction::Bundle(command) if command.is_requested() => refused(command.key.0),
             IntegrationAction::Sms(SmsAction::Send(sms)) => refused(sms.tenant),
             IntegrationAction::Chat(ChatAction::Send(message)) => refused(message.tenant),
             _ => None,

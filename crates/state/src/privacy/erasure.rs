@@ -118,6 +118,13 @@ impl Privacy {
         Ok(Reply::Done)
     }
 
+    /// Adds the files that an open erasure has removed from a bundle.
+    pub(crate) fn add_erased_files(&mut self, id: u64, files: &[FileHash]) {
+        if let Some(erasure) = self.erasures.get_mut(&id).filter(|_| !files.is_empty()) {
+            Arc::make_mut(erasure).files.extend(files);
+        }
+    }
+
     fn change_open_erasures(&mut self, last: u64, change: &dyn Fn(&mut Erasure)) {
         let open: Vec<u64> = self.open_erasures().map(|(id, _)| id).filter(|id| *id <= last).collect();
         for id in open {

@@ -53,7 +53,7 @@ impl Person {
         Object::mailbox_in(&file.name).is_some_and(|mailbox| self.is_in(mailbox))
     }
 
-    fn is_recorded_in(&self, recording: &Recording) -> bool {
+    pub(crate) fn is_recorded_in(&self, recording: &Recording) -> bool {
         recording.parties.iter().any(|party| self.is_party(party))
             || recording.participants.iter().any(|number| self.is_in(number))
     }

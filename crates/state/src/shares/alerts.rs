@@ -16,7 +16,7 @@ fn is_nearly_full(used: usize, limit: u32) -> bool {
 pub(crate) fn of_cluster(state: &State) -> impl Iterator<Item = Alert> {
     Share::ALL.iter().filter(|share| **share != Share::TrashMb).filter_map(move |share| {
         let (rows, _) = share.in_cluster(state)?;
-        let limit = share.terms().for_tenants().filter(|limit| is_nearly_full(rows, *limit))?;
+        let limit = share.built_in_terms(state).for_tenants().filter(|limit| is_nearly_full(rows, *limit))?;
         let name = share.name();
         let message = format!("The cluster holds {rows} of the {limit} {name} that all tenants share.");
         Some(Alert::warning(AlertKind::ShareNearlyFull, name, message).critical_if(rows >= limit as usize))

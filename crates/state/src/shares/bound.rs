@@ -103,7 +103,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         30 => Bound::Follows(Share::Flows),
         32 => Bound::Follows(Share::Webhooks),
         33 => Bound::Follows(Share::Users),
-        36 | 65 => Bound::Follows(Share::Recordings),
+        36 | 65 | 76 => Bound::Follows(Share::Recordings),
         53 => Bound::Follows(Share::InboundSmsPerMinute),
         12 | 24 | 28 | 45 | 47 | 63 | 85 => Bound::Rule("a tenant has one row"),
         18 | 20 | 48 => Bound::Rule("a tenant has one row for each day or invoice"),

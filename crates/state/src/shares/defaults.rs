@@ -7,6 +7,7 @@ use utoipa::ToSchema;
 
 use super::{Share, ShareTerms};
 use crate::bounds::DAY_MS;
+use crate::bundles::legacy::predates_bundles;
 use crate::config::{Common, Resource, ValidationError};
 use crate::ids::TenantId;
 
@@ -87,7 +88,7 @@ impl Resource for DefaultShare {
             ));
         };
         self.check_trash_fields(share)?;
-        let (built_in, wanted) = (share.terms(), self.over(share.terms()));
+        let (built_in, wanted) = (share.terms_before_bundles(), self.over(share.terms_before_bundles()));
         // A default above the tenants' part of a table would let the first tenant take all of it.
         let most = if built_in.is_capped { Some(built_in.standard) } else { wanted.for_tenants() };
         if let Some(most) = most.filter(|most| wanted.standard > *most) {
@@ -104,6 +105,22 @@ impl Resource for DefaultShare {
 impl Share {
     /// The terms with the operator's defaults.
     pub fn terms_in(self, common: &Common) -> ShareTerms {
-        DefaultShare::of(common, self).map_or(self.terms(), |default| default.over(self.terms()))
+        let terms = self.built_in_terms(common);
+        DefaultShare::of(common, self).map_or(terms, |default| default.over(terms))
+    }
+
+    /// The built-in terms at the active state machine version.
+    pub(super) fn built_in_terms(self, common: &Common) -> ShareTerms {
+        if predates_bundles(common) { self.terms_before_bundles() } else { self.terms() }
+    }
+
+    /// The terms while all recordings and messages are in the state, and take the memory that more files need.
+    pub(super) fn terms_before_bundles(self) -> ShareTerms {
+        match self {
+            Share::Files => ShareTerms { cluster: Some(100_000), ..self.terms() },
+            Share::Voicemail => ShareTerms { standard: 50_000, ..self.terms() },
+            Share::Recordings => ShareTerms { standard: 500_000, ..self.terms() },
+            _ => self.terms(),
+        }
     }
 }

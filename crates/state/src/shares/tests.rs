@@ -418,7 +418,11 @@ fn the_shares_agree_with_the_resource_types() {
         match of_resource(kind) {
             Bound::Share(Share::Tokens) | Bound::Follows(_) | Bound::Rule(_) => {}
             Bound::Share(share) => {
-                assert_eq!(share.terms().cluster.map_or(usize::MAX, |rows| rows as usize), max, "{kind:?}");
+                assert_eq!(
+                    share.terms_before_bundles().cluster.map_or(usize::MAX, |rows| rows as usize),
+                    max,
+                    "{kind:?}"
+                );
             }
             Bound::Provider => assert!(!is_tenant_owned, "{kind:?}"),
         }
@@ -431,7 +435,8 @@ fn the_sizing_page_has_the_table_of_shares() {
     let text = |rows: Option<u32>| rows.map(|rows| rows.to_string()).unwrap_or_default();
     for share in Share::ALL {
         let ShareTerms { name, standard, probation, cluster, reserve, is_capped, meaning } = share.terms();
-        assert!(probation < standard && cluster.is_none_or(|rows| standard <= rows / 2), "{name}");
+        let in_state = share.terms_before_bundles().standard;
+        assert!(probation < standard && cluster.is_none_or(|rows| in_state <= rows / 2), "{name}");
         let (cap, meaning) = (if is_capped { " at most" } else { "" }, meaning.replace(',', ""));
         let (cluster, reserve) = (text(cluster), text(Some(reserve).filter(|rows| *rows > 0)));
         let row = format!("| `{name}` | {meaning} | {standard}{cap} | {probation} | {cluster} | {reserve} |");

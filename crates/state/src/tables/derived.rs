@@ -74,6 +74,7 @@ impl State {
 
     pub(crate) fn rebuild_derived(&mut self) {
         self.common.rebuild_references();
+        self.bundles.reindex(&mut self.common);
         self.crms.rebuild_phone_books(&self.common);
         self.sms.rebuild_derived();
         self.outbox.rebuild_derived();

@@ -173,6 +173,7 @@ impl Installer<'_> {
                 self.conflicts.insert(format!("tenant {name} already exists"));
             }
             state.common.reserve_tenant_name(name, *id);
+            crate::bundles::discard_bundles_of(state, *id);
         }
         self.insert_rows(state, false)?;
         self.names.keys().for_each(|id| state.billing.set_elsewhere(*id, Default::default()));

@@ -17,6 +17,8 @@ use crate::archive::ArchivePayload;
 use crate::billing::money::Money;
 use crate::billing::{EntryKind, LedgerEntry};
 use crate::bounds::{DAY_MS, invalid};
+use crate::bundles::legacy::predates_bundles;
+use crate::bundles::plan::awaits_bundling;
 use crate::command::{Origin, Principal};
 use crate::config::Kind;
 use crate::ids::{ClusterId, Incarnation, NodeId, TenantId};
@@ -328,17 +330,30 @@ fn drain(state: &mut State, id: u64) {
         }
         return;
     }
+    if import.stage == ImportStage::Installed && awaits_bundling(state) {
+        return;
+    }
     let (translation, before) = (import.translation(state.apply_version), state.imports.clone());
     for (key, row) in before.rows(id, 0..=FILES).take(DRAINED_MAX) {
         if (key.1, import.stage) == (RECORDINGS, ImportStage::Installed)
             && let Ok((owner, one)) = translation.decode::<(TenantId, DeletedResource)>(row)
-            && one.kind() == Kind::Recording
+            && can_follow(state, owner, &one)
             && state.tenant(owner).is_some()
             && has_audio(state, id, &one)
         {
             one.force_into(&mut state.common, owner);
         }
         state.imports.pending.remove(key);
+    }
+}
+
+/// Whether a row can arrive after its tenant.
+fn can_follow(state: &State, owner: TenantId, one: &DeletedResource) -> bool {
+    match one {
+        DeletedResource::VoicemailMessage(message) => {
+            !predates_bundles(state) && state.mailbox(owner, &message.extension).is_some()
+        }
+        _ => one.kind() == Kind::Recording,
     }
 }
 

@@ -8,6 +8,7 @@ use tandem_encoding::{ApplyVersion, Reader, encode};
 use super::translation::insert_row;
 use super::{ArchiveHead, ArchiveId, ArchivedTenant, RECORDINGS, RESOURCES, Row};
 use crate::archive::{ArchivePayload, ArchiveRecord};
+use crate::bundles::{BundleRow, BundledAudio};
 use crate::commerce::{HeldNumber, NumberState, OrderState};
 use crate::config::{Common, Kind, Number, RateDeck, User, UserRole};
 use crate::ids::{ClusterId, FileHash, TenantId};
@@ -19,12 +20,13 @@ use crate::trash::collect::KEPT_TABLES;
 
 const PROVIDER: TenantId = TenantId::PROVIDER;
 pub(super) const INVENTORY: u64 = 21;
+const TRANSCRIPTS: u64 = 36;
 const WRITTEN_OFF: u64 = 48;
 const ADDED_AT: u64 = 81;
 
 /// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers and
 /// emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and invoice numbers.
-const MORE_TABLES: [u64; 8] = [19, 26, 36, 59, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
+const MORE_TABLES: [u64; 8] = [19, 26, TRANSCRIPTS, 59, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
 
 pub(super) fn tables() -> impl Iterator<Item = u64> {
     KEPT_TABLES.into_iter().chain(MORE_TABLES)
@@ -179,6 +181,21 @@ impl Selection {
         let threads = own.chat.conversations().values().map(|conversation| conversation.thread).collect();
         let (files, tenants) = (own.files().collect(), all.iter().map(|(id, _)| *id).collect());
         Some(Selection { head, rows, files, tenants, threads })
+    }
+
+    pub fn has_tenant(&self, tenant: TenantId) -> bool {
+        self.tenants.contains(&tenant)
+    }
+
+    /// The rows of audio that is in a bundle. It follows its tenant, as recordings do.
+    pub fn rows_of(tenant: TenantId, row: BundleRow) -> impl Iterator<Item = Row> {
+        let key = row.key(tenant);
+        let audio = match row.audio {
+            BundledAudio::Recording(recording) => Any::Recording(Arc::new(recording)),
+            BundledAudio::Message(message) => Any::VoicemailMessage(Arc::new(message)),
+        };
+        let transcript = row.transcript.map(|transcript| (TRANSCRIPTS, encode(&(key, transcript))));
+        std::iter::once((RECORDINGS, encode(&(tenant, audio)))).chain(transcript)
     }
 
     /// Encodes a record if it is of these tenants, without what an open erasure has yet to remove from the disk.

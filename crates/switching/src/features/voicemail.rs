@@ -35,19 +35,32 @@ fn messages_in<'a>(state: &'a State, tenant: TenantId, mailboxes: &[&str]) -> Ve
     messages
 }
 
-/// The messages of a mailbox. An extension's include those of its shared mailboxes.
-pub(crate) fn messages_of<'a>(state: &'a State, tenant: TenantId, number: &str) -> Vec<&'a VoicemailMessage> {
-    let mailboxes: Vec<&str> = match state.extension(tenant, number) {
-        Some(_) => state.mailboxes_of(tenant, number).collect(),
-        None => vec![number],
-    };
-    messages_in(state, tenant, &mailboxes)
+/// The mailboxes that a caller hears. An extension's include its shared ones. A PIN opens one mailbox, because the
+/// shared ones have their own rules.
+pub fn mailboxes_opened<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    number: &'a str,
+    is_by_pin: bool,
+) -> Vec<&'a str> {
+    match state.extension(tenant, number) {
+        Some(_) if !is_by_pin => state.mailboxes_of(tenant, number).collect(),
+        _ => vec![number],
+    }
 }
 
-/// The IDs of the messages that a caller hears. A PIN opens one mailbox, because the shared ones have their own rules.
+/// The numbers of new and of old messages, for MWI.
+pub(crate) fn counts(state: &State, tenant: TenantId, number: &str) -> (usize, usize) {
+    let mailboxes = mailboxes_opened(state, tenant, number, false);
+    let messages = messages_in(state, tenant, &mailboxes);
+    let heard = messages.iter().filter(|message| message.heard).count();
+    let bundled = mailboxes.iter().map(|mailbox| state.bundles.voicemail_counts(tenant, mailbox));
+    bundled.fold((messages.len() - heard, heard), |sum, more| (sum.0 + more.0, sum.1 + more.1))
+}
+
+/// The IDs of the messages that a caller hears. `state` must have those of the mailboxes' bundles too.
 pub(crate) fn list(state: &State, tenant: TenantId, mailbox: &str, is_by_pin: bool) -> Vec<String> {
-    let messages =
-        if is_by_pin { messages_in(state, tenant, &[mailbox]) } else { messages_of(state, tenant, mailbox) };
+    let messages = messages_in(state, tenant, &mailboxes_opened(state, tenant, mailbox, is_by_pin));
     messages.into_iter().map(|message| message.id.clone()).collect()
 }
 

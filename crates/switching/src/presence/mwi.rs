@@ -8,6 +8,7 @@ use imbl::ordmap::DiffItem;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_state::bundles::BundleTable;
 use tandem_state::config::{Kind, Reference, Rows, SharedMailbox, VoicemailMessage as VoiceMessage};
 use tandem_state::{Binding, State, TenantId};
 
@@ -37,6 +38,7 @@ pub fn is_needed(state: &State, tenant: TenantId, extension: &str) -> bool {
     state.mailboxes_of(tenant, extension).any(|mailbox| {
         let own = Reference { kind: Kind::Extension, key: mailbox.to_owned() };
         state.referring_to(tenant, &own).any(|by| by.kind == Kind::VoicemailMessage)
+            || state.bundles.of_mailbox(tenant, mailbox).next().is_some()
     })
 }
 
@@ -45,15 +47,22 @@ pub fn is_needed(state: &State, tenant: TenantId, extension: &str) -> bool {
 pub struct Mailboxes {
     messages: Rows<VoiceMessage>,
     shared: Rows<SharedMailbox>,
+    bundles: BundleTable,
 }
 
 impl Mailboxes {
     pub fn of(state: &State) -> Mailboxes {
-        Mailboxes { messages: state.config().messages.clone(), shared: state.config().mailboxes.clone() }
+        Mailboxes {
+            messages: state.config().messages.clone(),
+            shared: state.config().mailboxes.clone(),
+            bundles: state.bundles.all().clone(),
+        }
     }
 
     pub fn is_current(&self, state: &State) -> bool {
-        self.messages.ptr_eq(&state.config().messages) && self.shared.ptr_eq(&state.config().mailboxes)
+        self.messages.ptr_eq(&state.config().messages)
+            && self.shared.ptr_eq(&state.config().mailboxes)
+            && self.bundles.ptr_eq(state.bundles.all())
     }
 
     /// The mailboxes whose messages or members have changed, and their present and former members.
@@ -69,7 +78,13 @@ impl Mailboxes {
                 (old.members != new.members).then(|| row.clone())
             }
         });
-        let mut changed: BTreeSet<(TenantId, String)> = with_messages.chain(with_members).collect();
+        let with_bundles = before.bundles.diff(&self.bundles).filter_map(|item| match item {
+            DiffItem::Add(key, one)
+            | DiffItem::Remove(key, one)
+            | DiffItem::Update { new: (key, one), .. } => Some((key.0, one.kind.mailbox()?.to_owned())),
+        });
+        let mut changed: BTreeSet<(TenantId, String)> =
+            with_messages.chain(with_members).chain(with_bundles).collect();
         for row in changed.clone() {
             for shared in before.shared.get(&row).into_iter().chain(self.shared.get(&row)) {
                 changed.extend(shared.members.iter().map(|member| (row.0, member.clone())));
@@ -92,6 +107,7 @@ mod tests {
         let message = VoiceMessage { extension: mailbox.into(), heard, ..VoiceMessage::default() };
         let shared = SharedMailbox { members: vec![member.into()], ..SharedMailbox::default() };
         Mailboxes {
+            bundles: BundleTable::new(),
             messages: Rows::unit((TenantId(1), "1".to_owned()), Arc::new(message)),
             shared: Rows::unit((TenantId(1), "290".to_owned()), Arc::new(shared)),
         }

@@ -28,7 +28,7 @@ fn send_sms_and_fax(demo: &Demo, mailbox: &str) {
     call(demo, 1, "PUT", "/v1/tenants/globex/appointments/offer", &fax);
 }
 
-fn erase(demo: &Demo, tenant: &str, number: &str) {
+pub(super) fn erase(demo: &Demo, tenant: &str, number: &str) {
     eventually(SOON * 3, "the end of the person's call", || {
         let preview = demo.json(1, &["erase", "--tenant", tenant, "--number", number]);
         (preview["is_in_call"] == false).then_some(())
@@ -46,7 +46,7 @@ fn exported_chat(demo: &Demo) -> Value {
     serde_json::from_slice(&read.stdout).unwrap()
 }
 
-fn latest_erasure(demo: &Demo) -> Option<Value> {
+pub(super) fn latest_erasure(demo: &Demo) -> Option<Value> {
     demo.items(1, "/v1/tenants/acme/erasures").into_iter().next()
 }
 

@@ -8,7 +8,7 @@ use crate::support::demo::Demo;
 use crate::support::{SOON, eventually};
 
 #[track_caller]
-fn tandem(demo: &Demo, arguments: &[&str]) -> String {
+pub(super) fn tandem(demo: &Demo, arguments: &[&str]) -> String {
     let api = format!("TANDEM_API=http://127.0.{}.1:8080", demo.net);
     let (code, out, error) = demo.cli_with_env(&[api, format!("TANDEM_PASSPHRASE={PASSPHRASE}")], arguments);
     assert_eq!(code, 0, "{error}");

@@ -1,9 +1,12 @@
 use std::cell::RefCell;
 
 use tandem_state::ClusterId;
+use tandem_state::bundles::{Bundle, BundleContents, BundleRow, FileRef};
 use tandem_state::config::Object;
+use tandem_state::config::Recording;
 
 use super::*;
+use crate::bundles::frame_of;
 use crate::storage::archive::cleanup::tests::{CDRS, DANA, OTHER, Replica, cdr};
 
 const PASSPHRASE: &str = "open sesame";
@@ -16,6 +19,15 @@ struct Bucket {
 
 fn content(nth: u8) -> Vec<u8> {
     vec![nth; 300]
+}
+
+fn row(nth: u8) -> BundleRow {
+    let recording = Recording { id: nth.to_string(), sound: hash_of(&content(nth)), ..Recording::default() };
+    tandem_state::bundles::BundledAudio::Recording(recording).into()
+}
+
+fn index_of(rows: &[u8]) -> Vec<u8> {
+    rows.iter().flat_map(|nth| frame_of(&row(*nth))).collect()
 }
 
 fn node() -> Replica {
@@ -33,7 +45,9 @@ fn read(backup: &[u8], source: PieceSource<'_>) -> Result<Contents, RestoreError
     loop {
         match parts.next()? {
             BackupPart::Records(_, records) => found.0.extend(records),
-            BackupPart::File(_, bytes, _) => assert!(found.1.insert(bytes)),
+            BackupPart::BundleRow(_, _, bytes)
+            | BackupPart::BundledFile(_, _, bytes, _)
+            | BackupPart::File(_, bytes, _) => assert!(found.1.insert(bytes)),
             BackupPart::End(_) => return Ok(found),
             _ => {}
         }
@@ -43,7 +57,9 @@ fn read(backup: &[u8], source: PieceSource<'_>) -> Result<Contents, RestoreError
 impl Bucket {
     /// Makes a backup, and compares it with a whole one. Returns it, and the numbers of its old and new pieces.
     fn back_up(&mut self, node: &Replica) -> (Vec<u8>, [usize; 2]) {
-        let read_file = |hash| Ok((0..9).map(content).find(|bytes| hash_of(bytes) == hash));
+        let index = |rows: u8| (0..rows).flat_map(|nth| frame_of(&row(nth))).collect();
+        let all = || (0..9).map(content).chain((0..9).map(index)).chain([index_of(&[1, 2, 3, 4, 5])]);
+        let read_file = |file: FileRef| Ok(all().find(|bytes| hash_of(bytes) == file.hash));
         let (archive, state, (keys, unarchived)) = (&node.archive(), &node.state, Default::default());
         let source =
             Source { cluster_id: ClusterId(7), keys, state, archive, unarchived, read_file: &read_file };
@@ -150,4 +166,22 @@ fn a_backup_is_whole_while_the_version_is_held() {
     let mut node = node();
     node.state.common.apply_version = 5;
     assert!(Bucket::default().back_up(&node).0.starts_with(b"TANDEMB1"));
+}
+
+#[test]
+fn a_bundle_that_grows_keeps_its_pieces_and_one_that_loses_a_row_does_not() {
+    let (mut node, mut bucket) = (node(), Bucket::default());
+    let mut with = |rows: &[u8]| {
+        let contents =
+            BundleContents::of(hash_of(&index_of(rows)), &Vec::from_iter(rows.iter().copied().map(row)));
+        node.state
+            .bundles
+            .edit()
+            .all
+            .insert((tandem_state::TenantId(1), 1), Bundle { contents, ..Bundle::default() }.into());
+        bucket.counts(&node)
+    };
+    // Two pieces have the CDRs, and each further one two recordings.
+    assert_eq!([with(&[0, 1, 2]), with(&[0, 1, 2]), with(&[0, 1, 2, 3, 4, 5])], [[0, 3], [3, 0], [3, 2]]);
+    assert_eq!([with(&[0, 1, 2, 3, 4]), with(&[1, 2, 3, 4, 5])], [[4, 0], [2, 2]]);
 }

@@ -6,19 +6,27 @@ use std::io::{Read, Write};
 
 use tandem_encoding::encode;
 use tandem_state::archive::Stream;
+use tandem_state::bundles::{BundleKey, BundleRow, FileRef};
 use tandem_state::config::ObjectStore;
-use tandem_state::object_store::ObjectId;
-use tandem_state::tenant_archive::{ArchiveId, STREAMS, Selection, unfinished};
+use tandem_state::object_store::StoredObject;
+use tandem_state::tenant_archive::{ArchiveId, Row, STREAMS, Selection, unfinished};
 use tandem_state::{FileHash, State, TenantId};
 
 use super::{ArchiveTotals, Content, Part, Sink, TenantArchiveError, damaged, decode, write_file};
 use crate::Cluster;
+use crate::bundles::row_in;
 use crate::recovery::backup::{BackupPart, PartReader, PieceSource, decode_state};
 use crate::storage::archive::record::StoredRecord;
 use crate::storage::files::hash_of;
 
 /// The bytes of rows or records in one part, which becomes one log entry.
 const PART_BYTES: usize = 256 * 1024;
+
+/// The rows of bundles in one part.
+const PART_ROWS: usize = 500;
+
+/// Reads an object of a store.
+type Download<'a> = &'a mut dyn FnMut(&ObjectStore, StoredObject) -> Option<Vec<u8>>;
 
 /// An archive that was written. A later one can leave out its records and files.
 #[derive(Debug, Clone)]
@@ -39,6 +47,8 @@ struct PartWriter<'a, 'b> {
     records: Vec<Vec<u8>>,
     /// The size of `records`.
     bytes: usize,
+    /// The rows of bundles. They follow the check, which does not concern them.
+    rows: Vec<Row>,
     totals: ArchiveTotals,
 }
 
@@ -48,7 +58,8 @@ impl<'a, 'b> PartWriter<'a, 'b> {
         let open = unfinished(state, selection.head.id.tenant);
         let notes = open.iter().map(|one| format!("the unfinished {one} stays behind")).collect();
         let totals = ArchiveTotals { rows: selection.rows.len() as u64, notes, ..ArchiveTotals::default() };
-        let mut writer = PartWriter { state, selection, to, records: Vec::new(), bytes: 0, totals };
+        let mut writer =
+            PartWriter { state, selection, to, records: Vec::new(), bytes: 0, rows: Vec::new(), totals };
         writer.put(Content::Head(writer.selection.head.clone()))?;
         let (mut rows, mut bytes) = (Vec::new(), 0);
         for row in std::mem::take(&mut writer.selection.rows) {
@@ -88,6 +99,39 @@ impl<'a, 'b> PartWriter<'a, 'b> {
         if records.is_empty() { Ok(()) } else { self.put(Content::Records(records)) }
     }
 
+    fn bundled(&mut self, tenant: TenantId, row: BundleRow) -> Result<(), TenantArchiveError> {
+        self.selection.files.extend(row.files());
+        self.rows.extend(Selection::rows_of(tenant, row));
+        if self.rows.len() >= PART_ROWS { self.flush_rows() } else { Ok(()) }
+    }
+
+    fn flush_rows(&mut self) -> Result<(), TenantArchiveError> {
+        let rows = std::mem::take(&mut self.rows);
+        self.totals.rows += rows.len() as u64;
+        if rows.is_empty() { Ok(()) } else { self.put(Content::Rows(rows)) }
+    }
+
+    /// Takes a row of any bundle in a backup. Returns whether the files that follow it in the backup are wanted, or
+    /// `None` if its object store does not supply them.
+    fn bundled_of_backup(
+        &mut self,
+        key: BundleKey,
+        frame: &[u8],
+        download: Download<'_>,
+    ) -> Result<Option<bool>, TenantArchiveError> {
+        let state = self.state;
+        let is_live = state.bundles.get(key).is_some_and(|bundle| bundle.deleted.is_none());
+        let row = (is_live && self.selection.has_tenant(key.0)).then(|| row_in(frame)).transpose()?;
+        let Some(row) = row.filter(|row| !state.is_erased_from(key, row)) else { return Ok(Some(false)) };
+        for file in
+            row.files().map(|hash| row.file_in(key, hash)).filter(|file| state.object_of(*file).is_some())
+        {
+            let Some(bytes) = object(state, file, download) else { return Ok(None) };
+            self.file(file.hash, bytes)?;
+        }
+        self.bundled(key.0, row).map(|()| Some(true))
+    }
+
     fn file(&mut self, hash: FileHash, bytes: Vec<u8>) -> Result<(), TenantArchiveError> {
         if hash_of(&bytes) != hash {
             return Err(damaged("a file in it does not match its hash"));
@@ -98,6 +142,7 @@ impl<'a, 'b> PartWriter<'a, 'b> {
 
     fn finish(mut self) -> Result<Copied, TenantArchiveError> {
         self.flush()?;
+        self.flush_rows()?;
         self.put(Content::End(self.totals.clone()))?;
         let until = STREAMS.map(|stream| self.state.archive.count(stream));
         Ok(Copied {
@@ -157,14 +202,31 @@ impl Cluster {
                 seq += found.len() as u64;
             }
         }
-        for hash in files {
-            let bytes = node.files.read(hash)?.or_else(|| node.read_elsewhere(hash)).ok_or_else(|| {
-                let name = tandem_state::alerts::files::name(&state, hash).unwrap_or_default();
+        let read = |file: FileRef| {
+            node.read_anywhere(file)?.ok_or_else(|| {
+                let hash = file.hash;
+                let name =
+                    tandem_state::alerts::files::name(&state, hash).unwrap_or_else(|| "older audio".into());
                 TenantArchiveError::Unavailable(format!(
                     "no reachable node or object store has file {hash} ({name})"
                 ))
-            })?;
-            writer.file(hash, bytes)?;
+            })
+        };
+        for hash in files {
+            writer.file(hash, read(hash.into())?)?;
+        }
+        let members = Vec::from_iter(writer.selection.head.tenants.iter().map(|one| one.id));
+        for (key, bundle) in members
+            .into_iter()
+            .flat_map(|id| state.bundles.of_tenant(id))
+            .filter(|(_, one)| one.deleted.is_none())
+        {
+            for one in self.audio().of_bundle(&state, key, bundle)? {
+                for hash in one.row.files().filter(is_new) {
+                    writer.file(hash, read(one.file(hash))?)?;
+                }
+                writer.bundled(key.0, one.row)?;
+            }
         }
         metrics::counter!("tandem_tenant_exports_total").increment(1);
         writer.finish()
@@ -177,7 +239,7 @@ pub fn export_tenant_of_backup(
     (backup, pieces): (&mut dyn Read, PieceSource<'_>),
     passphrase: &str,
     tenant: &str,
-    download: &mut dyn FnMut(&ObjectStore, ObjectId) -> Option<Vec<u8>>,
+    download: Download<'_>,
     to: &mut dyn Write,
 ) -> Result<Copied, TenantArchiveError> {
     let mut parts = PartReader::open(backup, passphrase)?.with(pieces);
@@ -202,6 +264,7 @@ pub fn export_tenant_of_backup(
     write_file(to, passphrase, |sink| {
         let (mut wanted, mut file) = (selection.files.clone(), Vec::new());
         let mut writer = PartWriter::start(&state, selection, sink)?;
+        let (mut is_row_wanted, mut missing) = (false, 0);
         loop {
             match part {
                 BackupPart::Records(stream, records) if STREAMS.contains(&stream) => {
@@ -221,6 +284,16 @@ pub fn export_tenant_of_backup(
                         writer.file(hash, std::mem::take(&mut file))?;
                     }
                 }
+                BackupPart::BundleRow(key, _, frame) => {
+                    let taken = writer.bundled_of_backup(key, &frame, download)?;
+                    (is_row_wanted, missing) = (taken == Some(true), missing + u64::from(taken.is_none()));
+                }
+                BackupPart::BundledFile(_, hash, chunk, is_last) if is_row_wanted => {
+                    file.extend(chunk);
+                    if is_last {
+                        writer.file(hash, std::mem::take(&mut file))?;
+                    }
+                }
                 BackupPart::End(_) => break,
                 _ => {}
             }
@@ -229,22 +302,26 @@ pub fn export_tenant_of_backup(
         if !parts.is_at_end()? {
             return Err(damaged("more follows its end"));
         }
-        add_moved_files(&mut writer, &wanted, download)?;
+        add_moved_files(&mut writer, (&wanted, missing), download)?;
         writer.finish()
     })
 }
 
+fn object(state: &State, file: FileRef, download: Download<'_>) -> Option<Vec<u8>> {
+    let (store, object) = state.object_of(file)?;
+    let store = state.object_store(store)?;
+    download(store, object).or_else(|| download(store, state.later_object_of(file.hash)?))
+}
+
 fn add_moved_files(
     writer: &mut PartWriter<'_, '_>,
-    files: &BTreeSet<FileHash>,
-    download: &mut dyn FnMut(&ObjectStore, ObjectId) -> Option<Vec<u8>>,
+    (files, mut missing): (&BTreeSet<FileHash>, u64),
+    download: Download<'_>,
 ) -> Result<(), TenantArchiveError> {
-    let (state, mut missing) = (writer.state, 0_u64);
+    let state = writer.state;
     for hash in files.iter().copied() {
-        let moved =
-            state.object_stores.moved_file(hash).ok_or_else(|| damaged("it lacks a file of the tenant"))?;
-        let store = state.object_store(&moved.store);
-        match store.and_then(|store| download(store, ObjectId { hash, serial: moved.serial })) {
+        state.object_stores.moved_file(hash).ok_or_else(|| damaged("it lacks a file of the tenant"))?;
+        match object(state, hash.into(), download) {
             Some(bytes) => writer.file(hash, bytes)?,
             None => missing += 1,
         }

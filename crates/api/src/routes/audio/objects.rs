@@ -5,9 +5,10 @@ use std::io;
 use axum::body::{Body, Bytes};
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
+use tandem_state::Command;
+use tandem_state::bundles::FileRef;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::config::{ConfigChange, Kind, Object};
-use tandem_state::{Command, FileHash};
 
 use crate::api::Api;
 use crate::change::{Upload, WriteRequest, execute};
@@ -137,12 +138,13 @@ pub(crate) async fn remove(
 }
 
 /// Streams a WAV or PDF file in chunks, so that a slow client holds only one chunk in memory.
-pub(crate) async fn file(api: &Api, hash: FileHash) -> Result<Response, Problem> {
+pub(crate) async fn file(api: &Api, file: impl Into<FileRef>) -> Result<Response, Problem> {
+    let file @ FileRef { hash, .. } = file.into();
     let unreadable = |error: io::Error| {
         tracing::error!(%hash, %error, "cannot read a stored file");
         Problem::internal()
     };
-    let first = api.cluster.file_part(hash, 0).await.map_err(unreadable)?;
+    let first = api.cluster.file_part(file, 0).await.map_err(unreadable)?;
     let (length, first) =
         first.ok_or_else(|| Problem::unavailable("no reachable node or object store has the file"))?;
     let media_type = if is_document(&first) { "application/pdf" } else { "audio/wav" };
@@ -153,7 +155,7 @@ pub(crate) async fn file(api: &Api, hash: FileHash) -> Result<Response, Problem>
             let part = match part {
                 Some(part) => part,
                 None if offset >= length => return Ok(None),
-                None => cluster.file_part(hash, offset).await?.map(|(_, part)| part).unwrap_or_default(),
+                None => cluster.file_part(file, offset).await?.map(|(_, part)| part).unwrap_or_default(),
             };
             if part.is_empty() && offset < length {
                 return Err(io::Error::from(io::ErrorKind::UnexpectedEof));

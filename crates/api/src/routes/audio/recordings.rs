@@ -3,10 +3,10 @@
 use axum::response::Response;
 use serde::{Deserialize, Serialize};
 use tandem_state::Command;
-use tandem_state::config::{Kind, Recording};
+use tandem_state::speech::AudioKind::Recording;
 use utoipa::ToSchema;
 
-use super::objects;
+use super::{objects, stored};
 use crate::change::{JsonRequest, WriteRequest, audit, execute};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
@@ -15,7 +15,7 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::{Shared, calls, resources};
+use crate::routes::{Shared, calls};
 use crate::session::Session;
 use crate::views::RecordingView;
 use crate::warnings::Warned;
@@ -44,12 +44,8 @@ pub(crate) struct RecordingStateBody {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/recordings", tag = "recordings",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<RecordingView>)))]
-pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| {
-        let (id, _) = session.tenant(&tenant)?;
-        resources::list_with(session, id, page, |one: &Recording| RecordingView::of(&session.view, id, one))
-    })
-    .await
+pub(crate) async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    stored::list(&api, list, (&tenant, Recording), RecordingView::of).await
 }
 
 /// Get a recording's details
@@ -57,11 +53,13 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, body = RecordingView)))]
 pub(crate) async fn show(
+    api: Shared,
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<RecordingView>, Problem> {
-    let recording = resources::find::<Recording>(&session, &tenant, &id)?;
-    Ok(session.respond(RecordingView::of(&session.view, session.tenant(&tenant)?.0, recording)))
+    let found = stored::find(&api, &session, Recording, (&tenant, &id)).await?;
+    let view = RecordingView::of(&session.view, session.tenant(&tenant)?.0, &found.row);
+    Ok(session.respond(view.ok_or_else(Problem::internal)?))
 }
 
 /// Download a recording
@@ -76,9 +74,9 @@ pub(crate) async fn audio(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    let audio = resources::find::<Recording>(&session, &tenant, &id)?.sound;
+    let found = stored::find(&api, &session, Recording, (&tenant, &id)).await?;
     audit(&api, &session, format!("listen to recording {tenant}/{id}")).await?;
-    objects::file(&api, audio).await
+    objects::file(&api, found.sound()).await
 }
 
 /// Delete a recording
@@ -89,10 +87,10 @@ pub(crate) async fn audio(
     responses((status = 204, description = "The recording is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
-    Path(path): Path<(String, String)>,
+    Path((tenant, id)): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    resources::remove(&api, Kind::Recording, path, order).await
+    stored::remove(&api, order, Recording, (&tenant, &id)).await
 }
 
 /// Start or pause call recording

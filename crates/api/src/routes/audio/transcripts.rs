@@ -2,11 +2,9 @@
 
 use axum::http::StatusCode;
 use tandem_integrations::speech::{plain_text, read_segments};
-use tandem_state::IntegrationAction;
-use tandem_state::Party;
-use tandem_state::config::{Recording, VoicemailMessage};
-use tandem_state::speech::{AudioKey, AudioKind, SpeechAction};
+use tandem_state::speech::AudioKind;
 
+use super::stored::{self, Place};
 use crate::api::Api;
 use crate::change::{WriteRequest, audit, execute};
 use crate::freshness::ReadConsistency;
@@ -36,9 +34,7 @@ async fn of_message(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<TranscriptView>, Problem> {
-    resources::find::<VoicemailMessage>(&session, &tenant, &id)?;
-    let key = AudioKey::new(session.tenant(&tenant)?.0, AudioKind::Voicemail, &id);
-    Ok(session.respond(read(&api, &session, &key, &[]).await?))
+    Ok(session.respond(read(&api, &session, AudioKind::Voicemail, (&tenant, &id)).await?))
 }
 
 /// Transcribe a voicemail message
@@ -51,11 +47,7 @@ async fn transcribe_message(
     Path((tenant, id)): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<JsonResponse<TranscriptSummaryView>, Problem> {
-    if resources::find::<VoicemailMessage>(&order.session, &tenant, &id)?.pages > 0 {
-        return Err(Problem::conflict("a fax cannot be transcribed"));
-    }
-    let key = AudioKey::new(order.session.tenant(&tenant)?.0, AudioKind::Voicemail, &id);
-    request(&api, order, key).await
+    request(&api, order, AudioKind::Voicemail, (&tenant, &id)).await
 }
 
 /// Get a recording's transcript
@@ -70,9 +62,7 @@ async fn of_recording(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<TranscriptView>, Problem> {
-    let recording = resources::find::<Recording>(&session, &tenant, &id)?;
-    let key = AudioKey::new(session.tenant(&tenant)?.0, AudioKind::Recording, &id);
-    let transcript = read(&api, &session, &key, &recording.parties).await?;
+    let transcript = read(&api, &session, AudioKind::Recording, (&tenant, &id)).await?;
     audit(&api, &session, format!("read the transcript of recording {tenant}/{id}")).await?;
     Ok(session.respond(transcript))
 }
@@ -87,42 +77,53 @@ async fn transcribe_recording(
     Path((tenant, id)): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<JsonResponse<TranscriptSummaryView>, Problem> {
-    resources::find::<Recording>(&order.session, &tenant, &id)?;
-    let key = AudioKey::new(order.session.tenant(&tenant)?.0, AudioKind::Recording, &id);
-    request(&api, order, key).await
+    request(&api, order, AudioKind::Recording, (&tenant, &id)).await
 }
 
 async fn read(
     api: &Api,
     session: &Session,
-    key: &AudioKey,
-    parties: &[Party],
+    kind: AudioKind,
+    place: Place<'_>,
 ) -> Result<TranscriptView, Problem> {
-    let transcript = session.view.speech.transcripts().get(key).filter(|one| one.error.is_empty());
+    let found = stored::find(api, session, kind, place).await?;
+    let transcript = found.row.transcript.as_ref().filter(|one| one.error.is_empty());
     let transcript = transcript.ok_or_else(|| Problem::not_found("the audio has no transcript"))?;
-    let segments = read_segments(&api.cluster, transcript)
+    let segments = read_segments(&api.cluster, transcript.file.map(|hash| found.file(hash)))
         .await
         .map_err(|error| Problem::unavailable(error.to_string()))?;
     let text = if segments.is_empty() { transcript.text.clone() } else { plain_text(&segments) };
-    Ok(TranscriptView::of(key.kind, text, segments, parties))
+    Ok(TranscriptView::of(kind, text, segments, found.row.recording().map_or(&[], |one| &one.parties)))
 }
 
 async fn request(
     api: &Api,
     WriteRequest { session, key }: WriteRequest,
-    audio: AudioKey,
+    kind: AudioKind,
+    place: Place<'_>,
 ) -> Result<JsonResponse<TranscriptSummaryView>, Problem> {
-    let (position, body) = match TranscriptSummaryView::of(&session.view, &audio) {
-        Some(known) if known.status == TranscriptStatus::Done => (session.view.position, known),
-        _ if !session.view.speech_of(audio.tenant).is_some_and(|(_, service)| service.transcribes()) => {
-            return Err(Problem::conflict(
-                "the tenant has no speech service that transcribes; select one first",
-            ));
+    let key = &key;
+    let attempt = |session: Session| async move {
+        let (found, tenant) = (stored::find(api, &session, kind, place).await?, session.tenant(place.0)?.0);
+        if found.row.message().is_some_and(|message| message.pages > 0) {
+            return Err(Problem::conflict("a fax cannot be transcribed"));
         }
-        _ => {
-            let command = IntegrationAction::Speech(SpeechAction::Transcribe(audio)).into();
-            (execute(api, &session, key, command).await?.position, TranscriptSummaryView::pending())
-        }
+        let (position, body) = match TranscriptSummaryView::of(&session.view, tenant, &found.row) {
+            Some(known) if known.status == TranscriptStatus::Done => (session.view.position, known),
+            _ if !session.view.speech_of(tenant).is_some_and(|(_, service)| service.transcribes()) => {
+                return Err(Problem::conflict(
+                    "the tenant has no speech service that transcribes; select one first",
+                ));
+            }
+            _ => {
+                let command = stored::transcription(api, &session.view, tenant, &found).await?;
+                (
+                    execute(api, &session, key.clone(), command).await?.position,
+                    TranscriptSummaryView::pending(),
+                )
+            }
+        };
+        Ok(JsonResponse::new(StatusCode::ACCEPTED, position, body))
     };
-    Ok(JsonResponse::new(StatusCode::ACCEPTED, position, body))
+    resources::until_settled(api, session, attempt).await
 }

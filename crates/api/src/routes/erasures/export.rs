@@ -1,18 +1,19 @@
 //! Streams one person's data as a ZIP file.
 
+use std::collections::BTreeMap;
 use std::io::{self, BufWriter, Write};
 
 use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
-use tandem_cluster::Cluster;
+use tandem_cluster::{Cluster, FoundAudio};
 use tandem_state::archive::{ArchivePayload, Stream};
+use tandem_state::bundles::{BundleRow, BundledAudio, FileRef};
 use tandem_state::config::Extension;
 use tandem_state::messaging::chat::{ChatMessage, ChatRecord};
 use tandem_state::privacy::{Holdings, Person};
-use tandem_state::speech::{AudioKey, AudioKind, Transcript};
-use tandem_state::{ClusterTime, FileHash, State};
+use tandem_state::{ClusterTime, State};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
 use zip::ZipWriter;
@@ -88,34 +89,51 @@ struct Export<'a> {
 
 impl Export<'_> {
     fn write(&mut self, has_audit: bool) -> io::Result<()> {
-        let (view, tenant) = (self.view, self.person.tenant);
+        let view = self.view;
         let mut held = view.holdings(&self.person);
         let deleted = view.trash.add_holdings(&self.person, &mut held);
-        let in_trash = view.trash.transcripts_of(&self.person);
-        self.add("person.json", format!("{:#}\n", summary(view, &self.person, &held, &deleted)).as_bytes())?;
+        let audio = self.audio(&held)?;
+        let summary = summary(view, &self.person, (&held, &audio), &deleted);
+        self.add("person.json", format!("{summary:#}\n").as_bytes())?;
         let streams = [("cdrs", Stream::Cdrs), ("events", Stream::Events), ("chat", Stream::Chat)];
         for (name, stream) in streams.into_iter().chain(has_audit.then_some(("audit", Stream::Audit))) {
             self.add_records(name, stream)?;
         }
-        for message in &held.messages {
-            let (folder, kind) = if message.pages > 0 { ("faxes", "pdf") } else { ("voicemail", "wav") };
-            self.add_file(&format!("{folder}/{}.{kind}", message.id), message.sound)?;
-            let key = AudioKey::new(tenant, AudioKind::Voicemail, &message.id);
-            self.add_transcript(folder, &key, in_trash.get(&key).copied())?;
+        for one in &audio {
+            let (folder, kind) = match one.row.message() {
+                None => ("recordings", "wav"),
+                Some(message) if message.pages > 0 => ("faxes", "pdf"),
+                Some(_) => ("voicemail", "wav"),
+            };
+            let name = format!("{folder}/{}", one.row.id());
+            self.add_file(&format!("{name}.{kind}"), one.sound())?;
+            self.add_transcript(&name, one)?;
         }
         // The trash can hold earlier versions of a greeting.
         for (nth, file) in held.greetings.iter().enumerate() {
             self.add_file(&format!("greetings/{}-{nth}.wav", file.name.replace(':', "-")), file.hash)?;
         }
-        for recording in &held.recordings {
-            self.add_file(&format!("recordings/{}.wav", recording.id), recording.sound)?;
-            self.add_transcript(
-                "recordings",
-                &AudioKey::new(tenant, AudioKind::Recording, &recording.id),
-                None,
-            )?;
-        }
         Ok(())
+    }
+
+    /// The person's messages and recordings: in bundles, in the state and in the trash.
+    fn audio(&self, held: &Holdings<'_>) -> io::Result<Vec<FoundAudio>> {
+        let (view, tenant, reader) = (self.view, self.person.tenant, self.cluster.audio());
+        let (mut found, in_trash) = (BTreeMap::new(), view.trash.transcripts_of(&self.person));
+        for (key, bundle) in view.bundles.of_tenant(tenant) {
+            let own =
+                reader.of_bundle(view, key, bundle)?.into_iter().filter(|one| one.row.names(&self.person));
+            found.extend(own.map(|one| (one.row.key(tenant), one)));
+        }
+        let messages = held.messages.iter().map(|one| BundledAudio::Message((*one).clone()));
+        for audio in messages.chain(held.recordings.iter().map(|one| BundledAudio::Recording((*one).clone())))
+        {
+            let row = BundleRow::from(audio);
+            let key = row.key(tenant);
+            let transcript = view.speech.transcripts().get(&key).or(in_trash.get(&key).copied()).cloned();
+            found.insert(key, FoundAudio { row: BundleRow { transcript, ..row }, bundle: None });
+        }
+        Ok(found.into_values().collect())
     }
 
     fn add(&mut self, name: &str, bytes: &[u8]) -> io::Result<()> {
@@ -131,26 +149,21 @@ impl Export<'_> {
         self.zip.write_all(bytes)
     }
 
-    fn add_file(&mut self, name: &str, hash: FileHash) -> io::Result<()> {
-        let bytes = Handle::current().block_on(self.cluster.file(hash))?;
+    fn add_file(&mut self, name: &str, file: impl Into<FileRef>) -> io::Result<()> {
+        let file @ FileRef { hash, .. } = file.into();
+        let bytes = Handle::current().block_on(self.cluster.file(file))?;
         self.add(
             name,
             &bytes.ok_or_else(|| io::Error::other(format!("no reachable node has the file {hash}")))?,
         )
     }
 
-    fn add_transcript(
-        &mut self,
-        folder: &str,
-        key: &AudioKey,
-        deleted: Option<&Transcript>,
-    ) -> io::Result<()> {
-        let view = self.view;
-        let Some(transcript) = view.speech.transcripts().get(key).or(deleted) else { return Ok(()) };
+    fn add_transcript(&mut self, name: &str, audio: &FoundAudio) -> io::Result<()> {
+        let Some(transcript) = &audio.row.transcript else { return Ok(()) };
         match transcript.file {
-            Some(hash) => self.add_file(&format!("{folder}/{}.json", key.id), hash),
+            Some(hash) => self.add_file(&format!("{name}.json"), audio.file(hash)),
             None if transcript.text.is_empty() => Ok(()),
-            None => self.add(&format!("{folder}/{}.txt", key.id), transcript.text.as_bytes()),
+            None => self.add(&format!("{name}.txt"), transcript.text.as_bytes()),
         }
     }
 
@@ -182,7 +195,12 @@ pub(crate) fn zip_time(time: ClusterTime) -> Option<zip::DateTime> {
 }
 
 /// The extension's secrets are left out.
-fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Extension]) -> Value {
+fn summary(
+    view: &State,
+    person: &Person,
+    (held, audio): (&Holdings<'_>, &[FoundAudio]),
+    deleted: &[&Extension],
+) -> Value {
     let settings = |own: &Extension| {
         json!({"number": own.number, "name": own.name, "email": own.email, "mobile": own.mobile,
             "teams_number": own.teams_number, "forward": own.forward, "speed_dials": own.speed_dials,
@@ -192,8 +210,10 @@ fn summary(view: &State, person: &Person, held: &Holdings<'_>, deleted: &[&Exten
         (held.extension.map(settings), Value::from_iter(deleted.iter().copied().map(settings)));
     let users =
         held.users.iter().map(|user| json!({"email": user.email, "name": user.name, "role": user.role}));
-    let messages = held.messages.iter().map(|one| json!(VoicemailView::of(view, person.tenant, one)));
-    let recordings = held.recordings.iter().map(|one| json!(RecordingView::of(view, person.tenant, one)));
+    let messages =
+        audio.iter().filter_map(|one| VoicemailView::of(view, person.tenant, &one.row)).map(|one| json!(one));
+    let recordings =
+        audio.iter().filter_map(|one| RecordingView::of(view, person.tenant, &one.row)).map(|one| json!(one));
     json!({
         "tenant": person.tenant_name, "number": person.number(), "exported": rfc3339(view.time),
         "extension": extension, "users": Value::from_iter(users), "contacts": held.contacts,

@@ -1,11 +1,13 @@
 //! Counts what an erasure would remove.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use serde_json::Value;
+use tandem_cluster::AudioReader;
 use tandem_cluster::archive::{Archive, ArchiveError};
 use tandem_state::State;
 use tandem_state::archive::Stream;
+use tandem_state::bundles::BundleKind;
 use tandem_state::config::{
     Callflow, Device, Extension, KeyProfile, Number, ResourceTable, RingGroup, SharedMailbox, Tenant,
 };
@@ -17,6 +19,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::audio::stored;
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::erasure::PersonalDataView;
@@ -44,9 +47,10 @@ pub(super) async fn show(
     let person = person(&session, &tenant, &query.number)?;
     let (archive, view, permit) =
         (api.cluster.archive(), session.view.clone(), scan_permit(&api, &session).await?);
+    let reader = api.cluster.audio();
     let count = move || {
         let _permit = permit;
-        with_records(of_state(&view, &person), &archive, &person)
+        with_bundles(with_records(of_state(&view, &person), &archive, &person)?, &reader, &view, &person)
     };
     Ok(session.respond(blocking(count).await??))
 }
@@ -97,6 +101,28 @@ fn naming<T: ResourceTable>(view: &State, person: &Person) -> Vec<String> {
     let has_number =
         |one: &&T| serde_json::to_value(one).is_ok_and(|all: Value| person.is_in(&all.to_string()));
     all.filter(has_number).map(|one| format!("{} {}", T::NOUN, one.key())).collect()
+}
+
+fn with_bundles(
+    mut data: PersonalDataView,
+    reader: &AudioReader,
+    view: &State,
+    person: &Person,
+) -> Result<PersonalDataView, Problem> {
+    let began = Instant::now();
+    for (key, bundle) in view.bundles.of_tenant(person.tenant) {
+        if began.elapsed() > BUDGET {
+            return Ok(PersonalDataView { is_complete: false, ..data });
+        }
+        let all = reader.of_bundle(view, key, bundle).map_err(stored::unreadable)?;
+        let count = match bundle.kind {
+            BundleKind::Recordings => &mut data.recordings,
+            BundleKind::Voicemail(_) => &mut data.voicemail,
+            BundleKind::Faxes(_) => &mut data.faxes,
+        };
+        *count += all.iter().filter(|one| one.row.names(person)).count() as u64;
+    }
+    Ok(data)
 }
 
 fn with_records(

@@ -2,12 +2,13 @@
 
 use axum::response::Response;
 use serde::Deserialize;
-use tandem_state::Command;
-use tandem_state::config::{ConfigChange, Kind, VoicemailMessage};
+use tandem_state::bundles::{BundleRow, BundledAudio};
+use tandem_state::config::{ConfigChange, VoicemailMessage};
 use tandem_state::shares::has_mailbox_room;
+use tandem_state::speech::AudioKind::Voicemail;
 use utoipa::ToSchema;
 
-use crate::change::{JsonRequest, WriteRequest, execute};
+use crate::change::{JsonRequest, WriteRequest};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
@@ -15,7 +16,7 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::audio::objects;
+use crate::routes::audio::{objects, stored};
 use crate::routes::{Shared, resources};
 use crate::session::Session;
 use crate::views::VoicemailView;
@@ -59,14 +60,12 @@ pub(crate) struct MessageForward {
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/messages", tag = "messages",
     params(("tenant" = String, Path), PageQuery, ReadConsistency),
         responses((status = 200, body = List<VoicemailView>)))]
-pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| {
-        let (id, _) = session.tenant(&tenant)?;
-        resources::list_with(session, id, page, |one: &VoicemailMessage| {
-            VoicemailView::of(&session.view, id, one)
-        })
-    })
-    .await
+pub(crate) async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    stored::list(&api, list, (&tenant, Voicemail), VoicemailView::of).await
+}
+
+fn view_of(session: &Session, tenant: &str, row: &BundleRow) -> Result<VoicemailView, Problem> {
+    VoicemailView::of(&session.view, session.tenant(tenant)?.0, row).ok_or_else(Problem::internal)
 }
 
 /// Get a voicemail message's details
@@ -74,11 +73,12 @@ pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
     params(("tenant" = String, Path), ("id" = String, Path), ReadConsistency),
     responses((status = 200, body = VoicemailView)))]
 pub(crate) async fn show(
+    api: Shared,
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<JsonResponse<VoicemailView>, Problem> {
-    let message = resources::find::<VoicemailMessage>(&session, &tenant, &id)?;
-    Ok(session.respond(VoicemailView::of(&session.view, session.tenant(&tenant)?.0, message)))
+    let found = stored::find(&api, &session, Voicemail, (&tenant, &id)).await?;
+    Ok(session.respond(view_of(&session, &tenant, &found.row)?))
 }
 
 /// Download a voicemail message
@@ -92,7 +92,7 @@ pub(crate) async fn audio(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    objects::file(&api, resources::find::<VoicemailMessage>(&session, &tenant, &id)?.sound).await
+    objects::file(&api, stored::find(&api, &session, Voicemail, (&tenant, &id)).await?.sound()).await
 }
 
 /// Mark a voicemail message as heard
@@ -104,15 +104,26 @@ pub(crate) async fn put(
     Path((tenant, id)): Path<(String, String)>,
     JsonRequest { session, key, body }: JsonRequest<VoicemailUpdate>,
 ) -> Result<JsonResponse<VoicemailView>, Problem> {
-    let message = resources::find::<VoicemailMessage>(&session, &tenant, &id)?.clone();
-    if body.heard != Some(true) {
-        return Err(Problem::invalid("heard", "heard must be true"));
-    }
-    let message = VoicemailMessage { heard: true, ..message };
-    let view = VoicemailView::of(&session.view, session.tenant(&tenant)?.0, &message);
-    let changes = vec![ConfigChange::put(tenant, message)];
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, view))
+    let (api, tenant, id, key, is_heard) =
+        (&api, tenant.as_str(), id.as_str(), &key, body.heard == Some(true));
+    let attempt = |session: Session| async move {
+        let found = stored::find(api, &session, Voicemail, (tenant, id)).await?;
+        if !is_heard {
+            return Err(Problem::invalid("heard", "heard must be true"));
+        }
+        let message =
+            VoicemailMessage { heard: true, ..found.row.message().ok_or_else(Problem::internal)?.clone() };
+        let heard = BundleRow { audio: BundledAudio::Message(message.clone()), ..found.row.clone() };
+        let position = match found.bundle.is_some() && heard == found.row {
+            true => session.view.position,
+            false => {
+                stored::change(api, (&session, key.clone()), &found, vec![ConfigChange::put(tenant, message)])
+                    .await?
+            }
+        };
+        Ok(JsonResponse::ok(position, view_of(&session, tenant, &heard)?))
+    };
+    resources::until_settled(api, session, attempt).await
 }
 
 /// Forward a voicemail message
@@ -126,8 +137,9 @@ pub(crate) async fn forward(
     Path((tenant, id)): Path<(String, String)>,
     JsonRequest { session, key, body }: JsonRequest<MessageForward>,
 ) -> Result<JsonResponse<VoicemailView>, Problem> {
-    let message = resources::find::<VoicemailMessage>(&session, &tenant, &id)?;
-    let (tenant, _) = session.tenant(&tenant)?;
+    let found = stored::find(&api, &session, Voicemail, (&tenant, &id)).await?;
+    let (message, name, tenant) =
+        (found.row.message().ok_or_else(Problem::internal)?, &tenant, session.tenant(&tenant)?.0);
     if body.to == message.extension || session.view.mailbox(tenant, &body.to).is_none() {
         return Err(Problem::invalid("to", "give the number of another extension or shared mailbox"));
     }
@@ -135,10 +147,9 @@ pub(crate) async fn forward(
         return Err(Problem::conflict("the tenant has no room for more voicemail; delete some messages"));
     }
     let copy = message.copy_for(&body.to);
-    let view = VoicemailView::of(&session.view, tenant, &copy);
+    let view = view_of(&session, name, &BundledAudio::Message(copy.clone()).into())?;
     let changes = session.view.message_delivery(tenant, copy);
-    let done = execute(&api, &session, key, Command::Configure { changes }).await?;
-    Ok(JsonResponse::ok(done.position, view))
+    Ok(JsonResponse::ok(stored::change(&api, (&session, key), &found, changes).await?, view))
 }
 
 /// Delete a voicemail message
@@ -149,8 +160,8 @@ pub(crate) async fn forward(
     responses((status = 204, description = "The message is deleted")))]
 pub(crate) async fn remove(
     api: Shared,
-    Path(path): Path<(String, String)>,
+    Path((tenant, id)): Path<(String, String)>,
     order: WriteRequest,
 ) -> Result<Warned<NoContent>, Problem> {
-    resources::remove(&api, Kind::VoicemailMessage, path, order).await
+    stored::remove(&api, order, Voicemail, (&tenant, &id)).await
 }

@@ -9,10 +9,10 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use tandem_billing::cdr::csv::{COLUMNS, column};
 use tandem_billing::csv;
-use tandem_cluster::Cluster;
 use tandem_cluster::archive::ArchiveError;
+use tandem_cluster::{AudioQuery, Cluster, FoundAudio};
 use tandem_state::billing::money::Money;
-use tandem_state::config::VoicemailMessage;
+use tandem_state::speech::AudioKind;
 use tandem_state::{CallId, Cdr, ClusterTime, State, TenantId};
 use tokio::runtime::Handle;
 use tokio::sync::mpsc;
@@ -89,18 +89,23 @@ impl Returns<'_> {
     fn write(&mut self) -> io::Result<()> {
         let (view, tenant, since) = (self.view, self.tenant, self.since);
         // An imported message has no call, and the old system has it already.
-        let is_new = |one: &&VoicemailMessage| one.call != CallId(0) && one.time >= since;
-        let messages: Vec<&VoicemailMessage> =
-            view.all_of::<VoicemailMessage>(tenant).filter(is_new).collect();
-        let lines =
-            messages.iter().map(|one| line(&json!(VoicemailView::of(view, tenant, one)), &MESSAGE_COLUMNS));
+        let query = AudioQuery {
+            period: since..ClusterTime(u64::MAX),
+            ..AudioQuery::all_of(tenant, AudioKind::Voicemail)
+        };
+        let mut messages: Vec<FoundAudio> =
+            self.cluster.audio().list(view, &query).collect::<io::Result<_>>()?;
+        messages.retain(|one| one.row.message().is_some_and(|message| message.call != CallId(0)));
+        let lines = messages
+            .iter()
+            .map(|one| line(&json!(VoicemailView::of(view, tenant, &one.row)), &MESSAGE_COLUMNS));
         self.add(
             "messages.csv",
             view.time,
             (csv::header(&MESSAGE_COLUMNS) + &lines.collect::<String>()).as_bytes(),
         )?;
-        for one in &messages {
-            let bytes = Handle::current().block_on(self.cluster.file(one.sound))?;
+        for (sound, one) in messages.iter().filter_map(|one| Some((one.sound(), one.row.message()?))) {
+            let bytes = Handle::current().block_on(self.cluster.file(sound))?;
             let bytes =
                 bytes.ok_or_else(|| io::Error::other(format!("no reachable node has message {}", one.id)))?;
             let kind = if one.pages > 0 { "pdf" } else { "wav" };

@@ -8,7 +8,10 @@ use serde::Deserialize;
 use tandem_cluster::archive::{
     ArchiveError, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text, plain_number,
 };
+use tandem_cluster::{AudioQuery, AudioReader};
+use tandem_state::bundles::BundleRow;
 use tandem_state::config::Recording;
+use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
 use utoipa::IntoParams;
 
@@ -21,6 +24,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::audio::stored;
 use crate::routes::{Shared, blocking, resources};
 use crate::session::Session;
 use crate::views::reporting::interaction::Visible;
@@ -225,11 +229,12 @@ pub(crate) async fn show(
 ) -> Result<JsonResponse<InteractionDetailView>, Problem> {
     let (tenant, _) = session.tenant(&tenant)?;
     let id = id.parse::<InteractionId>().map_err(|_| unknown())?;
-    blocking(move || detail(&api, &session, tenant, id).map(|view| session.respond(view))).await?
+    let reader = api.cluster.audio();
+    blocking(move || detail((&api, &reader), &session, tenant, id).map(|view| session.respond(view))).await?
 }
 
 fn detail(
-    api: &Api,
+    (api, reader_of_recordings): (&Api, &AudioReader),
     session: &Session,
     tenant: TenantId,
     id: InteractionId,
@@ -250,17 +255,37 @@ fn detail(
         timeline: timeline(visible, session.is_operator()),
         timeline_truncated: summaries.any(|summary| summary.timeline.is_truncated()),
         cdrs: visible.cdrs().map(|cdr| cdr_view(api, session, cdr.clone())).collect(),
-        recordings: recordings(session, tenant, &call),
+        recordings: recordings(reader_of_recordings, session, tenant, &call)?,
     })
 }
 
 /// A consultation is recorded before a transfer gives it the call's interaction, so its files are found by their call.
-fn recordings(session: &Session, tenant: TenantId, call: &Interaction) -> Vec<RecordingView> {
+fn recordings(
+    reader: &AudioReader,
+    session: &Session,
+    tenant: TenantId,
+    call: &Interaction,
+) -> Result<Vec<RecordingView>, Problem> {
+    /// A recording of a conference can begin before the call, and cluster time can step.
+    const MARGIN_MS: i64 = 86_400_000;
     let is_own =
-        |one: &&Recording| one.interaction == call.id || call.cdrs.iter().any(|cdr| cdr.call == one.call);
-    let own = session.view.all_of::<Recording>(tenant).filter(is_own);
-    let visible = own.filter(|one| resources::is_visible(session, *one));
-    visible.map(|one| RecordingView::of(&session.view, tenant, one)).collect()
+        |one: &Recording| one.interaction == call.id || call.cdrs.iter().any(|cdr| cdr.call == one.call);
+    let period = call.start.shifted(-MARGIN_MS)..call.end.shifted(MARGIN_MS);
+    let (query, mut found) =
+        (AudioQuery { period, ..AudioQuery::all_of(tenant, AudioKind::Recording) }, Vec::new());
+    for one in
+        reader.list(&session.view, &query).filter(|one| !one.as_ref().is_ok_and(|one| one.bundle.is_none()))
+    {
+        found.extend(
+            Some(one.map_err(stored::unreadable)?.row).filter(|row| row.recording().is_some_and(is_own)),
+        );
+    }
+    let in_state = session.view.all_of::<Recording>(tenant).filter(|one| is_own(one));
+    let key = |one: &Recording| AudioKey::new(tenant, AudioKind::Recording, &one.id);
+    found.extend(in_state.filter_map(|one| BundleRow::of(&session.view, &key(one))));
+    found.sort_by(|one, other| one.id().cmp(other.id()));
+    let visible = found.iter().filter(|row| resources::is_visible(session, row.resource()));
+    Ok(visible.filter_map(|row| RecordingView::of(&session.view, tenant, row)).collect())
 }
 
 fn unknown() -> Problem {

@@ -24,7 +24,7 @@ use crate::session::Session;
 use crate::warnings::{Warned, configure_if};
 
 /// Makes attempts at a write until one is not overtaken. Each lost round means that another write has succeeded.
-pub(super) async fn until_settled<R, F: Future<Output = Result<R, Problem>>>(
+pub(crate) async fn until_settled<R, F: Future<Output = Result<R, Problem>>>(
     api: &Api,
     mut session: Session,
     attempt: impl Fn(Session) -> F,

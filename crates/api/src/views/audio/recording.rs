@@ -1,8 +1,7 @@
 //! JSON types for call recordings.
 
 use serde::{Deserialize, Serialize};
-use tandem_state::config::Recording;
-use tandem_state::speech::{AudioKey, AudioKind};
+use tandem_state::bundles::BundleRow;
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
@@ -44,13 +43,15 @@ pub struct RecordedLegView {
 }
 
 impl RecordingView {
-    pub(crate) fn of(state: &State, tenant: TenantId, recording: &Recording) -> RecordingView {
+    /// `None` for a message.
+    pub(crate) fn of(state: &State, tenant: TenantId, row: &BundleRow) -> Option<RecordingView> {
+        let recording = row.recording()?;
         let legs = recording.parties.iter().zip(["left", "right"]).map(|(party, channel)| RecordedLegView {
             channel: channel.to_owned(),
             number: party.number.clone(),
             name: party.name.clone(),
         });
-        RecordingView {
+        Some(RecordingView {
             id: recording.id.clone(),
             call: recording.call.to_string(),
             interaction: recording.interaction.to_string(),
@@ -58,10 +59,7 @@ impl RecordingView {
             duration_s: recording.seconds,
             legs: legs.collect(),
             queue: recording.queue.clone(),
-            transcript: TranscriptSummaryView::of(
-                state,
-                &AudioKey::new(tenant, AudioKind::Recording, &recording.id),
-            ),
-        }
+            transcript: TranscriptSummaryView::of(state, tenant, row),
+        })
     }
 }

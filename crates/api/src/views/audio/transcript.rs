@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_integrations::speech::Segment;
-use tandem_state::speech::{AudioKey, AudioKind};
-use tandem_state::{Party, State};
+use tandem_state::bundles::BundleRow;
+use tandem_state::speech::AudioKind;
+use tandem_state::{Party, State, TenantId};
 use utoipa::ToSchema;
 
 /// The state of a transcript.
@@ -61,17 +62,15 @@ pub struct TranscriptTurnView {
 }
 
 impl TranscriptSummaryView {
-    pub(crate) fn of(state: &State, key: &AudioKey) -> Option<TranscriptSummaryView> {
-        let known = state.speech.transcripts().get(key);
+    pub(crate) fn of(state: &State, tenant: TenantId, row: &BundleRow) -> Option<TranscriptSummaryView> {
+        let (key, known) = (&row.key(tenant), row.transcript.as_ref());
+        let is_audio = row.message().is_none_or(|message| message.pages == 0);
         let status = match known {
             Some(known) if known.error.is_empty() => TranscriptStatus::Done,
             Some(_) => TranscriptStatus::Failed,
             None if state.outbox.transcript_status(key).is_some() => TranscriptStatus::Pending,
             None => {
-                state
-                    .speech_of(key.tenant)
-                    .filter(|(_, service)| service.transcribes())
-                    .and(state.audio_of(key))?;
+                state.speech_of(key.tenant).filter(|(_, service)| service.transcribes() && is_audio)?;
                 TranscriptStatus::NotRequested
             }
         };

@@ -2,8 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use tandem_callflow::GreetingKind;
-use tandem_state::config::VoicemailMessage;
-use tandem_state::speech::{AudioKey, AudioKind};
+use tandem_state::bundles::BundleRow;
 use tandem_state::{State, TenantId};
 use utoipa::ToSchema;
 
@@ -43,8 +42,10 @@ pub struct VoicemailView {
 }
 
 impl VoicemailView {
-    pub(crate) fn of(state: &State, tenant: TenantId, message: &VoicemailMessage) -> VoicemailView {
-        VoicemailView {
+    /// `None` for a recording.
+    pub(crate) fn of(state: &State, tenant: TenantId, row: &BundleRow) -> Option<VoicemailView> {
+        let message = row.message()?;
+        Some(VoicemailView {
             id: message.id.clone(),
             extension: message.extension.clone(),
             readers: state
@@ -59,11 +60,8 @@ impl VoicemailView {
             gaps: message.gaps,
             pages: message.pages,
             call: message.call.to_string(),
-            transcript: TranscriptSummaryView::of(
-                state,
-                &AudioKey::new(tenant, AudioKind::Voicemail, &message.id),
-            ),
-        }
+            transcript: TranscriptSummaryView::of(state, tenant, row),
+        })
     }
 }
 

@@ -98,9 +98,7 @@ pub(super) fn pidf(domain: &str, number: &str, is_available: bool, is_on_call: b
 /// subscription has not expired yet sees none.
 pub(crate) fn messages(state: &State, tenant: TenantId, domain: &str, by: &str, mailbox: &str) -> String {
     let may_read = state.reads_mailbox(tenant, by, mailbox);
-    let messages = if may_read { voicemail::messages_of(state, tenant, mailbox) } else { Vec::new() };
-    let old = messages.iter().filter(|message| message.heard).count();
-    let new = messages.len() - old;
+    let (new, old) = if may_read { voicemail::counts(state, tenant, mailbox) } else { (0, 0) };
     let waiting = if new > 0 { "yes" } else { "no" };
     format!(
         "Messages-Waiting: {waiting}\r\nMessage-Account: sip:{mailbox}@{domain}\r\nVoice-Message: {new}/{old}\r\n"
