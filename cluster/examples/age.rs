@@ -2,8 +2,9 @@
 //!
 //! `cargo run --release -p tandem-cluster --example age DIRECTORY MONTHS [CALLS_PER_MONTH] [TENANTS]`
 //!
-//! One node gets a history of free calls through the Raft log. It has no recordings, voicemail or invoices. The history
-//! stays in `DIRECTORY`. Each measurement takes a new process, resets the history, and adds one day.
+//! One node gets a history of free calls through the Raft log. Every second call leaves a recording, and every
+//! twentieth a message, each with tiny audio. There are no invoices. The history stays in `DIRECTORY`. Each measurement
+//! takes a new process, resets the history, and adds one day.
 
 mod support;
 
@@ -17,7 +18,8 @@ use support::{Failed, bytes_in, memory_kb, start};
 use tandem_cluster::archive::{CdrFilter, CdrQuery};
 use tandem_cluster::{Cluster, PieceName, Pieces, set_wall_clock_offset};
 use tandem_state::archive::Stream;
-use tandem_state::config::{ConfigChange, Retention};
+use tandem_state::bundles::{BundleRow, plan};
+use tandem_state::config::{ConfigChange, Recording, Retention, VoicemailMessage};
 use tandem_state::privacy::PrivacyAction;
 use tandem_state::{Attempt, CallChange, CallEpoch, CallId, Command, NewCall, Principal, Role, TenantId};
 
@@ -48,7 +50,7 @@ async fn main() -> Result<(), Failed> {
         tenants: number(3, 10_000)?.try_into()?,
     };
     let folder = PathBuf::from(args.first().ok_or("name a directory")?);
-    let folder = folder.join(format!("{}-{}-{}", size.months, size.calls, size.tenants));
+    let folder = folder.join(format!("audio-{}-{}-{}", size.months, size.calls, size.tenants));
     if folder.join(END).exists() {
         return measure(&folder, size).await;
     }
@@ -91,6 +93,7 @@ async fn generate(folder: &Path, size: Size) -> Result<(), Failed> {
         }
         close_periods(&node).await?;
         place_calls(&node, size.calls, size).await?;
+        bundle_audio(&node, &data, size, 1).await?;
         if months_left == 0 {
             close_periods(&node).await?;
         }
@@ -146,7 +149,59 @@ async fn place_call(node: &Cluster, nth: u64, size: Size) -> Result<(), Failed> 
     };
     let call = NewCall { tenant, to: to.clone(), change: change(None), ..new_call(node.node_id(), id, now) };
     commit(node, Command::CreateCall { node_epoch: node.node_epoch(), call, invite: None }).await?;
-    commit(node, Command::EndCall { call: id, epoch: CallEpoch(1), change: change(Some(now)) }).await
+    commit(node, Command::EndCall { call: id, epoch: CallEpoch(1), change: change(Some(now)) }).await?;
+    leave_audio(node, (tenant, id), nth, size).await
+}
+
+async fn leave_audio(
+    node: &Cluster,
+    (tenant, call): (TenantId, CallId),
+    nth: u64,
+    size: Size,
+) -> Result<(), Failed> {
+    let round = nth / u64::from(size.tenants) + u64::from(tenant.0);
+    if !round.is_multiple_of(2) && round % 20 != 1 {
+        return Ok(());
+    }
+    let (name, now) = (node.view().tenant_name(tenant), node.now());
+    let (id, sound) =
+        (VoicemailMessage::id_of(now, call, 0), node.store_file(nth.to_le_bytes().to_vec()).await?);
+    let change = if round.is_multiple_of(2) {
+        let parties = vec![party("100"), party(&number(nth))];
+        ConfigChange::put(
+            name,
+            Recording { id, call, start: now, seconds: 60, sound, parties, ..Default::default() },
+        )
+    } else {
+        let (extension, from) = ((100 + round / 20 % 10).to_string(), number(nth));
+        let message =
+            VoicemailMessage { id, extension, from, time: now, seconds: 20, sound, ..Default::default() };
+        ConfigChange::put(name, message)
+    };
+    commit(node, Command::Configure { changes: vec![change] }).await
+}
+
+/// Does the work of the job for every `step`th tenant, and deletes the files that would go within an hour.
+async fn bundle_audio(node: &Cluster, data: &Path, size: Size, step: u32) -> Result<(), Failed> {
+    let line = |line: u32| {
+        let node = node.clone();
+        tokio::spawn(async move {
+            for tenant in (line * step + 1..=size.tenants).step_by((32 * step).try_into()?).map(TenantId) {
+                let view = node.view();
+                for addition in plan::additions(&view, tenant) {
+                    let rows = addition.rows.iter().filter_map(|key| BundleRow::of(&view, key)).collect();
+                    commit(&node, node.edit_bundle(&view, addition.bundle).await?.add(rows).await?).await?;
+                }
+            }
+            Ok::<(), Failed>(())
+        })
+    };
+    for task in Vec::from_iter((0..32).map(line)) {
+        task.await??;
+    }
+    let names = std::fs::read_dir(data.join("files"))?.flatten();
+    let all = names.filter_map(|entry| entry.file_name().to_str()?.parse().ok()).collect();
+    blocking(node, move |node| Ok(node.delete_unreferenced_files(all)?)).await.map(drop)
 }
 
 /// Returns the result and the seconds of work that blocks.
@@ -169,11 +224,13 @@ async fn measure(folder: &Path, size: Size) -> Result<(), Failed> {
     tokio::time::sleep(Duration::from_secs(10)).await;
     result.insert("memory_mb", memory_kb("RssAnon:")? as f64 / 1e3);
     result.insert("snapshot_mb", node.view().encode_snapshot().len() as f64 / 1e6);
+    result.insert("bundles", node.view().bundles.all().len() as f64);
     result.insert("disk_mb", bytes_in(&data.join("archive"))? as f64 / 1e6);
     result.extend(blocking(&node, move |node| queries(&node, size)).await?.0);
 
     let (known, _) = blocking(&node, |node| back_up(&node, Pieces::default())).await?;
     place_calls(&node, size.calls / MONTH_DAYS as u64, size).await?;
+    bundle_audio(&node, &data, size, MONTH_DAYS as u32).await?;
     let ((_, bytes), seconds) = blocking(&node, |node| back_up(&node, known.0)).await?;
     result.extend([("backup_mb", bytes as f64 / 1e6), ("backup_s", seconds)]);
     result.insert("retention_s", expire_a_day(&node, size).await?);
@@ -195,7 +252,8 @@ async fn measure(folder: &Path, size: Size) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Resets the directory to the end of its history. A node refuses a copy of `identity.json`, so that file stays in place.
+/// Resets the directory to the end of its history. A node refuses a copy of `identity.json`, so that file stays in
+/// place.
 fn working_copy(folder: &Path, scratch: &Path) -> Result<PathBuf, Failed> {
     let (data, pristine) = (folder.join("data"), folder.join("pristine"));
     let copy = |from: &Path, to: &Path| -> Result<(), Failed> {
