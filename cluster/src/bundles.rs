@@ -69,7 +69,7 @@ impl Cluster {
         Ok(BundleEdit { cluster: self.clone(), key, revision: bundle.revision, index, rows })
     }
 
-    /// Takes changes that were made on a view [with](State::with_bundled) this row, and returns the command for the
+    /// Takes changes that were made on a view [with](tandem_state::bundles::view_with) this row, and returns the command for the
     /// real state. The changes delete the row, mark it as heard, or copy it.
     pub async fn command_for(
         &self,

@@ -60,7 +60,7 @@ async fn listed(node: &Cluster, query: AudioQuery) -> String {
     let all = tokio::task::spawn_blocking(move || reader.list(&view, &query).collect::<Result<Vec<_>, _>>());
     let mut ids = String::new();
     for one in all.await.unwrap().unwrap() {
-        let (id, file) = (one.row.id(), one.sound());
+        let (id, file) = (one.row.id(), one.audio_file());
         assert!(node.file(file).await.unwrap() == Some(audio(id.parse().unwrap())), "recording {id}");
         assert_eq!(
             node.file_part(file, 199_999).await.unwrap().map(|(length, part)| (length, part.len())),

@@ -4,6 +4,7 @@
 use std::io;
 
 use tandem_cluster::{AudioQuery, Cluster, FoundAudio};
+use tandem_state::bundles::{self, plan};
 use tandem_state::config::{ConfigChange, Kind, VoicemailMessage};
 use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{Command, Refusal, State, TenantId};
@@ -71,7 +72,7 @@ pub(super) async fn answer(
             }),
             None => Vec::new(),
         };
-        let whole = view.with_bundled(tenant, found.iter().map(|one| &one.row));
+        let whole = bundles::view_with(&view, tenant, found.iter().map(|one| &one.row));
         let Response { input, commit } = calls.env.decide(|ctx| {
             slot.with(|call| features::handle(&NodeContext { view: &whole, ..*ctx }, call, request.clone()))
         });
@@ -104,7 +105,7 @@ async fn real_command(
         return Some(command);
     };
     let is_removal = matches!(changes, [ConfigChange::Remove { .. }]);
-    if !is_removal && found.bundle.is_some_and(|bundle| view.is_in_failing_store(bundle)) {
+    if !is_removal && found.bundle.is_some_and(|bundle| plan::is_in_failing_store(view, bundle)) {
         return None;
     }
     let command = cluster.command_for(view, found, changes.to_vec()).await;

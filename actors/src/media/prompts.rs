@@ -129,7 +129,7 @@ pub(crate) async fn load(cache: &PromptCache, files: Vec<PromptSource>) {
                     (cache.cluster.clone(), AudioKey::new(*tenant, AudioKind::Voicemail, id));
                 tokio::task::spawn_blocking(move || {
                     let found = cluster.audio().find(&cluster.view(), &key).ok()??;
-                    Audio::from_wav(&Handle::current().block_on(cluster.file(found.sound())).ok()??).ok()
+                    Audio::from_wav(&Handle::current().block_on(cluster.file(found.audio_file())).ok()??).ok()
                 })
             }
             PromptSource::File(hash) => {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::ops::{Bound, Range};
 
-use tandem_state::bundles::{Bundle, BundleContents, BundleKey, BundleRow, FileRef};
+use tandem_state::bundles::{Bundle, BundleContents, BundleErasures, BundleKey, BundleRow, FileRef};
 use tandem_state::config::Kind;
 use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{ClusterTime, FileHash, State, TenantId};
@@ -31,8 +31,8 @@ impl FoundAudio {
         self.bundle.map_or(hash.into(), |bundle| self.row.file_in(bundle, hash))
     }
 
-    pub fn sound(&self) -> FileRef {
-        self.file(self.row.sound())
+    pub fn audio_file(&self) -> FileRef {
+        self.file(self.row.audio_file())
     }
 }
 
@@ -156,7 +156,7 @@ impl AudioReader {
         let local = bundle.contents.as_ref().map(|one| node.files.read(one.index)).transpose()?.flatten();
         let rows =
             local.map_or_else(|| self.runtime.block_on(node.bundle_rows(bundle)), |index| rows_in(&index))?;
-        let kept = rows.into_iter().filter(|row| !view.is_erased_from(key, row));
+        let kept = rows.into_iter().filter(|row| !BundleErasures::of(view).covers(key, row));
         Ok(kept.map(|row| FoundAudio { row, bundle: Some(key) }).collect())
     }
 

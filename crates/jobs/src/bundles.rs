@@ -10,7 +10,7 @@ use std::time::Duration;
 use tandem_cluster::Cluster;
 use tandem_integrations::{Egress, RemoteError};
 use tandem_state::bundles::plan::{self, Addition, BundleTask, REOPENED_MAX};
-use tandem_state::bundles::{BundleChange, BundleKey, BundleRow};
+use tandem_state::bundles::{BundleChange, BundleErasures, BundleKey, BundleRow};
 use tandem_state::{ClusterTime, Command, Refusal, State, TenantId};
 use tokio::task::spawn_blocking;
 use tokio::time::Instant;
@@ -53,7 +53,8 @@ impl Job for Bundling {
     /// An erasure does not wait for a scan.
     fn keys(&self) -> Vec<Key> {
         let (view, memory) = (self.cluster().view(), self.memory());
-        let erasing = view.bundles_in_erasure().filter(|(id, _, one)| *id > one.erasure || one.has_leftovers);
+        let erasing =
+            BundleErasures::of(&view).bundles().filter(|(id, _, one)| *id > one.erasure || one.has_leftovers);
         let mut tenants: BTreeSet<TenantId> = erasing.map(|(_, key, _)| key.0).collect();
         tenants.extend(&memory.due);
         let has_any = view.config().recordings.len() + view.config().messages.len() > 0
@@ -147,7 +148,7 @@ impl Bundling {
 
     async fn erase(&self, view: &State, key: BundleKey) -> Result<Command, RemoteError> {
         let mut edit = self.cluster().edit_bundle(view, key).await.map_err(text)?;
-        let erased = edit.remove(|row| view.is_erased_from(key, row));
+        let erased = edit.remove(|row| BundleErasures::of(view).covers(key, row));
         let old_index = edit.index().filter(|_| !erased.is_empty());
         let files = erased.iter().flat_map(BundleRow::files).chain(old_index).collect();
         edit.finish(BundleChange::Erase(view.privacy.last_erasure(), files)).await.map_err(text)

@@ -5,6 +5,7 @@
 //! proposer writes a new index, and `apply` takes it by compare-and-set, so `apply` never reads one.
 
 mod command;
+mod erasures;
 pub mod legacy;
 mod mailboxes;
 pub mod plan;
@@ -20,13 +21,14 @@ use tandem_encoding::Record;
 use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::object_store::StoredObject;
-use crate::privacy::{Erasure, Person};
+use crate::privacy::Person;
 use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use command::{BundleAction, BundleChange, BundleCommand};
 pub(crate) use command::{apply, discard_bundles_of};
+pub use erasures::BundleErasures;
 pub(crate) use mailboxes::{follow_mailbox, restore_mailbox};
-pub use row::{BundleKind, BundleRow, BundledAudio};
+pub use row::{BundleKind, BundleRow, BundledAudio, view_with};
 
 /// The most rows in a bundle.
 pub const BUNDLE_MAX: usize = 500;
@@ -56,7 +58,7 @@ impl Subject for Bundles {
         None
     }
 
-    /// Only a proposer can read an index; see [`State::erasures_due`].
+    /// Only a proposer can read an index; see [`BundleErasures`].
     fn erase(&mut self, _: &Common, _: &Person) {}
 
     fn shift_times(&mut self, _: &Common, _: i64) {}
@@ -205,35 +207,5 @@ impl Bundles {
         let Some(share) = new.or(old).map(|bundle| bundle.kind.share()) else { return };
         let [old, new] = [old, new].map(|bundle| bundle.and_then(Bundle::live_contents));
         common.usage_mut().follow_bundle((tenant, share), old, new);
-    }
-}
-
-impl State {
-    /// The open erasures that have yet to be carried out in a bundle, latest first.
-    pub fn erasures_due<'a>(
-        &'a self,
-        (tenant, _): BundleKey,
-        bundle: &'a Bundle,
-    ) -> impl Iterator<Item = (u64, &'a Arc<Erasure>)> {
-        let open = self.privacy.open_erasures().take_while(|(id, _)| *id > bundle.erasure);
-        open.filter(move |(_, erasure)| erasure.tenant == tenant && bundle.contents.is_some())
-    }
-
-    /// Whether one of [`State::erasures_due`] covers the row. Readers must skip such a row.
-    pub fn is_erased_from(&self, key: BundleKey, row: &BundleRow) -> bool {
-        let due = self.bundles.get(key).into_iter().flat_map(|bundle| self.erasures_due(key, bundle));
-        due.filter_map(|(_, one)| one.person.as_ref()).any(|person| row.names(person))
-    }
-
-    /// The bundles of the tenants that have an open erasure, each with the ID of that erasure.
-    pub fn bundles_in_erasure(&self) -> impl Iterator<Item = (u64, BundleKey, &Bundle)> {
-        self.privacy.open_erasures().flat_map(|(id, erasure)| {
-            self.bundles.of_tenant(erasure.tenant).map(move |(key, bundle)| (id, key, bundle))
-        })
-    }
-
-    /// Whether the index of a bundle may still name the person of an open erasure.
-    pub fn has_unerased_bundles(&self) -> bool {
-        self.bundles_in_erasure().any(|(id, _, bundle)| id > bundle.erasure && bundle.contents.is_some())
     }
 }

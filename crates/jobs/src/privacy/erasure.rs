@@ -7,6 +7,7 @@ use tandem_cluster::Cluster;
 use tandem_integrations::RemoteError;
 use tandem_state::State;
 use tandem_state::archive::Stream;
+use tandem_state::bundles::BundleErasures;
 use tandem_state::privacy::{Digest, PrivacyAction};
 
 use super::{Privacy, Task, blocking, leftovers};
@@ -22,7 +23,9 @@ impl Privacy {
         let unpurged =
             completed.map(|(position, _)| position).filter(|position| *position > self.memory().purged);
         let mut tasks: Vec<Task> = unpurged.map(Task::Purge).into_iter().collect();
-        tasks.extend((!self.has_reported(view) && !view.has_unerased_bundles()).then_some(Task::Erase));
+        tasks.extend(
+            (!self.has_reported(view) && !BundleErasures::of(view).is_any_due()).then_some(Task::Erase),
+        );
         if oldest.is_some() && self.cluster.is_leader() {
             let members = self.cluster.member_ids();
             // A completion includes all earlier erasures.
@@ -45,7 +48,7 @@ impl Privacy {
 
     pub(super) async fn erase(&self) -> Result<(), RemoteError> {
         let view = self.cluster.view();
-        let last = view.privacy.open_erasures().next().filter(|_| !view.has_unerased_bundles());
+        let last = view.privacy.open_erasures().next().filter(|_| !BundleErasures::of(&view).is_any_due());
         let Some((id, position)) = last.map(|(id, last)| (id, last.position)) else { return Ok(()) };
         let known = self.memory().cleaned.clone().filter(|(cleaned, _)| *cleaned == id);
         let (cluster, data) = (self.cluster.clone(), self.data.clone());

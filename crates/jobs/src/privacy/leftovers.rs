@@ -7,6 +7,7 @@ use std::io::{self, ErrorKind, Read};
 use std::path::Path;
 
 use tandem_encoding::{ApplyVersion, Record, decode_skipping};
+use tandem_state::bundles::BundleErasures;
 use tandem_state::config::StoredAudio;
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{FileHash, State, TenantId};
@@ -72,7 +73,7 @@ pub(super) fn awaited_store(view: &State) -> Option<(u64, &str)> {
             left.remove(&hash);
         }
     }
-    let of_bundles = view.bundles_in_erasure().filter(|(_, _, bundle)| bundle.has_leftovers);
+    let of_bundles = BundleErasures::of(view).bundles().filter(|(_, _, bundle)| bundle.has_leftovers);
     let of_bundles = of_bundles
         .filter_map(|(id, _, bundle)| Some((id, view.object_store(bundle.store.as_deref()?)?.name.as_str())));
     left.into_values().chain(of_bundles).min()

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 use tandem_encoding::{Record, encode};
 
-use super::{Bundle, BundleContents, BundleKey, BundleKind, BundleRow};
+use super::{Bundle, BundleContents, BundleErasures, BundleKey, BundleKind, BundleRow};
 use crate::apply::{ApplyStep, Publication};
 use crate::command::{Command, IntegrationAction};
 use crate::config::{Recording, VoicemailMessage};
@@ -134,7 +134,7 @@ fn follow(
     let tenant = key.0;
     let is_usable = state.tenant(tenant).is_some()
         && bundle.deleted.is_none()
-        && state.erasures_due(key, bundle).next().is_none();
+        && !BundleErasures::of(state).is_due(key, bundle);
     match change {
         BundleChange::Add(kind, ids, _) => {
             let keys = ids.iter().map(|id| AudioKey::new(tenant, kind.audio_kind(), id));
@@ -152,11 +152,11 @@ fn follow(
         }
         BundleChange::Reopen(rows) => {
             require(is_usable)?;
-            rows.iter().for_each(|row| state.put_audio(tenant, row));
+            rows.iter().for_each(|row| row.put_into(state, tenant));
         }
         BundleChange::Transcribe(row) => {
             require(is_usable)?;
-            state.put_audio(tenant, row);
+            row.put_into(state, tenant);
             let action = SpeechAction::Transcribe(row.key(tenant));
             state.speech.speech_action(
                 &state.common,
@@ -176,9 +176,9 @@ fn follow(
             step.event(Some(tenant), EventKind::TenantChanged(tenant_name));
             return Ok(Reply::Configured(vec![name]));
         }
-        BundleChange::Expire => require(state.erasures_due(key, bundle).next().is_none())?,
+        BundleChange::Expire => require(!BundleErasures::of(state).is_due(key, bundle))?,
         BundleChange::Erase(id, files) => {
-            let first_due = state.erasures_due(key, bundle).last().map(|(id, _)| id);
+            let first_due = BundleErasures::of(state).due(key, bundle).last().map(|(id, _)| id);
             state.privacy.add_erased_files(first_due.ok_or(Refusal::ResourceChanged)?, files);
             bundle.erasure = *id;
         }
@@ -189,7 +189,7 @@ fn follow(
 /// The nodes delete their copies of a file that has moved, so such a file cannot enter a bundle on the nodes.
 fn take(state: &mut State, key: &AudioKey, is_on_nodes: bool) -> Result<BundleRow, Refusal> {
     let row = BundleRow::of(state, key).ok_or(Refusal::ResourceChanged)?;
-    let has_moved = state.object_stores.moved_files().contains_key(&row.sound());
+    let has_moved = state.object_stores.moved_files().contains_key(&row.audio_file());
     require(!(state.outbox.needs_audio(key) || (is_on_nodes && has_moved)))?;
     match key.kind {
         AudioKind::Recording => state.common.take_resource::<Recording>(key.tenant, &key.id),

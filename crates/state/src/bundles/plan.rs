@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{BUNDLE_MAX, Bundle, BundleKey, BundleKind, legacy};
+use super::{BUNDLE_MAX, Bundle, BundleErasures, BundleKey, BundleKind, legacy};
 use crate::Counterpart;
 use crate::bounds::{DAY_MS, MESSAGES_MAX, RECORDINGS_MAX};
 use crate::config::{DynRows, Kind, ObjectStore, Recording, VoicemailMessage};
@@ -73,7 +73,7 @@ pub fn tasks_of(state: &State, tenant: TenantId) -> Vec<BundleTask> {
 }
 
 fn task_of(state: &State, (key, bundle): (BundleKey, &Bundle)) -> Option<BundleTask> {
-    if state.erasures_due(key, bundle).next().is_some() {
+    if BundleErasures::of(state).is_due(key, bundle) {
         return Some(BundleTask::Erase(key));
     }
     let (contents, store) =
@@ -178,7 +178,7 @@ struct Candidate<'a> {
     id: &'a str,
     kind: BundleKind,
     start: ClusterTime,
-    sound: FileHash,
+    audio: FileHash,
 }
 
 fn candidates(state: &State, tenant: TenantId) -> impl Iterator<Item = Candidate<'_>> {
@@ -189,20 +189,20 @@ fn candidates(state: &State, tenant: TenantId) -> impl Iterator<Item = Candidate
             id: &one.id,
             kind: BundleKind::Recordings,
             start: one.start,
-            sound: one.sound,
+            audio: one.sound,
         })
         .chain(messages.map(|one| Candidate {
             id: &one.id,
             kind: BundleKind::of_message(one),
             start: one.time,
-            sound: one.sound,
+            audio: one.sound,
         }))
 }
 
 /// Whether the object store keeps up with the rows that have returned to the state.
 fn has_room(state: &State, tenant: TenantId) -> bool {
     let mut waiting = candidates(state, tenant).filter(|one| {
-        is_due_to_move(state, one.start) && state.object_stores.moved_file(one.sound).is_none()
+        is_due_to_move(state, one.start) && state.object_stores.moved_file(one.audio).is_none()
     });
     state.tenant(tenant).is_some() && !awaits_bundling(state) && waiting.nth(REOPENED_MAX).is_none()
 }
@@ -249,7 +249,7 @@ fn open_bundles(state: &State, tenant: TenantId) -> BTreeMap<Place<'_>, (BundleK
     let mut open = BTreeMap::new();
     for (key, bundle) in state.bundles.of_tenant(tenant).filter(|(_, bundle)| !bundle.has_leftovers) {
         let room = bundle.live_contents().map_or(0, |one| BUNDLE_MAX.saturating_sub(one.count as usize));
-        if room > 0 && state.erasures_due(key, bundle).next().is_none() {
+        if room > 0 && !BundleErasures::of(state).is_due(key, bundle) {
             open.insert((bundle.kind.clone(), bundle.store.as_deref()), (key, room));
         }
     }
@@ -262,7 +262,7 @@ fn place_of<'a>(state: &'a State, tenant: TenantId, one: &Candidate<'_>) -> Opti
     if state.outbox.needs_audio(&AudioKey::new(tenant, kind, one.id)) {
         return None;
     }
-    let Some(moved) = state.object_stores.moved_files().get(&one.sound) else {
+    let Some(moved) = state.object_stores.moved_files().get(&one.audio) else {
         let stays_on_nodes = !is_due_to_move(state, one.start) || awaits_bundling(state);
         return stays_on_nodes.then(|| (one.kind.clone(), None));
     };
@@ -281,10 +281,8 @@ fn is_due(state: &State, (kind, store): &Place<'_>, group: &[Candidate<'_>]) -> 
         || THRESHOLDS.iter().take(if will_move { 1 } else { THRESHOLDS.len() }).any(is_reached)
 }
 
-impl State {
-    /// Whether the last exchange with the bundle's object store failed.
-    pub fn is_in_failing_store(&self, bundle: BundleKey) -> bool {
-        let store = self.bundles.get(bundle).and_then(|one| self.object_store(one.store.as_deref()?));
-        store.is_some_and(|store| is_failing(self, store))
-    }
+/// Whether the last exchange with the bundle's object store failed.
+pub fn is_in_failing_store(state: &State, bundle: BundleKey) -> bool {
+    let store = state.bundles.get(bundle).and_then(|one| state.object_store(one.store.as_deref()?));
+    store.is_some_and(|store| is_failing(state, store))
 }

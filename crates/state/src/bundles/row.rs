@@ -125,7 +125,7 @@ impl BundleRow {
         }
     }
 
-    pub fn sound(&self) -> FileHash {
+    pub fn audio_file(&self) -> FileHash {
         match &self.audio {
             BundledAudio::Recording(recording) => recording.sound,
             BundledAudio::Message(message) => message.sound,
@@ -134,7 +134,7 @@ impl BundleRow {
 
     /// The audio, and the transcript's file.
     pub fn files(&self) -> impl Iterator<Item = FileHash> + use<> {
-        std::iter::once(self.sound()).chain(self.transcript.as_ref().and_then(|one| one.file))
+        std::iter::once(self.audio_file()).chain(self.transcript.as_ref().and_then(|one| one.file))
     }
 
     /// Locates one of its files, if it is in this bundle.
@@ -149,19 +149,21 @@ impl BundleRow {
             BundledAudio::Message(message) => person.has_message(message),
         }
     }
+
+    pub(super) fn put_into(&self, state: &mut State, tenant: TenantId) {
+        state.common.put_row(tenant, self.resource().boxed().into());
+        state.speech.set_transcript(self.key(tenant), self.transcript.clone());
+    }
 }
 
-impl State {
-    pub(super) fn put_audio(&mut self, tenant: TenantId, row: &BundleRow) {
-        self.common.put_row(tenant, row.resource().boxed().into());
-        self.speech.set_transcript(row.key(tenant), row.transcript.clone());
-    }
-
-    /// A copy that also has these rows of bundles, for code that looks rows up in the state. It must only be read.
-    #[must_use]
-    pub fn with_bundled<'a>(&self, tenant: TenantId, rows: impl IntoIterator<Item = &'a BundleRow>) -> State {
-        let mut copy = self.clone();
-        rows.into_iter().for_each(|row| copy.put_audio(tenant, row));
-        copy
-    }
+/// A copy of the state that also has these rows of bundles, for code that looks rows up in the state. It must only be
+/// read.
+pub fn view_with<'a>(
+    state: &State,
+    tenant: TenantId,
+    rows: impl IntoIterator<Item = &'a BundleRow>,
+) -> State {
+    let mut copy = state.clone();
+    rows.into_iter().for_each(|row| row.put_into(&mut copy, tenant));
+    copy
 }

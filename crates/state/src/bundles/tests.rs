@@ -105,14 +105,17 @@ fn an_addition_that_a_deletion_or_a_change_has_overtaken_changes_nothing() {
 fn an_erasure_hides_its_rows_at_once_and_lets_none_return_to_the_state() {
     let (mut state, key, rows) = bundled(3);
     apply(&mut state, PrivacyAction::Erase(ACME, "+442079460101".into())).unwrap();
-    assert_eq!(Vec::from_iter(rows.iter().map(|row| state.is_erased_from(key, row))), [false, true, false]);
-    assert!(state.has_unerased_bundles() && tasks_of(&state, ACME) == [BundleTask::Erase(key)]);
+    assert_eq!(
+        Vec::from_iter(rows.iter().map(|row| BundleErasures::of(&state).covers(key, row))),
+        [false, true, false]
+    );
+    assert!(BundleErasures::of(&state).is_any_due() && tasks_of(&state, ACME) == [BundleTask::Erase(key)]);
     let reopening = replace(&state, key, &[], BundleChange::Reopen(rows.clone()));
     assert_eq!(apply(&mut state, reopening), Err(Refusal::ResourceChanged));
-    let files = vec![rows[1].sound()];
+    let files = vec![rows[1].audio_file()];
     let erasure = replace(&state, key, &rows[..1], BundleChange::Erase(1, files.clone()));
     apply(&mut state, erasure).unwrap();
-    assert!(!state.has_unerased_bundles() && tasks_of(&state, ACME).is_empty());
+    assert!(!BundleErasures::of(&state).is_any_due() && tasks_of(&state, ACME).is_empty());
     assert_eq!(state.privacy.erasures()[&1].files, files);
 }
 

@@ -76,7 +76,7 @@ pub(crate) async fn audio(
 ) -> Result<Response, Problem> {
     let found = stored::find(&api, &session, Recording, (&tenant, &id)).await?;
     audit(&api, &session, format!("listen to recording {tenant}/{id}")).await?;
-    objects::file(&api, found.sound()).await
+    objects::file(&api, found.audio_file()).await
 }
 
 /// Delete a recording

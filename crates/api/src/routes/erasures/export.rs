@@ -106,7 +106,7 @@ impl Export<'_> {
                 Some(_) => ("voicemail", "wav"),
             };
             let name = format!("{folder}/{}", one.row.id());
-            self.add_file(&format!("{name}.{kind}"), one.sound())?;
+            self.add_file(&format!("{name}.{kind}"), one.audio_file())?;
             self.add_transcript(&name, one)?;
         }
         // The trash can hold earlier versions of a greeting.

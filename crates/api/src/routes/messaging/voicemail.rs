@@ -92,7 +92,7 @@ pub(crate) async fn audio(
     session: Session,
     Path((tenant, id)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    objects::file(&api, stored::find(&api, &session, Voicemail, (&tenant, &id)).await?.sound()).await
+    objects::file(&api, stored::find(&api, &session, Voicemail, (&tenant, &id)).await?.audio_file()).await
 }
 
 /// Mark a voicemail message as heard

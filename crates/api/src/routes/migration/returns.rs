@@ -104,8 +104,8 @@ impl Returns<'_> {
             view.time,
             (csv::header(&MESSAGE_COLUMNS) + &lines.collect::<String>()).as_bytes(),
         )?;
-        for (sound, one) in messages.iter().filter_map(|one| Some((one.sound(), one.row.message()?))) {
-            let bytes = Handle::current().block_on(self.cluster.file(sound))?;
+        for (file, one) in messages.iter().filter_map(|one| Some((one.audio_file(), one.row.message()?))) {
+            let bytes = Handle::current().block_on(self.cluster.file(file))?;
             let bytes =
                 bytes.ok_or_else(|| io::Error::other(format!("no reachable node has message {}", one.id)))?;
             let kind = if one.pages > 0 { "pdf" } else { "wav" };
