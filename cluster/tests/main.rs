@@ -4,6 +4,7 @@
 mod bundles;
 mod cluster;
 mod damage;
+mod feed;
 mod histories;
 mod history_later;
 mod identity;

@@ -118,8 +118,9 @@ impl Machine {
         self.shared.results.follow(&self.state, &applied);
         self.applied_total.increment(batch.proposals.len() as u64);
         self.apply_seconds.record(started.elapsed().as_secs_f64());
-        self.shared.complete_proposals((position, started.elapsed()), batch, applied.outcomes);
+        // A feed that a proposer opens after its reply must not get the events of that proposal.
         self.shared.feed(position, self.state.time, batch, applied.events);
+        self.shared.complete_proposals((position, started.elapsed()), batch, applied.outcomes);
         Ok(())
     }
 
