@@ -8,6 +8,7 @@ pub(crate) mod log_io;
 pub(crate) mod machine;
 pub(crate) mod messages;
 pub(crate) mod network;
+mod pipeline;
 pub(crate) mod records;
 pub(crate) mod snapshot;
 #[cfg(test)]

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures_util::future::BoxFuture;
+use futures_util::stream::{BoxStream, Stream, StreamExt};
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
@@ -16,6 +18,7 @@ use tandem_encoding::{Record, encode, encode_with_capacity};
 use tandem_state::NodeId;
 
 use super::messages::{Append, Appended, RequestVote, Transfer, Transferred, Voted};
+use super::pipeline::Pipeline;
 use super::records::{SnapshotMetaRecord, VoteRecord};
 use super::snapshot::SnapshotFile;
 use super::{Snapshot, Types, Vote};
@@ -40,6 +43,7 @@ pub(crate) struct NetworkClient {
     part_bytes: usize,
     disk_wait: Duration,
     target: NodeId,
+    pipeline: Pipeline,
 }
 
 /// A snapshot chunk. An empty one asks for the receiver's offset.
@@ -83,6 +87,7 @@ impl RaftNetworkFactory<Types> for Network {
             part_bytes: self.part_bytes,
             disk_wait: self.disk_wait,
             target,
+            pipeline: Pipeline::default(),
         }
     }
 }
@@ -108,6 +113,34 @@ impl NetworkClient {
     }
 }
 
+type Appends<'a> = BoxStream<'a, Result<AppendResult<Types>, RPCError<Types>>>;
+
+impl NetworkClient {
+    /// `overlaps` means that the append before it has no response yet.
+    async fn append(
+        &self,
+        rpc: AppendEntriesRequest<Types>,
+        ttl: Duration,
+        overlaps: bool,
+    ) -> Result<AppendResult<Types>, RPCError<Types>> {
+        let append = Append::from(&rpc);
+        let request = encode_with_capacity(&append, append.size_hint()).into();
+        let answer = self.call_encoded::<Appended>(Method::Append, request, ttl.max(self.disk_wait)).await?;
+        match (&answer, rpc.entries.last()) {
+            (Appended::All, Some(last)) => {
+                self.peers.acknowledged(self.target, rpc.vote.leader_id.term, last.log_id.index);
+            }
+            // Raft would conclude that the node has lost entries that it has just acknowledged.
+            (Appended::Conflict, _) if overlaps => {
+                return Err(NetworkError::from_string("an append has overtaken the one before it").into());
+            }
+            _ => {}
+        }
+        let impossible = || NetworkError::from_string("the node reports a conflict before the first entry");
+        Ok(answer.into_result(&rpc).ok_or_else(impossible)?)
+    }
+}
+
 /// Maps the error so that openraft backs off from an unreachable node, and retries a slow one at once.
 fn rpc_error(error: PeerError) -> RPCError<Types> {
     match error {
@@ -124,15 +157,25 @@ impl RaftNetworkV2<Types> for NetworkClient {
         rpc: AppendEntriesRequest<Types>,
         option: RPCOption,
     ) -> Result<AppendResult<Types>, RPCError<Types>> {
-        let timeout = option.hard_ttl().max(self.disk_wait);
-        let append = Append::from(&rpc);
-        let request = encode_with_capacity(&append, append.size_hint()).into();
-        let answer = self.call_encoded::<Appended>(Method::Append, request, timeout).await?;
-        if let (Appended::All, Some(last)) = (&answer, rpc.entries.last()) {
-            self.peers.acknowledged(self.target, rpc.vote.leader_id.term, last.log_id.index);
-        }
-        let impossible = || NetworkError::from_string("the node reports a conflict before the first entry");
-        Ok(answer.into_result(&rpc).ok_or_else(impossible)?)
+        self.append(rpc, option.hard_ttl(), false).await
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<Appends<'s>, RPCError<Types>>>
+    where
+        S: Stream<Item = AppendEntriesRequest<Types>> + OptionalSend + Unpin + 'static,
+    {
+        let (client, ttl) = (&*self, option.hard_ttl());
+        let send = move |rpc: AppendEntriesRequest<Types>, overlaps| async move {
+            let last = rpc.last_log_id();
+            let result = client.append(rpc, ttl, overlaps).await;
+            (matches!(&result, Ok(Ok(matching)) if *matching == last), result)
+        };
+        let results = client.pipeline.run(input, send, |(is_whole, _)| *is_whole).map(|(_, result)| result);
+        Box::pin(std::future::ready(Ok(results.boxed())))
     }
 
     async fn vote(

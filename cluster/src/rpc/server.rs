@@ -15,6 +15,7 @@ use tokio::io::AsyncWriteExt;
 use tokio::sync::{Semaphore, mpsc, watch};
 use tokio::time::Instant;
 
+pub(crate) use self::requests::INLINE_MAX as ORDERED_MAX;
 use self::requests::{Request, Requests};
 use super::handshake::{Admission, HandshakeError, Hello, Purpose, receive};
 use super::unauthenticated::{HandshakeSlot, HandshakeSlots};

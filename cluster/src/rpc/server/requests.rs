@@ -17,7 +17,7 @@ use crate::rpc::Method;
 use crate::rpc::wire::{Frame, Kind};
 
 /// Each wake-up of the connection polls all of its inline requests, so further ones get a task.
-const INLINE_MAX: usize = 8;
+pub(crate) const INLINE_MAX: usize = 16;
 
 /// Resolves to the response frame.
 pub(super) struct Request {
