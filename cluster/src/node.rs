@@ -309,7 +309,7 @@ fn signed(ms: u64) -> i64 {
 /// Keeps peer addresses in sync with the state, and publishes removed members.
 pub(crate) async fn sync_addresses(node: Arc<Node>) {
     let mut applied = node.shared.applied.subscribe();
-    let mut seen: Option<imbl::OrdMap<NodeId, NodeRecord>> = None;
+    let mut seen: Option<tandem_state::tables::OrdMap<NodeId, NodeRecord>> = None;
     loop {
         let nodes = node.shared.view.load().nodes.records().clone();
         if seen.as_ref().is_none_or(|seen| !seen.ptr_eq(&nodes)) {
@@ -320,7 +320,10 @@ pub(crate) async fn sync_addresses(node: Arc<Node>) {
             for record in nodes.values().filter(is_new).filter(|record| record.id != node.id()) {
                 node.peers.set_address(record.id, &record.cluster_address);
             }
-            let gone = seen.iter().flat_map(imbl::OrdMap::keys).filter(|id| !nodes.contains_key(*id));
+            let gone = seen
+                .iter()
+                .flat_map(tandem_state::tables::OrdMap::keys)
+                .filter(|id| !nodes.contains_key(*id));
             let gone: Vec<NodeId> = gone.copied().collect();
             if !gone.is_empty() {
                 node.removed.send_modify(|removed| removed.extend(gone));

@@ -43,7 +43,7 @@ impl Mutant {
             each_window(state, |window| {
                 let newest = window.outcomes.get_max().map_or(0, |(seq, _)| *seq);
                 window.low_water = window.low_water.max(newest);
-                window.outcomes = window.outcomes.split(&newest).1;
+                *window.outcomes = window.outcomes.split(&newest).1;
             });
         }
     }

@@ -8,9 +8,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use imbl::OrdMap;
 use tandem_encoding::encode;
 use tandem_state::nodes::lease::{AppliedLease, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher};
+use tandem_state::tables::OrdMap;
 use tandem_state::{
     Command, DiskProgress, Incarnation, LeaseRecord, NodeEpoch, NodeId, NodeRecord, Origin, Principal,
     Proposal, State,

@@ -11,9 +11,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, Stream};
+use tandem_state::tables::OrdMap;
 use tandem_state::{EventKind, NodeId, State};
 
 use crate::legacy;

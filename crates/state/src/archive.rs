@@ -11,8 +11,7 @@ use crate::config::{Common, Kind};
 use crate::ids::*;
 use crate::messaging::chat::ChatRecord;
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 subject_tables! {
     /// The archive's part of the replicated state.

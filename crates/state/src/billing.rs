@@ -43,14 +43,12 @@ pub(crate) mod strict_classes;
 mod tax;
 pub(crate) mod terms;
 
-use imbl::OrdMap;
-
 use crate::billing::money::Money;
 use crate::calls::{Call, Initiator};
 use crate::config::{Common, DynResource, Kind, Plan, Product, RateTable};
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
 pub use account::{

@@ -15,14 +15,13 @@ mod tests;
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::object_store::StoredObject;
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use command::{BundleAction, BundleChange, BundleCommand};
 pub(crate) use command::{apply, discard_bundles_of};

@@ -29,13 +29,11 @@ pub(crate) mod scheduler;
 pub(crate) mod timeline;
 pub(crate) mod trail;
 
-use imbl::OrdMap;
-
 use crate::bounds::EXTENSION_CALLS;
 use crate::config::{Common, Kind, Pbx};
 use crate::ids::{CallId, LegId, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, SharedRows, State, Subject, TextKey, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, SharedRows, State, Subject, TextKey, subject_tables};
 use tandem_encoding::Record;
 
 pub use after_restore::hold_scheduled_calls;

@@ -13,7 +13,6 @@ mod tests;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::alerts::{Alert, AlertKind};
@@ -22,7 +21,7 @@ use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::nodes::Nodes;
 use crate::nodes::clock::span;
 use crate::privacy::Person;
-use crate::tables::{Effect, Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{Effect, OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use action::CertificateAction;
 pub(crate) use action::apply;

@@ -26,8 +26,6 @@ mod work;
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
-
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
 use crate::bounds::{RECORDS_KEPT, invalid};
@@ -36,7 +34,7 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use crate::numbers::inventory::{
     HeldNumber, InventoryEntry, InventoryQuery, InventoryTotals, NumberState,

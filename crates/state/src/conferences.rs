@@ -5,13 +5,11 @@ pub(crate) mod moderation;
 pub(crate) mod participant;
 pub(crate) mod room;
 
-use imbl::OrdMap;
-
 use crate::calls::Call;
 use crate::config::{Common, Kind};
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, ResourceChange, State, Subject, subject_tables};
 
 pub use participant::{ConferenceChange, ParticipantRecord};
 

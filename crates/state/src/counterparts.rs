@@ -7,8 +7,7 @@ use crate::bounds::truncate;
 use crate::config::{Common, Kind, LiveField, Reference, ResourceTable};
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 subject_tables! {
     /// The health of the connections to other systems.

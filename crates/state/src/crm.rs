@@ -10,7 +10,6 @@ mod logging;
 mod request;
 mod template;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::bounds::{DISPLAY_NAME_MAX, truncate};
@@ -19,7 +18,7 @@ use crate::config::{Common, Kind};
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use crate::{Counterpart, IntegrationAction};
 
 pub use connection::Crm;

@@ -9,7 +9,6 @@ pub(crate) mod legacy;
 #[cfg(test)]
 mod tests;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
@@ -18,7 +17,7 @@ use crate::config::{Common, Kind, Webhook};
 use crate::ids::{CallId, TenantId};
 use crate::outcome::{Outcome, Reply};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use cdrs::CdrRange;
 pub(crate) use cdrs::advance_feed;

@@ -14,8 +14,7 @@ mod whereabouts;
 use crate::config::{Common, Kind};
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
 pub use calls::{EmergencyCall, EmergencyEvent, RecentCalls};

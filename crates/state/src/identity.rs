@@ -18,8 +18,7 @@ use crate::config::{
 };
 use crate::ids::TenantId;
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use links::{IdentityAction, IdentityKey, LinkEnd};
 

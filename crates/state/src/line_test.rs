@@ -6,7 +6,6 @@ mod tests;
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
@@ -18,7 +17,7 @@ use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use run::{Direction, Run, Sample};
 

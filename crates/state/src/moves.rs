@@ -15,7 +15,6 @@ mod ticket;
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_callflow::{Reason, reason};
 use tandem_encoding::Record;
 
@@ -26,7 +25,7 @@ use crate::config::{Common, Kind, Tenant};
 use crate::ids::{FileHash, TenantId};
 use crate::outcome::{Outcome, Refusal};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use arrival::{Activation, Arrival, ArrivalStep, Delivery, Phone};
 pub use backlog::Late;

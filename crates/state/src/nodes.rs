@@ -17,7 +17,6 @@ pub(crate) mod time;
 
 use std::net::IpAddr;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::command::Principal;
@@ -25,7 +24,7 @@ use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId, TenantId};
 use crate::outcome::Outcome;
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use key_owners::KeyOwners;
 pub use record::{

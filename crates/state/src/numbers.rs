@@ -17,8 +17,7 @@ pub(crate) mod supplier;
 use crate::config::{Common, Kind, Number, NumberSupplier, Resource};
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Effect, Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{Effect, OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 subject_tables! {
     /// The replicated tables of the number inventory.

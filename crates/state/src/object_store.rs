@@ -7,7 +7,6 @@ mod tests;
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
@@ -16,7 +15,7 @@ use crate::config::{Common, Kind, unmovable_files};
 use crate::counterparts::Counterparts;
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use action::{ObjectId, ObjectStoreAction};
 pub use store::{FilePolicy, ObjectStore, UploadChecksum};

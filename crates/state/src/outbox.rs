@@ -11,7 +11,6 @@ pub(crate) mod skipped;
 #[cfg(test)]
 mod tests;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::Counterpart;
@@ -22,7 +21,7 @@ use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
 use crate::shares::Share;
 use crate::speech::{AudioKey, withdrawn_transcripts};
-use crate::tables::{Counts, Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{Counts, OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use invitations::Mailing;
 pub(crate) use invitations::queue_invitation;

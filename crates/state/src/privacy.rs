@@ -17,7 +17,6 @@ mod trace;
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::apply::ApplyStep;
@@ -28,7 +27,7 @@ use crate::command::Command;
 use crate::config::{Common, Kind};
 use crate::ids::TenantId;
 use crate::outcome::Outcome;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub(crate) use addresses::Addresses;
 pub use erasure::Erasure;

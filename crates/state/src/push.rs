@@ -19,8 +19,7 @@ use crate::privacy::Person;
 use crate::registrations::bind::check_binding;
 use crate::registrations::revocation::check_credentials;
 use crate::registrations::{Binding, BindingKey, BindingRow, NewBinding, Registrations, UnbindReason};
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use service::{PushKeys, PushKind, PushService};
 

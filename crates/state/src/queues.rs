@@ -10,13 +10,11 @@ pub(crate) mod statistics;
 
 use std::collections::BTreeMap;
 
-use imbl::OrdMap;
-
 use crate::calls::Call;
 use crate::config::{Common, Kind, ScheduledCall};
 use crate::ids::{CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_callflow::QueueStep;
 use tandem_encoding::Record;
 

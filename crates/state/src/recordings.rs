@@ -7,13 +7,11 @@ pub(crate) mod policy;
 pub(crate) mod recording;
 pub(crate) mod status;
 
-use imbl::OrdMap;
-
 use crate::calls::Call;
 use crate::config::{Common, Kind};
 use crate::ids::{CallId, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use status::RecordingStatus;
 

@@ -5,6 +5,7 @@ pub(crate) mod bind;
 mod binding;
 mod failure;
 pub mod legacy;
+mod lost_connections;
 mod orphans;
 mod phones;
 pub(crate) mod revocation;
@@ -13,13 +14,11 @@ pub(crate) mod subscription;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use imbl::OrdMap;
-
 use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::nodes::Nodes;
 use crate::privacy::Person;
-use crate::tables::{Counts, Owner, ResourceChange, SharedRows, State, Subject, subject_tables};
+use crate::tables::{Counts, OrdMap, Owner, ResourceChange, SharedRows, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
 pub use binding::{Binding, BindingKey, Flow, FlowEntry, NewBinding, PhoneStatus, Transport, UnbindReason};
@@ -36,14 +35,16 @@ subject_tables! {
             10 failures: OrdMap<AuthFailureKey, AuthFailure> => Owner::Row(|failure| failure.report.tenant),
             /// Hosts with recent failed logins, including banned hosts.
             11 failing_hosts: OrdMap<IpAddr, FailingHost> => Owner::Provider,
+            /// For a lost node: the tenant and extension from which on its bindings have yet to be shortened.
+            77 unshortened: OrdMap<NodeId, (TenantId, String)> => Owner::Provider,
         }
         derived {
             /// Bindings by coarse expiry, for `Tick`.
             expiries: OrdMap<(ClusterTime, TenantId, String, BindingKey), ()>,
             /// The number of bindings at each entry. A service address that moves changes no count.
             per_entry: OrdMap<FlowEntry, u32>,
-            /// The bindings whose flow is a connection, by its node. The end of a lease removes them.
-            connected: OrdMap<(NodeId, BindingRow), ()>,
+            /// The bindings whose flow is a connection, by its node and its number.
+            connected: OrdMap<(NodeId, u64, BindingRow), ()>,
             /// The number of bindings of each tenant.
             per_tenant: OrdMap<TenantId, u32>,
         }
@@ -74,8 +75,8 @@ pub(crate) fn expiry(row: &BindingRow, expires: ClusterTime) -> (ClusterTime, Te
 }
 
 /// The key of a binding in `connected`, if its flow is a connection.
-fn connection(row: &BindingRow, flow: &Flow) -> Option<(NodeId, BindingRow)> {
-    flow.is_connection().then(|| (flow.node, row.clone()))
+fn connection(row: &BindingRow, flow: &Flow) -> Option<(NodeId, u64, BindingRow)> {
+    flow.is_connection().then(|| (flow.node, flow.connection, row.clone()))
 }
 
 impl Registrations {
@@ -105,13 +106,6 @@ impl Registrations {
     pub(crate) fn rows_where(&self, matches: impl Fn(&Flow) -> bool) -> Vec<BindingRow> {
         let found = self.bindings.iter().filter(|(_, binding)| matches(&binding.spec.flow));
         found.map(|(row, _)| row.clone()).collect()
-    }
-
-    /// The rows of the bindings whose flow is a connection to this node, in key order.
-    pub(crate) fn rows_connected_to(&self, node: NodeId) -> Vec<BindingRow> {
-        let from = (node, (TenantId(0), String::new(), BindingKey::FIRST));
-        let found = self.connected.range(from..).take_while(|((at, _), ())| *at == node);
-        found.map(|((_, row), ())| row.clone()).collect()
     }
 
     pub(crate) fn put_binding(&mut self, row: BindingRow, binding: Binding) {

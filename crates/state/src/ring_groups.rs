@@ -7,7 +7,6 @@ mod turns;
 
 use std::collections::BTreeSet;
 
-use imbl::OrdMap;
 use tandem_callflow::{RingTurn, TurnRequest, reason};
 use tandem_encoding::Record;
 
@@ -16,7 +15,7 @@ use crate::config::{Common, Kind, Reference, RingGroup, RingStrategy};
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 subject_tables! {
     /// The runtime state of ring groups. It is no configuration, so an apply file leaves it alone.

@@ -23,7 +23,6 @@ mod tests;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
@@ -31,7 +30,7 @@ use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::{DeliveryState, MessageId, SmsDetails};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use action::{NewSms, SmsAction, SmsEvent};
 pub use gateway::{ReceiptIds, SmsGateway, SmsGatewayKind};

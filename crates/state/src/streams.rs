@@ -18,8 +18,7 @@ use crate::config::{Common, Kind};
 use crate::event::CallInfo;
 use crate::ids::{CallEpoch, CallId, ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
-use imbl::OrdMap;
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use std::sync::Arc;
 
 pub use charging::STREAM_ATTEMPTS;

@@ -3,6 +3,9 @@
 
 mod declaration;
 mod derived;
+#[cfg(test)]
+mod growth;
+mod ord_map;
 mod shared_rows;
 pub(crate) mod slices;
 mod subject;
@@ -16,6 +19,7 @@ use crate::config::Common;
 
 pub(crate) use declaration::{Map, Owner, Table, Tables, encode_rows_of, remove_rows_of, subject_tables};
 pub(crate) use derived::Counts;
+pub use ord_map::{OrdMap, count_rows_visited};
 pub use shared_rows::SharedRows;
 pub(crate) use subject::{Effect, ResourceChange, Subject};
 pub use text_key::TextKey;

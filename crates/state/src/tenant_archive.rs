@@ -14,7 +14,6 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::archive::Stream;
@@ -23,7 +22,7 @@ use crate::command::Command;
 use crate::config::{Common, Kind};
 use crate::ids::{ClusterId, ClusterTime, FileHash, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use receive::DryRun;
 pub(crate) use receive::{apply, install, tick};

@@ -11,7 +11,6 @@ mod tests;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::apply::{ApplyStep, Publication};
@@ -25,7 +24,7 @@ use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::{Addresses, Holdings, Person, RetainedData, without_person};
 use crate::shares::{DefaultShare, Share};
 use crate::speech::{AudioKey, Transcript};
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub use item::{DeletedResource, TrashItem};
 

@@ -9,12 +9,10 @@ pub(crate) mod sources;
 mod status;
 pub(crate) mod trunk;
 
-use imbl::OrdMap;
-
 use crate::config::{Common, Kind, Trunk};
 use crate::ids::TenantId;
 use crate::privacy::Person;
-use crate::tables::{Counts, Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{Counts, OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
 
 pub use channels::is_pbx_full;

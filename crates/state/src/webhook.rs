@@ -18,9 +18,8 @@ use crate::config::{
 };
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use crate::{Counterpart, CounterpartError};
-use imbl::OrdMap;
 use std::sync::Arc;
 
 pub(crate) use backlog::queue_for_webhooks;

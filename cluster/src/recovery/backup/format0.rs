@@ -74,7 +74,7 @@ impl Migration {
         if !state.heads.iter().filter(|(_, head)| head.count > 0).eq(&self.old) {
             return Err(Malformed("the archive does not match the state"));
         }
-        state.heads = self.new.clone().into();
+        state.heads = self.new.clone().into_iter().collect();
         Ok(state.encode_snapshot())
     }
 }

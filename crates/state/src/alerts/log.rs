@@ -5,7 +5,6 @@
 #[cfg(test)]
 mod tests;
 
-use imbl::OrdMap;
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
@@ -17,7 +16,7 @@ use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 /// When the history is full, the oldest alert that has ended makes room.
 pub const RECORDS_MAX: usize = 2_000;

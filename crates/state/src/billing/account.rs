@@ -1,6 +1,5 @@
 //! Prepaid accounts: balances, spend counters, fraud blocks and plan subscriptions.
 
-use imbl::OrdMap;
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
@@ -10,6 +9,7 @@ use crate::billing::Fee;
 use crate::billing::money::Money;
 use crate::calls::Initiator;
 use crate::ids::*;
+use crate::tables::OrdMap;
 
 /// A tenant's balance and billing counters.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Record)]

@@ -5,7 +5,6 @@
 
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::ledger::Facts;
@@ -14,6 +13,7 @@ use super::{Billing, EntryKind, NewEntry, Receivable, Treatment};
 use crate::apply::ApplyStep;
 use crate::config::{Common, Invoice};
 use crate::ids::{ClusterTime, TenantId};
+use crate::tables::OrdMap;
 
 const TRANSFER_REASON: &str = "moved between issuers or resellers";
 

@@ -3,7 +3,6 @@
 use std::borrow::Cow;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::money::Money;
@@ -13,6 +12,7 @@ use super::{
 };
 use crate::config::{Common, InvoiceSettings};
 use crate::ids::{ClusterTime, TenantId};
+use crate::tables::OrdMap;
 
 /// An account's running billing period, and what its invoices leave to the next.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]

@@ -13,7 +13,10 @@ const WAIT_MS: u64 = 3_600_000;
 /// Holds the calls whose phone was registered in `backup`. `now` is the time of the restore.
 pub fn hold_scheduled_calls(state: &mut State, backup: &State, now: ClusterTime) {
     let until = now.max(state.time).plus_ms(WAIT_MS);
-    let held = select(state, |tenant, one| one.at < until && has_phone(backup, tenant, one));
+    let held =
+        select(state.config().appointments.iter().map(|((tenant, _), one)| (*tenant, one)), |tenant, one| {
+            one.at < until && has_phone(backup, tenant, one)
+        });
     for (tenant, one) in held {
         state.common.put_resource(tenant, ScheduledCall { dispatched_at: Some(until), ..one });
     }
@@ -21,19 +24,19 @@ pub fn hold_scheduled_calls(state: &mut State, backup: &State, now: ClusterTime)
 
 /// Ends the wait of the calls whose phone has registered.
 pub(super) fn release_scheduled_calls(state: &mut State, now: ClusterTime) {
-    let is_held = |one: &ScheduledCall| one.dispatched_at.is_some_and(|until| until > now);
-    let released = select(state, |tenant, one| is_held(one) && has_phone(state, tenant, one));
+    let held = state.index().dispatched_calls.range((now.plus_ms(1), TenantId(0), String::new())..);
+    let held = held.filter_map(|((_, tenant, id), ())| Some((*tenant, state.find(*tenant, id)?)));
+    let released = select(held, |tenant, one| has_phone(state, tenant, one));
     for (tenant, one) in released {
         state.common.put_resource(tenant, ScheduledCall { dispatched_at: None, ..one });
     }
 }
 
 /// A queue callback is left out, because it waits for an agent's phone anyway.
-fn select(
-    state: &State,
+fn select<'a>(
+    all: impl Iterator<Item = (TenantId, &'a ScheduledCall)>,
     is_wanted: impl Fn(TenantId, &ScheduledCall) -> bool,
 ) -> Vec<(TenantId, ScheduledCall)> {
-    let all = state.config().appointments.iter().map(|((tenant, _), one)| (*tenant, one));
     let wanted =
         all.filter(|(tenant, one)| one.call.is_none() && one.callback.is_none() && is_wanted(*tenant, one));
     wanted.map(|(tenant, one)| (tenant, one.clone())).collect()

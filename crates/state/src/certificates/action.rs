@@ -73,7 +73,7 @@ pub(crate) fn apply(state: &mut State, step: &mut ApplyStep<'_>, action: &Certif
         CertificateAction::SetAccount(directory, account) => {
             check_len("directory", directory, URL_MAX)?;
             check_len("url", &account.url, URL_MAX)?;
-            state.certificates.accounts = imbl::OrdMap::unit(directory.clone(), account.clone());
+            state.certificates.accounts = crate::tables::OrdMap::unit(directory.clone(), account.clone());
         }
         CertificateAction::Begin(owner, name) => {
             let key = (*owner, name.clone());

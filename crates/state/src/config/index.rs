@@ -3,11 +3,9 @@
 use std::any::Any;
 use std::sync::Arc;
 
-use imbl::OrdMap;
-
 use crate::config::*;
 use crate::ids::{ClusterTime, FileHash, TenantId};
-use crate::tables::State;
+use crate::tables::{OrdMap, State};
 
 /// The derived indexes of the configuration.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -26,6 +24,8 @@ pub struct ConfigIndex {
     pub invoices: OrdMap<(TenantId, ClusterTime, String), ()>,
     /// The scheduled calls by their time.
     pub scheduled_calls: OrdMap<(ClusterTime, TenantId, String), ()>,
+    /// The scheduled calls by their `dispatched_at`, if they have one.
+    pub dispatched_calls: OrdMap<(ClusterTime, TenantId, String), ()>,
     /// The networks from which PBXs call without credentials.
     pub pbx_networks: crate::trunks::PbxNetworks,
     /// The trunks by owner and by source address.
@@ -159,6 +159,9 @@ impl Common {
         }
         if let Some(call) = former.downcast::<ScheduledCall>() {
             self.index.scheduled_calls.remove(&(call.at, tenant, key.to_owned()));
+            if let Some(at) = call.dispatched_at {
+                self.index.dispatched_calls.remove(&(at, tenant, key.to_owned()));
+            }
         }
         if let Some(hash) = former.secret_hash() {
             self.index.tokens.remove(&(hash, tenant, key.to_owned()));
@@ -185,6 +188,9 @@ impl Common {
         }
         if let Some(call) = one.downcast::<ScheduledCall>() {
             self.index.scheduled_calls.insert((call.at, tenant, one.key().to_owned()), ());
+            self.index
+                .dispatched_calls
+                .extend(call.dispatched_at.map(|at| ((at, tenant, one.key().to_owned()), ())));
         }
         if let Some(hash) = one.secret_hash() {
             self.index.tokens.insert((hash, tenant, one.key().to_owned()), ());

@@ -7,11 +7,11 @@ use std::ops::{Bound, RangeBounds};
 use std::sync::Arc;
 
 use equivalent::{Comparable, Equivalent};
-use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
 use super::{DynResource, Kind, ResourceTable, Resources};
 use crate::ids::TenantId;
+use crate::tables::OrdMap;
 
 /// A resource's owner and key.
 type RowKey = (TenantId, String);

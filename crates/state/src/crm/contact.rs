@@ -1,6 +1,6 @@
 //! The shared phone book of a tenant.
 
-use imbl::{OrdMap, OrdSet};
+use imbl::OrdSet;
 use serde::{Deserialize, Serialize};
 use tandem_callflow::reason;
 use tandem_encoding::Record;
@@ -11,6 +11,7 @@ use crate::bounds::excerpt;
 use crate::config::{Common, DialRules, Resource, ResourceEnv, ValidationError, check_email, check_name};
 use crate::crm::Crms;
 use crate::ids::TenantId;
+use crate::tables::OrdMap;
 use crate::tables::State;
 
 pub const CONTACTS_PER_TENANT_MAX: usize = 10_000;

@@ -3,13 +3,11 @@
 //! The state holds the common table at every version. So raising the version moves no row, and cannot lose one: the
 //! next snapshot has table 91 in place of these three.
 
-use imbl::OrdMap;
-
 use super::{Advance, Backlog, CdrRange, Cursor, Cursors, Reached};
 use crate::config::{Common, Kind};
 use crate::crm::CrmAction;
 use crate::ids::TenantId;
-use crate::tables::Table;
+use crate::tables::{OrdMap, Table};
 use crate::webhook::{WebhookAction, WebhookChange};
 use crate::{Command, Counterpart, IntegrationAction};
 

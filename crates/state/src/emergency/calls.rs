@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::{CallingPhone, Whereabouts, legacy};
@@ -14,7 +13,7 @@ use crate::config::PostalAddress;
 use crate::event::{CallInfo, EventKind};
 use crate::ids::{CallId, ClusterTime, InteractionId, NodeId, TenantId};
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::tables::{Map, State};
+use crate::tables::{Map, OrdMap, State};
 
 /// How long a call is kept, and so how long its callback number rings its phone.
 pub const KEPT_MS: u64 = 3_600_000;

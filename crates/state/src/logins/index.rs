@@ -5,14 +5,13 @@
 
 use std::any::Any;
 
-use imbl::OrdMap;
 use sha2::{Digest, Sha256};
 
 use super::hosts::normalized;
 use crate::config::{Common, Device, Extension, ResourceTable, Resources, Rows, Tenant};
 use crate::ids::TenantId;
 use crate::shares::Share;
-use crate::tables::Counts;
+use crate::tables::{Counts, OrdMap};
 
 /// The user names that are valid at a host.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

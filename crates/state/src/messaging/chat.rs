@@ -15,13 +15,12 @@ mod tests;
 
 use std::fmt;
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use crate::config::{Common, Kind, check_e164, check_name};
 use crate::ids::{ClusterTime, TenantId};
 use crate::privacy::Person;
-use crate::tables::{Owner, ResourceChange, State, Subject, subject_tables};
+use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
 pub(crate) use action::is_chat;
 pub use action::{ChatAction, ChatEvent, ChatEventKind, SendChat};

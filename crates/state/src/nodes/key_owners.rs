@@ -1,13 +1,11 @@
 //! Divides the idempotency keys among tenants. A key never costs a request: an older one makes way.
 
-use imbl::OrdMap;
-
 use super::CachedOutcome;
 use crate::command::Principal;
 use crate::config::{Common, Kind};
 use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::shares::{Share, TenantShares, legacy};
-use crate::tables::Counts;
+use crate::tables::{Counts, OrdMap};
 
 /// A key's expiry, principal and text.
 type Expiry = (ClusterTime, Principal, String);

@@ -78,7 +78,7 @@ pub(crate) fn on_node_lost(
     exit_confirmed: bool,
     lost: &[BindingRow],
 ) {
-    state.registrations.shorten_bindings_at(&state.nodes, node, step.now);
+    state.registrations.shorten_bindings_at(&state.common, &state.nodes, node);
     state.nodes.fail_over_addresses(step, node);
     state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, lost);
     state.fail_over_calls(step, node, at, exit_confirmed);

@@ -12,7 +12,8 @@ use crate::tables::State;
 impl State {
     pub(crate) fn tick(&mut self, step: &mut ApplyStep<'_>) -> Outcome {
         self.registrations.expire_bindings(step);
-        self.registrations.shorten_orphans(&self.nodes, step.now);
+        self.registrations.drop_lost_slice(&self.common, &self.nodes, step);
+        self.registrations.shorten_orphans(&self.common, &self.nodes);
         self.nodes.expire_keys(step);
         crate::shares::expire_tokens(self, step);
         self.registrations.expire_auth_failures(step);

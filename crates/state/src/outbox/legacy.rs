@@ -4,7 +4,6 @@
 //! transcripts in two tables, and each [`Task::Mail`] is the copy of a resource. Such a task has only what its old row
 //! has, so a node that has loaded a snapshot agrees with one that has applied the log.
 
-use imbl::OrdMap;
 use tandem_encoding::Record;
 
 use super::{Outbox, Task, TaskReport, TaskResult, TaskStatus};
@@ -13,7 +12,7 @@ use crate::commerce::{Action, Work};
 use crate::config::{Common, ConfigChange, Kind, Mail};
 use crate::ids::{ClusterTime, TenantId};
 use crate::speech::{AudioKey, SpeechAction};
-use crate::tables::{State, Table};
+use crate::tables::{OrdMap, State, Table};
 use crate::{Command, IntegrationAction};
 
 crate::before_version! { 5:

@@ -36,6 +36,7 @@ impl State {
         let former = self.registrations.bindings.get_shared(&row);
         check_binding_order(former.as_deref(), requested, replaces)?;
         if former.is_none() {
+            self.registrations.drop_lost_beside(&self.common, &self.nodes, step, requested);
             self.push.check_registration_limit(&self.common, &self.registrations, step, requested)?;
             self.registrations.check_extension_limit(requested)?;
         }
@@ -236,7 +237,13 @@ mod tests {
             });
             assert!(run(&mut state, propose(node, 90 + u64::from(cseq), command)).outcomes[0].is_ok());
             replaced = Some(Revision(state.position));
-            assert_eq!([1, 2].map(|id| state.registrations.rows_connected_to(NodeId(id)).len()), counts);
+            assert_eq!(
+                [1, 2].map(|id| state
+                    .registrations
+                    .rows_lost_with(&state.common, &state.calls, NodeId(id))
+                    .len()),
+                counts
+            );
         }
     }
 

@@ -26,4 +26,6 @@ crate::before_version! { 6:
     pub(crate) fn restore_drops_bindings;
     /// Each refresh of a subscription is committed and audited, and changes its tenant.
     pub fn treats_subscriptions_as_config;
+    /// The end of a lease removes all bindings on the node's connections, and walks the table to its slice.
+    pub(super) fn handles_all_bindings_at_failover;
 }

@@ -115,7 +115,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         72 => Bound::Rule("only staff add them, and a reseller has a quota"),
         80 => Bound::Rule("emergency calls are never refused, and are forgotten after an hour"),
         88 | 89 => Bound::Share(Share::TrashMb),
-        74 | 75 | 83 | 92 => Bound::Provider,
+        74 | 75 | 77 | 78 | 83 | 92 => Bound::Provider,
         73 => Bound::Rule("the history of alerts keeps RECORDS_MAX rows for all tenants"),
         90 => Bound::Share(Share::Certificates),
         93 => Bound::Rule("the orders of all tenants have a limit, and are forgotten after a week"),

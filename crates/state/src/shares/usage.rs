@@ -1,13 +1,11 @@
 //! Counts the resources of each share, so that admitting one scans no table.
 
-use imbl::OrdMap;
-
 use super::Share;
 use super::bound::{Bound, of_resource};
 use crate::bundles::BundleContents;
 use crate::config::{DynResource, Object, Recording, Token, VoicemailMessage};
 use crate::ids::{ClusterTime, TenantId};
-use crate::tables::Counts;
+use crate::tables::{Counts, OrdMap};
 
 /// A part of the configuration's index.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -1,7 +1,5 @@
 //! Ends the waits of SMS: for a gateway, for a receipt, and for the rest of an inbound message.
 
-use imbl::OrdMap;
-
 use super::inbound::flush_fragments;
 use super::progress::fail_sms;
 use super::{FragmentKey, SmsGateway, Stage};
@@ -11,7 +9,7 @@ use crate::config::Common;
 use crate::ids::{ClusterTime, TenantId};
 use crate::messaging::chat::MessageId;
 use crate::sms::Sms;
-use crate::tables::State;
+use crate::tables::{OrdMap, State};
 
 const QUEUED_MS: u64 = 4 * 3_600_000;
 const RECEIPT_MS: u64 = 3 * DAY_MS;

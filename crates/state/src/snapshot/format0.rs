@@ -1,6 +1,5 @@
 //! Writes what a backup of format 0 holds as a snapshot.
 
-use imbl::OrdMap;
 use sha2::{Digest, Sha256};
 
 use super::{LAYOUT, MAGIC, SnapshotHead, write_tables};
@@ -9,7 +8,7 @@ use crate::config::Resources;
 use crate::ids::*;
 use crate::nodes::CachedOutcome;
 use crate::registrations::BindingRow;
-use crate::tables::{FIRST_APPLY_VERSION, SharedRows, Table};
+use crate::tables::{FIRST_APPLY_VERSION, OrdMap, SharedRows, Table};
 use crate::{Binding, Call, LeaseRecord, NodeRecord, Principal};
 
 /// The part of a format 0 state that a restore needs.

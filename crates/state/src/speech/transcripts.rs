@@ -55,7 +55,7 @@ impl AudioKey {
 }
 
 /// The table of transcripts.
-pub type Transcripts = imbl::OrdMap<AudioKey, Transcript>;
+pub type Transcripts = crate::tables::OrdMap<AudioKey, Transcript>;
 
 /// The result of a transcription.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record)]

@@ -3,11 +3,11 @@
 use std::fmt::Debug;
 use std::ops::Bound;
 
-use imbl::OrdMap;
 use tandem_encoding::{DecodeError, Reader, Record, encode};
 
 use crate::ids::TenantId;
 use crate::snapshot::RowWriter;
+use crate::tables::OrdMap;
 
 /// Declares a subject's type. Its tables are private to the subject's module, and others get read-only accessors. Only
 /// tests can write them from elsewhere, through `edit`.

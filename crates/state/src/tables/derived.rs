@@ -1,15 +1,13 @@
 //! Keeps the derived tables (indexes and counters) of several subjects in step with the active calls, and rebuilds all
 //! derived tables after a snapshot is loaded.
 
-use imbl::OrdMap;
-
 use crate::billing::Billing;
 use crate::calls::Call;
 use crate::conferences::Conferences;
 use crate::ids::CallId;
 use crate::queues::Queues;
 use crate::recordings::Recordings;
-use crate::tables::State;
+use crate::tables::{OrdMap, State};
 
 /// A table of counters, which has no row for zero.
 pub(crate) trait Counts<K> {

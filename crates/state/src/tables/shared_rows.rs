@@ -1,10 +1,9 @@
 //! [`SharedRows`], the table type for large rows that change often.
 
-use crate::tables::Map;
+use crate::tables::{Map, OrdMap};
 use std::ops::RangeBounds;
 use std::sync::Arc;
 
-use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
 /// An ordered map that keeps each row behind an [`Arc`], and lends readers plain references.

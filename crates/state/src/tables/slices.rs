@@ -4,6 +4,8 @@ use crate::ids::{ClusterTime, TenantId};
 
 /// The rows that one entry visits.
 pub(crate) const SLICE: usize = 2_000;
+/// The rows that the entry of a failover visits. It is more than the bindings of one extension.
+pub(crate) const FAILOVER_SLICE: usize = 200;
 
 /// The slice of a table of `len` rows whose turn it is. Each second has the next one, in a cycle, so no cursor is stored.
 /// A table of at most [`SLICE`] rows is always visited whole.

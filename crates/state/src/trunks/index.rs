@@ -5,10 +5,9 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use imbl::OrdMap;
-
 use crate::bounds::TRUNKS_MAX;
 use crate::config::{Network, Trunk};
+use crate::tables::OrdMap;
 
 /// A part of the configuration's index. Each result is in the order of the trunks' names.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

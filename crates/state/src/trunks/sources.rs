@@ -3,11 +3,11 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use imbl::OrdMap;
 use tandem_callflow::reason;
 
 use crate::config::{Common, Extension, Kind, Network, Trunk, ValidationError};
 use crate::ids::TenantId;
+use crate::tables::OrdMap;
 
 /// The networks of all PBXs by their first address, each with its tenant and extension. They do not overlap.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]

@@ -102,6 +102,7 @@ impl Nodes {
 
 /// Handles a newly acquired lease. A node in epoch 1 has never lost one, so it emits no `node.returned`.
 fn on_lease_acquired(state: &mut State, step: &mut ApplyStep<'_>, node: NodeRecord, former: &LeaseRecord) {
+    state.registrations.drop_lost_at(&state.common, step, node.id);
     step.event(None, EventKind::NodeUp(Box::new(node.clone())));
     if node.epoch > NodeEpoch(1) {
         let is_restarted = former.last_renewal == 0;
@@ -132,7 +133,7 @@ fn lease_ended(state: &mut State, step: &mut ApplyStep<'_>, node: NodeId, why: L
     if let Some(lease) = state.nodes.leases.get_mut(&node) {
         lease.is_active = false;
     }
-    let lost = state.registrations.rows_connected_to(node);
+    let lost = state.registrations.rows_lost_with(&state.common, &state.calls, node);
     on_node_lost(state, step, node, at, why != LeaseEnd::Expired, &lost);
 }
 
