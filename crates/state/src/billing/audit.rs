@@ -1,7 +1,9 @@
 //! The identities between the ledger, the invoices and the accounts. `tandem doctor` and the alert `books_differ`
 //! report each that does not hold.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+
+use imbl::ordmap::DiffItem;
 
 use super::money::Money;
 use super::{Account, EntryKind, LedgerEntry};
@@ -53,7 +55,7 @@ struct DocumentSums {
     overlap: Option<(String, String)>,
 }
 
-/// Checks the identities. It sums the invoices again only after they have changed.
+/// Checks the identities. It sums an account's invoices again only after one of them has changed.
 #[derive(Debug, Default)]
 pub struct Audit {
     invoices: Rows<Invoice>,
@@ -67,10 +69,7 @@ impl Audit {
         state: &State,
         ledger: impl Fn(TenantId) -> LedgerSums,
     ) -> Vec<(TenantId, String)> {
-        if !self.invoices.ptr_eq(&state.config().invoices) {
-            self.invoices = state.config().invoices.clone();
-            self.documents = sum_documents(self.invoices.values());
-        }
+        self.follow_invoices(state);
         let (mut found, none, written_off) =
             (Vec::new(), DocumentSums::default(), written_off_by_tenant(state));
         for (&tenant, account) in state.billing.accounts().iter().filter(|(_, one)| one.has_books()) {
@@ -82,6 +81,17 @@ impl Audit {
             found.extend(own.into_iter().flatten().map(|text| (tenant, text)));
         }
         found
+    }
+
+    fn follow_invoices(&mut self, state: &State) {
+        let former = std::mem::replace(&mut self.invoices, state.config().invoices.clone());
+        let changed = former.diff(&self.invoices).flat_map(|change| match change {
+            DiffItem::Add(_, one) | DiffItem::Remove(_, one) => [one.tenant; 2],
+            DiffItem::Update { old, new } => [old.1.tenant, new.1.tenant],
+        });
+        for tenant in BTreeSet::from_iter(changed) {
+            self.documents.insert(tenant, sum_documents(state.invoices_of(tenant)));
+        }
     }
 }
 
@@ -96,20 +106,22 @@ fn written_off_by_tenant(state: &State) -> BTreeMap<TenantId, Money> {
     sums
 }
 
-fn sum_documents<'a>(invoices: impl Iterator<Item = &'a Invoice>) -> BTreeMap<TenantId, DocumentSums> {
-    let (mut sums, mut ranges) = (BTreeMap::<TenantId, DocumentSums>::new(), Vec::new());
+/// Sums the invoices of one account.
+fn sum_documents<'a>(invoices: impl Iterator<Item = &'a Invoice>) -> DocumentSums {
+    let (mut sums, mut ranges) = (DocumentSums::default(), Vec::new());
     for invoice in invoices {
         let Some(coverage) = &invoice.coverage else { continue };
-        let own = sums.entry(invoice.tenant).or_default();
-        (own.total, own.tax) = (own.total.plus(invoice.total), own.tax.plus(invoice.tax()));
+        (sums.total, sums.tax) = (sums.total.plus(invoice.total), sums.tax.plus(invoice.tax()));
         if invoice.corrects.is_empty() && coverage.first <= coverage.last {
-            ranges.push(((invoice.tenant, &invoice.issuer), coverage.first, coverage.last, &invoice.number));
+            ranges.push((&invoice.issuer, coverage.first, coverage.last, &invoice.number));
         }
     }
     ranges.sort_unstable();
-    for ((of, _, last, earlier), (next_of, first, _, later)) in ranges.iter().zip(ranges.iter().skip(1)) {
-        if of == next_of && first <= last {
-            sums.entry(of.0).or_default().overlap = Some(((*earlier).clone(), (*later).clone()));
+    for ((issuer, _, last, earlier), (next_issuer, first, _, later)) in
+        ranges.iter().zip(ranges.iter().skip(1))
+    {
+        if issuer == next_issuer && first <= last {
+            sums.overlap = Some(((*earlier).clone(), (*later).clone()));
         }
     }
     sums

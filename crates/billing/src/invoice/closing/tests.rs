@@ -542,6 +542,7 @@ fn the_audit_finds_each_kind_of_difference() {
 
     let again = Invoice { number: "00000002".into(), ..invoice };
     provider.state.common.edit().0.invoices.insert(key("00000002"), again.into());
+    provider.state.common.edit().1.invoices.insert((ACME, invoice.made, "00000002".into()), ());
     let found = provider.differences().join("; ");
     for part in ["charges by 6.00", "00000001 and 00000002 cover", "ledger's by 1.00"] {
         assert!(found.contains(part), "{found}");
