@@ -612,6 +612,7 @@ const STORAGE: &[Metric] = &[
         "Progress in percent of rebuilding the archive's index; 100 when no rebuild is running.",
     ),
     gauge("tandem_history_missing_records", "Archive records that this node has yet to fetch from its peers."),
+    gauge("tandem_archive_moved_bytes", "The size of this node's archive segments in object stores."),
     gauge("tandem_archive_periods", "The closed periods of a stream of this node's archive.").by(&["stream"]),
     gauge(
         "tandem_cdr_catalog_lag",
@@ -834,7 +835,7 @@ const ACTORS: &[Metric] = &[
     .by(&["service"]),
     counter(
         "tandem_job_tasks_total",
-        "Finished tasks of a background job. `service` is `account-reviews`, `archive-periods`, \
+        "Finished tasks of a background job. `service` is `account-reviews`, `archive-moves`, `archive-periods`, \
          `backup-checks`, `backups`, `billing-periods`, `calendars`, \
          `calendar-status`, `cdr-catalog`, `cdr-feeds`, `cdr-files`, `certificates`, `crm-logging`, \
          `emergency-addresses`, `erasure-retention`, `invitations`, \

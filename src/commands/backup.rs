@@ -3,12 +3,16 @@
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal, Read, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use serde_json::json;
 use tandem_api::{BACKUP_FAILED, PASSPHRASE_MIN};
 use tandem_cluster::{BackupHead, PieceName, RestoreError, Restored};
+use tandem_integrations::buckets::HistoryObjects;
 use tandem_integrations::buckets::PIECES;
+use tandem_transport::http::HttpClient;
 
+use super::bucket_backup::download_runtime;
 use super::owner::switch_to_owner;
 use crate::client::Client;
 use crate::config::Config;
@@ -34,9 +38,11 @@ pub(super) fn backup_stopped(config: &Path, file: &Path) -> anyhow::Result<()> {
     // Only this thread becomes the data's owner, who may have no right to the backup's folder.
     let write = || {
         switch_to_owner(&config.data)?;
+        let objects = Arc::new(HistoryObjects::new(HttpClient::default(), download_runtime()?));
         super::wait(async {
             let written =
-                tandem_cluster::backup_stopped(&config.data_directory(), &passphrase, &new.file).await;
+                tandem_cluster::backup_stopped(&config.data_directory(), objects, &passphrase, &new.file)
+                    .await;
             let hint = "the node must be stopped; for a running one, leave out --config";
             let head = written.map_err(|error| refused(error.to_string(), hint))?;
             progress(&format!("the backup has the state at Raft log position {}", head.position));

@@ -28,12 +28,17 @@ pub(super) async fn open(
     };
     let name = select(&store, name).await?;
     progress(&format!("restoring {name}"));
-    // The restore blocks this thread, so the download has its own thread, runtime and connection.
     let bucket = Bucket::open(&HttpClient::default(), &store).map_err(|error| refused(error.text, HINT))?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-    let bucket = BlockingBucket::new(bucket, runtime.handle().clone());
-    std::thread::spawn(move || runtime.block_on(std::future::pending::<()>()));
+    let bucket = BlockingBucket::new(bucket, download_runtime()?);
     Ok((bucket, format!("{BACKUPS}/{name}")))
+}
+
+/// A backup or a restore blocks its thread, so its downloads need another.
+pub(super) fn download_runtime() -> std::io::Result<tokio::runtime::Handle> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let handle = runtime.handle().clone();
+    std::thread::spawn(move || runtime.block_on(std::future::pending::<()>()));
+    Ok(handle)
 }
 
 /// The bucket, the prefix, and the backup's name if the address has one.

@@ -93,7 +93,9 @@ fn visit(
     visit: &mut dyn FnMut(ArchivePayload),
 ) -> Result<(), StartError> {
     let count = archive.head(stream).count;
-    let mut seq = archive.reader().first_retained(stream);
+    // Moved records are from closed months, which the cluster has too. The objects of a removed node are deleted.
+    let mut seq =
+        archive.reader().first_retained(stream).max(archive.reader().end_of_moved(stream).map_err(damaged)?);
     while seq < count {
         let found = archive.reader().shared.stored_from(stream, seq, CHUNK_BYTES).map_err(damaged)?;
         if found.is_empty() {

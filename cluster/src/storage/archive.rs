@@ -5,7 +5,8 @@
 //! checksum ([`read`]), and a damaged segment is replaced with the records of a peer ([`repair`]).
 //! The index is cut into [`periods`]. A lost, corrupt or bloated one is rebuilt from the segments while the node runs
 //! ([`rebuild`]). Meanwhile, reads that need it fail with [`ArchiveError::Rebuilding`]. Searches and reports use the
-//! [`catalog`]. Reads omit expired and erased data ([`edits`]), until a [`cleanup`] removes it from the disk.
+//! [`catalog`]. Reads omit expired and erased data ([`edits`]), until a [`cleanup`] removes it from the disk. The
+//! segments of closed periods can be [`moving`] to an object store.
 
 mod catalog;
 mod cdr_scan;
@@ -18,6 +19,7 @@ mod history;
 pub(crate) mod index;
 mod index_slot;
 mod ledger_source;
+mod moving;
 mod periods;
 mod quality;
 mod queue;
@@ -40,10 +42,12 @@ use std::sync::Arc;
 use tandem_state::archive::{ArchivePayload, ArchiveRecord, AuditRecord, Stream};
 use tandem_state::{CallId, Cdr, ClusterTime, Event, EventId, LedgerEntry, TenantId};
 
+pub use crate::storage::segment::Objects;
 use crate::storage::segment::SegmentError;
 pub use catalog::plain_number;
 pub use cleanup::expiry::EXPIRY_RECORDS_MAX;
 pub use history::{Candidates, HistoryQuery, HistoryReader};
+pub use moving::FileMove;
 pub(crate) use read::SegmentId;
 pub use sales::Sale;
 pub(crate) use scrub::StreamScrub;
@@ -132,6 +136,9 @@ pub enum ArchiveError {
         /// The segment's file.
         path: String,
     },
+    /// The records have moved to an object store, which does not supply them now.
+    #[error("{0}")]
+    Unavailable(String),
     /// A file can't be read.
     #[error("the archive cannot be read: {0}")]
     Storage(String),
@@ -139,7 +146,10 @@ pub enum ArchiveError {
 
 impl From<SegmentError> for ArchiveError {
     fn from(error: SegmentError) -> ArchiveError {
-        ArchiveError::Storage(error.to_string())
+        match error {
+            SegmentError::Unavailable { .. } => ArchiveError::Unavailable(error.to_string()),
+            _ => ArchiveError::Storage(error.to_string()),
+        }
     }
 }
 

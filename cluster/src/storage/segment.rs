@@ -15,12 +15,15 @@
 //! that window short, a mark is written when the store becomes idle and when it is closed.
 
 mod frame;
+mod moved;
 mod reader;
 mod repair;
 mod rewrite;
 mod scan;
 mod store;
 
+pub use moved::Objects;
+pub(crate) use moved::{Stores, Stub};
 pub(crate) use reader::Reader;
 pub(crate) use reader::{Cursor, ScannedRecord};
 pub(crate) use repair::Replacement;
@@ -71,6 +74,14 @@ pub enum SegmentError {
         /// The version, field or variant that this release does not know.
         what: String,
     },
+    /// The file has moved to an object store, which does not supply it now.
+    #[error("the object store {store} has older records, and is not available: {why}")]
+    Unavailable {
+        /// The store's name.
+        store: String,
+        /// The cause.
+        why: String,
+    },
     /// An earlier write failed, and the store accepts no more.
     #[error("the store stopped after a failed write: {0}")]
     Stopped(String),
@@ -86,7 +97,7 @@ impl SegmentError {
         match self {
             SegmentError::Corrupt { .. } | SegmentError::Missing { .. } => true,
             SegmentError::Io { source, .. } => crate::storage::damage::is_damage(source),
-            SegmentError::Newer { .. } | SegmentError::Stopped(_) => false,
+            SegmentError::Newer { .. } | SegmentError::Unavailable { .. } | SegmentError::Stopped(_) => false,
         }
     }
 

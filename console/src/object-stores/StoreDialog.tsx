@@ -16,7 +16,7 @@ import {
 import { nameError, toName } from "../pbx/names";
 import { PATH, type Settings, type Store } from "./store";
 
-type Values = Settings & { has_backups: boolean };
+type Values = Settings & { has_backups: boolean; moves_history: boolean };
 
 const POLICIES = [
   { value: "move", label: "Move to the bucket" },
@@ -31,18 +31,25 @@ const CHECKSUMS = [
 const EFFECTS = {
   move: "The bucket then has the only copy. Backups do not contain moved files.",
   keep: "No further file moves. Files in the bucket stay available.",
-  return: "Every node needs disk space for the files. Their objects are then deleted.",
+  return: "Every node needs disk space for the files and its history. Their objects are then deleted.",
 };
 
 function initialValues(saved: Store | undefined, isFirst: boolean): Values {
   const files = isFirst ? "move" : "keep";
   const store: Settings = saved ?? { region: "us-east-1", files, move_after: "0s", backup_keep: 7, protected: true };
-  return { ...store, has_backups: Boolean(store.backup_interval), backup_interval: store.backup_interval ?? "1d" };
+  const backups = { has_backups: Boolean(store.backup_interval), backup_interval: store.backup_interval ?? "1d" };
+  const age = store.move_history_after;
+  return { ...store, ...backups, moves_history: Boolean(age), move_history_after: age ?? "400d" };
 }
 
-function save({ has_backups, ...store }: Values, isNew: boolean) {
+function save({ has_backups, moves_history, ...store }: Values, isNew: boolean) {
   const key = isNew ? toName(store.name) : (store.name ?? "");
-  const body = { ...store, name: key, backup_interval: has_backups ? store.backup_interval : undefined };
+  const body = {
+    ...store,
+    name: key,
+    backup_interval: has_backups ? store.backup_interval : undefined,
+    move_history_after: moves_history ? store.move_history_after : undefined,
+  };
   return isNew ? api.create(PATH, { path: { key }, body }) : api.put(PATH, { path: { key }, body });
 }
 
@@ -75,7 +82,7 @@ export function StoreDialog({ saved, isFirst, onClose }: Props) {
     success: "Object store saved",
     onSuccess: onClose,
   });
-  const { url, files = "move", has_backups } = form.values;
+  const { url, files = "move", has_backups, moves_history } = form.values;
   const keepsKey = saved !== undefined && saved.url === url;
   const holdsFiles = Boolean(saved?.stored_files);
   const disabled = holdsFiles && form.values.protected;
@@ -118,6 +125,20 @@ export function StoreDialog({ saved, isFirst, onClose }: Props) {
           name="move_after"
           label="Move after"
           description="Younger files stay on the nodes, and play even while the bucket is down."
+        />
+      )}
+      {files === "move" && (
+        <SwitchField
+          name="moves_history"
+          label="Move older history too"
+          description="CDRs, events, audit records, ledger entries and chat. Each erasure downloads all of it."
+        />
+      )}
+      {files === "move" && moves_history && (
+        <DurationField
+          name="move_history_after"
+          label="Move history after"
+          description="Younger months stay on the nodes, and can be read while the bucket is down."
         />
       )}
       <Divider />

@@ -361,6 +361,12 @@ impl From<ArchiveError> for Problem {
                 Problem::bad_parameter("cursor", "invalid cursor; use the next_cursor of a previous response")
             }
             rebuilding @ ArchiveError::Rebuilding { .. } => Problem::unavailable(rebuilding.to_string()),
+            ArchiveError::Unavailable(why) => {
+                tracing::warn!(%why, "cannot read the archive");
+                Problem::unavailable(
+                    "these records are in an object store that is not available; try again later",
+                )
+            }
             ArchiveError::Damaged { .. } => Problem::unavailable(
                 "these records are damaged on this node, and not repaired yet; use another node",
             ),

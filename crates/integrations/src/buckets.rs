@@ -3,6 +3,7 @@
 mod blocking;
 mod cache;
 mod error;
+mod history;
 mod reader;
 mod upload;
 
@@ -22,6 +23,7 @@ use tandem_transport::http;
 
 pub use blocking::{BlockingBucket, ObjectReader};
 pub use error::BucketError;
+pub use history::HistoryObjects;
 pub use reader::MovedFileReader;
 pub use upload::Upload;
 

@@ -96,6 +96,7 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, Outbox::new(egress, mail::Mails::default())),
         Service::of(cluster, Outbox::new(egress, transcripts::Transcripts::default())),
         Service::of(cluster, object_stores::Mover::new(egress)),
+        Service::of(cluster, object_stores::History::new(egress)),
         Service::of(cluster, bundles::Bundling::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, object_stores::BackupChecks::new(egress)),

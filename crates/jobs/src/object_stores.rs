@@ -5,6 +5,7 @@
 
 mod backups;
 mod gauges;
+mod history;
 mod plan;
 mod transfer;
 
@@ -24,6 +25,7 @@ use tokio::time::Instant;
 
 use crate::runner::{Failure, Job};
 pub(crate) use backups::{BackupChecks, Backups};
+pub(crate) use history::History;
 use plan::Plan;
 use transfer::Pass;
 

@@ -13,7 +13,8 @@ use crate::Counterpart;
 use crate::bundles::{BundleContents, FileRef, object_in};
 use crate::config::{Common, Kind, unmovable_files};
 use crate::counterparts::Counterparts;
-use crate::ids::{ClusterTime, FileHash, TenantId};
+use crate::ids::{ClusterTime, FileHash, NodeId, TenantId};
+use crate::nodes::Nodes;
 use crate::privacy::Person;
 use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 
@@ -28,6 +29,8 @@ subject_tables! {
             65 moved_files: MovedFiles => Owner::Provider,
             /// The totals and backups of each object store, by its name.
             66 contents: OrdMap<String, Arc<StoreContents>> => Owner::Provider,
+            /// The stores, by name, in which a node may have segments of its archive.
+            78 history_folders: OrdMap<(String, NodeId), ()> => Owner::Provider,
         }
     }
 }
@@ -93,6 +96,11 @@ impl From<ObjectId> for StoredObject {
     fn from(id: ObjectId) -> StoredObject {
         StoredObject { key: format!("files/{}-{}", id.hash, id.serial), hash: id.hash, is_search: false }
     }
+}
+
+/// The folder of a node's moved segments.
+pub fn history_folder(node: NodeId) -> String {
+    format!("history/{node}")
 }
 
 /// The contents of a store. The row outlives a removed store for as long as files are in it.
@@ -172,11 +180,24 @@ impl Common {
     pub fn object_store(&self, name: &str) -> Option<&ObjectStore> {
         self.find(TenantId::PROVIDER, name)
     }
+
+    /// The store that takes the closed periods of the archive.
+    pub fn history_store(&self) -> Option<&ObjectStore> {
+        self.all_of::<ObjectStore>(TenantId::PROVIDER).find(|one| one.takes_history())
+    }
 }
 
 impl ObjectStores {
     pub fn store_contents(&self, name: &str) -> Option<&StoreContents> {
         self.contents.get(name).map(|contents| &**contents)
+    }
+
+    /// The folders whose objects are still to be deleted.
+    pub fn folders_of_removed_nodes<'a>(
+        &'a self,
+        nodes: &'a Nodes,
+    ) -> impl Iterator<Item = &'a (String, NodeId)> {
+        self.history_folders.keys().filter(|(_, node)| !nodes.records().contains_key(node))
     }
 
     /// The file's object, if it has been verified.
@@ -215,6 +236,8 @@ impl ObjectStores {
     /// Makes every store read-only in a restored state. The cluster of the backup may still be using the buckets.
     /// Returns their names.
     pub fn detach_object_stores(&mut self, common: &mut Common) -> Vec<String> {
+        // A backup has all records, and the folders stay the other cluster's.
+        self.history_folders.clear();
         let stores: Vec<ObjectStore> = common.all_of(TenantId::PROVIDER).cloned().collect();
         for store in &stores {
             common.put_resource(TenantId::PROVIDER, ObjectStore { read_only: true, ..store.clone() });

@@ -1,6 +1,7 @@
 //! Audio and backups in SeaweedFS, across an outage of the bucket and the loss of the leader.
 
 mod bundles;
+mod history;
 mod personal_data;
 mod seaweedfs;
 mod tenant_archive;

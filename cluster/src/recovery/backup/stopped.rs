@@ -1,6 +1,7 @@
 //! A backup from a stopped node, for when no node can run.
 
 use std::io::Write;
+use std::sync::Arc;
 
 use tandem_state::archive::{Archived, Stream};
 
@@ -13,6 +14,7 @@ use crate::security::storage_key::DataDirectory;
 use crate::storage::archive::record::{STREAMS, StoredRecord};
 use crate::storage::archive::store::ArchiveStore;
 use crate::storage::files::Files;
+use crate::storage::segment::Objects;
 
 /// Why a stopped node gave no backup.
 #[derive(Debug, thiserror::Error)]
@@ -28,6 +30,7 @@ pub enum StoppedBackupError {
 /// Writes a backup of all that a stopped node has in its Raft log, up to an entry that panics.
 pub async fn backup_stopped(
     directory: &DataDirectory,
+    objects: Arc<dyn Objects>,
     passphrase: &str,
     to: impl Write,
 ) -> Result<BackupHead, StoppedBackupError> {
@@ -41,6 +44,7 @@ pub async fn backup_stopped(
     node.state.nodes.set_names(names);
     let archive = open_archive(directory)?;
     archive.follow(&node.state);
+    archive.reader().connect(node.identity.node, objects);
     let source = Source {
         cluster_id: node.identity.cluster,
         keys: secrets.current().keys,

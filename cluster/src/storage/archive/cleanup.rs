@@ -59,7 +59,7 @@ impl Archive {
     }
 
     fn clean(&self, state: &State, erasures: &[&Erasure]) -> Result<Vec<(Stream, Digest)>, ArchiveError> {
-        let _only_cleanup = self.shared.cleanup.lock().unwrap_or_else(PoisonError::into_inner);
+        let _only_cleanup = self.lock_cleanup();
         self.shared.gaps.check_none()?;
         let mut digests = Vec::new();
         for stream in STREAMS.into_iter().filter(|stream| *stream != Stream::Ledger) {
@@ -75,6 +75,9 @@ impl Archive {
         let has_expired = |stream| self.is_open_below(stream, self.shared.floor(stream).count);
         if !erasures.is_empty() || STREAMS.into_iter().any(has_expired) {
             self.replace_index()?;
+        }
+        if !erasures.is_empty() {
+            self.delete_replaced_objects(state)?;
         }
         Ok(digests)
     }
@@ -103,7 +106,7 @@ impl Archive {
         )))
     }
 
-    fn exclude_backups(&self) -> Result<RwLockWriteGuard<'_, ()>, ArchiveError> {
+    pub(super) fn exclude_backups(&self) -> Result<RwLockWriteGuard<'_, ()>, ArchiveError> {
         loop {
             match self.shared.backups.try_write() {
                 Ok(guard) => return Ok(guard),

@@ -15,6 +15,7 @@ use crate::storage::segment::{Reader, SegmentError, Segments};
 impl ArchiveShared {
     /// Call this before the state is published, so that no reader of that state sees what it has removed.
     pub(super) fn follow(&self, state: &State) {
+        self.stores.follow(state);
         let (known, new) = (self.privacy.load(), &state.privacy);
         if !known.erasures().ptr_eq(new.erasures()) || !known.streams().ptr_eq(new.streams()) {
             self.privacy.store(Arc::new(new.clone()));

@@ -118,7 +118,7 @@ impl ClosedPeriods {
         self.0.each_ref().map(|periods| periods.iter().map(base).fold(Base::default(), Base::max))
     }
 
-    fn overlapping(&self, stream: Stream, records: &Range<u64>) -> &[Arc<Period>] {
+    pub(super) fn overlapping(&self, stream: Stream, records: &Range<u64>) -> &[Arc<Period>] {
         let all = self.of(stream);
         let from = all.partition_point(|period| period.records.end <= records.start);
         all.get(from..all.partition_point(|period| period.records.start < records.end)).unwrap_or_default()

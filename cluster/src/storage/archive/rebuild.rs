@@ -29,7 +29,7 @@ enum RebuildState {
     /// No index is available. Create one at this time.
     Wait(Instant),
     /// Indexing the records that `index` lacks.
-    Index { index: Arc<SledIndex>, cursors: PerStream<Cursor>, already: u64 },
+    Index { index: Arc<SledIndex>, cursors: Box<PerStream<Cursor>>, already: u64 },
 }
 
 /// The result of one step.
@@ -120,7 +120,7 @@ impl RebuildState {
             *cursor = Cursor::at(index.next(stream)?.max(store.floor().count));
         }
         let already = cursors.iter().map(Cursor::number).sum();
-        Ok(RebuildState::Index { index, cursors, already })
+        Ok(RebuildState::Index { index, cursors: Box::new(cursors), already })
     }
 }
 

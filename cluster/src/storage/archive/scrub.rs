@@ -37,6 +37,11 @@ impl StreamScrub {
         let reader = shared.reader(self.stream)?;
         let file = reader.file_of(self.cursor.number().max(reader.floor().count))?;
         if self.file.replace(file.start) != Some(file.start) {
+            // An object store checks its own disks, and a download costs money.
+            if reader.stub(file.start).is_ok_and(|stub| stub.is_some()) {
+                self.cursor = Cursor::at(file.end);
+                return Ok(Some(0));
+            }
             drop_from_cache(&reader.path(file.start));
         }
         match shared.scan(self.stream, &mut self.cursor) {

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock};
+use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError, RwLock};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
-use tandem_state::State;
 use tandem_state::archive::{Archived, Stream, StreamHead};
 use tandem_state::privacy::Privacy;
+use tandem_state::{NodeId, State};
 use tokio::sync::oneshot;
 
 use super::gaps::{Gap, Gaps};
@@ -25,7 +25,7 @@ use crate::membership::names::{self, Names};
 use crate::storage::damage::DamageList;
 use crate::storage::disk::Disk;
 use crate::storage::health::Health;
-use crate::storage::segment::{Cursor, Reader, SegmentError, Segments};
+use crate::storage::segment::{Cursor, Reader, SegmentError, Segments, Stores};
 use crate::storage::thread;
 
 /// The state that readers share with the writer thread.
@@ -33,6 +33,9 @@ pub(crate) struct ArchiveShared {
     index: RwLock<IndexState>,
     pub(super) periods: PeriodFiles,
     pub(super) gaps: Gaps,
+    pub(super) stores: Arc<Stores>,
+    /// The node whose folder in an object store has the moved segments.
+    pub(super) node: OnceLock<NodeId>,
     readers: PerStream<Reader>,
     /// The number of records that the writer has passed to the kernel.
     pub(super) written: PerStream<AtomicU64>,
@@ -92,12 +95,13 @@ impl ArchiveStore {
     ) -> Result<ArchiveStore, ArchiveError> {
         let mut heads = PerStream::<StreamHead>::default();
         let (mut stores, damage) = (Vec::new(), DamageList::new("archive"));
-        let gaps = Gaps::load(disk, path)?;
+        let (gaps, object_stores) = (Gaps::load(disk, path)?, Arc::default());
         for (stream, head) in STREAMS.into_iter().zip(&mut heads) {
             let directory = path.join(directory(stream));
             let mut store = open_store(disk, &directory, segment_bytes, &|first, why| {
                 damage.report((stream, first), &why)
             })?;
+            store.use_stores(&object_stores);
             store.load_floor()?;
             if store.oldest() > store.floor().count {
                 return Err(missing_records(&directory, store.floor().count, store.oldest()));
@@ -116,6 +120,8 @@ impl ArchiveStore {
             index: RwLock::new(index),
             periods,
             gaps,
+            stores: object_stores,
+            node: OnceLock::new(),
             readers,
             written: heads.map(|head| AtomicU64::new(head.count)),
             damage,

@@ -2,17 +2,26 @@
 
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::io::Read as _;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use tandem_state::archive::StreamHead;
 
-use super::{Location, SegmentError, frame, scan};
+use super::moved::{MovedFile, STUB_MAGIC, STUB_MAX};
+use super::{Location, SegmentError, Stores, Stub, frame, scan};
 use crate::storage::disk::Disk;
 
 /// The files that a store's readers have open, by first record number.
-pub(crate) type OpenFiles = Arc<Mutex<BTreeMap<u64, Arc<File>>>>;
+pub(crate) type OpenFiles = Arc<Mutex<BTreeMap<u64, Arc<OpenFile>>>>;
+
+#[derive(Debug)]
+pub(crate) struct OpenFile {
+    local: File,
+    /// If the local file is a stub.
+    moved: Option<MovedFile>,
+}
 
 /// The store's floor, below which records have expired.
 pub(crate) type SharedFloor = Arc<Mutex<StreamHead>>;
@@ -24,6 +33,7 @@ pub(crate) struct Reader {
     pub(super) directory: PathBuf,
     pub(super) files: OpenFiles,
     floor: SharedFloor,
+    pub(super) stores: Arc<Stores>,
 }
 
 /// The position of a sequential read.
@@ -35,17 +45,25 @@ pub(crate) struct Cursor {
     segment: Option<u64>,
     offset: u64,
     reached: u64,
+    /// Where the next file began when the directory was listed.
+    limit: Option<u64>,
 }
 
 impl Cursor {
     /// Starts at a record number.
     pub(crate) fn at(number: u64) -> Cursor {
-        Cursor { number, segment: None, offset: 0, reached: 0 }
+        Cursor { number, segment: None, offset: 0, reached: 0, limit: None }
     }
 
     /// Starts at a record whose location is known.
     pub(crate) fn from(number: u64, location: Location) -> Cursor {
-        Cursor { number, segment: Some(location.segment), offset: location.offset, reached: number }
+        Cursor {
+            number,
+            segment: Some(location.segment),
+            offset: location.offset,
+            reached: number,
+            limit: None,
+        }
     }
 
     /// The next record to return.
@@ -74,9 +92,16 @@ impl Reader {
         directory: &Path,
         files: &OpenFiles,
         floor: &SharedFloor,
+        stores: &Arc<Stores>,
     ) -> Reader {
         let (files, floor) = (Arc::clone(files), Arc::clone(floor));
-        Reader { disk: Arc::clone(disk), directory: directory.to_owned(), files, floor }
+        Reader {
+            disk: Arc::clone(disk),
+            directory: directory.to_owned(),
+            files,
+            floor,
+            stores: Arc::clone(stores),
+        }
     }
 
     pub(crate) fn floor(&self) -> StreamHead {
@@ -119,17 +144,25 @@ impl Reader {
     }
 
     fn scan_files(&self, cursor: &mut Cursor) -> Result<Vec<ScannedRecord>, SegmentError> {
+        // A listing takes as long as the history is, so a closed file is read on without one.
+        let (mut records, mut further) = (Vec::new(), *cursor);
+        if let Some(segment) = cursor.segment.filter(|_| cursor.limit > Some(cursor.number))
+            && self.scan_chunk(segment, cursor.limit, &mut further, &mut records).is_ok()
+            && !records.is_empty()
+        {
+            *cursor = further;
+            return Ok(records);
+        }
         let firsts = scan::list(&*self.disk, &self.directory)?;
-        let mut records = Vec::new();
         while records.is_empty() {
             let Some(at) = firsts.iter().rposition(|first| *first <= cursor.number) else { break };
             let Some(segment) = firsts.get(at).copied() else { break };
             if cursor.segment != Some(segment) {
                 let offset = scan::FILE_HEADER as u64;
-                *cursor = Cursor { number: cursor.number, segment: Some(segment), offset, reached: segment };
+                *cursor = Cursor { segment: Some(segment), offset, reached: segment, ..*cursor };
             }
-            let limit = firsts.get(at + 1).copied();
-            if !self.scan_chunk(segment, limit, cursor, &mut records)? {
+            cursor.limit = firsts.get(at + 1).copied();
+            if !self.scan_chunk(segment, cursor.limit, cursor, &mut records)? {
                 break;
             }
         }
@@ -181,7 +214,11 @@ impl Reader {
 
     fn bytes(&self, segment: u64, offset: u64, size: usize) -> Result<Vec<u8>, SegmentError> {
         let path = scan::file_path(&self.directory, segment);
-        let file = self.file(segment, &path)?;
+        let open = self.file(segment, &path)?;
+        let file = match &open.moved {
+            Some(moved) => return moved.read(&self.stores, offset, size),
+            None => &open.local,
+        };
         // Most reads are near the end of the file, and need far less than `size`.
         let left = file.metadata().map_err(|e| SegmentError::io(&path, e))?.len().saturating_sub(offset);
         let mut bytes = vec![0; size.min(usize::try_from(left).unwrap_or(usize::MAX))];
@@ -216,8 +253,11 @@ impl Reader {
             .ok()
             .filter(|size| *size <= frame::PAYLOAD_MAX + frame::HEADER)
             .ok_or_else(|| SegmentError::corrupt(&path, location.offset, "its length is invalid"))?;
-        let mut bytes = vec![0; size];
-        self.file(location.segment, &path)?.read_exact_at(&mut bytes, location.offset).map_err(io)?;
+        let (open, mut bytes) = (self.file(location.segment, &path)?, vec![0; size]);
+        match &open.moved {
+            Some(moved) => bytes = moved.read(&self.stores, location.offset, size)?,
+            None => open.local.read_exact_at(&mut bytes, location.offset).map_err(io)?,
+        }
         match frame::read(&bytes) {
             Ok(found) if found.size == size && found.payload.is_some() && is_wanted(found.number) => {
                 Ok(bytes.split_off(frame::HEADER))
@@ -229,17 +269,34 @@ impl Reader {
         }
     }
 
-    fn file(&self, segment: u64, path: &Path) -> Result<Arc<File>, SegmentError> {
+    /// `None` unless the file that starts with this record has moved.
+    pub(crate) fn stub(&self, first: u64) -> Result<Option<Stub>, SegmentError> {
+        Ok(OpenFile::open(&self.path(first))?.moved.map(|moved| moved.stub))
+    }
+
+    fn file(&self, segment: u64, path: &Path) -> Result<Arc<OpenFile>, SegmentError> {
         let mut files = self.files.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(file) = files.get(&segment) {
             return Ok(Arc::clone(file));
         }
-        let file = Arc::new(File::open(path).map_err(|e| SegmentError::io(path, e))?);
+        let file = Arc::new(OpenFile::open(path)?);
         if files.len() >= FILES_MAX {
             files.pop_first();
         }
         files.insert(segment, Arc::clone(&file));
         Ok(file)
+    }
+}
+
+impl OpenFile {
+    fn open(path: &Path) -> Result<OpenFile, SegmentError> {
+        let io = |error| SegmentError::io(path, error);
+        let (local, mut start) = (File::open(path).map_err(io)?, Vec::new());
+        (&local).take(STUB_MAGIC.len() as u64).read_to_end(&mut start).map_err(io)?;
+        if start == STUB_MAGIC {
+            (&local).take(STUB_MAX as u64).read_to_end(&mut start).map_err(io)?;
+        }
+        Ok(OpenFile { moved: Stub::in_file(path, &start)?.map(MovedFile::new), local })
     }
 }
 

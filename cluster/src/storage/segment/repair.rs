@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 
 use super::store::create_file;
 use super::{Location, Reader, SegmentError, Segments, frame, scan};
-use crate::storage::damage::is_damage;
 use crate::storage::disk::Disk;
 
 impl Reader {
@@ -24,10 +23,9 @@ impl Reader {
 
     /// The payloads of a file's intact records, by number. A lost or unreadable file has none.
     pub(crate) fn intact_records(&self, file: &Range<u64>) -> Result<BTreeMap<u64, Vec<u8>>, SegmentError> {
-        let path = self.path(file.start);
-        let bytes = match self.disk.read(&path) {
-            Err(error) if is_damage(&error) => Vec::new(),
-            read => read.map_err(|error| SegmentError::io(&path, error))?,
+        let bytes = match self.whole_file(file.start) {
+            Err(error) if error.is_damage() => Vec::new(),
+            read => read?,
         };
         let own = frame::intact(&bytes).filter(|frame| file.contains(&frame.number));
         Ok(own.filter_map(|frame| Some((frame.number, frame.payload?.to_vec()))).collect())

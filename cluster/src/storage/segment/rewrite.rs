@@ -41,7 +41,7 @@ impl Reader {
         edit: Edit<'_, E>,
     ) -> Result<(), E> {
         let path = scan::file_path(&self.directory, file.start);
-        let mut bytes = self.disk.read(&path).map_err(|error| SegmentError::io(&path, error))?;
+        let mut bytes = self.whole_file(file.start)?;
         let (mut at, mut number, mut has_changed) = (scan::FILE_HEADER, file.start, false);
         while number < file.end {
             let corrupt = |what: &str| SegmentError::corrupt(&path, at as u64, what);
@@ -69,7 +69,7 @@ impl Reader {
     }
 
     /// Replaces the closed file that starts with the record `first`.
-    pub(super) fn replace_file(&self, first: u64, bytes: &[u8]) -> Result<(), SegmentError> {
+    pub(crate) fn replace_file(&self, first: u64, bytes: &[u8]) -> Result<(), SegmentError> {
         let path = scan::file_path(&self.directory, first);
         let replaced = self.replace(&path, bytes);
         self.files.lock().unwrap_or_else(PoisonError::into_inner).remove(&first);

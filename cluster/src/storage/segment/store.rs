@@ -8,7 +8,7 @@ use std::sync::{Arc, PoisonError};
 use tandem_encoding::Record;
 
 use super::reader::{OpenFiles, Reader, SharedFloor};
-use super::{SegmentError, frame, scan};
+use super::{SegmentError, Stores, frame, scan};
 use crate::storage::disk::{Disk, DiskFile, rename_durably};
 
 /// Called with the number, location and payload of each record that a scan reads.
@@ -69,6 +69,7 @@ pub(crate) struct Segments {
     moved: Vec<Moved>,
     files: OpenFiles,
     floor: SharedFloor,
+    stores: Arc<Stores>,
     next: u64,
     durable: u64,
     marked: u64,
@@ -128,6 +129,7 @@ impl Segments {
             moved: Vec::new(),
             files: OpenFiles::default(),
             floor: SharedFloor::default(),
+            stores: Arc::default(),
             next: tail.next,
             durable: tail.durable,
             marked: 0,
@@ -273,7 +275,12 @@ impl Segments {
 
     /// A reader of this store.
     pub(crate) fn reader(&self) -> Reader {
-        Reader::new(&self.disk, &self.directory, &self.files, &self.floor)
+        Reader::new(&self.disk, &self.directory, &self.files, &self.floor, &self.stores)
+    }
+
+    /// Lets the readers that are made from now on read moved files.
+    pub(crate) fn use_stores(&mut self, stores: &Arc<Stores>) {
+        self.stores = Arc::clone(stores);
     }
 
     fn segment(&self) -> u64 {

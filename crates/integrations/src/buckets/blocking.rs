@@ -74,7 +74,7 @@ impl Read for ObjectReader {
     }
 }
 
-fn wait<T: Send + 'static>(
+pub(super) fn wait<T: Send + 'static>(
     runtime: &Handle,
     exchange: impl Future<Output = Result<T, BucketError>> + Send + 'static,
 ) -> io::Result<T> {

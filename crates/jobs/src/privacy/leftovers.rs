@@ -76,7 +76,10 @@ pub(super) fn awaited_store(view: &State) -> Option<(u64, &str)> {
     let of_bundles = BundleErasures::of(view).bundles().filter(|(_, _, bundle)| bundle.has_leftovers);
     let of_bundles = of_bundles
         .filter_map(|(id, _, bundle)| Some((id, view.object_store(bundle.store.as_deref()?)?.name.as_str())));
-    left.into_values().chain(of_bundles).min()
+    let of_nodes = view.object_stores.folders_of_removed_nodes(&view.nodes);
+    let of_nodes =
+        of_nodes.filter_map(|(store, _)| Some((view.privacy.open_erasures().last()?.0, store.as_str())));
+    left.into_values().chain(of_bundles).chain(of_nodes).min()
 }
 
 #[cfg(test)]

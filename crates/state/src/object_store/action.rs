@@ -10,7 +10,7 @@ use crate::CounterpartError;
 use crate::apply::ApplyStep;
 use crate::bounds::{MESSAGES_MAX, RECORDINGS_MAX, excerpt, invalid};
 use crate::config::Common;
-use crate::ids::{ClusterTime, FileHash};
+use crate::ids::{ClusterTime, FileHash, NodeId};
 use crate::object_store::ObjectStores;
 use crate::outcome::{Outcome, Refusal, Reply};
 
@@ -50,6 +50,12 @@ pub enum ObjectStoreAction {
     BackedUp(#[n(1)] String, #[n(2)] StoredBackup),
     #[n(7)]
     BackupFailed(#[n(1)] String),
+    /// Announces that a node moves segments of its archive to the store.
+    #[n(8, since = 6)]
+    OpenHistory(#[n(1)] NodeId),
+    /// Records that the store has no segment of a node.
+    #[n(9, since = 6)]
+    CloseHistory(#[n(1)] NodeId),
 }
 
 impl ObjectStores {
@@ -76,6 +82,14 @@ impl ObjectStores {
             ObjectStoreAction::BackupFailed(error) => {
                 let error = CounterpartError::stored(error).to_owned();
                 self.change_contents(common, store, |contents| contents.backup_error = error);
+            }
+            ObjectStoreAction::OpenHistory(node) => {
+                let refused = || Refusal::NoSuch(format!("object store {} for history", excerpt(store)));
+                common.history_store().filter(|one| one.name == store).ok_or_else(refused)?;
+                self.history_folders.insert((store.to_owned(), *node), ());
+            }
+            ObjectStoreAction::CloseHistory(node) => {
+                _ = self.history_folders.remove(&(store.to_owned(), *node))
             }
             ObjectStoreAction::Verified(..) | ObjectStoreAction::BackedUp(..) => {}
         }

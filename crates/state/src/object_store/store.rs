@@ -112,6 +112,12 @@ pub struct ObjectStore {
     #[n(340, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checksum: Option<UploadChecksum>,
+    /// Move history after. With `files: move`, the age at which a closed month of CDRs, events, audit records, ledger
+    /// entries and chat moves. If omitted, no further month moves. Example: `"400d"`.
+    #[n(341, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub move_history_after: Option<Span>,
 }
 
 impl Default for ObjectStore {
@@ -133,17 +139,29 @@ impl Default for ObjectStore {
             read_only: false,
             protected: true,
             checksum: None,
+            move_history_after: None,
         }
     }
 }
 
 impl ObjectStore {
     pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
+        if self.has_history(state) {
+            return Some("still holds history: bring it back with `files: return` first".to_owned());
+        }
         let files = self.protected_files(state)?;
         Some(format!(
             "still holds files ({files}): bring them back with `files: return` first, or set `protected: false` to \
              give them up"
         ))
+    }
+
+    pub(super) fn takes_history(&self) -> bool {
+        self.files == FilePolicy::Move && self.move_history_after.is_some() && !self.read_only
+    }
+
+    fn has_history(&self, state: &State) -> bool {
+        state.object_stores.history_folders().keys().any(|(store, _)| *store == self.name)
     }
 
     /// The URL of the folder that holds the store's objects.
@@ -214,7 +232,9 @@ impl ObjectStore {
 
     fn check_repointing(&self, state: &State) -> Result<(), ValidationError> {
         let former = state.object_store(&self.name).filter(|former| former.location() != self.location());
-        let Some((former, files)) = former.zip(self.protected_files(state)) else { return Ok(()) };
+        let history = (self.protected && self.has_history(state)).then(|| "history".to_owned());
+        let files = self.protected_files(state).map(|files| files.to_string()).or(history);
+        let Some((former, files)) = former.zip(files) else { return Ok(()) };
         let changes = [("bucket", former.bucket != self.bucket), ("prefix", former.prefix != self.prefix)];
         let field = changes.into_iter().find(|(_, differs)| *differs).map_or("url", |(field, _)| field);
         let why = reason!(

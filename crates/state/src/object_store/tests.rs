@@ -164,3 +164,27 @@ fn a_restored_state_keeps_the_files_and_writes_to_no_bucket() {
     act(&mut state, ObjectStoreAction::Upload(vec![FileHash([8; 32])]));
     assert_eq!((state.object_stores.moved_files.len(), totals(&state)), (1, Some((1, 100))));
 }
+
+#[test]
+fn a_store_with_history_stays_until_each_node_has_closed_its_folder() {
+    let (mut state, node) = (started().at_version(6), NodeId(1));
+    let open = || IntegrationAction::ObjectStore("s3".into(), ObjectStoreAction::OpenHistory(node)).into();
+    assert_eq!(put(&mut state, store()), "");
+    assert!(refusal(&mut state, open()).contains("for history"));
+    let store = ObjectStore { move_history_after: Some(Span(0)), ..store() };
+    assert_eq!((put(&mut state, store.clone()), refusal(&mut state, open())), Default::default());
+
+    assert!(put(&mut state, ObjectStore { prefix: "other".into(), ..store.clone() }).contains("(history)"));
+    assert_eq!(put(&mut state, ObjectStore { prefix: "other".into(), protected: false, ..store }), "");
+    assert!(remove(&mut state).contains("still holds history"));
+    let mut restored = state.clone();
+    restored.object_stores.detach_object_stores(&mut restored.common);
+    assert_eq!(remove(&mut restored), "");
+
+    assert_eq!(state.object_stores.folders_of_removed_nodes(&state.nodes).count(), 0);
+    run(&mut state, propose(2, 90, Command::NodeRemoved { node })).outcomes[0].clone().unwrap();
+    assert_eq!(state.object_stores.folders_of_removed_nodes(&state.nodes).count(), 1);
+    let close = IntegrationAction::ObjectStore("s3".into(), ObjectStoreAction::CloseHistory(node));
+    run(&mut state, propose(2, 91, close.into())).outcomes[0].clone().unwrap();
+    assert!(state.object_stores.history_folders.is_empty());
+}

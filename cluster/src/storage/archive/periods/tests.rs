@@ -61,7 +61,13 @@ fn add_step(node: &mut Replica, n: u64) {
 pub(in crate::storage::archive) fn node_at(version: u16) -> Replica {
     let mut node = Replica::empty();
     node.state = State::default().at_version(version);
-    (0..STEPS).for_each(|n| add_step(&mut node, n));
+    for n in 0..STEPS {
+        add_step(&mut node, n);
+        // A file ends only between two writes.
+        if n % 10 == 9 {
+            node.archive().shared.wait_indexed();
+        }
+    }
     node.state.common.time = ClusterTime(STEPS * STEP_MS);
     node.archive().shared.wait_indexed();
     node
