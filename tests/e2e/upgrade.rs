@@ -1,5 +1,6 @@
 //! Compatibility with released names, data and binaries.
 
+mod migration;
 mod released;
 mod rolling;
 mod surface;
