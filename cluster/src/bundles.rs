@@ -1,6 +1,7 @@
 //! Bundles of older audio (decision 0164): the format of an index, and changes to one. [`reader`] lists
 //! recordings and messages, and [`upkeep`] keeps this node's folders in line with the state.
 
+pub(crate) mod invoices;
 pub(crate) mod reader;
 pub(crate) mod upkeep;
 
@@ -9,7 +10,7 @@ use std::sync::Arc;
 
 use tandem_encoding::encode;
 use tandem_state::bundles::{
-    Bundle, BundleAction, BundleChange, BundleCommand, BundleContents, BundleKey, BundleRow, BundledAudio,
+    Bundle, BundleAction, BundleChange, BundleCommand, BundleContents, BundleKey, BundleRow, BundledItem,
 };
 use tandem_state::config::{AnyResource, ConfigChange};
 use tandem_state::{Command, FileHash, State};
@@ -47,7 +48,7 @@ impl Node {
     pub(crate) async fn bundle_rows(self: &Arc<Self>, bundle: &Bundle) -> io::Result<Vec<BundleRow>> {
         let Some(contents) = &bundle.contents else { return Ok(Vec::new()) };
         let missing =
-            || io::Error::other(format!("no reachable node has the index {} of older audio", contents.index));
+            || io::Error::other(format!("no reachable node has the index {} of a bundle", contents.index));
         rows_in(&self.file(contents.index).await?.ok_or_else(missing)?)
     }
 }
@@ -69,8 +70,8 @@ impl Cluster {
         Ok(BundleEdit { cluster: self.clone(), key, revision: bundle.revision, index, rows })
     }
 
-    /// Takes changes that were made on a view [with](tandem_state::bundles::view_with) this row, and returns the command for the
-    /// real state. The changes delete the row, mark it as heard, or copy it.
+    /// Takes changes that were made on a view [with](tandem_state::bundles::view_with) this row, and returns the
+    /// command for the real state. The changes delete the row, mark it as heard, or copy it.
     pub async fn command_for(
         &self,
         view: &State,
@@ -86,7 +87,7 @@ impl Cluster {
             }
             [ConfigChange::Put { resource: AnyResource::VoicemailMessage(heard), .. }] if heard.id == id => {
                 for row in edit.rows.iter_mut().filter(|row| row.id() == id) {
-                    row.audio = BundledAudio::Message(heard.clone());
+                    row.item = BundledItem::Message(heard.clone());
                 }
                 edit.finish(BundleChange::Hear(id.to_owned())).await
             }
@@ -129,7 +130,7 @@ impl BundleEdit {
     pub async fn bring_back(&self, row: &BundleRow) -> Result<(), StoreFileError> {
         for hash in row.files() {
             let missing = || {
-                io::Error::other(format!("no reachable node or object store has the audio of {}", row.id()))
+                io::Error::other(format!("no reachable node or object store has the files of {}", row.id()))
             };
             let bytes = self.cluster.file(row.file_in(self.key, hash)).await?.ok_or_else(missing)?;
             self.cluster.store_file(bytes).await?;

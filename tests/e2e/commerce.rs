@@ -12,5 +12,6 @@ mod orders;
 mod payers;
 mod payments;
 mod porting;
+mod sealed_invoices;
 mod shares;
 mod signup;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::ops::{Bound, Range};
 
-use tandem_state::bundles::{Bundle, BundleContents, BundleErasures, BundleKey, BundleRow, FileRef};
+use tandem_state::bundles::{Bundle, BundleContents, BundleKey, BundleRow, FileRef};
 use tandem_state::config::Kind;
 use tandem_state::speech::{AudioKey, AudioKind};
 use tandem_state::{ClusterTime, FileHash, State, TenantId};
@@ -32,7 +32,7 @@ impl FoundAudio {
     }
 
     pub fn audio_file(&self) -> FileRef {
-        self.file(self.row.audio_file())
+        self.file(self.row.main_file())
     }
 }
 
@@ -92,7 +92,7 @@ impl AudioQuery {
             None => view
                 .bundles
                 .of_tenant(self.tenant)
-                .filter(|(_, one)| one.kind.audio_kind() == self.kind)
+                .filter(|(_, one)| one.kind.has_audio_of(self.kind))
                 .collect(),
         };
         let is_reached = |one: &BundleContents| {
@@ -156,7 +156,7 @@ impl AudioReader {
         let local = bundle.contents.as_ref().map(|one| node.files.read(one.index)).transpose()?.flatten();
         let rows =
             local.map_or_else(|| self.runtime.block_on(node.bundle_rows(bundle)), |index| rows_in(&index))?;
-        let kept = rows.into_iter().filter(|row| !BundleErasures::of(view).covers(key, row));
+        let kept = rows.into_iter().filter(|row| !row.is_hidden(view, key));
         Ok(kept.map(|row| FoundAudio { row, bundle: Some(key) }).collect())
     }
 

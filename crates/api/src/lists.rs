@@ -173,6 +173,11 @@ impl Listing {
         self.selection()?.filter_on(field)
     }
 
+    /// Whether `filter` lets an item pass that has this word in a field, for a route that can skip such items.
+    pub(crate) fn admits(&self, field: &str, word: &str) -> bool {
+        self.selection().is_none_or(|selection| selection.admits(field, word))
+    }
+
     /// Has a list that is too long for memory searched like the archive. The route's own order stands for a sort by one
     /// of these fields. Returns whether the route must reverse it.
     pub(crate) fn search_in_pages(&mut self, own_order: &'static [&'static str]) -> bool {

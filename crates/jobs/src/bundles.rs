@@ -58,7 +58,8 @@ impl Job for Bundling {
         let mut tenants: BTreeSet<TenantId> = erasing.map(|(_, key, _)| key.0).collect();
         tenants.extend(&memory.due);
         let has_any = view.config().recordings.len() + view.config().messages.len() > 0
-            || !view.bundles.all().is_empty();
+            || !view.bundles.all().is_empty()
+            || !view.config().invoices.is_empty();
         let is_scan_due = has_any && memory.next_scan.is_none_or(|at| at <= Instant::now());
         tenants.into_iter().map(Some).chain(is_scan_due.then_some(None)).collect()
     }
@@ -77,7 +78,7 @@ impl Job for Bundling {
     fn log_failure(&self, key: &Key, failure: &Failure, is_repeat: bool) {
         if !is_repeat {
             let tenant = key.map(|id| self.cluster().view().tenant_name(id));
-            tracing::warn!(tenant, why = failure.error, "cannot update a bundle of older audio; will retry");
+            tracing::warn!(tenant, why = failure.error, "cannot update a bundle; will retry");
         }
     }
 
@@ -121,7 +122,7 @@ impl Bundling {
             let planned = Arc::clone(&view);
             let mut tasks = spawn_blocking(move || plan::tasks_of(&planned, tenant)).await?;
             let is_stuck = self.memory().stuck_until.contains_key(&tenant);
-            tasks.retain(|task| *task != BundleTask::Add || !is_stuck);
+            tasks.retain(|task| !(is_stuck && matches!(task, BundleTask::Add | BundleTask::AddInvoices)));
             if tasks.is_empty() {
                 self.memory().due.remove(&tenant);
                 break;
@@ -142,6 +143,7 @@ impl Bundling {
             BundleTask::Reopen(key) => self.reopen(view, key).await?,
             BundleTask::Clean(key) => return Folder::open(&self.egress, view, key).await?.clean().await,
             BundleTask::Add => return self.add_all(tenant, Instant::now() + TURN).await,
+            BundleTask::AddInvoices => return self.add_invoices(tenant).await,
         };
         commit(self.cluster(), command).await.map(drop)
     }
@@ -199,6 +201,16 @@ impl Bundling {
             }
         }
         if is_due && !has_added {
+            self.memory().stuck_until.insert(tenant, Instant::now() + STUCK_PAUSE);
+        }
+        Ok(())
+    }
+
+    async fn add_invoices(&self, tenant: TenantId) -> Result<(), RemoteError> {
+        let view = self.cluster().view();
+        if let Some((bundle, rows)) = plan::due_invoices(&view, tenant)
+            && !self.add_on_nodes(&view, bundle, rows).await?
+        {
             self.memory().stuck_until.insert(tenant, Instant::now() + STUCK_PAUSE);
         }
         Ok(())

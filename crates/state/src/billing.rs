@@ -37,6 +37,7 @@ pub(crate) mod rate_table;
 pub mod rates;
 mod receivable;
 pub(crate) mod reservation;
+mod sealed;
 mod source;
 pub(crate) mod spend_cap;
 pub(crate) mod strict_classes;
@@ -73,6 +74,7 @@ pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
 pub use peppol::check_peppol_id;
 pub use period::{BillingPeriod, Books, Coverage, Legacy};
 pub use receivable::{PaymentStatus, Receivable};
+pub use sealed::SealedInvoices;
 pub use source::LedgerSource;
 pub use tax::{ChargeKind, GENERAL_TAX, Surcharge, SurchargeUnit, Tax, TaxCategory, TaxSum, Treatment};
 
@@ -92,12 +94,17 @@ subject_tables! {
             47 former_tenants: OrdMap<TenantId, FormerTenant> => Owner::Provider,
             /// The part of each invoice that write-offs and adjustments have settled, by its number.
             48 written_off: OrdMap<String, Money> => Owner::Provider,
+            /// What is left in the state of the invoices that are in bundles. They outlive their tenant.
+            79 sealed: OrdMap<TenantId, std::sync::Arc<SealedInvoices>> => Owner::Provider,
         }
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.
             reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
             /// Each tenant's reservations for active calls.
             reserved: OrdMap<TenantId, Reserved>,
+            /// The tenant of each sealed invoice, in blocks of the numbers that differ only in their last two digits.
+            /// The provider stands for a number that is not sealed.
+            sealed_owners: OrdMap<String, std::sync::Arc<[TenantId; 100]>>,
         }
         head {
             /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.

@@ -1,4 +1,5 @@
-//! Bundles: the rows of older recordings, voicemail and faxes, in files instead of the state (decision 0164).
+//! Bundles: the rows of older recordings, voicemail, faxes and invoices, in files instead of the state (decisions 0164
+//! and 0168).
 //!
 //! A bundle has up to [`BUNDLE_MAX`] rows of one tenant. Its *index* is a file with those rows, and their audio is in a
 //! folder of the bundle, on each full node or in an object store. The state has only the index's hash and its sums. A
@@ -27,7 +28,7 @@ pub use command::{BundleAction, BundleChange, BundleCommand};
 pub(crate) use command::{apply, discard_bundles_of};
 pub use erasures::BundleErasures;
 pub(crate) use mailboxes::{follow_mailbox, restore_mailbox};
-pub use row::{BundleKind, BundleRow, BundledAudio, view_with};
+pub use row::{BundleKind, BundleRow, BundledItem, view_with};
 
 /// The most rows in a bundle.
 pub const BUNDLE_MAX: usize = 500;
@@ -203,7 +204,7 @@ impl Bundles {
             self.by_mailbox.remove(&row);
         }
         self.by_mailbox.extend(new.and_then(row).map(|row| (row, ())));
-        let Some(share) = new.or(old).map(|bundle| bundle.kind.share()) else { return };
+        let Some(share) = new.or(old).and_then(|bundle| bundle.kind.share()) else { return };
         let [old, new] = [old, new].map(|bundle| bundle.and_then(Bundle::live_contents));
         common.usage_mut().follow_bundle((tenant, share), old, new);
     }

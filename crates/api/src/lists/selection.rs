@@ -78,6 +78,11 @@ impl Selection {
         wanted.filter(|value| !value.is_empty() && value.bytes().all(|byte| byte.is_ascii_digit()))
     }
 
+    pub(super) fn admits(&self, field: &str, word: &str) -> bool {
+        let mut wanted = self.filters.iter().filter(|(path, _)| *path == [field]).map(|(_, value)| value);
+        wanted.all(|value| value.is_empty() || value.to_lowercase().contains(word))
+    }
+
     pub(super) fn is_sorted_by(&self, fields: &[&str]) -> bool {
         matches!(self.sort.as_deref(), Some([field]) if fields.contains(&field.as_str()))
     }

@@ -10,7 +10,7 @@ use sha2::{Digest, Sha256};
 use tandem_cluster::FoundAudio;
 use tandem_state::billing::money::Money;
 use tandem_state::bounds::{DISPLAY_NAME_MAX, PARTY_NUMBER_MAX, truncate};
-use tandem_state::bundles::{BundleRow, BundledAudio};
+use tandem_state::bundles::{BundleRow, BundledItem};
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::{Action, CutoverAction, TenantAction};
 use tandem_state::config::{ConfigChange, VoicemailMessage};
@@ -241,7 +241,7 @@ async fn add_message(
     let position =
         commit(&api, &session, key, id, CutoverAction::AddMessage(Box::new(message.clone()))).await?;
     let view = api.cluster.view();
-    let row = BundleRow::of(&view, &audio).unwrap_or_else(|| BundledAudio::Message(message).into());
+    let row = BundleRow::of(&view, &audio).unwrap_or_else(|| BundledItem::Message(message).into());
     Ok(JsonResponse::ok(position, VoicemailView::of(&view, id, &row).ok_or_else(Problem::internal)?))
 }
 
@@ -253,7 +253,7 @@ async fn repeat_of_bundled(
     is_heard: bool,
 ) -> Result<JsonResponse<VoicemailView>, Problem> {
     let (mut row, mut position) = (found.row.clone(), session.view.position);
-    if let BundledAudio::Message(message) = &mut row.audio
+    if let BundledItem::Message(message) = &mut row.item
         && is_heard
         && !message.heard
     {

@@ -129,6 +129,15 @@ impl<'a> Matcher<'a> {
     }
 }
 
+/// The sealed invoices that these transfers may name. A [`Matcher`] needs a view that has them.
+pub fn sealed_invoices_in<'a>(state: &State, credits: impl Iterator<Item = &'a BankCredit>) -> Vec<String> {
+    if state.billing.sealed().is_empty() {
+        return Vec::new();
+    }
+    let numbers = InvoiceNumbers::new(state);
+    credits.flat_map(|credit| numbers.sealed_in(&credit.text)).collect()
+}
+
 /// The effects of an import.
 #[derive(Debug, Default)]
 pub struct Plan<'a> {

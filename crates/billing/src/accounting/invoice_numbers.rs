@@ -54,6 +54,19 @@ impl<'a> InvoiceNumbers<'a> {
         InvoiceNumbers { state, prefixes }
     }
 
+    /// The sealed invoices that a text may name.
+    pub(super) fn sealed_in(&self, text: &str) -> Vec<String> {
+        let joined: String = text.split_whitespace().collect();
+        let digits = runs(text)
+            .into_iter()
+            .chain(runs(&joined))
+            .filter_map(|(_, run, _)| run.get(run.len().saturating_sub(DIGITS)..));
+        let prefixes = || self.prefixes.iter().map(|(_, prefix)| *prefix).chain([""]);
+        let all =
+            digits.flat_map(|digits| prefixes().map(move |prefix| format!("{prefix}{digits:0>DIGITS$}")));
+        all.filter(|number| self.state.billing.owner_of_sealed(number).is_some()).collect()
+    }
+
     /// The invoices that a text names and that pass the filter, each once.
     pub(super) fn named_in(&self, text: &str, filter: &dyn Fn(&Invoice) -> bool) -> Vec<&'a Invoice> {
         // Banks break the text into lines, also within a number.

@@ -94,14 +94,19 @@ impl Aged {
         Aged::sum(state, tenant, None, debt, unpaid.collect(), sellers)
     }
 
-    /// The debt just before a past time. `last` is the tenant's last entry before it.
+    /// The debt just before a past time. `last` is the tenant's last entry before it. No invoice that was unpaid then
+    /// may be sealed in `state`.
     pub fn before(state: &State, time: ClusterTime, last: &LedgerEntry, sellers: Sellers<'_>) -> Aged {
         let was_issued = |number: &str| {
             state.find::<Invoice>(TenantId::PROVIDER, number).is_some_and(|one| one.made < time)
         };
         let unpaid: Vec<Unpaid<'_>> = match state.billing.claims_on(last.tenant) {
             Some(claims) => {
-                claims.unpaid_before(time).map(|(number, one)| (number, one.open, one.due)).collect()
+                let sealed = state
+                    .invoices_of(last.tenant)
+                    .filter_map(|one| Some((one.number.as_str(), one.unpaid_before(time)?)));
+                let all = BTreeMap::from_iter(sealed.chain(claims.unpaid_before(time)));
+                all.into_iter().map(|(number, one)| (number, one.open, one.due)).collect()
             }
             None => {
                 let issued =

@@ -72,8 +72,8 @@ impl Charges {
                 Subject::OneTime { entry: number, at, text: entry.reason, is_order: kind == EntryKind::Order }
             }
         };
-        let invoice = booking.corrects.as_ref().and_then(|charge| state.invoice_with(tenant, charge));
-        let corrects = invoice.map(|invoice| invoice.number.clone());
+        let corrects =
+            booking.corrects.as_ref().and_then(|charge| state.billing.number_with(state, tenant, charge));
         let sum = self
             .lines
             .entry(LineKey { subject, corrects, product, treatment: booking.treatment })

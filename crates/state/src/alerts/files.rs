@@ -16,7 +16,7 @@ pub fn name(state: &State, hash: FileHash) -> Option<String> {
         .map(|((tenant, name), _)| (*tenant, format!("prompt or document {name}")))
         .chain(messages.map(|((tenant, id), one)| (*tenant, format!("voicemail {id} for {}", one.extension))))
         .chain(indexes.map(|(tenant, one)| {
-            (tenant, format!("the index of {} older recordings or messages", one.count))
+            (tenant, format!("the index of {} older recordings, messages or invoices", one.count))
         }))
         .chain(recordings.map(|((tenant, id), _)| (*tenant, format!("recording {id}"))));
     let prompts = config.system_prompts.iter().filter(|(_, one)| one.hash == hash);

@@ -70,10 +70,13 @@ impl Audit {
         ledger: impl Fn(TenantId) -> LedgerSums,
     ) -> Vec<(TenantId, String)> {
         self.follow_invoices(state);
-        let (mut found, none, written_off) =
-            (Vec::new(), DocumentSums::default(), written_off_by_tenant(state));
+        let (mut found, written_off) = (Vec::new(), written_off_by_tenant(state));
         for (&tenant, account) in state.billing.accounts().iter().filter(|(_, one)| one.has_books()) {
-            let documents = self.documents.get(&tenant).unwrap_or(&none);
+            let mut documents = self.documents.get(&tenant).cloned().unwrap_or_default();
+            if let Some(sealed) = state.billing.sealed().get(&tenant) {
+                (documents.total, documents.tax) =
+                    (documents.total.plus(sealed.total), documents.tax.plus(sealed.tax));
+            }
             let written_off = written_off.get(&tenant).copied().unwrap_or_default();
             let check = Check { state, tenant, account, documents, ledger: ledger(tenant), written_off };
             let own =
@@ -132,7 +135,7 @@ struct Check<'a> {
     state: &'a State,
     tenant: TenantId,
     account: &'a Account,
-    documents: &'a DocumentSums,
+    documents: DocumentSums,
     ledger: LedgerSums,
     written_off: Money,
 }

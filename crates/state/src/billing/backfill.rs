@@ -69,6 +69,9 @@ pub(crate) fn acknowledge_fault(
     step: &mut ApplyStep<'_>,
     number: &str,
 ) -> Result<(), Refusal> {
+    if state.billing.owner_of_sealed(number).is_some() {
+        return Ok(());
+    }
     let invoice = find(state, number)?;
     if invoice.has_open_fault() {
         state.common.put_resource(TenantId::PROVIDER, Invoice { is_fault_acknowledged: true, ..invoice });

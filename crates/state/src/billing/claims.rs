@@ -50,7 +50,7 @@ struct Tenure {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct UnpaidSince {
     #[n(1)]
-    since: ClusterTime,
+    pub(super) since: ClusterTime,
     #[n(2)]
     pub open: Money,
     #[n(3)]
@@ -93,6 +93,14 @@ impl Claims {
         self.unpaid.iter().filter_map(move |(number, changes)| {
             changes.iter().rfind(|one| one.since < time).map(|last| (number.as_str(), last))
         })
+    }
+
+    pub(super) fn changes_of(&self, invoice: &str) -> &[UnpaidSince] {
+        self.unpaid.get(invoice).map_or(&[], Vec::as_slice)
+    }
+
+    pub(super) fn forget(&mut self, invoice: &str) {
+        self.unpaid.remove(invoice);
     }
 
     /// The reseller that has issued an invoice, and keeps the claim; `None` for the provider.

@@ -6,7 +6,7 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
-use crate::billing::{Corrected, Coverage, InvoiceBuyer, IssuerTax, Tax, TaxSum, Treatment};
+use crate::billing::{Corrected, Coverage, InvoiceBuyer, IssuerTax, Tax, TaxSum, Treatment, UnpaidSince};
 use crate::bounds::INVOICES_MAX;
 use crate::config::{Common, Kind, Pricing, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -96,6 +96,10 @@ pub struct Invoice {
     #[n(22, since = 5)]
     #[serde(skip)]
     pub is_fault_acknowledged: bool,
+    /// When it was unpaid, once it has been sealed. Until then, its account's claims have this.
+    #[n(23, since = 6)]
+    #[serde(skip)]
+    pub unpaid: Vec<UnpaidSince>,
 }
 
 impl Invoice {
@@ -112,6 +116,11 @@ impl Invoice {
     /// False for an invoice of version 2 or earlier, whose total has up to six decimal places.
     pub fn is_rounded(&self) -> bool {
         self.due.is_some() || !self.corrects.is_empty()
+    }
+
+    /// As it was just before a time, if it has been sealed.
+    pub fn unpaid_before(&self, time: ClusterTime) -> Option<&UnpaidSince> {
+        self.unpaid.iter().rfind(|one| one.since < time)
     }
 
     pub fn tax(&self) -> Money {

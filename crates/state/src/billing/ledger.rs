@@ -281,6 +281,7 @@ impl Billing {
         facts: Facts,
     ) -> (u64, Money) {
         self.start_books(common, tenant);
+        let corrected = facts.corrects.as_ref().and_then(|charge| self.number_with(common, tenant, charge));
         let account = self.accounts.entry(tenant).or_default();
         let mut booking = account.books.book(common, tenant, &entry, facts);
         if let Some(booking) = &mut booking {
@@ -291,8 +292,7 @@ impl Billing {
             && entry.amount > Money(0)
         {
             account.note_refund(
-                common,
-                tenant,
+                corrected,
                 charge,
                 entry.amount.plus(treatment.added_tax(*kind, entry.amount)),
             );

@@ -8,7 +8,7 @@ use super::money::Money;
 use super::{Account, Billing, ChargeKind, Corrected, EntryKind, NewEntry};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, excerpt, invalid};
-use crate::config::{Common, Invoice};
+use crate::config::Common;
 use crate::ids::TenantId;
 use crate::outcome::{Outcome, Refusal, Reply};
 use crate::tables::State;
@@ -149,8 +149,7 @@ impl Billing {
         let unpaid = if invoice.is_empty() {
             let currency = self.account_currency(common, tenant);
             self.accounts.get(&tenant).and_then(|account| debt_to_write_off(account, currency))
-        } else if common.find::<Invoice>(TenantId::PROVIDER, invoice).is_some_and(|one| one.tenant == tenant)
-        {
+        } else if self.owner_of_invoice(common, invoice) == Some(tenant) {
             self.receivables.get(&(tenant, invoice.to_owned())).map(|one| one.open)
         } else {
             let why = reason!(UnknownReference, "{} is not an invoice of this account", excerpt(invoice));

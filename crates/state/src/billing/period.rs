@@ -225,15 +225,9 @@ impl Account {
     }
 
     /// Counts a refund against the invoice of its charge, unless both will be on the same invoice.
-    pub(super) fn note_refund(
-        &mut self,
-        common: &Common,
-        tenant: TenantId,
-        charge: &Corrected,
-        amount: Money,
-    ) {
-        let sum = match common.invoice_with(tenant, charge) {
-            Some(invoice) => Some(self.books.refunded.entry(invoice.number.clone()).or_default()),
+    pub(super) fn note_refund(&mut self, invoice: Option<String>, charge: &Corrected, amount: Money) {
+        let sum = match invoice {
+            Some(number) => Some(self.books.refunded.entry(number).or_default()),
             None => {
                 let mut periods = self.closed_months.iter_mut().filter_map(|month| month.period.as_mut());
                 periods

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 use tandem_encoding::{Record, encode};
 
-use super::{Bundle, BundleContents, BundleErasures, BundleKey, BundleKind, BundleRow};
+use super::{Bundle, BundleContents, BundleErasures, BundleKey, BundleKind, BundleRow, BundledItem};
 use crate::apply::{ApplyStep, Publication};
 use crate::command::{Command, IntegrationAction};
 use crate::config::{Recording, VoicemailMessage};
@@ -132,14 +132,21 @@ fn follow(
     change: &BundleChange,
 ) -> Outcome {
     let tenant = key.0;
-    let is_usable = state.tenant(tenant).is_some()
+    let is_of_invoices =
+        bundle.kind == BundleKind::Invoices || matches!(change, BundleChange::Add(BundleKind::Invoices, ..));
+    // Invoices outlive their tenant.
+    let is_usable = (state.tenant(tenant).is_some() || is_of_invoices)
         && bundle.deleted.is_none()
         && !BundleErasures::of(state).is_due(key, bundle);
     match change {
         BundleChange::Add(kind, ids, _) => {
-            let keys = ids.iter().map(|id| AudioKey::new(tenant, kind.audio_kind(), id));
-            let rows: Vec<_> =
-                keys.map(|key| take(state, &key, bundle.store.is_none())).collect::<Result<_, _>>()?;
+            let take_row = |id: &String| match kind {
+                BundleKind::Invoices => take_invoice(state, tenant, id)
+                    .filter(|_| bundle.store.is_none())
+                    .ok_or(Refusal::ResourceChanged),
+                _ => take(state, &AudioKey::new(tenant, kind.audio_kind(), id), bundle.store.is_none()),
+            };
+            let rows: Vec<_> = ids.iter().map(take_row).collect::<Result<_, _>>()?;
             require(
                 is_usable
                     && BundleChange::add(&rows) == *change
@@ -151,7 +158,7 @@ fn follow(
             (bundle.erasure, bundle.has_leftovers) = (state.privacy.last_erasure(), false);
         }
         BundleChange::Reopen(rows) => {
-            require(is_usable)?;
+            require(is_usable && !rows.iter().any(|row| row.is_hidden(state, key)))?;
             rows.iter().for_each(|row| row.put_into(state, tenant));
         }
         BundleChange::Transcribe(row) => {
@@ -186,10 +193,15 @@ fn follow(
     Ok(Reply::Done)
 }
 
+fn take_invoice(state: &mut State, tenant: TenantId, number: &str) -> Option<BundleRow> {
+    let invoice = state.billing.seal(&mut state.common, tenant, number)?;
+    Some(BundledItem::Invoice(Box::new(invoice)).into())
+}
+
 /// The nodes delete their copies of a file that has moved, so such a file cannot enter a bundle on the nodes.
 fn take(state: &mut State, key: &AudioKey, is_on_nodes: bool) -> Result<BundleRow, Refusal> {
     let row = BundleRow::of(state, key).ok_or(Refusal::ResourceChanged)?;
-    let has_moved = state.object_stores.moved_files().contains_key(&row.audio_file());
+    let has_moved = state.object_stores.moved_files().contains_key(&row.main_file());
     require(!(state.outbox.needs_audio(key) || (is_on_nodes && has_moved)))?;
     match key.kind {
         AudioKind::Recording => state.common.take_resource::<Recording>(key.tenant, &key.id),
@@ -213,9 +225,11 @@ pub(super) fn store(state: &mut State, key: BundleKey, mut bundle: Bundle) {
     }
 }
 
-/// Empties the bundles of a tenant that an archive replaces. The archive has all of its audio.
+/// Empties the bundles of a tenant that an archive replaces. The archive has all of its audio. Its invoices stay.
 pub(crate) fn discard_bundles_of(state: &mut State, tenant: TenantId) {
-    for (key, bundle) in state.bundles.clone().of_tenant(tenant) {
+    for (key, bundle) in
+        state.bundles.clone().of_tenant(tenant).filter(|(_, one)| one.kind != BundleKind::Invoices)
+    {
         store(state, key, Bundle { contents: None, has_leftovers: bundle.store.is_some(), ..bundle.clone() });
     }
 }

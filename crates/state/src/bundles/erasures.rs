@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Bundle, BundleKey, BundleRow, Bundles};
+use super::{Bundle, BundleKey, BundleKind, BundleRow, Bundles};
 use crate::privacy::{Erasure, Privacy};
 use crate::tables::State;
 
@@ -24,7 +24,9 @@ impl<'a> BundleErasures<'a> {
         bundle: &'a Bundle,
     ) -> impl Iterator<Item = (u64, &'a Arc<Erasure>)> {
         let open = self.privacy.open_erasures().take_while(|(id, _)| *id > bundle.erasure);
-        open.filter(move |(_, erasure)| erasure.tenant == tenant && bundle.contents.is_some())
+        open.filter(move |(_, erasure)| {
+            erasure.tenant == tenant && bundle.contents.is_some() && is_erasable(bundle)
+        })
     }
 
     pub fn is_due(self, key: BundleKey, bundle: &'a Bundle) -> bool {
@@ -40,7 +42,10 @@ impl<'a> BundleErasures<'a> {
     /// The bundles of the tenants that have an open erasure, each with the ID of that erasure.
     pub fn bundles(self) -> impl Iterator<Item = (u64, BundleKey, &'a Bundle)> {
         self.privacy.open_erasures().flat_map(move |(id, erasure)| {
-            self.bundles.of_tenant(erasure.tenant).map(move |(key, bundle)| (id, key, bundle))
+            self.bundles
+                .of_tenant(erasure.tenant)
+                .filter(|(_, bundle)| is_erasable(bundle))
+                .map(move |(key, bundle)| (id, key, bundle))
         })
     }
 
@@ -48,4 +53,9 @@ impl<'a> BundleErasures<'a> {
     pub fn is_any_due(self) -> bool {
         self.bundles().any(|(id, _, bundle)| id > bundle.erasure && bundle.contents.is_some())
     }
+}
+
+/// An erasure leaves invoices as they are.
+fn is_erasable(bundle: &Bundle) -> bool {
+    bundle.kind != BundleKind::Invoices
 }

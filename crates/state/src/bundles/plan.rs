@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{BUNDLE_MAX, Bundle, BundleErasures, BundleKey, BundleKind, legacy};
+use super::{BUNDLE_MAX, Bundle, BundleErasures, BundleKey, BundleKind, BundleRow, BundledItem, legacy};
 use crate::Counterpart;
 use crate::bounds::{DAY_MS, MESSAGES_MAX, RECORDINGS_MAX};
 use crate::config::{DynRows, Kind, ObjectStore, Recording, VoicemailMessage};
@@ -16,6 +16,8 @@ use crate::trash::DeletedResource;
 const HOUR_MS: u64 = 3_600_000;
 /// Rows are bundled once this many for one bundle have this age. Each addition rewrites an index.
 const THRESHOLDS: [(usize, u64); 3] = [(BUNDLE_MAX, 0), (30, DAY_MS), (1, 90 * DAY_MS)];
+/// Invoices are bundled once this many are due.
+const INVOICES_MIN: usize = 3;
 /// The rows that return to the state in one command.
 pub const REOPENED_MAX: usize = 50;
 
@@ -40,6 +42,8 @@ pub enum BundleTask {
     Reopen(BundleKey),
     /// See [`additions`].
     Add,
+    /// See [`due_invoices`].
+    AddInvoices,
 }
 
 /// The tenants that have work.
@@ -50,6 +54,7 @@ pub fn tenants_with_tasks(state: &State) -> Vec<TenantId> {
             .into_iter()
             .flat_map(|kind| owners(state.config().table(kind))),
     );
+    all.extend(state.billing.accounts().keys().chain(state.billing.former_tenants().keys()));
     all.into_iter().filter(|tenant| !tasks_of(state, *tenant).is_empty()).collect()
 }
 
@@ -69,10 +74,14 @@ pub fn tasks_of(state: &State, tenant: TenantId) -> Vec<BundleTask> {
         tasks.iter().any(|task| matches!(task, BundleTask::Reopen(_))) && has_room(state, tenant);
     tasks.retain(|task| !matches!(task, BundleTask::Reopen(_)) || std::mem::take(&mut may_reopen));
     tasks.extend((!additions(state, tenant).is_empty()).then_some(BundleTask::Add));
+    tasks.extend(due_invoices(state, tenant).map(|_| BundleTask::AddInvoices));
     tasks
 }
 
 fn task_of(state: &State, (key, bundle): (BundleKey, &Bundle)) -> Option<BundleTask> {
+    if bundle.kind == BundleKind::Invoices {
+        return None;
+    }
     if BundleErasures::of(state).is_due(key, bundle) {
         return Some(BundleTask::Erase(key));
     }
@@ -129,6 +138,7 @@ impl Expiry {
             BundleKind::Recordings => (quota?.keep?.0, state.clock.confirmed(state.time)),
             BundleKind::Voicemail(_) => (state.retention_ms(RetainedData::Voicemail)?, state.time),
             BundleKind::Faxes(_) => (state.retention_ms(RetainedData::Faxes)?, state.time),
+            BundleKind::Invoices => return None,
         };
         Some(Expiry {
             until: ClusterTime(now.0.saturating_sub(keep_ms)),
@@ -233,8 +243,7 @@ pub fn additions(state: &State, tenant: TenantId) -> Vec<Addition<'_>> {
     if groups.is_empty() {
         return Vec::new();
     }
-    let (open, last) = (open_bundles(state, tenant), state.bundles.of_tenant(tenant).next_back());
-    let numbers = last.map_or(0, |((_, number), _)| number.saturating_add(1)).max(state.position)..;
+    let (open, numbers) = (open_bundles(state, tenant), first_free_number(state, tenant)..);
     let addition = |((place, group), number): ((Place<'_>, Vec<Candidate<'_>>), u64)| {
         let (bundle, room) = open.get(&place).copied().unwrap_or(((tenant, number), BUNDLE_MAX));
         let rows =
@@ -242,6 +251,22 @@ pub fn additions(state: &State, tenant: TenantId) -> Vec<Addition<'_>> {
         Addition { bundle, store: place.1.and_then(|name| state.object_store(name)), rows }
     };
     groups.into_iter().zip(numbers).map(addition).collect()
+}
+
+/// A tenant's invoices that are due to leave the state, and a bundle with room for them. They stay on the nodes.
+pub fn due_invoices(state: &State, tenant: TenantId) -> Option<(BundleKey, Vec<BundleRow>)> {
+    let due = Vec::from_iter(state.billing.sealable(state, tenant).take(BUNDLE_MAX));
+    if due.len() < INVOICES_MIN {
+        return None;
+    }
+    let open = open_bundles(state, tenant).remove(&(BundleKind::Invoices, None));
+    let (bundle, room) = open.unwrap_or_else(|| ((tenant, first_free_number(state, tenant)), BUNDLE_MAX));
+    Some((bundle, due.into_iter().take(room).map(|one| BundledItem::Invoice(Box::new(one)).into()).collect()))
+}
+
+fn first_free_number(state: &State, tenant: TenantId) -> u64 {
+    let last = state.bundles.of_tenant(tenant).next_back();
+    last.map_or(0, |((_, number), _)| number.saturating_add(1)).max(state.position)
 }
 
 /// The newest bundle of each place that takes rows, with its room.

@@ -2,8 +2,8 @@
 
 use tandem_encoding::Record;
 
-use super::{BundleKey, FileRef};
-use crate::config::{DynResource, Kind, Recording, VoicemailMessage};
+use super::{BundleErasures, BundleKey, FileRef};
+use crate::config::{DynResource, Invoice, Kind, Recording, VoicemailMessage};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::privacy::Person;
 use crate::shares::Share;
@@ -20,6 +20,8 @@ pub enum BundleKind {
     Voicemail(#[n(1)] String),
     #[n(3)]
     Faxes(#[n(1)] String),
+    #[n(4)]
+    Invoices,
 }
 
 impl BundleKind {
@@ -30,12 +32,17 @@ impl BundleKind {
 
     pub fn mailbox(&self) -> Option<&str> {
         match self {
-            BundleKind::Recordings => None,
+            BundleKind::Recordings | BundleKind::Invoices => None,
             BundleKind::Voicemail(mailbox) | BundleKind::Faxes(mailbox) => Some(mailbox),
         }
     }
 
-    pub fn audio_kind(&self) -> AudioKind {
+    pub fn has_audio_of(&self, kind: AudioKind) -> bool {
+        *self != BundleKind::Invoices && self.audio_kind() == kind
+    }
+
+    /// Only for a kind that has audio.
+    pub(super) fn audio_kind(&self) -> AudioKind {
         if self.mailbox().is_some() { AudioKind::Voicemail } else { AudioKind::Recording }
     }
 
@@ -43,23 +50,29 @@ impl BundleKind {
         if self.mailbox().is_some() { Kind::VoicemailMessage } else { Kind::Recording }
     }
 
-    pub(super) fn share(&self) -> Share {
-        if self.mailbox().is_some() { Share::Voicemail } else { Share::Recordings }
+    pub(super) fn share(&self) -> Option<Share> {
+        match self {
+            BundleKind::Recordings => Some(Share::Recordings),
+            BundleKind::Voicemail(_) | BundleKind::Faxes(_) => Some(Share::Voicemail),
+            BundleKind::Invoices => None,
+        }
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
-pub enum BundledAudio {
+pub enum BundledItem {
     #[n(1)]
     Recording(#[n(1)] Recording),
     #[n(2)]
     Message(#[n(1)] VoicemailMessage),
+    #[n(3)]
+    Invoice(#[n(1)] Box<Invoice>),
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub struct BundleRow {
     #[n(1)]
-    pub audio: BundledAudio,
+    pub item: BundledItem,
     #[n(2)]
     pub transcript: Option<Transcript>,
     /// The bundle's revision at the upload. It is part of the objects' names, so that a late deletion cannot hit a
@@ -71,9 +84,9 @@ pub struct BundleRow {
     pub bytes: u64,
 }
 
-impl From<BundledAudio> for BundleRow {
-    fn from(audio: BundledAudio) -> BundleRow {
-        BundleRow { audio, transcript: None, serial: 0, bytes: 0 }
+impl From<BundledItem> for BundleRow {
+    fn from(item: BundledItem) -> BundleRow {
+        BundleRow { item, transcript: None, serial: 0, bytes: 0 }
     }
 }
 
@@ -82,19 +95,20 @@ impl BundleRow {
     pub fn of(state: &State, key: &AudioKey) -> Option<BundleRow> {
         let audio = match key.kind {
             AudioKind::Recording => {
-                BundledAudio::Recording(state.find::<Recording>(key.tenant, &key.id)?.clone())
+                BundledItem::Recording(state.find::<Recording>(key.tenant, &key.id)?.clone())
             }
             AudioKind::Voicemail => {
-                BundledAudio::Message(state.find::<VoicemailMessage>(key.tenant, &key.id)?.clone())
+                BundledItem::Message(state.find::<VoicemailMessage>(key.tenant, &key.id)?.clone())
             }
         };
         Some(BundleRow { transcript: state.speech.transcripts().get(key).cloned(), ..audio.into() })
     }
 
     pub fn resource(&self) -> &DynResource {
-        match &self.audio {
-            BundledAudio::Recording(recording) => recording,
-            BundledAudio::Message(message) => message,
+        match &self.item {
+            BundledItem::Recording(recording) => recording,
+            BundledItem::Message(message) => message,
+            BundledItem::Invoice(invoice) => &**invoice,
         }
     }
 
@@ -106,35 +120,50 @@ impl BundleRow {
         self.resource().downcast()
     }
 
+    pub fn invoice(&self) -> Option<&Invoice> {
+        self.resource().downcast()
+    }
+
     pub fn kind(&self) -> BundleKind {
-        self.message().map_or(BundleKind::Recordings, BundleKind::of_message)
+        match &self.item {
+            BundledItem::Recording(_) => BundleKind::Recordings,
+            BundledItem::Message(message) => BundleKind::of_message(message),
+            BundledItem::Invoice(_) => BundleKind::Invoices,
+        }
     }
 
     pub fn id(&self) -> &str {
         self.resource().key()
     }
 
+    /// Only for a recording or a message.
     pub fn key(&self, tenant: TenantId) -> AudioKey {
         AudioKey::new(tenant, self.kind().audio_kind(), self.id())
     }
 
     pub fn start(&self) -> ClusterTime {
-        match &self.audio {
-            BundledAudio::Recording(recording) => recording.start,
-            BundledAudio::Message(message) => message.time,
+        match &self.item {
+            BundledItem::Recording(recording) => recording.start,
+            BundledItem::Message(message) => message.time,
+            BundledItem::Invoice(invoice) => invoice.made,
         }
     }
 
-    pub fn audio_file(&self) -> FileHash {
-        match &self.audio {
-            BundledAudio::Recording(recording) => recording.sound,
-            BundledAudio::Message(message) => message.sound,
+    /// The audio, or an invoice's document.
+    pub fn main_file(&self) -> FileHash {
+        match &self.item {
+            BundledItem::Recording(recording) => recording.sound,
+            BundledItem::Message(message) => message.sound,
+            BundledItem::Invoice(invoice) => invoice.document,
         }
     }
 
-    /// The audio, and the transcript's file.
+    /// The main file, a transcript's file, and an invoice as PDF and UBL.
     pub fn files(&self) -> impl Iterator<Item = FileHash> + use<> {
-        std::iter::once(self.audio_file()).chain(self.transcript.as_ref().and_then(|one| one.file))
+        let [pdf, ubl] = self.invoice().map_or([None; 2], |invoice| [invoice.pdf, invoice.ubl]);
+        [Some(self.main_file()), self.transcript.as_ref().and_then(|one| one.file), pdf, ubl]
+            .into_iter()
+            .flatten()
     }
 
     /// Locates one of its files, if it is in this bundle.
@@ -144,13 +173,25 @@ impl BundleRow {
 
     /// Whether the erasure of the person removes it.
     pub fn names(&self, person: &Person) -> bool {
-        match &self.audio {
-            BundledAudio::Recording(recording) => person.is_recorded_in(recording),
-            BundledAudio::Message(message) => person.has_message(message),
+        match &self.item {
+            BundledItem::Recording(recording) => person.is_recorded_in(recording),
+            BundledItem::Message(message) => person.has_message(message),
+            BundledItem::Invoice(_) => false,
+        }
+    }
+
+    /// Whether readers must skip it: it is erased, or an import has brought its invoice back to the state.
+    pub fn is_hidden(&self, state: &State, key: BundleKey) -> bool {
+        match self.invoice() {
+            Some(invoice) => state.billing.owner_of_sealed(&invoice.number) != Some(key.0),
+            None => BundleErasures::of(state).covers(key, self),
         }
     }
 
     pub(super) fn put_into(&self, state: &mut State, tenant: TenantId) {
+        if let Some(invoice) = self.invoice() {
+            return state.billing.unseal(&mut state.common, invoice);
+        }
         state.common.put_row(tenant, self.resource().boxed().into());
         state.speech.set_transcript(self.key(tenant), self.transcript.clone());
     }

@@ -11,6 +11,7 @@ mod payments;
 mod plans;
 mod ports;
 mod random;
+mod sealed;
 mod shipments;
 
 use serde_json::{Value, json};
@@ -158,7 +159,9 @@ impl Shop {
     }
 
     fn assert_snapshot_keeps_everything(&self) {
-        let read = State::decode_snapshot(&self.state.encode_snapshot(), ApplyVersion(3)).unwrap();
+        let read =
+            State::decode_snapshot(&self.state.encode_snapshot(), ApplyVersion(self.state.apply_version))
+                .unwrap();
         assert!(read == self.state);
     }
 }

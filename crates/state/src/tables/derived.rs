@@ -81,6 +81,7 @@ impl State {
         self.registrations.reindex();
         self.calls.reindex(&mut self.trunks);
         self.billing.clear_reservations();
+        self.billing.reindex_sealed();
         self.queues.clear_index();
         self.recordings.clear_index();
         self.conferences = Default::default();

@@ -247,16 +247,23 @@ impl Installer<'_> {
         for (owner, one) in std::mem::take(&mut self.resources) {
             let known = Any::find(before, PROVIDER, one.kind(), one.key()).filter(|_| owner == PROVIDER);
             let is_free = match (&known, &one) {
+                (None, Any::Invoice(new)) => {
+                    before.billing.owner_of_sealed(&new.number).is_none_or(|owner| {
+                        before.billing.is_sealed_copy(new) && is_earlier_copy(before, owner, new)
+                    })
+                }
                 (None, _) => true,
-                (Some(Any::Invoice(known)), Any::Invoice(new)) => is_same_invoice(before, known, new),
+                (Some(Any::Invoice(known)), Any::Invoice(new)) => {
+                    known.document == new.document && is_earlier_copy(before, known.tenant, new)
+                }
                 (Some(known), _) => self.is_own(before, known),
             };
             if !is_free {
                 self.conflicts.insert(format!("{} {} already exists", one.kind().noun(), one.key()));
                 continue;
             }
-            if one.kind() == Kind::Invoice {
-                one.force_into(&mut state.common, owner);
+            if let Any::Invoice(invoice) = &one {
+                state.billing.unseal(&mut state.common, invoice);
             }
             self.resources.push((owner, one));
         }
@@ -390,9 +397,7 @@ impl Installer<'_> {
     }
 }
 
-/// Whether the cluster has the invoice from an earlier copy of its tenant, which is replaced or deleted.
-fn is_same_invoice(state: &State, known: &Invoice, new: &Invoice) -> bool {
-    let is_orphan =
-        state.tenant(known.tenant).is_none() && !state.billing.accounts().contains_key(&known.tenant);
-    known.document == new.document && (known.tenant == new.tenant || is_orphan)
+/// Whether `owner` is an earlier copy of an arriving invoice's tenant, which is replaced or deleted.
+fn is_earlier_copy(state: &State, owner: TenantId, new: &Invoice) -> bool {
+    owner == new.tenant || (state.tenant(owner).is_none() && !state.billing.accounts().contains_key(&owner))
 }

@@ -8,7 +8,7 @@ use tandem_encoding::{ApplyVersion, Reader, encode};
 use super::translation::insert_row;
 use super::{ArchiveHead, ArchiveId, ArchivedTenant, RECORDINGS, RESOURCES, Row};
 use crate::archive::{ArchivePayload, ArchiveRecord};
-use crate::bundles::{BundleRow, BundledAudio};
+use crate::bundles::{BundleRow, BundledItem};
 use crate::commerce::{HeldNumber, NumberState, OrderState};
 use crate::config::{Common, Kind, Number, RateDeck, User, UserRole};
 use crate::ids::{ClusterId, FileHash, TenantId};
@@ -187,15 +187,15 @@ impl Selection {
         self.tenants.contains(&tenant)
     }
 
-    /// The rows of audio that is in a bundle. It follows its tenant, as recordings do.
+    /// The rows of an archive for one of a bundle. Audio follows its tenant, as recordings do.
     pub fn rows_of(tenant: TenantId, row: BundleRow) -> impl Iterator<Item = Row> {
-        let key = row.key(tenant);
-        let audio = match row.audio {
-            BundledAudio::Recording(recording) => Any::Recording(Arc::new(recording)),
-            BundledAudio::Message(message) => Any::VoicemailMessage(Arc::new(message)),
+        let transcript = row.transcript.clone().map(|one| (TRANSCRIPTS, encode(&(row.key(tenant), one))));
+        let (table, owned) = match row.item {
+            BundledItem::Recording(recording) => (RECORDINGS, (tenant, Any::Recording(Arc::new(recording)))),
+            BundledItem::Message(message) => (RECORDINGS, (tenant, Any::VoicemailMessage(Arc::new(message)))),
+            BundledItem::Invoice(invoice) => (RESOURCES, (PROVIDER, Any::Invoice(invoice.into()))),
         };
-        let transcript = row.transcript.map(|transcript| (TRANSCRIPTS, encode(&(key, transcript))));
-        std::iter::once((RECORDINGS, encode(&(tenant, audio)))).chain(transcript)
+        std::iter::once((table, encode(&owned))).chain(transcript)
     }
 
     /// Encodes a record if it is of these tenants, without what an open erasure has yet to remove from the disk.

@@ -23,7 +23,7 @@ fn content(nth: u8) -> Vec<u8> {
 
 fn row(nth: u8) -> BundleRow {
     let recording = Recording { id: nth.to_string(), sound: hash_of(&content(nth)), ..Recording::default() };
-    tandem_state::bundles::BundledAudio::Recording(recording).into()
+    tandem_state::bundles::BundledItem::Recording(recording).into()
 }
 
 fn index_of(rows: &[u8]) -> Vec<u8> {

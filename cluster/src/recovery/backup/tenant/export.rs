@@ -6,7 +6,7 @@ use std::io::{Read, Write};
 
 use tandem_encoding::encode;
 use tandem_state::archive::Stream;
-use tandem_state::bundles::{BundleErasures, BundleKey, BundleRow, FileRef};
+use tandem_state::bundles::{BundleKey, BundleRow, FileRef};
 use tandem_state::config::ObjectStore;
 use tandem_state::object_store::StoredObject;
 use tandem_state::tenant_archive::{ArchiveId, Row, STREAMS, Selection, unfinished};
@@ -122,7 +122,7 @@ impl<'a, 'b> PartWriter<'a, 'b> {
         let state = self.state;
         let is_live = state.bundles.get(key).is_some_and(|bundle| bundle.deleted.is_none());
         let row = (is_live && self.selection.has_tenant(key.0)).then(|| row_in(frame)).transpose()?;
-        let Some(row) = row.filter(|row| !BundleErasures::of(state).covers(key, row)) else {
+        let Some(row) = row.filter(|row| !row.is_hidden(state, key)) else {
             return Ok(Some(false));
         };
         for file in

@@ -21,6 +21,7 @@ use crate::page::{List, PageQuery};
 use crate::problem::Problem;
 use crate::query::Query;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::audio::stored::unreadable;
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::billing::accounting::{
@@ -96,6 +97,7 @@ pub(crate) async fn receivables(
     Query(books): Query<BooksQuery>,
 ) -> Listed {
     let until = time_of("until", closing.until.as_deref(), &zone.zone()?)?.unwrap_or(scope::END);
+    let invoices = api.cluster.invoices();
     list.read(move |session, page| {
         let (archive, scope, now) = (api.cluster.archive(), books.scope(session)?, api.cluster.now());
         let (view, after) = (&session.view, page.after::<TenantId>()?.unwrap_or_default());
@@ -105,7 +107,11 @@ pub(crate) async fn receivables(
                 return Ok(Aged::of(view, tenant, &is_shown));
             }
             let last = Ledger { source: &archive, tenant, now }.last_before(until)?;
-            Ok(last.map(|last| Aged::before(view, until, &last, &is_shown)).unwrap_or_default())
+            let sealed = Vec::from_iter(view.billing.sealed_unpaid_before(view.time, tenant, until));
+            let view = invoices
+                .view_with(view, sealed.iter().map(String::as_str))
+                .map_err(|error| error.to_string())?;
+            Ok(last.map(|last| Aged::before(&view, until, &last, &is_shown)).unwrap_or_default())
         };
         let mut failure = None;
         let tenants = scope.tenants(session).filter(|tenant| *tenant > after);
@@ -137,6 +143,7 @@ pub(crate) async fn receivables(
     params(PeriodQuery, ZoneQuery, BooksQuery, ReadConsistency),
     responses((status = 200, body = List<TaxReportView>)))]
 pub(crate) async fn tax(
+    api: Shared,
     session: Session,
     list: Listing,
     Query(period): Query<PeriodQuery>,
@@ -144,15 +151,19 @@ pub(crate) async fn tax(
     Query(books): Query<BooksQuery>,
 ) -> Listed {
     let (period, scope) = (period.range(&zone.zone()?)?, books.scope(&session)?);
+    let invoices = api.cluster.invoices();
     let sum = move || {
-        let all = session.view.all_of::<Invoice>(TenantId::PROVIDER);
-        let issued = all.filter(|one| {
-            period.contains(&one.made)
-                && scope.has(&session, one.tenant, seller_of_invoice(&session.view, one))
-        });
-        taxes(issued).into_iter().map(TaxReportView::of).collect::<Vec<_>>()
+        let (view, mut sealed) = (&session.view, Vec::new());
+        let is_in_scope = |one: &Invoice| scope.has(&session, one.tenant, seller_of_invoice(view, one));
+        for tenant in view.billing.sealed().keys() {
+            let own = invoices.sealed_of(view, *tenant, &period).map_err(unreadable)?;
+            sealed.extend(own.into_iter().map(|one| one.invoice).filter(is_in_scope));
+        }
+        let all = view.all_of::<Invoice>(TenantId::PROVIDER);
+        let issued = all.filter(|one| period.contains(&one.made) && is_in_scope(one));
+        Ok::<_, Problem>(taxes(issued.chain(&sealed)).into_iter().map(TaxReportView::of).collect::<Vec<_>>())
     };
-    list.whole(blocking(sum).await?).await
+    list.whole(blocking(sum).await??).await
 }
 
 #[derive(Debug, Deserialize, IntoParams)]

@@ -31,7 +31,7 @@ impl OldRates {
             return Ok(());
         };
         if !self.0.contains_key(&invoice.number) {
-            let bytes = read_file(api, invoice.document).await?;
+            let bytes = read_file(api, invoice.document.into()).await?;
             let document = StoredDocument::from_bytes(&bytes).ok_or_else(Problem::internal)?;
             let current = view.billing.recipient(view, payer).map_or("", |settings| settings.issuer.as_str());
             let issuer = if invoice.issuer.is_empty() { current } else { invoice.issuer.as_str() };

@@ -3,21 +3,24 @@
 mod calls;
 mod credit_notes;
 mod details;
+mod pages;
 mod preview;
 pub(crate) mod printable;
 
-use std::ops::Bound;
 use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use tandem_billing::invoice::{Printer, Statement, StoredDocument};
+use tandem_cluster::FoundInvoice;
 use tandem_state::billing::NumberSeries;
+use tandem_state::bundles::FileRef;
 use tandem_state::commerce::Action;
 use tandem_state::config::Invoice;
-use tandem_state::{Command, FileHash, State, TenantId};
+use tandem_state::{Command, State, TenantId};
 
+use self::pages::Pages;
 use crate::api::Api;
 use crate::change::{WriteRequest, execute};
 use crate::freshness::ReadConsistency;
@@ -27,11 +30,10 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::audio::stored::unreadable;
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::{InvoiceDocumentView, InvoiceView};
-
-type Invoices = Result<List<InvoiceView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
@@ -52,26 +54,17 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// `since` and `until` select by the time of issue.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
-pub(crate) async fn list_all(list: Listing) -> Listed {
-    list.read(move |session, page| read(session, None, page)).await
+pub(crate) async fn list_all(api: Shared, list: Listing) -> Listed {
+    let pages = Pages::of(&api, &list);
+    list.read(move |session, page| pages.read(session, None, page)).await
 }
 
 /// List a tenant's invoices
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/invoices", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<InvoiceView>)))]
-pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| read(session, Some(session.account(&tenant)?), page)).await
-}
-
-fn read(session: &Session, tenant: Option<TenantId>, page: &PageQuery) -> Invoices {
-    let from = page.after::<(TenantId, String)>()?.map_or(Bound::Unbounded, Bound::Excluded);
-    let following = session.view.config().invoices.range((from, Bound::Unbounded));
-    let following = following.filter(|(_, one)| {
-        tenant.map_or_else(|| session.sees_account(one.tenant), |tenant| one.tenant == tenant)
-    });
-    let (found, next_cursor) = page.paginate(following, |(row, _)| (*row).clone())?;
-    let items = found.into_iter().map(|(_, invoice)| summary(session, invoice)).collect();
-    Ok(List { items, next_cursor })
+pub(crate) async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    let pages = Pages::of(&api, &list);
+    list.read(move |session, page| pages.read(session, Some(session.account(&tenant)?), page)).await
 }
 
 /// Only the seller sees a fault, and decides what to tell its customer.
@@ -107,8 +100,8 @@ pub(crate) async fn show(
     session: Session,
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<JsonResponse<InvoiceDocumentView>, Problem> {
-    let (invoice, document) = find(&api, &session, &tenant, &number).await?;
-    Ok(session.respond(InvoiceDocumentView { invoice: summary(&session, &invoice), document }))
+    let (found, document) = find(&api, &session, &tenant, &number).await?;
+    Ok(session.respond(InvoiceDocumentView { invoice: summary(&session, &found.invoice), document }))
 }
 
 /// Download an invoice as PDF
@@ -122,11 +115,11 @@ pub(crate) async fn pdf(
     session: Session,
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    let (invoice, document) = find(&api, &session, &tenant, &number).await?;
-    let pdf = match (invoice.pdf, document) {
-        (Some(file), _) => read_file(&api, file).await?,
+    let (found, document) = find(&api, &session, &tenant, &number).await?;
+    let pdf = match (found.invoice.pdf, document) {
+        (Some(file), _) => read_file(&api, found.file(file)).await?,
         (None, StoredDocument::Unrounded(document)) => {
-            blocking(move || document.pdf(&invoice.number)).await?.ok_or_else(Problem::internal)?
+            blocking(move || document.pdf(&found.invoice.number)).await?.ok_or_else(Problem::internal)?
         }
         (None, StoredDocument::Rounded(_)) => return Err(Problem::internal()),
     };
@@ -147,27 +140,33 @@ pub(crate) async fn ubl(
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
     let refuse = |why: String| Problem::conflict(format!("{number} is not available as an e-invoice: {why}"));
-    let (invoice, StoredDocument::Rounded(statement)) = find(&api, &session, &tenant, &number).await? else {
+    let (found, StoredDocument::Rounded(statement)) = find(&api, &session, &tenant, &number).await? else {
         return Err(refuse("an earlier version of Tandem issued it with unrounded amounts".to_owned()));
     };
     let lacks = |missing: Vec<String>| {
         refuse(format!("it was issued without {}; add that for future invoices", missing.join(", ")))
     };
-    let xml = match invoice.ubl {
-        Some(file) => read_file(&api, file).await?,
-        None => statement.ubl(&invoice.number).map_err(lacks)?.into_bytes(),
+    let xml = match found.invoice.ubl {
+        Some(file) => read_file(&api, found.file(file)).await?,
+        None => statement.ubl(&found.invoice.number).map_err(lacks)?.into_bytes(),
     };
     let name = statement.title().to_lowercase().replace(' ', "-");
     Ok(download(&format!("{name}-{number}.xml"), "application/xml", xml.into()))
 }
 
-fn find_summary<'a>(session: &'a Session, tenant: &str, number: &str) -> Result<&'a Invoice, Problem> {
-    let id = session.account(tenant)?;
-    let found = session
-        .view
-        .find::<Invoice>(TenantId::PROVIDER, &NumberSeries::padded(number))
-        .filter(|one| one.tenant == id);
-    found.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))
+async fn find_summary(
+    api: &Api,
+    session: &Session,
+    tenant: &str,
+    number: &str,
+) -> Result<FoundInvoice, Problem> {
+    let (id, padded) = (session.account(tenant)?, NumberSeries::padded(number));
+    let unknown = || Problem::not_found(format!("no invoice {number}"));
+    if session.view.billing.owner_of_invoice(&session.view, &padded) != Some(id) {
+        return Err(unknown());
+    }
+    let (invoices, view) = (api.cluster.invoices(), Arc::clone(&session.view));
+    blocking(move || invoices.find(&view, &padded)).await?.map_err(unreadable)?.ok_or_else(unknown)
 }
 
 async fn find(
@@ -175,13 +174,13 @@ async fn find(
     session: &Session,
     tenant: &str,
     number: &str,
-) -> Result<(Invoice, StoredDocument), Problem> {
-    let invoice = find_summary(session, tenant, number)?;
-    let bytes = read_file(api, invoice.document).await?;
-    Ok((invoice.clone(), StoredDocument::from_bytes(&bytes).ok_or_else(Problem::internal)?))
+) -> Result<(FoundInvoice, StoredDocument), Problem> {
+    let found = find_summary(api, session, tenant, number).await?;
+    let bytes = read_file(api, found.file(found.invoice.document)).await?;
+    Ok((found, StoredDocument::from_bytes(&bytes).ok_or_else(Problem::internal)?))
 }
 
-pub(super) async fn read_file(api: &Api, file: FileHash) -> Result<Vec<u8>, Problem> {
+pub(super) async fn read_file(api: &Api, file: FileRef) -> Result<Vec<u8>, Problem> {
     let bytes = api.cluster.file(file).await.map_err(|_| Problem::internal())?;
     bytes.ok_or_else(|| Problem::unavailable("no reachable node has the invoice"))
 }

@@ -9,7 +9,7 @@ use axum::response::{IntoResponse, Response};
 use serde_json::{Value, json};
 use tandem_cluster::{Cluster, FoundAudio};
 use tandem_state::archive::{ArchivePayload, Stream};
-use tandem_state::bundles::{BundleRow, BundledAudio, FileRef};
+use tandem_state::bundles::{BundleRow, BundledItem, FileRef};
 use tandem_state::config::Extension;
 use tandem_state::messaging::chat::{ChatMessage, ChatRecord};
 use tandem_state::privacy::{Holdings, Person};
@@ -125,8 +125,8 @@ impl Export<'_> {
                 reader.of_bundle(view, key, bundle)?.into_iter().filter(|one| one.row.names(&self.person));
             found.extend(own.map(|one| (one.row.key(tenant), one)));
         }
-        let messages = held.messages.iter().map(|one| BundledAudio::Message((*one).clone()));
-        for audio in messages.chain(held.recordings.iter().map(|one| BundledAudio::Recording((*one).clone())))
+        let messages = held.messages.iter().map(|one| BundledItem::Message((*one).clone()));
+        for audio in messages.chain(held.recordings.iter().map(|one| BundledItem::Recording((*one).clone())))
         {
             let row = BundleRow::from(audio);
             let key = row.key(tenant);

@@ -114,12 +114,13 @@ fn with_bundles(
         if began.elapsed() > BUDGET {
             return Ok(PersonalDataView { is_complete: false, ..data });
         }
-        let all = reader.of_bundle(view, key, bundle).map_err(stored::unreadable)?;
         let count = match bundle.kind {
             BundleKind::Recordings => &mut data.recordings,
             BundleKind::Voicemail(_) => &mut data.voicemail,
             BundleKind::Faxes(_) => &mut data.faxes,
+            BundleKind::Invoices => continue,
         };
+        let all = reader.of_bundle(view, key, bundle).map_err(stored::unreadable)?;
         *count += all.iter().filter(|one| one.row.names(person)).count() as u64;
     }
     Ok(data)

@@ -2,7 +2,7 @@
 
 use axum::response::Response;
 use serde::Deserialize;
-use tandem_state::bundles::{BundleRow, BundledAudio};
+use tandem_state::bundles::{BundleRow, BundledItem};
 use tandem_state::config::{ConfigChange, VoicemailMessage};
 use tandem_state::shares::has_mailbox_room;
 use tandem_state::speech::AudioKind::Voicemail;
@@ -113,7 +113,7 @@ pub(crate) async fn put(
         }
         let message =
             VoicemailMessage { heard: true, ..found.row.message().ok_or_else(Problem::internal)?.clone() };
-        let heard = BundleRow { audio: BundledAudio::Message(message.clone()), ..found.row.clone() };
+        let heard = BundleRow { item: BundledItem::Message(message.clone()), ..found.row.clone() };
         let position = match found.bundle.is_some() && heard == found.row {
             true => session.view.position,
             false => {
@@ -147,7 +147,7 @@ pub(crate) async fn forward(
         return Err(Problem::conflict("the tenant has no room for more voicemail; delete some messages"));
     }
     let copy = message.copy_for(&body.to);
-    let view = view_of(&session, name, &BundledAudio::Message(copy.clone()).into())?;
+    let view = view_of(&session, name, &BundledItem::Message(copy.clone()).into())?;
     let changes = session.view.message_delivery(tenant, copy);
     Ok(JsonResponse::ok(stored::change(&api, (&session, key), &found, changes).await?, view))
 }

@@ -12,7 +12,7 @@ use crate::bounds::{
 };
 use crate::commerce::bank::check_date;
 use crate::commerce::{Commerce, Work, legacy, make_room};
-use crate::config::{Common, Invoice};
+use crate::config::Common;
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -67,8 +67,7 @@ impl Commerce {
             }
             _ => check_amount("amount", request.amount, currency)?,
         }
-        let invoice = common.find::<Invoice>(TenantId::PROVIDER, &request.invoice);
-        if !request.invoice.is_empty() && invoice.is_none_or(|invoice| invoice.tenant != tenant) {
+        if !request.invoice.is_empty() && billing.owner_of_invoice(common, &request.invoice) != Some(tenant) {
             return Err(invalid(
                 "invoice",
                 reason!(UnknownReference, "{} is not an invoice of this account", excerpt(&request.invoice)),

@@ -59,7 +59,7 @@ pub(crate) async fn itemised_calls(
     session: Session,
     Path((tenant, number)): Path<(String, String)>,
 ) -> Result<Response, Problem> {
-    let invoice = find_summary(&session, &tenant, &number)?.clone();
+    let invoice = find_summary(&api, &session, &tenant, &number).await?.invoice;
     if !invoice.corrects.is_empty() {
         return Err(Problem::not_found(format!(
             "a credit note has no calls; see invoice {}",

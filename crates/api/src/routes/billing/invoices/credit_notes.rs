@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use tandem_billing::invoice::{StoredDocument, check_printable};
+use tandem_cluster::FoundInvoice;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{InvoiceFiles, legacy};
 use tandem_state::bounds::ACTION_MAX;
@@ -11,7 +12,7 @@ use tandem_state::commerce::{Action, TenantAction};
 use tandem_state::config::Invoice;
 use tandem_state::{Command, Refusal, Reply, State};
 
-use super::{find, print};
+use super::{find, find_summary, print};
 use crate::api::Api;
 use crate::change::JsonRequest;
 use crate::problem::Problem;
@@ -44,14 +45,18 @@ pub(crate) async fn issue_credit_note(
     session.view = api.consistent_view().await?;
     let (id, config) = session.tenant(&tenant)?;
     session.require_reseller(id)?;
-    let (invoice, document) = find(&api, &session, &tenant, &number).await?;
+    let (FoundInvoice { invoice, .. }, document) = find(&api, &session, &tenant, &number).await?;
     check(&invoice, &config.currency, &body)?;
     for attempt in 0..ATTEMPTS {
+        unseal(&api, &mut session, &tenant, &number).await?;
         let command = prepare(&api, &session, (&invoice, &document), &body).await?;
         let committed =
             api.cluster.propose(session.principal(), key_of(key.as_ref(), attempt), command).await?;
         session.view = api.consistent_view().await?;
-        if !matches!(committed.outcome, Err(Refusal::Conflict(_))) {
+        let is_sealed = session.view.billing.owner_of_sealed(&invoice.number).is_some();
+        let is_overtaken =
+            committed.outcome.as_ref().is_err_and(|why| is_sealed || matches!(why, Refusal::Conflict(_)));
+        if !is_overtaken {
             let view = issued(&session.view, &invoice, &committed.outcome?).ok_or_else(Problem::internal)?;
             return Ok(JsonResponse::created(committed.position, view));
         }
@@ -59,6 +64,17 @@ pub(crate) async fn issue_credit_note(
     Err(Problem::conflict(
         "other invoices are being issued; try again in a minute, with a new Idempotency-Key",
     ))
+}
+
+/// Returns a sealed invoice to the state. If another change overtakes that, the next attempt repeats it.
+async fn unseal(api: &Api, session: &mut Session, tenant: &str, number: &str) -> Result<(), Problem> {
+    let FoundInvoice { invoice, bundle } = find_summary(api, session, tenant, number).await?;
+    if let Some(bundle) = bundle {
+        let command = api.cluster.unsealing(&session.view, bundle, &invoice.number).await?;
+        api.cluster.propose(session.principal(), None, command).await?;
+        session.view = api.consistent_view().await?;
+    }
+    Ok(())
 }
 
 /// The state machine checks the amount, because the answer depends on earlier credit notes.

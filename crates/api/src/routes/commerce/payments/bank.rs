@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Deserialize;
 use tandem_billing::accounting::bank::{Lookalikes, Matcher, Plan};
+use tandem_cluster::InvoiceReader;
 use tandem_sheets::{ImportError, Mapping, bank};
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
@@ -25,6 +26,7 @@ use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::audio::stored::unreadable;
 use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::ImportColumnView;
@@ -77,10 +79,12 @@ pub(crate) async fn import(
     let StatementOptions { dry_run, map, currency } = options;
     let mapping = Mapping::parse(&map).map_err(ImportError::from)?;
     let (state, owner, now) = (api.consistent_view().await?, owner_of(&session), api.cluster.now());
-    let mut position = state.position;
+    let (mut position, invoices) = (state.position, api.cluster.invoices());
     let read = move || {
         let currency = if currency.is_empty() { only_currency(&state, owner) } else { currency };
-        bank::read(&bytes, &mapping, &currency).map(|statement| plan(&state, owner, statement, now))
+        let statement = bank::read(&bytes, &mapping, &currency)?;
+        let state = with_named_invoices(&invoices, &state, statement.credits.iter())?;
+        Ok::<_, Problem>(plan(&state, owner, statement, now))
     };
     let (view, transfers) = blocking(read).await??;
     if !dry_run {
@@ -91,6 +95,15 @@ pub(crate) async fn import(
         }
     }
     Ok(JsonResponse::ok(position, view))
+}
+
+fn with_named_invoices<'a>(
+    invoices: &InvoiceReader,
+    state: &State,
+    credits: impl Iterator<Item = &'a BankCredit>,
+) -> Result<State, Problem> {
+    let sealed = tandem_billing::accounting::bank::sealed_invoices_in(state, credits);
+    invoices.view_with(state, sealed.iter().map(String::as_str)).map_err(unreadable)
 }
 
 /// The currency that all of a seller's accounts have; empty if they have several.
@@ -177,7 +190,8 @@ pub(crate) struct TransferQuery {
 /// 400 days.
 #[utoipa::path(get, path = "/v1/bank-transfers", tag = "money", params(TransferQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<BankTransferView>)))]
-pub(crate) async fn list(list: Listing, Query(only): Query<TransferQuery>) -> Listed {
+pub(crate) async fn list(api: Shared, list: Listing, Query(only): Query<TransferQuery>) -> Listed {
+    let invoices = api.cluster.invoices();
     list.read(move |session, page| {
         let (state, owner) = (&*session.view, owner_of(session));
         // A date begins with a digit, and so sorts before any letter.
@@ -185,7 +199,9 @@ pub(crate) async fn list(list: Listing, Query(only): Query<TransferQuery>) -> Li
         let older = state.commerce.transfers().range((owner, String::new(), 0)..(owner, date, number)).rev();
         let wanted = older.filter(|(_, one)| !only.unassigned || one.is_unassigned());
         let (found, next_cursor) = page.paginate(wanted, |(key, _)| (key.1.clone(), key.2))?;
-        let mut views = Views::new(state, owner);
+        let unassigned = found.iter().filter(|(_, one)| one.is_unassigned()).map(|(_, one)| &one.credit);
+        let state = with_named_invoices(&invoices, state, unassigned)?;
+        let mut views = Views::new(&state, owner);
         Ok(List { items: found.into_iter().map(|(key, one)| views.of(key.2, one)).collect(), next_cursor })
     })
     .await
