@@ -22,6 +22,8 @@ use tandem_media::srtp::Srtp;
 const PACKET_MS: usize = 20;
 const HEADER: usize = 12;
 const PACKET: usize = HEADER + 160;
+/// Four quiet G.711 samples that tell a phone's packet from music, a prompt or a mix.
+const SIGNATURE: [u8; 4] = [0xf1, 0x72, 0xf3, 0x74];
 /// The most bytes that SRTP adds to a packet.
 const SRTP_OVERHEAD: usize = 16;
 
@@ -40,6 +42,32 @@ pub(crate) struct Side {
     keys: Mutex<Option<Srtp>>,
 }
 
+impl Side {
+    fn new(socket: UdpSocket, address: SocketAddrV4) -> io::Result<Side> {
+        socket.set_nonblocking(true)?;
+        Ok(Side {
+            socket,
+            address,
+            to: AtomicU64::new(0),
+            fresh: AtomicBool::new(true),
+            last_received_at: AtomicU64::new(0),
+            is_browser: AtomicBool::new(false),
+            keys: Mutex::new(None),
+        })
+    }
+
+    /// Returns whether the phone was in a call before.
+    fn set_destination(&self, to: Option<SocketAddrV4>, now: u64) -> bool {
+        let packed = to.map_or(0, |to| (u64::from(u32::from(*to.ip())) << 16) | u64::from(to.port()));
+        let before = self.to.swap(packed, Ordering::Relaxed);
+        if before == 0 && packed != 0 {
+            self.fresh.store(true, Ordering::Relaxed);
+            self.last_received_at.store(now, Ordering::Relaxed);
+        }
+        before != 0
+    }
+}
+
 /// Receive statistics since the last reset.
 #[derive(Debug, Clone, Default)]
 pub struct Report {
@@ -51,6 +79,8 @@ pub struct Report {
     pub late: u64,
     /// Datagrams that the other phone of the call has not sent.
     pub foreign: u64,
+    /// Those of the foreign packets that a phone of another call has sent.
+    pub crossed: u64,
     /// Phones that are in a call and received nothing.
     pub silent: u64,
     /// Phones with a gap above 100 ms.
@@ -67,7 +97,7 @@ impl Report {
         serde_json::json!({
             "received": self.received, "lost": self.lost, "late": self.late, "foreign": self.foreign,
             "silent": self.silent, "delay_ms": self.delay.json(), "longest_gap_ms": self.gap.json(),
-            "gaps_100_ms": self.gaps_100_ms,
+            "gaps_100_ms": self.gaps_100_ms, "crossed": self.crossed,
         })
     }
 }
@@ -101,18 +131,7 @@ impl Media {
             }
             let address = SocketAddrV4::new(ip, port);
             let Ok(socket) = UdpSocket::bind(address) else { continue };
-            socket.set_nonblocking(true)?;
-            let (fresh, last_received_at) = (AtomicBool::new(true), AtomicU64::new(0));
-            let (is_browser, keys) = (AtomicBool::new(false), Mutex::new(None));
-            sides.push(Side {
-                socket,
-                address,
-                to: AtomicU64::new(0),
-                fresh,
-                last_received_at,
-                is_browser,
-                keys,
-            });
+            sides.push(Side::new(socket, address)?);
         }
         if sides.len() < count {
             return Err(io::Error::other("not enough free ports for the phones' media"));
@@ -158,13 +177,8 @@ impl Media {
     /// Sets the destination of a phone's RTP. `None` stops sending.
     pub fn set_destination(&self, index: usize, to: Option<SocketAddrV4>) {
         let Some(side) = self.sides.get(index) else { return };
-        let packed = to.map_or(0, |to| (u64::from(u32::from(*to.ip())) << 16) | u64::from(to.port()));
-        let before = side.to.swap(packed, Ordering::Relaxed);
-        if before == 0 && packed != 0 {
-            side.fresh.store(true, Ordering::Relaxed);
-            side.last_received_at.store(nanos(self.base), Ordering::Relaxed);
-        }
-        if let (Some(monitor), true, 0) = (&self.monitor, before != 0, packed) {
+        let was_in_call = side.set_destination(to, nanos(self.base));
+        if let (Some(monitor), true, None) = (&self.monitor, was_in_call, to) {
             let since = self.base + Duration::from_nanos(side.last_received_at.load(Ordering::Relaxed));
             monitor.record_silence(index, since, Instant::now());
         }
@@ -260,8 +274,8 @@ fn low_16(value: u64) -> u16 {
     value as u16
 }
 
-/// Builds a PCMU packet (RFC 3550 section 5.1). The payload has the send time, the sender ID and the counter, followed
-/// by silence.
+/// Builds a PCMU packet (RFC 3550 section 5.1). The payload has the send time, the sender ID, the counter and the
+/// signature, followed by silence.
 fn packet(sender: u32, counter: u32, base: Instant) -> [u8; PACKET] {
     let now = nanos(base);
     let mut bytes = [0xff_u8; PACKET];
@@ -272,7 +286,8 @@ fn packet(sender: u32, counter: u32, base: Instant) -> [u8; PACKET] {
         .chain(sender.wrapping_add(1).to_be_bytes())
         .chain(now.to_be_bytes())
         .chain(sender.to_be_bytes())
-        .chain(counter.to_be_bytes());
+        .chain(counter.to_be_bytes())
+        .chain(SIGNATURE);
     bytes.iter_mut().zip(fields).for_each(|(byte, field)| *byte = field);
     bytes
 }

@@ -1,7 +1,7 @@
 //! The phones' RTP receiver: one thread, level-triggered epoll, and one receive call for each ready socket.
 
 use super::browser::BrowserEvent;
-use super::{Command, HEADER, PACKET, Report, Side, nanos, sender};
+use super::{Command, HEADER, PACKET, Report, SIGNATURE, Side, nanos, sender};
 use crate::monitor::Monitor;
 use rustix::event::{Timespec, epoll};
 use std::io;
@@ -22,10 +22,15 @@ struct StreamStats {
 }
 
 impl StreamStats {
-    /// Only a packet of the call's other phone has a `counter`: in music or a mix, those bytes are audio. A packet before
-    /// the 200 or after the BYE is compared with no other, which may be of another call.
-    fn add(&mut self, now: u64, is_in_call: bool, counter: Option<u32>) {
+    /// A packet before the 200 or after the BYE is compared with no other, which may be of another call. Crossed audio
+    /// does not end a gap.
+    fn add(&mut self, now: u64, is_in_call: bool, source: Source) {
         self.received += 1;
+        let counter = match source {
+            Source::Peer { counter, .. } => Some(counter),
+            Source::Switch => None,
+            Source::OtherCall => return,
+        };
         match (self.last, counter) {
             _ if !is_in_call => self.last = None,
             (Some(last), Some(counter)) if counter <= last => self.late += 1,
@@ -93,9 +98,9 @@ impl Receiver {
             }
             while let Ok(command) = self.inbox.try_recv() {
                 match command {
-                    Command::Reset => self.reset(),
+                    Command::Reset => self.reset(self.now()),
                     Command::Report(reply) => {
-                        let _ = reply.send(self.sum());
+                        let _ = reply.send(self.sum(self.now()));
                     }
                 }
             }
@@ -106,10 +111,10 @@ impl Receiver {
         nanos(self.base)
     }
 
-    fn reset(&mut self) {
+    fn reset(&mut self, now: u64) {
         self.stats.fill(StreamStats::default());
         self.report = Report::default();
-        self.since = self.now();
+        self.since = now;
     }
 
     fn receive(&mut self, index: usize) {
@@ -134,12 +139,17 @@ impl Receiver {
                 None => {}
             }
         }
+        self.record(index, bytes.get(..length).unwrap_or_default(), self.now());
+    }
+
+    /// Counts an unencrypted packet that a phone received at `now`.
+    fn record(&mut self, index: usize, packet: &[u8], now: u64) {
+        let Some(side) = self.sides.get(index) else { return };
         // The switch's keep-alives after a takeover are G.711 silence. They must not hide a gap in the audio.
-        if matches!(bytes.get(HEADER..length), Some(payload) if is_silence(payload)) {
+        if packet.get(HEADER..).is_some_and(is_silence) {
             return;
         }
-        let now = self.now();
-        let (Some(stats), Some(stamp)) = (self.stats.get_mut(index), Stamp::read(&bytes, length)) else {
+        let Some(stats) = self.stats.get_mut(index).filter(|_| packet.len() == PACKET) else {
             self.report.foreign += 1;
             return;
         };
@@ -147,8 +157,9 @@ impl Receiver {
             stats.last = None;
         }
         let before = side.last_received_at.swap(now, Ordering::Relaxed);
-        let (is_in_call, is_own) =
-            (side.to.load(Ordering::Relaxed) != 0, stamp.sender == sender(self.run, index ^ 1));
+        let is_in_call = side.to.load(Ordering::Relaxed) != 0;
+        let source = Source::of(packet, sender(self.run, index ^ 1));
+        let is_own = matches!(source, Source::Peer { .. });
         if let Some(monitor) = self.monitor.as_ref().filter(|_| is_in_call) {
             let at = |nanos| self.base + Duration::from_nanos(nanos);
             monitor.record_silence(index, at(before), at(now));
@@ -156,15 +167,16 @@ impl Receiver {
                 monitor.record_crossed_packet();
             }
         }
-        stats.add(now, is_in_call, is_own.then_some(stamp.counter));
-        match is_own {
-            true => self.report.delay.add(now.saturating_sub(stamp.sent)),
-            false => self.report.foreign += 1,
+        stats.add(now, is_in_call, source);
+        self.report.foreign += u64::from(!is_own);
+        match source {
+            Source::Peer { sent, .. } => self.report.delay.add(now.saturating_sub(sent)),
+            Source::OtherCall => self.report.crossed += 1,
+            Source::Switch => {}
         }
     }
 
-    fn sum(&self) -> Report {
-        let now = self.now();
+    fn sum(&self, now: u64) -> Report {
         let mut report = self.report.clone();
         for (side, stats) in self.sides.iter().zip(&self.stats) {
             let in_call = side.to.load(Ordering::Relaxed) != 0;
@@ -190,36 +202,32 @@ fn is_silence(payload: &[u8]) -> bool {
     [0xff, 0xd5].iter().any(|silence| payload.iter().all(|octet| octet == silence))
 }
 
-struct Stamp {
-    sent: u64,
-    sender: u32,
-    counter: u32,
+/// The sender of a packet, by its payload.
+#[derive(Clone, Copy)]
+enum Source {
+    /// The other phone of the call.
+    Peer { sent: u64, counter: u32 },
+    /// Any other phone: the audio is crossed.
+    OtherCall,
+    /// The switch itself: music, a prompt or a mix.
+    Switch,
 }
 
-impl Stamp {
-    fn read(bytes: &[u8], length: usize) -> Option<Stamp> {
-        if length != PACKET {
-            return None;
-        }
-        let sent = u64::from_be_bytes(bytes.get(HEADER..HEADER + 8)?.try_into().ok()?);
-        let sender = u32::from_be_bytes(bytes.get(HEADER + 8..HEADER + 12)?.try_into().ok()?);
-        let counter = u32::from_be_bytes(bytes.get(HEADER + 12..HEADER + 16)?.try_into().ok()?);
-        Some(Stamp { sent, sender, counter })
+impl Source {
+    fn of(packet: &[u8], peer: u32) -> Source {
+        Source::phone(packet, peer).unwrap_or(Source::Switch)
+    }
+
+    fn phone(packet: &[u8], peer: u32) -> Option<Source> {
+        let (sent, rest) = packet.get(HEADER..)?.split_first_chunk()?;
+        let (sender, rest) = rest.split_first_chunk()?;
+        let (counter, rest) = rest.split_first_chunk()?;
+        rest.starts_with(&SIGNATURE).then(|| match u32::from_be_bytes(*sender) == peer {
+            true => Source::Peer { sent: u64::from_be_bytes(*sent), counter: u32::from_be_bytes(*counter) },
+            false => Source::OtherCall,
+        })
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn music_and_the_packets_around_a_call_add_no_loss_and_no_gap() {
-        let mut stats = StreamStats::default();
-        let call = [(0, true, Some(1)), (20, true, None), (40, true, Some(2)), (80, true, Some(4))];
-        let next_call = [(4_000, false, Some(300)), (4_020, true, Some(301))];
-        call.into_iter()
-            .chain(next_call)
-            .for_each(|(now, is_in_call, counter)| stats.add(now, is_in_call, counter));
-        assert_eq!((stats.received, stats.lost, stats.longest_gap), (6, 1, 40));
-    }
-}
+mod tests;

@@ -1,0 +1,82 @@
+use super::*;
+use crate::media::packet;
+use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
+
+const MS: u64 = 1_000_000;
+const ANY_PORT: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0);
+/// Phone 0 listens. Phone 1 is the other phone of its call.
+const PEER: usize = 1;
+const OTHER_CALL: usize = 3;
+
+/// Phone 0 of a receiver that has no thread. Times are in milliseconds.
+struct Phone(Receiver);
+
+impl Phone {
+    fn in_call() -> Phone {
+        let side = Side::new(UdpSocket::bind(ANY_PORT).unwrap(), ANY_PORT).unwrap();
+        let (inbox, browser_events) = (mpsc::channel().1, mpsc::channel().0);
+        let receiver = Receiver::new(Arc::new(vec![side]), inbox, browser_events, (Instant::now(), 0), None);
+        let phone = Phone(receiver.unwrap());
+        phone.connect(0);
+        phone
+    }
+
+    fn connect(&self, at: u64) {
+        self.0.sides[0].set_destination(Some(ANY_PORT), at * MS);
+    }
+
+    fn hang_up(&self, at: u64) {
+        self.0.sides[0].set_destination(None, at * MS);
+    }
+
+    fn hear(&mut self, at: u64, from: usize, counter: u32) {
+        self.0.record(0, &packet(sender(0, from), counter, self.0.base), at * MS);
+    }
+
+    fn hear_music(&mut self, at: u64, sample: u8) {
+        self.0.record(0, &[sample; PACKET], at * MS);
+    }
+
+    fn report(&self, at: u64) -> serde_json::Value {
+        self.0.sum(at * MS).json()
+    }
+
+    fn longest_gap(&self, at: u64) -> f64 {
+        self.0.sum(at * MS).gap.max_ms()
+    }
+}
+
+#[test]
+fn music_and_the_packets_around_a_call_add_no_loss_and_no_gap() {
+    let mut phone = Phone::in_call();
+    phone.hear(0, PEER, 1);
+    phone.hear_music(20, 0x35);
+    phone.hear(40, PEER, 2);
+    phone.hear(80, PEER, 4);
+    phone.hang_up(90);
+    phone.hear(4_000, PEER, 300);
+    phone.connect(4_010);
+    phone.hear(4_020, PEER, 301);
+    let report = phone.report(4_020);
+    assert_eq!([&report["received"], &report["lost"]], [6, 1]);
+    assert_eq!(phone.longest_gap(4_020), 40.0);
+}
+
+#[test]
+fn a_packet_of_another_call_is_crossed_and_music_is_not() {
+    let mut phone = Phone::in_call();
+    phone.hear(0, PEER, 1);
+    phone.hear_music(20, 0x35);
+    phone.hear(40, OTHER_CALL, 900);
+    let report = phone.report(40);
+    assert_eq!([&report["crossed"], &report["foreign"], &report["lost"]], [1, 2, 0]);
+}
+
+#[test]
+fn crossed_audio_does_not_hide_a_gap() {
+    let mut phone = Phone::in_call();
+    phone.hear(0, PEER, 1);
+    (1..10).for_each(|nth| phone.hear(u64::from(nth) * 20, OTHER_CALL, nth));
+    phone.hear(200, PEER, 11);
+    assert_eq!(phone.longest_gap(200), 200.0);
+}
