@@ -33,8 +33,8 @@ pub(crate) struct Side {
     address: SocketAddrV4,
     /// The destination's IPv4 address and port, packed. 0 means that the phone does not send.
     to: AtomicU64,
-    /// Set when a call starts, so that the time since the previous call does not count as a gap.
-    fresh: AtomicBool,
+    /// When the phone's latest call began, in nanoseconds since the base time.
+    call_began_at: AtomicU64,
     /// When the phone last received a packet or started to send, in nanoseconds since the base time.
     last_received_at: AtomicU64,
     /// The phone uses WebRTC and never sends unencrypted RTP.
@@ -49,7 +49,7 @@ impl Side {
             socket,
             address,
             to: AtomicU64::new(0),
-            fresh: AtomicBool::new(true),
+            call_began_at: AtomicU64::new(0),
             last_received_at: AtomicU64::new(0),
             is_browser: AtomicBool::new(false),
             keys: Mutex::new(None),
@@ -59,12 +59,19 @@ impl Side {
     /// Returns whether the phone was in a call before.
     fn set_destination(&self, to: Option<SocketAddrV4>, now: u64) -> bool {
         let packed = to.map_or(0, |to| (u64::from(u32::from(*to.ip())) << 16) | u64::from(to.port()));
-        let before = self.to.swap(packed, Ordering::Relaxed);
-        if before == 0 && packed != 0 {
-            self.fresh.store(true, Ordering::Relaxed);
+        let was_in_call = self.call().is_some();
+        if !was_in_call && packed != 0 {
+            self.call_began_at.store(now, Ordering::Relaxed);
             self.last_received_at.store(now, Ordering::Relaxed);
         }
-        before != 0
+        // The receiver must not see the new call with the start of the previous one.
+        self.to.store(packed, Ordering::Release);
+        was_in_call
+    }
+
+    /// The start of the phone's call, if it is in one.
+    fn call(&self) -> Option<u64> {
+        (self.to.load(Ordering::Acquire) != 0).then(|| self.call_began_at.load(Ordering::Relaxed))
     }
 }
 

@@ -16,6 +16,8 @@ struct StreamStats {
     received: u64,
     lost: u64,
     late: u64,
+    /// The start of the call that `last` belongs to.
+    call: Option<u64>,
     last: Option<u32>,
     last_at: u64,
     longest_gap: u64,
@@ -24,15 +26,17 @@ struct StreamStats {
 impl StreamStats {
     /// A packet before the 200 or after the BYE is compared with no other, which may be of another call. Crossed audio
     /// does not end a gap.
-    fn add(&mut self, now: u64, is_in_call: bool, source: Source) {
+    fn add(&mut self, now: u64, call: Option<u64>, source: Source) {
         self.received += 1;
         let counter = match source {
             Source::Peer { counter, .. } => Some(counter),
             Source::Switch => None,
             Source::OtherCall => return,
         };
+        if std::mem::replace(&mut self.call, call) != call || call.is_none() {
+            self.last = None;
+        }
         match (self.last, counter) {
-            _ if !is_in_call => self.last = None,
             (Some(last), Some(counter)) if counter <= last => self.late += 1,
             (Some(last), Some(counter)) => {
                 self.lost += u64::from(counter - last - 1);
@@ -42,7 +46,12 @@ impl StreamStats {
             (None, Some(counter)) => self.last = Some(counter),
             (_, None) => {}
         }
-        self.last_at = now;
+        self.last_at = self.last_at.max(now);
+    }
+
+    /// The stream goes on, so a gap that is open counts from `now`.
+    fn reset(&mut self, now: u64) {
+        *self = StreamStats { call: self.call, last: self.last, last_at: now, ..StreamStats::default() };
     }
 }
 
@@ -55,7 +64,6 @@ pub(super) struct Receiver {
     epoll: OwnedFd,
     stats: Vec<StreamStats>,
     report: Report,
-    since: u64,
     monitor: Option<Monitor>,
 }
 
@@ -81,7 +89,6 @@ impl Receiver {
             epoll,
             stats,
             report: Report::default(),
-            since: 0,
             monitor,
         })
     }
@@ -112,9 +119,8 @@ impl Receiver {
     }
 
     fn reset(&mut self, now: u64) {
-        self.stats.fill(StreamStats::default());
+        self.stats.iter_mut().for_each(|stats| stats.reset(now));
         self.report = Report::default();
-        self.since = now;
     }
 
     fn receive(&mut self, index: usize) {
@@ -153,21 +159,18 @@ impl Receiver {
             self.report.foreign += 1;
             return;
         };
-        if side.fresh.swap(false, Ordering::Relaxed) {
-            stats.last = None;
-        }
-        let before = side.last_received_at.swap(now, Ordering::Relaxed);
-        let is_in_call = side.to.load(Ordering::Relaxed) != 0;
+        let before = side.last_received_at.fetch_max(now, Ordering::Relaxed);
+        let call = side.call().filter(|began_at| *began_at <= now);
         let source = Source::of(packet, sender(self.run, index ^ 1));
         let is_own = matches!(source, Source::Peer { .. });
-        if let Some(monitor) = self.monitor.as_ref().filter(|_| is_in_call) {
+        if let Some(monitor) = self.monitor.as_ref().filter(|_| call.is_some()) {
             let at = |nanos| self.base + Duration::from_nanos(nanos);
             monitor.record_silence(index, at(before), at(now));
             if !is_own {
                 monitor.record_crossed_packet();
             }
         }
-        stats.add(now, is_in_call, source);
+        stats.add(now, call, source);
         self.report.foreign += u64::from(!is_own);
         match source {
             Source::Peer { sent, .. } => self.report.delay.add(now.saturating_sub(sent)),
@@ -179,17 +182,17 @@ impl Receiver {
     fn sum(&self, now: u64) -> Report {
         let mut report = self.report.clone();
         for (side, stats) in self.sides.iter().zip(&self.stats) {
-            let in_call = side.to.load(Ordering::Relaxed) != 0;
-            if !in_call && stats.received == 0 {
+            let call = side.call();
+            if call.is_none() && stats.received == 0 {
                 continue;
             }
             report.received += stats.received;
             report.lost += stats.lost;
             report.late += stats.late;
             let mut gap = stats.longest_gap;
-            if in_call {
+            if let Some(began_at) = call {
                 report.silent += u64::from(stats.received == 0);
-                gap = gap.max(now.saturating_sub(stats.last_at.max(self.since)));
+                gap = gap.max(now.saturating_sub(stats.last_at.max(began_at)));
             }
             report.gap.add(gap);
             report.gaps_100_ms += u64::from(gap > 100_000_000);

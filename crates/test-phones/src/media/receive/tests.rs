@@ -80,3 +80,32 @@ fn crossed_audio_does_not_hide_a_gap() {
     phone.hear(200, PEER, 11);
     assert_eq!(phone.longest_gap(200), 200.0);
 }
+
+#[test]
+fn a_call_without_a_packet_yet_has_no_gap_from_the_previous_call() {
+    let mut phone = Phone::in_call();
+    phone.hear(0, PEER, 1);
+    phone.hang_up(10);
+    phone.connect(4_000);
+    assert_eq!(phone.longest_gap(4_010), 10.0);
+}
+
+#[test]
+fn a_packet_that_arrived_before_the_200_and_is_read_after_it_starts_no_gap() {
+    let mut phone = Phone::in_call();
+    phone.hang_up(10);
+    phone.connect(4_000);
+    phone.hear(15, PEER, 1);
+    phone.hear(4_010, PEER, 2);
+    phone.hear(4_030, PEER, 3);
+    assert_eq!(phone.longest_gap(4_030), 20.0);
+}
+
+#[test]
+fn a_gap_that_begins_with_a_reset_is_measured() {
+    let mut phone = Phone::in_call();
+    phone.hear(0, PEER, 1);
+    phone.0.reset(10 * MS);
+    phone.hear(300, PEER, 16);
+    assert_eq!(phone.longest_gap(300), 290.0);
+}
