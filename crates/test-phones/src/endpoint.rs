@@ -1,6 +1,7 @@
 //! A UDP socket that many phones share. It has client transactions with retransmission (RFC 3261 section 17.1), a cache
 //! of responses for retransmitted requests, and a timer queue. It is single-threaded: `poll` returns the events.
 
+use crate::arrival::{self, Arrival};
 use crate::message::Message;
 use crate::monitor::Monitor;
 use rustix::event::{PollFd, PollFlags, Timespec};
@@ -26,6 +27,8 @@ pub enum Event<Due> {
         message: Message,
         /// When the request was first sent.
         sent: Instant,
+        /// When the kernel received the response.
+        received: Instant,
     },
     /// No final response arrived in time.
     Timeout {
@@ -90,6 +93,7 @@ impl<Due> Endpoint<Due> {
     pub fn bind(local: SocketAddrV4) -> io::Result<Self> {
         let socket = UdpSocket::bind(local)?;
         socket.set_nonblocking(true)?;
+        arrival::enable(&socket)?;
         let _ = rustix::net::sockopt::set_socket_recv_buffer_size(&socket, 4 << 20);
         let SocketAddr::V4(local) = socket.local_addr()? else {
             return Err(io::ErrorKind::Unsupported.into());
@@ -111,6 +115,11 @@ impl<Due> Endpoint<Due> {
     /// The bound address.
     pub fn local(&self) -> SocketAddrV4 {
         self.local
+    }
+
+    #[cfg(test)]
+    pub(crate) fn socket(&self) -> &UdpSocket {
+        &self.socket
     }
 
     /// Sets how long a request waits for its final response.
@@ -199,13 +208,13 @@ impl<Due> Endpoint<Due> {
         let mut events = Vec::new();
         let mut buffer = [0_u8; 65_536];
         for _ in 0..256 {
-            match self.socket.recv_from(&mut buffer) {
-                Ok((length, SocketAddr::V4(from))) => {
+            match arrival::receive(&self.socket, &mut buffer) {
+                Ok(Arrival { length, from: Some(from), at }) => {
                     let message = buffer.get(..length).and_then(Message::parse);
                     match message {
                         Some(message) => {
                             self.report_to_monitor(&message, from);
-                            self.on_message(message, from, &mut events);
+                            self.on_message(message, from, at, &mut events);
                         }
                         None if length < 5 => {}
                         None => self.count_anomaly("not SIP"),
@@ -225,7 +234,13 @@ impl<Due> Endpoint<Due> {
         }
     }
 
-    fn on_message(&mut self, message: Message, from: SocketAddrV4, events: &mut Vec<Event<Due>>) {
+    fn on_message(
+        &mut self,
+        message: Message,
+        from: SocketAddrV4,
+        received: Instant,
+        events: &mut Vec<Event<Due>>,
+    ) {
         let Some(status) = message.status() else {
             let known = server_key(&message).and_then(|key| self.servers.get(&key).cloned());
             match known {
@@ -240,14 +255,14 @@ impl<Due> Endpoint<Due> {
         let Some(client) = self.clients.get_mut(&branch) else {
             // The peer retransmits the 2xx to an INVITE until it gets the ACK, so the ACK must be sent again.
             if message.cseq().is_some_and(|(_, method)| method == "INVITE") && status >= 200 {
-                events.push(Event::Response { owner: usize::MAX, message, sent: Instant::now() });
+                events.push(Event::Response { owner: usize::MAX, message, sent: received, received });
             }
             return;
         };
         if status < 200 {
             client.provisional = true;
         }
-        events.push(Event::Response { owner: client.owner, message, sent: client.sent });
+        events.push(Event::Response { owner: client.owner, message, sent: client.sent, received });
         if status >= 200 {
             self.clients.remove(&branch);
         }

@@ -1,5 +1,7 @@
 //! A histogram of durations with logarithmic buckets about 3% wide. Adding a sample does not allocate.
 
+use std::time::Duration;
+
 const PER_OCTAVE: f64 = 24.0;
 const BUCKETS: usize = 24 * 40;
 
@@ -18,7 +20,7 @@ impl Default for Histogram {
 }
 
 impl Histogram {
-    /// Adds a sample.
+    /// Adds a sample in nanoseconds.
     #[expect(
         clippy::cast_possible_truncation,
         clippy::cast_sign_loss,
@@ -32,6 +34,11 @@ impl Histogram {
         }
         self.count += 1;
         self.max_ns = self.max_ns.max(ns);
+    }
+
+    /// Adds a sample.
+    pub fn add_duration(&mut self, duration: Duration) {
+        self.add(u64::try_from(duration.as_nanos()).unwrap_or(u64::MAX));
     }
 
     /// The number of samples.

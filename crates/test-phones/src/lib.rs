@@ -4,6 +4,7 @@
 //! They have their own SIP stack, so that a bug in Tandem's cannot cancel out on both sides. They must work with any
 //! SIP server. Start reading at `calls.rs`.
 
+mod arrival;
 pub mod calls;
 pub mod carrier;
 pub mod digest;

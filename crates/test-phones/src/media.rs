@@ -7,6 +7,7 @@
 pub mod browser;
 mod receive;
 
+use crate::arrival;
 use crate::histogram::Histogram;
 use crate::monitor::{AUDIBLE_MS, Monitor};
 use browser::{BrowserEvent, Browsers, IceRemote};
@@ -45,6 +46,7 @@ pub(crate) struct Side {
 impl Side {
     fn new(socket: UdpSocket, address: SocketAddrV4) -> io::Result<Side> {
         socket.set_nonblocking(true)?;
+        arrival::enable(&socket)?;
         Ok(Side {
             socket,
             address,
@@ -92,7 +94,7 @@ pub struct Report {
     pub silent: u64,
     /// Phones with a gap above 100 ms.
     pub gaps_100_ms: u64,
-    /// One-way delay, from the send system call to the receive system call.
+    /// One-way delay, from the send system call to the kernel's receive timestamp.
     pub delay: Histogram,
     /// The longest gap of each phone.
     pub gap: Histogram,
@@ -232,7 +234,11 @@ fn sender(run: u32, side: usize) -> u32 {
 }
 
 fn nanos(base: Instant) -> u64 {
-    u64::try_from(base.elapsed().as_nanos()).unwrap_or(u64::MAX)
+    nanos_at(base, Instant::now())
+}
+
+fn nanos_at(base: Instant, at: Instant) -> u64 {
+    u64::try_from(at.saturating_duration_since(base).as_nanos()).unwrap_or(u64::MAX)
 }
 
 /// The send loop. Each millisecond, one twentieth of the phones send a packet.

@@ -13,7 +13,9 @@ use std::time::{Duration, Instant};
 impl Run<'_> {
     pub(super) fn handle(&mut self, event: Event<CallTimer>) {
         match event {
-            Event::Response { owner, message, sent } => self.on_response(owner, &message, sent),
+            Event::Response { owner, message, sent, received } => {
+                self.on_response(owner, &message, received - sent)
+            }
             Event::Request { message, from } => self.on_request(&message, from),
             Event::Timeout { owner, method } => self.on_timeout(owner, &method),
             Event::Due(CallTimer::Answer(leg)) => self.answer(leg),
@@ -115,7 +117,7 @@ impl Run<'_> {
         }
     }
 
-    fn on_response(&mut self, owner: usize, message: &Message, sent: Instant) {
+    fn on_response(&mut self, owner: usize, message: &Message, wait: Duration) {
         if owner == usize::MAX {
             return self.retransmit_ack(message);
         }
@@ -123,7 +125,7 @@ impl Run<'_> {
         let method = message.cseq().map(|(_, method)| method.to_owned()).unwrap_or_default();
         match (method.as_str(), status) {
             (_, 0..200) => {}
-            ("INVITE", 200..300) => self.on_answer(owner, message, sent),
+            ("INVITE", 200..300) => self.on_answer(owner, message, wait),
             ("INVITE", 401 | 407) => self.on_challenge(owner, message),
             ("INVITE", _) => self.on_rejection(owner, message),
             ("BYE", 401 | 407) => {
@@ -176,7 +178,7 @@ impl Run<'_> {
         self.fail_leg(owner, &format!("INVITE: {reason}"));
     }
 
-    fn on_answer(&mut self, owner: usize, message: &Message, sent: Instant) {
+    fn on_answer(&mut self, owner: usize, message: &Message, wait: Duration) {
         let (via, _) = self.endpoint.via();
         let Some(leg) = self.legs.get_mut(owner) else { return };
         if leg.phase != Phase::Early {
@@ -191,7 +193,7 @@ impl Run<'_> {
         self.endpoint.send_raw(&bytes, to);
         self.answered += 1;
         self.update_monitor(pair, |call, now| call.answered_ms = Some(now));
-        self.setup.add(u64::try_from(sent.elapsed().as_nanos()).unwrap_or(u64::MAX));
+        self.setup.add_duration(wait);
         if !self.apply_remote_sdp(owner, &message.body) {
             self.endpoint.count_anomaly("an answer without audio");
         }

@@ -42,7 +42,7 @@ impl<'a> SteadyCalls<'a> {
     pub(crate) fn handle(&mut self, event: Event<CallTimer>) {
         let sent = match &event {
             Event::Due(CallTimer::Hangup(_)) if self.is_holding => return,
-            Event::Response { sent, .. } => Some((*sent, sent.elapsed())),
+            Event::Response { sent, received, .. } => Some((*sent, *received - *sent)),
             _ => None,
         };
         let answered = self.run.answered;
@@ -91,5 +91,64 @@ impl<'a> SteadyCalls<'a> {
             "started": started, "up": self.up(), "ok": ok, "failures": failures,
             "retransmissions": endpoint.retransmissions, "surprises": endpoint.anomalies,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::arrival::testing::{ANY_PORT, PATIENCE, await_readable, stamped_socket};
+    use crate::calls::HangupSide;
+    use crate::calls::parties::FixedPairs;
+    use crate::digest::Algorithm;
+    use crate::message::Message;
+    use crate::register::Phones;
+    use std::net::SocketAddrV4;
+
+    fn one_call(server: SocketAddrV4) -> Options {
+        let phones = Phones {
+            local: ANY_PORT,
+            targets: vec![server],
+            domain: "acme.example".into(),
+            first: 100,
+            count: 1,
+            password: String::new(),
+            algorithm: Algorithm::First,
+        };
+        Options {
+            callers: phones.clone(),
+            callees: phones,
+            prefix: String::new(),
+            calls: 1,
+            rate: 1.0,
+            hold: PATIENCE,
+            plateau: false,
+            rtp: false,
+            browsers: false,
+            rtp_port: 0,
+            ring: Duration::ZERO,
+            hangup_side: HangupSide::Caller,
+            register: false,
+            pids: Vec::new(),
+            timeout: PATIENCE,
+            monitor: None,
+        }
+    }
+
+    #[test]
+    fn the_set_up_ends_when_the_200_arrives_and_not_when_it_is_read() {
+        let server = stamped_socket();
+        let options = one_call(server.local_addr().unwrap().to_string().parse().unwrap());
+        let mut calls = SteadyCalls::new(&options, Box::new(FixedPairs(&options))).unwrap();
+        calls.place(Instant::now());
+        let mut buffer = [0; 2_048];
+        let (length, phone) = server.recv_from(&mut buffer).unwrap();
+        let ok = Message::response(&Message::parse(&buffer[..length]).unwrap(), 200, "OK", "server");
+        server.send_to(&ok.to_bytes(), phone).unwrap();
+        let readable_at = await_readable(calls.endpoint().socket());
+        calls.endpoint().poll(readable_at).into_iter().for_each(|event| calls.handle(event));
+        let [(sent, wait)] = calls.take_setups()[..] else { panic!("one call was answered") };
+        assert!(sent + wait <= readable_at);
+        assert_eq!(calls.run.setup.max_ms(), wait.as_nanos() as f64 / 1e6);
     }
 }

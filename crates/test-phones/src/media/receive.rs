@@ -1,7 +1,8 @@
 //! The phones' RTP receiver: one thread, level-triggered epoll, and one receive call for each ready socket.
 
 use super::browser::BrowserEvent;
-use super::{Command, HEADER, PACKET, Report, SIGNATURE, Side, nanos, sender};
+use super::{Command, HEADER, PACKET, Report, SIGNATURE, Side, nanos, nanos_at, sender};
+use crate::arrival::{self, Arrival};
 use crate::monitor::Monitor;
 use rustix::event::{Timespec, epoll};
 use std::io;
@@ -126,7 +127,7 @@ impl Receiver {
     fn receive(&mut self, index: usize) {
         let Some(side) = self.sides.get(index) else { return };
         let mut bytes = [0_u8; 2048];
-        let Ok(mut length) = side.socket.recv(&mut bytes) else { return };
+        let Ok(Arrival { mut length, at, .. }) = arrival::receive(&side.socket, &mut bytes) else { return };
         if side.is_browser.load(Ordering::Relaxed) {
             // RFC 7983: the first byte of RTP and RTCP is 128 or more. STUN and DTLS go to the WebRTC thread.
             if bytes[0] < 128 {
@@ -145,7 +146,7 @@ impl Receiver {
                 None => {}
             }
         }
-        self.record(index, bytes.get(..length).unwrap_or_default(), self.now());
+        self.record(index, bytes.get(..length).unwrap_or_default(), nanos_at(self.base, at));
     }
 
     /// Counts an unencrypted packet that a phone received at `now`.

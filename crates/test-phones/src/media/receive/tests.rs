@@ -1,9 +1,9 @@
 use super::*;
+use crate::arrival::testing::{ANY_PORT, await_readable, stamped_socket};
 use crate::media::packet;
-use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
+use std::net::UdpSocket;
 
 const MS: u64 = 1_000_000;
-const ANY_PORT: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::LOCALHOST, 0);
 /// Phone 0 listens. Phone 1 is the other phone of its call.
 const PEER: usize = 1;
 const OTHER_CALL: usize = 3;
@@ -108,4 +108,15 @@ fn a_gap_that_begins_with_a_reset_is_measured() {
     phone.0.reset(10 * MS);
     phone.hear(300, PEER, 16);
     assert_eq!(phone.longest_gap(300), 290.0);
+}
+
+#[test]
+fn a_packet_has_the_time_of_its_arrival_and_not_of_its_reading() {
+    let (switch, mut phone) = (stamped_socket(), Phone::in_call());
+    let socket = &phone.0.sides[0].socket;
+    switch.send_to(&packet(sender(0, PEER), 1, phone.0.base), socket.local_addr().unwrap()).unwrap();
+    let readable_at = await_readable(socket);
+    phone.0.receive(0);
+    assert_eq!(phone.0.stats[0].received, 1);
+    assert!(phone.0.base + Duration::from_nanos(phone.0.stats[0].last_at) <= readable_at);
 }
