@@ -64,7 +64,13 @@ take() { note "$2" "$(jq -r "($3) // \"-\"" <<<"$1")"; }
 sound() { # sound WHO JSON: complains of a run that isn't clean
     jq -e '.failed == 0 and (.surprises | length) == 0 and (.rtp.silent // 0) == 0' <<<"$2" >/dev/null ||
         say "$1 was not clean: $(jq -c '{failed, failures, surprises, silent: .rtp.silent}' <<<"$2")"
+    jq -e '(.rtp.crossed // 0) == 0' <<<"$2" >/dev/null ||
+        say "$1 had crossed audio: $(jq .rtp.crossed <<<"$2") packets"
+    jq -e '.generator.bottleneck | not' <<<"$2" >/dev/null ||
+        say "$1: the load generator was the bottleneck: $(jq -c .generator.causes <<<"$2")"
 }
+# limited JSON ROW: notes whether the load generator was the bottleneck.
+limited() { take "$1" "$2" 'if .generator.bottleneck then "yes" else "no" end'; }
 
 kamailio_up() { # kamailio_up [define]: sets $kamailio
     local define=${1:-PLAIN}
@@ -206,6 +212,7 @@ climb() { # climb WHO TARGET PID: each rate in turn, up to four times the highes
         take "$one" "ladder/$rate/carried/$1" ".ok / ([.window_s - 0.5, $step_s] | max)"
         take "$one" "ladder/$rate/failed/$1" '.failed / .calls * 100'
         take "$one" "ladder/$rate/p99/$1" .setup_ms.p99
+        limited "$one" "ladder/$rate/limited/$1"
         take "$one" "ladder/$rate/cpu/$1" .peer_cpu_s_per_1000
         ! jq -e '.failed == 0' <<<"$one" >/dev/null || clean=$rate
         sleep 5
@@ -235,6 +242,7 @@ sustain() { # sustain WHO TARGET PID
         echo "$one" >>"$work/sustained.$1"
         take "$one" "sustained/$rate/failed/$1" '.failed / .calls * 100'
         take "$one" "sustained/$rate/p99/$1" .setup_ms.p99
+        limited "$one" "sustained/$rate/limited/$1"
         take "$(cat "$work/measured")" "sustained/$rate/cpu/$1" ".cpu_s * 1000 / $((rate * measured_s))"
     done
 }
@@ -301,6 +309,7 @@ relay() { # relay WHO COUNT TARGET PIDS...: one plateau
     note "loss/$count/$who" "$(jq '.rtp.lost / ([.rtp.received + .rtp.lost, 1] | max) * 100' <<<"$one")"
     take "$one" "p50/$count/$who" .rtp.delay_ms.p50
     take "$one" "p99/$count/$who" .rtp.delay_ms.p99
+    limited "$one" "limited/$count/$who"
     take "$one" "memory/$count/$who" .peer_rss_kb_per_call
     note "back/$count/$who" "$(jq '(.peer_rss_kb_after - .peer_rss_kb_before)' <<<"$one")"
 }
@@ -637,7 +646,8 @@ began=$(date +%s)
 for part in $only; do "bench_$part"; done
 
 number() { # number ROW: the median with a sensible count of places
-    median "$1" | awk '{ if ($1 == "-") print "-"; else if ($1 >= 100) printf "%.0f\n", $1; else if ($1 >= 10) printf "%.1f\n", $1; else printf "%.3f\n", $1 }'
+    median "$1" | awk '{ if ($1 ~ /^(-|yes|no)$/) print $1; else if ($1 >= 100) printf "%.0f\n", $1
+        else if ($1 >= 10) printf "%.1f\n", $1; else printf "%.3f\n", $1 }'
 }
 row() { printf '| %s | %s | %s | %s |\n' "$1" "$(number "$2")" "$([ "$3" = - ] && echo - || number "$3")" "$4"; }
 table() { # table PART
@@ -661,6 +671,7 @@ table() { # table PART
             rung '... failed, %' failed
             rung '... set-up p99 of the answered calls, ms' p99
             rung '... CPU-s per 1,000 carried, on one node' cpu
+            rung '... the load generator was the bottleneck' limited
         done
         ;;
     sustained)
@@ -669,6 +680,7 @@ table() { # table PART
             steady "$rate calls per second: failed, %" failed 'Kamailio, no dialog state'
             steady '... set-up p99 of the answered calls, ms' p99
             steady '... CPU-s per 1,000 offered, on one node' cpu
+            steady '... the load generator was the bottleneck' limited
         done
         ;;
     tenants)
@@ -686,6 +698,7 @@ table() { # table PART
             row "... lost packets, %" loss/$count/tandem loss/$count/kamailio ''
             row "... delay p50, ms" p50/$count/tandem p50/$count/kamailio ''
             row "... delay p99, ms" p99/$count/tandem p99/$count/kamailio ''
+            row '... the load generator was the bottleneck' limited/$count/tandem limited/$count/kamailio ''
             row "... memory per call, KB" memory/$count/tandem memory/$count/kamailio ''
             row "... memory not released, KB" back/$count/tandem back/$count/kamailio ''
         done

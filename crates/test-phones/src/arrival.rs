@@ -20,14 +20,24 @@ pub(crate) struct Arrival {
     pub(crate) from: Option<SocketAddrV4>,
     /// When the kernel received the data.
     pub(crate) at: Instant,
+    /// The datagrams that the socket had dropped by then, since it was opened (`SO_RXQ_OVFL`).
+    pub(crate) drops: u32,
+}
+
+impl Arrival {
+    /// The drops since the socket's previous arrival, whose count is in `known`.
+    pub(crate) fn new_drops(&self, known: &mut u32) -> u64 {
+        self.drops.wrapping_sub(std::mem::replace(known, self.drops)).into()
+    }
 }
 
 /// Room for control messages, with the alignment of `cmsghdr`.
 #[repr(align(8))]
 struct Control([u8; 64]);
 
-/// Makes the kernel stamp what a socket receives.
+/// Makes the kernel stamp what a socket receives, and report its drops.
 pub(crate) fn enable(socket: &impl AsFd) -> io::Result<()> {
+    setsockopt(socket, sockopt::RxqOvfl, &1)?;
     Ok(setsockopt(socket, sockopt::ReceiveTimestampns, &true)?)
 }
 
@@ -36,13 +46,20 @@ pub(crate) fn receive(socket: &impl AsFd, buffer: &mut [u8]) -> io::Result<Arriv
     let (mut parts, mut control) = ([IoSliceMut::new(buffer)], Control([0; 64]));
     let fd = socket.as_fd().as_raw_fd();
     let read = recvmsg::<SockaddrIn>(fd, &mut parts, Some(&mut control.0), MsgFlags::empty())?;
-    let mut stamp = None;
+    let (mut stamp, mut drops) = (None, 0);
     for message in read.cmsgs()? {
-        if let ControlMessageOwned::ScmTimestampns(time) = message {
-            stamp = Some(UNIX_EPOCH + Duration::from(time));
+        match message {
+            ControlMessageOwned::ScmTimestampns(time) => stamp = Some(UNIX_EPOCH + Duration::from(time)),
+            ControlMessageOwned::RxqOvfl(count) => drops = count,
+            _ => {}
         }
     }
-    Ok(Arrival { length: read.bytes, from: read.address.map(Into::into), at: instant_of(stamp, clocks()) })
+    Ok(Arrival {
+        length: read.bytes,
+        from: read.address.map(Into::into),
+        at: instant_of(stamp, clocks()),
+        drops,
+    })
 }
 
 /// The monotonic and the wall clock at one time. A thread can be preempted between the two reads.
@@ -72,6 +89,16 @@ pub(crate) mod testing {
         let timeout = Timespec::try_from(PATIENCE).unwrap();
         assert_eq!(poll(&mut [PollFd::new(socket, PollFlags::IN)], Some(&timeout)), Ok(1));
         Instant::now()
+    }
+
+    /// Floods a socket until `read_drops`, which reads it, has counted a drop.
+    pub(crate) fn overflow(socket: UdpSocket, mut read_drops: impl FnMut() -> u64) {
+        rustix::net::sockopt::set_socket_recv_buffer_size(&socket, 1).unwrap();
+        let (sender, limit) = (UdpSocket::bind(ANY_PORT).unwrap(), Instant::now() + PATIENCE);
+        while read_drops() == 0 {
+            assert!(Instant::now() < limit, "no drop was counted");
+            (0..100).for_each(|_| drop(sender.send_to(b"\r\n", socket.local_addr().unwrap())));
+        }
     }
 
     /// Linux starts to stamp packets a moment after the first socket has asked for it. Returns a socket, and packets

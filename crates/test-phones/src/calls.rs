@@ -7,6 +7,7 @@ pub(crate) mod steady;
 
 use crate::endpoint::Endpoint;
 use crate::histogram::Histogram;
+use crate::lag::{self, Traffic};
 use crate::leg::{Leg, Phase};
 use crate::measure::{self, Usage};
 use crate::media::{Media, Report};
@@ -127,6 +128,8 @@ pub fn run_until_stopped(options: &Options, is_stopped: &dyn Fn() -> bool) -> io
     let began = Instant::now();
     let window = if options.plateau { run.plateau(began, is_stopped) } else { run.stream(began, start) };
     let seconds = began.elapsed().as_secs_f64();
+    let sip_lag = run.endpoint.take_lag();
+    let rtp_lag = window.report.as_ref().map(|report| (Traffic::Rtp, &report.lag));
     let own = measure::usage(&[std::process::id()]).cpu_s - own.cpu_s;
     let after = measure::usage(&options.pids);
     let mut result = json!({
@@ -152,6 +155,7 @@ pub fn run_until_stopped(options: &Options, is_stopped: &dyn Fn() -> bool) -> io
         "window_calls": window.calls,
         "call_minutes": window.call_minutes,
         "rtp": window.report.as_ref().map(Report::json),
+        "generator": lag::report([(Traffic::Sip, &sip_lag)].into_iter().chain(rtp_lag)),
     });
     let cpu = window.end.cpu_s - window.start.cpu_s;
     if let Some(object) = result.as_object_mut() {

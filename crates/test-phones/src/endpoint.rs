@@ -2,6 +2,7 @@
 //! of responses for retransmitted requests, and a timer queue. It is single-threaded: `poll` returns the events.
 
 use crate::arrival::{self, Arrival};
+use crate::lag::Lag;
 use crate::message::Message;
 use crate::monitor::Monitor;
 use rustix::event::{PollFd, PollFlags, Timespec};
@@ -77,6 +78,10 @@ pub struct Endpoint<Due> {
     timers: BTreeMap<(Instant, u64), Timer<Due>>,
     serial: u64,
     transaction_timeout: Duration,
+    lag: Lag,
+    /// When the messages of the latest `poll` arrived. They count as handled when the next one begins.
+    unhandled: Vec<Instant>,
+    drops: u32,
     /// Records each received message.
     pub monitor: Option<Monitor>,
     /// The number of retransmissions.
@@ -106,6 +111,9 @@ impl<Due> Endpoint<Due> {
             timers: BTreeMap::new(),
             serial: u64::from(std::process::id()) << 40 | ENDPOINTS.fetch_add(1, Ordering::Relaxed) << 24,
             transaction_timeout: TRANSACTION_TIMEOUT,
+            lag: Lag::default(),
+            unhandled: Vec::new(),
+            drops: 0,
             monitor: None,
             retransmissions: 0,
             anomalies: BTreeMap::new(),
@@ -197,8 +205,20 @@ impl<Due> Endpoint<Due> {
         !self.clients.is_empty()
     }
 
+    /// The endpoint's own lag since the last call of this method.
+    pub fn take_lag(&mut self) -> Lag {
+        self.note_handled();
+        std::mem::take(&mut self.lag)
+    }
+
+    fn note_handled(&mut self) {
+        let now = Instant::now();
+        self.unhandled.drain(..).for_each(|at| self.lag.receive.add_duration(now - at));
+    }
+
     /// Waits for datagrams and timers, at most until `until`, and returns the events.
     pub fn poll(&mut self, until: Instant) -> Vec<Event<Due>> {
+        self.note_handled();
         let next = self.timers.keys().next().map_or(until, |(at, _)| until.min(*at));
         let wait = next.saturating_duration_since(Instant::now());
         if let Ok(timeout) = Timespec::try_from(wait) {
@@ -209,7 +229,9 @@ impl<Due> Endpoint<Due> {
         let mut buffer = [0_u8; 65_536];
         for _ in 0..256 {
             match arrival::receive(&self.socket, &mut buffer) {
-                Ok(Arrival { length, from: Some(from), at }) => {
+                Ok(arrival @ Arrival { length, from: Some(from), at, .. }) => {
+                    self.lag.drops += arrival.new_drops(&mut self.drops);
+                    self.unhandled.push(at);
                     let message = buffer.get(..length).and_then(Message::parse);
                     match message {
                         Some(message) => {
@@ -270,7 +292,8 @@ impl<Due> Endpoint<Due> {
 
     fn expire(&mut self, events: &mut Vec<Event<Due>>) {
         let now = Instant::now();
-        while self.timers.keys().next().is_some_and(|(at, _)| *at <= now) {
+        while let Some(&(at, _)) = self.timers.keys().next().filter(|(at, _)| *at <= now) {
+            self.lag.send.add_duration(now - at);
             match self.timers.pop_first() {
                 Some((_, Timer::Due(due))) => events.push(Event::Due(due)),
                 Some((_, Timer::Forget(key))) => {
@@ -303,4 +326,38 @@ impl<Due> Endpoint<Due> {
 
 fn server_key(request: &Message) -> Option<String> {
     Some(format!("{} {}", request.branch()?, request.method()?))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::arrival::testing::{ANY_PORT, await_readable, overflow, stamped_socket};
+
+    #[test]
+    fn the_receive_lag_lasts_from_the_arrival_until_the_message_was_handled() {
+        let (server, mut endpoint) = (stamped_socket(), Endpoint::<()>::bind(ANY_PORT).unwrap());
+        server.send_to(&Message::request("OPTIONS", "sip:phone").to_bytes(), endpoint.local()).unwrap();
+        let readable_at = await_readable(endpoint.socket());
+        assert_eq!(endpoint.poll(readable_at).len(), 1);
+        let waited_ms = readable_at.elapsed().as_secs_f64() * 1_000.0;
+        let lag = endpoint.take_lag();
+        assert!(lag.receive.count() == 1 && lag.receive.max_ms() >= waited_ms, "{lag:?}");
+    }
+
+    #[test]
+    fn an_overdue_timer_is_a_late_send() {
+        let mut endpoint = Endpoint::bind(ANY_PORT).unwrap();
+        endpoint.schedule(Instant::now() - Duration::from_millis(300), Timer::Due(()));
+        endpoint.poll(Instant::now());
+        assert!(endpoint.take_lag().send.max_ms() >= 300.0);
+    }
+
+    #[test]
+    fn a_full_socket_buffer_is_counted_as_drops() {
+        let mut endpoint = Endpoint::<()>::bind(ANY_PORT).unwrap();
+        overflow(endpoint.socket().try_clone().unwrap(), || {
+            endpoint.poll(Instant::now());
+            endpoint.take_lag().drops
+        });
+    }
 }

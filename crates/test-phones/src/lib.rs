@@ -10,6 +10,7 @@ pub mod carrier;
 pub mod digest;
 pub mod endpoint;
 pub mod histogram;
+pub mod lag;
 pub mod leg;
 pub mod measure;
 pub mod media;

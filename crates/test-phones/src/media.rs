@@ -9,13 +9,14 @@ mod receive;
 
 use crate::arrival;
 use crate::histogram::Histogram;
+use crate::lag::Lag;
 use crate::monitor::{AUDIBLE_MS, Monitor};
 use browser::{BrowserEvent, Browsers, IceRemote};
 use receive::Receiver;
 use std::io;
 use std::net::{Ipv4Addr, SocketAddrV4, UdpSocket};
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, mpsc};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError, mpsc};
 use std::thread;
 use std::time::{Duration, Instant};
 use tandem_media::srtp::Srtp;
@@ -98,6 +99,8 @@ pub struct Report {
     pub delay: Histogram,
     /// The longest gap of each phone.
     pub gap: Histogram,
+    /// The phones' own lag.
+    pub lag: Lag,
 }
 
 impl Report {
@@ -123,6 +126,8 @@ pub struct Media {
     browser_events: mpsc::Sender<BrowserEvent>,
     base: Instant,
     monitor: Option<Monitor>,
+    /// How late the send thread has sent its packets since the last reset.
+    send_lag: Arc<Mutex<Histogram>>,
     stop: Arc<AtomicBool>,
     threads: Vec<thread::JoinHandle<()>>,
 }
@@ -153,6 +158,7 @@ impl Media {
         let (browsers, browser_events) = Browsers::new(Arc::clone(&sides))?;
         let receiver =
             Receiver::new(Arc::clone(&sides), inbox, browser_events.clone(), (base, run), monitor.clone())?;
+        let send_lag = Arc::new(Mutex::default());
         let threads = vec![
             thread::spawn({
                 let stop = Arc::clone(&stop);
@@ -164,10 +170,11 @@ impl Media {
             }),
             thread::spawn({
                 let (sides, stop, monitor) = (Arc::clone(&sides), Arc::clone(&stop), monitor.clone());
-                move || send(&sides, &stop, base, run, monitor.as_ref())
+                let lag = Arc::clone(&send_lag);
+                move || send(&sides, &stop, (base, run), &lag, monitor.as_ref())
             }),
         ];
-        Ok(Media { sides, commands, browser_events, base, monitor, stop, threads })
+        Ok(Media { sides, commands, browser_events, base, monitor, send_lag, stop, threads })
     }
 
     /// The address of a phone's socket, for its SDP.
@@ -206,13 +213,16 @@ impl Media {
     /// Resets the receive statistics.
     pub fn reset(&self) {
         let _ = self.commands.send(Command::Reset);
+        *lock(&self.send_lag) = Histogram::default();
     }
 
     /// The receive statistics since the last reset.
     pub fn report(&self) -> Report {
         let (reply, report) = mpsc::channel();
         let _ = self.commands.send(Command::Report(reply));
-        report.recv_timeout(Duration::from_secs(5)).unwrap_or_default()
+        let mut report = report.recv_timeout(Duration::from_secs(5)).unwrap_or_default();
+        report.lag.send = lock(&self.send_lag).clone();
+        report
     }
 }
 
@@ -223,6 +233,10 @@ impl Drop for Media {
             let _ = thread.join();
         }
     }
+}
+
+fn lock(lag: &Mutex<Histogram>) -> MutexGuard<'_, Histogram> {
+    lag.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Numbers the runs in this process, so that a phone recognises a misrouted packet from another run too.
@@ -242,7 +256,13 @@ fn nanos_at(base: Instant, at: Instant) -> u64 {
 }
 
 /// The send loop. Each millisecond, one twentieth of the phones send a packet.
-fn send(sides: &[Side], stop: &AtomicBool, base: Instant, run: u32, monitor: Option<&Monitor>) {
+fn send(
+    sides: &[Side],
+    stop: &AtomicBool,
+    (base, run): (Instant, u32),
+    lag: &Mutex<Histogram>,
+    monitor: Option<&Monitor>,
+) {
     let mut counters = vec![0_u32; sides.len()];
     let mut tick = 0_usize;
     let began = Instant::now();
@@ -260,6 +280,7 @@ fn send(sides: &[Side], stop: &AtomicBool, base: Instant, run: u32, monitor: Opt
             if to == 0 {
                 continue;
             }
+            lock(lag).add_duration(at.elapsed());
             *counter = counter.wrapping_add(1);
             let to = SocketAddrV4::new(Ipv4Addr::from(low_32(to >> 16)), low_16(to));
             let packet = packet(sender(run, index), *counter, base);
@@ -321,5 +342,6 @@ mod tests {
         let report = media.report();
         assert!(report.received >= 20, "{report:?}");
         assert_eq!((report.lost, report.foreign, report.silent), (0, 0, 0));
+        assert!(report.lag.send.count() >= 20 && report.lag.receive.count() >= 20, "{report:?}");
     }
 }

@@ -6,6 +6,7 @@ mod avalanche;
 use crate::digest::{Algorithm, Challenge, Credentials};
 use crate::endpoint::{Endpoint, Event};
 use crate::histogram::Histogram;
+use crate::lag::{self, Traffic};
 use crate::measure;
 use crate::message::Message;
 use std::collections::BTreeMap;
@@ -123,6 +124,7 @@ pub fn run(options: &Options) -> io::Result<serde_json::Value> {
         run.round(if options.fresh { round } else { 0 }, options.expires);
     }
     let seconds = began.elapsed().as_secs_f64();
+    let generator = lag::report([(Traffic::Sip, &run.endpoint.take_lag())]);
     let after = measure::usage(&options.pids);
     let own = measure::usage(&[std::process::id()]).cpu_s - own.cpu_s;
     let (registered, failures) = (run.registered, std::mem::take(&mut run.failures));
@@ -144,6 +146,7 @@ pub fn run(options: &Options) -> io::Result<serde_json::Value> {
         "peer_cpu_s": cpu,
         "peer_cpu_s_per_1000": if registered == 0 { 0.0 } else { cpu * 1000.0 / registered as f64 },
         "own_cpu_s": own,
+        "generator": generator,
         "peer_rss_kb_before": start.rss_kb,
         "peer_rss_kb_after": after.rss_kb,
     }))
@@ -178,6 +181,7 @@ impl Run<'_> {
     fn reset(&mut self) {
         self.latency = Histogram::default();
         self.registered = 0;
+        self.endpoint.take_lag();
         if !self.failures.is_empty() {
             self.endpoint.count_anomaly(format!("first round: {:?}", std::mem::take(&mut self.failures)));
         }

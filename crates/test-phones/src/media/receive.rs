@@ -11,6 +11,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::{Duration, Instant};
 
+/// About the number of RTP packets that a socket's default buffer holds.
+const BACKLOG_MAX: usize = 256;
+
 /// One phone's receive statistics since the last reset.
 #[derive(Default, Clone)]
 struct StreamStats {
@@ -64,6 +67,8 @@ pub(super) struct Receiver {
     run: u32,
     epoll: OwnedFd,
     stats: Vec<StreamStats>,
+    /// The drops of each socket so far.
+    drops: Vec<u32>,
     report: Report,
     monitor: Option<Monitor>,
 }
@@ -82,6 +87,7 @@ impl Receiver {
         }
         let stats = vec![StreamStats::default(); sides.len()];
         Ok(Receiver {
+            drops: vec![0; sides.len()],
             sides,
             inbox,
             browser_events,
@@ -95,23 +101,37 @@ impl Receiver {
     }
 
     pub(super) fn run(mut self, stop: &AtomicBool) {
-        let mut events = Vec::with_capacity(1024);
-        let timeout = Timespec { tv_sec: 0, tv_nsec: 10_000_000 };
+        let mut events = Vec::with_capacity(self.sides.len().max(1));
         while !stop.load(Ordering::Relaxed) {
-            events.clear();
-            let _ = epoll::wait(&self.epoll, rustix::buffer::spare_capacity(&mut events), Some(&timeout));
-            for event in &events {
-                let data = event.data;
-                self.receive(usize::try_from(data.u64()).unwrap_or(usize::MAX));
-            }
+            self.receive_ready(&mut events, &Timespec { tv_sec: 0, tv_nsec: 10_000_000 });
             while let Ok(command) = self.inbox.try_recv() {
-                match command {
-                    Command::Reset => self.reset(self.now()),
-                    Command::Report(reply) => {
-                        let _ = reply.send(self.sum(self.now()));
-                    }
-                }
+                self.execute(command, &mut events);
             }
+        }
+    }
+
+    /// Reads one packet from each socket that has one, and returns their number.
+    fn receive_ready(&mut self, events: &mut Vec<epoll::Event>, timeout: &Timespec) -> usize {
+        events.clear();
+        let _ = epoll::wait(&self.epoll, rustix::buffer::spare_capacity(events), Some(timeout));
+        for event in events.iter() {
+            let data = event.data;
+            self.receive(usize::try_from(data.u64()).unwrap_or(usize::MAX));
+        }
+        events.len()
+    }
+
+    /// Reads the waiting packets first, which would otherwise look like a gap.
+    fn execute(&mut self, command: Command, events: &mut Vec<epoll::Event>) {
+        let now = self.now();
+        for _ in 0..BACKLOG_MAX {
+            if self.receive_ready(events, &Timespec::default()) == 0 {
+                break;
+            }
+        }
+        match command {
+            Command::Reset => self.reset(now),
+            Command::Report(reply) => drop(reply.send(self.sum(now))),
         }
     }
 
@@ -127,7 +147,10 @@ impl Receiver {
     fn receive(&mut self, index: usize) {
         let Some(side) = self.sides.get(index) else { return };
         let mut bytes = [0_u8; 2048];
-        let Ok(Arrival { mut length, at, .. }) = arrival::receive(&side.socket, &mut bytes) else { return };
+        let Ok(arrival) = arrival::receive(&side.socket, &mut bytes) else { return };
+        let Arrival { mut length, at, .. } = arrival;
+        self.report.lag.receive.add_duration(at.elapsed());
+        self.report.lag.drops += self.drops.get_mut(index).map_or(0, |known| arrival.new_drops(known));
         if side.is_browser.load(Ordering::Relaxed) {
             // RFC 7983: the first byte of RTP and RTCP is 128 or more. STUN and DTLS go to the WebRTC thread.
             if bytes[0] < 128 {

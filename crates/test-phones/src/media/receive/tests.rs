@@ -1,5 +1,5 @@
 use super::*;
-use crate::arrival::testing::{ANY_PORT, await_readable, stamped_socket};
+use crate::arrival::testing::{ANY_PORT, await_readable, overflow, stamped_socket};
 use crate::media::packet;
 use std::net::UdpSocket;
 
@@ -119,4 +119,24 @@ fn a_packet_has_the_time_of_its_arrival_and_not_of_its_reading() {
     phone.0.receive(0);
     assert_eq!(phone.0.stats[0].received, 1);
     assert!(phone.0.base + Duration::from_nanos(phone.0.stats[0].last_at) <= readable_at);
+}
+
+#[test]
+fn a_report_includes_the_packets_that_wait_in_the_socket() {
+    let (switch, mut phone) = (stamped_socket(), Phone::in_call());
+    let socket = &phone.0.sides[0].socket;
+    switch.send_to(&packet(sender(0, PEER), 1, phone.0.base), socket.local_addr().unwrap()).unwrap();
+    await_readable(socket);
+    let (reply, report) = mpsc::channel();
+    phone.0.execute(Command::Report(reply), &mut Vec::with_capacity(1));
+    assert_eq!(report.recv().unwrap().received, 1);
+}
+
+#[test]
+fn a_full_socket_buffer_is_counted_as_the_phones_own_drops() {
+    let mut phone = Phone::in_call();
+    overflow(phone.0.sides[0].socket.try_clone().unwrap(), || {
+        phone.0.receive(0);
+        phone.0.sum(0).lag.drops
+    });
 }
