@@ -22,6 +22,8 @@ pub struct Lag {
 pub(crate) enum Traffic {
     /// SIP whose response times are measured.
     Sip,
+    /// Refreshes, pings and NOTIFYs.
+    Background,
     /// Audio. A late read changes no result, because the kernel has stamped the packet.
     Rtp,
 }
@@ -31,6 +33,8 @@ impl Traffic {
         match self {
             // More is a visible part of a set-up time.
             Traffic::Sip => 5.0,
+            // Half of T1: the server retransmits no ping and no NOTIFY.
+            Traffic::Background => 250.0,
             // One packet interval.
             Traffic::Rtp => 20.0,
         }
@@ -39,13 +43,20 @@ impl Traffic {
     fn name(self) -> &'static str {
         match self {
             Traffic::Sip => "sip",
+            Traffic::Background => "background",
             Traffic::Rtp => "rtp",
         }
     }
 }
 
 impl Lag {
-    /// What makes the generator the bottleneck.
+    pub(crate) fn merge(&mut self, other: &Lag) {
+        self.receive.merge(&other.receive);
+        self.send.merge(&other.send);
+        self.drops += other.drops;
+    }
+
+    /// The limits that this lag exceeds. Each makes the generator the bottleneck.
     fn causes(&self, traffic: Traffic) -> impl Iterator<Item = String> {
         let is_late = |lag: &Histogram| lag.percentile_ms(0.99) > traffic.p99_limit_ms();
         let is_rtp = traffic == Traffic::Rtp;
@@ -98,6 +109,7 @@ mod tests {
     fn late_reads_spoil_only_timed_sip() {
         let lag = Lag { receive: late(20, 30), ..Lag::default() };
         assert_eq!(causes(Traffic::Sip, &lag), json!(["sip: late reads"]));
+        assert_eq!(causes(Traffic::Background, &lag), json!([]));
         assert_eq!(causes(Traffic::Rtp, &lag), json!([]));
     }
 

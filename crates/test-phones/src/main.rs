@@ -38,7 +38,8 @@ enum Command {
     /// Run the phones of many tenants: registrations, BLF subscriptions and calls with RTP
     ///
     /// Prints one line of JSON per second. A line on standard input holds the active calls and resets the audio
-    /// statistics. The end of the input ends the calls, and prints the totals. bench/provider.py creates the tenants.
+    /// statistics. The end of the input ends the calls, and prints the totals. tests/bench/provider/run.py creates the
+    /// tenants.
     Provider(ProviderArgs),
     /// Measure the CPU time and memory of process trees over an interval
     #[command(after_help = "Example: tandem-phones measure --pid 4711 --seconds 10")]
@@ -168,7 +169,7 @@ enum HangupSideArg {
 
 #[derive(Args)]
 struct ProviderArgs {
-    /// Local address of the phones
+    /// Local address of the calls; the phones that take no calls use another port
     #[arg(long)]
     local: SocketAddrV4,
     /// SIP server; repeat the flag to spread the tenants over several. The first gets all calls

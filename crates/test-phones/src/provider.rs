@@ -1,25 +1,27 @@
-//! `tandem-phones provider`: the phones of many tenants on one socket. They register, then subscribe, and then keep a
-//! constant number of calls with RTP going, while they refresh and answer pings.
+//! `tandem-phones provider`: the phones of many tenants. They register, then subscribe, and then keep a constant number
+//! of calls with RTP going, while they refresh and answer pings. The calls have their own thread and SIP socket.
 //!
 //! The program that starts the run ends it. A line on standard input holds the active calls, so that it can inject a
 //! fault; the end of the input ends the calls. The totals then have the audio gaps since the hold.
 
+mod background;
+mod group;
 mod refresher;
 mod tenants;
 
 use crate::calls::steady::SteadyCalls;
-use crate::calls::{self, CallTimer, HangupSide};
+use crate::calls::{self, HangupSide};
 use crate::digest::Algorithm;
-use crate::endpoint::Event;
-use crate::message::Message;
+use crate::lag::{self, Traffic};
 use crate::register::Phones;
-use refresher::{Kind, Refresher};
+use background::Background;
+use group::{Group, Totals};
 use serde_json::{Value, json};
 use std::io::{self, Write as _};
 use std::net::SocketAddrV4;
 use std::sync::mpsc::{self, Receiver, TryRecvError};
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
-use tenants::Rotation;
+use tenants::{Home, Rotation, phones_at};
 
 /// The longest wait for a datagram, and so the resolution of the schedules.
 const TICK: Duration = Duration::from_millis(5);
@@ -31,7 +33,7 @@ const TRANSACTION_TIMEOUT: Duration = Duration::from_secs(32);
 /// The settings of a run.
 #[derive(Debug, Clone)]
 pub struct Options {
-    /// The phones' local address.
+    /// The address of the calls' SIP socket. The other UDP phones use another port of its host.
     pub local: SocketAddrV4,
     /// The SIP servers. Tenant `n` registers and subscribes at `targets[n % len]`. The first gets all calls.
     pub targets: Vec<SocketAddrV4>,
@@ -51,11 +53,11 @@ pub struct Options {
 
 struct Run<'a> {
     calls: SteadyCalls<'a>,
-    registrations: Refresher<'a>,
-    subscriptions: Refresher<'a>,
+    callees: Group<'a>,
+    background: Background,
+    /// All phones have registered and subscribed.
+    is_ready: bool,
     places_calls: bool,
-    pings: u64,
-    notifies: u64,
     report_at: Instant,
 }
 
@@ -65,23 +67,17 @@ struct Run<'a> {
 /// Fails if an address cannot be bound or standard output is closed.
 pub fn run(options: &Options) -> io::Result<Value> {
     let call_options = call_options(options);
-    let mut run = Run {
-        calls: SteadyCalls::new(&call_options, Box::new(Rotation::new(options)))?,
-        registrations: Refresher::new(options, Kind::Registration),
-        subscriptions: Refresher::new(options, Kind::Subscription),
-        places_calls: true,
-        pings: 0,
-        notifies: 0,
-        report_at: Instant::now(),
-    };
-    let lines = input_lines();
-    loop {
-        match lines.try_recv() {
-            Ok(()) => run.hold(options.calls)?,
-            Err(TryRecvError::Empty) => run.step()?,
-            Err(TryRecvError::Disconnected) => return run.end(options.calls),
-        }
-    }
+    std::thread::scope(|scope| {
+        let run = Run {
+            calls: SteadyCalls::new(&call_options, Box::new(Rotation::new(options)))?,
+            callees: Group::new(options, &phones_at(options, Home::Calls)),
+            background: Background::start(scope, options)?,
+            is_ready: false,
+            places_calls: true,
+            report_at: Instant::now(),
+        };
+        run.follow(&input_lines(), options.calls)
+    })
 }
 
 fn input_lines() -> Receiver<()> {
@@ -125,53 +121,45 @@ fn print(line: &Value) -> io::Result<()> {
 }
 
 impl Run<'_> {
+    fn follow(mut self, lines: &Receiver<()>, pairs: usize) -> io::Result<Value> {
+        loop {
+            match lines.try_recv() {
+                Ok(()) => self.hold(pairs)?,
+                Err(TryRecvError::Empty) => self.step()?,
+                Err(TryRecvError::Disconnected) => return self.end(pairs),
+            }
+        }
+    }
+
     fn step(&mut self) -> io::Result<()> {
         let now = Instant::now();
-        self.registrations.send_due(self.calls.endpoint(), now);
-        if self.registrations.is_complete() {
-            self.subscriptions.send_due(self.calls.endpoint(), now);
-        }
-        if self.places_calls && self.subscriptions.is_complete() {
+        self.callees.send_due(self.calls.endpoint(), now);
+        if self.places_calls && self.is_ready {
             self.calls.place(now);
         }
         for event in self.calls.endpoint().poll(now + TICK) {
-            self.handle(event);
+            if let Some(event) = self.callees.handle(self.calls.endpoint(), event) {
+                self.calls.handle(event);
+            }
         }
         if now < self.report_at {
             return Ok(());
         }
         self.report_at = now + REPORT_INTERVAL;
+        self.is_ready = self.totals().is_complete();
         print(&self.report())
     }
 
-    fn handle(&mut self, event: Event<CallTimer>) {
-        let method = match &event {
-            Event::Response { message, .. } | Event::Request { message, .. } => {
-                message.cseq().map_or("", |(_, method)| method)
-            }
-            Event::Timeout { method, .. } => method,
-            Event::Due(_) => "",
-        };
-        let (refresher, requests) = match method {
-            "REGISTER" => (Some(&mut self.registrations), None),
-            "SUBSCRIBE" => (Some(&mut self.subscriptions), None),
-            "OPTIONS" => (None, Some(&mut self.pings)),
-            "NOTIFY" => (None, Some(&mut self.notifies)),
-            _ => (None, None),
-        };
-        match (event, refresher, requests) {
-            (Event::Response { owner, message, .. }, Some(refresher), _) => {
-                refresher.on_response(self.calls.endpoint(), owner, &message);
-            }
-            (Event::Timeout { owner, .. }, Some(refresher), _) => refresher.on_timeout(owner),
-            (Event::Request { message, from }, _, Some(count)) => {
-                *count += 1;
-                // A retransmission gets the same response, so none is cached.
-                let ok = Message::response(&message, 200, "OK", "phones");
-                self.calls.endpoint().send_raw(&ok.to_bytes(), from);
-            }
-            (event, ..) => self.calls.handle(event),
-        }
+    fn totals(&self) -> Totals {
+        self.background.totals().plus(&self.callees.totals())
+    }
+
+    /// The audio statistics and the generator's own lag since the last call of this method.
+    fn take_statistics(&mut self) -> (Value, Value) {
+        let sip = self.calls.endpoint().take_lag();
+        let (audio, background) = (self.calls.take_audio(), self.background.take_lag());
+        let lags = [(Traffic::Sip, &sip), (Traffic::Rtp, &audio.lag), (Traffic::Background, &background)];
+        (audio.json(), lag::report(lags))
     }
 
     /// The totals so far, and each call since the last report as its start in Unix seconds and its set-up time in ms.
@@ -181,9 +169,11 @@ impl Run<'_> {
             [unix - sent.elapsed().as_secs_f64(), wait.as_secs_f64() * 1000.0]
         };
         let setups: Vec<[f64; 2]> = self.calls.take_setups().into_iter().map(setup).collect();
+        let totals = self.totals();
         json!({
-            "registrations": self.registrations.totals(), "subscriptions": self.subscriptions.totals(),
-            "calls": self.calls.totals(), "pings": self.pings, "notifies": self.notifies, "setups": setups,
+            "registrations": totals.registrations.json(), "subscriptions": totals.subscriptions.json(),
+            "calls": self.calls.totals(), "pings": totals.pings, "notifies": totals.notifies, "setups": setups,
+            "ready": self.is_ready,
         })
     }
 
@@ -204,11 +194,12 @@ impl Run<'_> {
         }
         self.places_calls = false;
         self.run_for(SETTLING)?;
-        print(&json!({"held": self.calls.up(), "audio": self.calls.take_audio()}))
+        let (audio, generator) = self.take_statistics();
+        print(&json!({"held": self.calls.up(), "audio": audio, "generator": generator}))
     }
 
     fn end(&mut self, pairs: usize) -> io::Result<Value> {
-        let (up, audio) = (self.calls.up(), self.calls.take_audio());
+        let (up, (audio, generator)) = (self.calls.up(), self.take_statistics());
         self.places_calls = false;
         self.calls.hold();
         for pair in 0..pairs {
@@ -220,6 +211,9 @@ impl Run<'_> {
             self.step()?;
         }
         self.calls.abandon();
-        Ok(json!({"tool": "provider", "up_at_end": up, "audio": audio, "totals": self.report()}))
+        let totals = self.report();
+        Ok(
+            json!({"tool": "provider", "up_at_end": up, "audio": audio, "generator": generator, "totals": totals}),
+        )
     }
 }

@@ -3,7 +3,7 @@
 use super::parties::Parties;
 use super::{CallTimer, Options, Run};
 use crate::endpoint::{Endpoint, Event};
-use crate::media::Media;
+use crate::media::{Media, Report};
 use serde_json::{Value, json};
 use std::io;
 use std::time::{Duration, Instant};
@@ -74,10 +74,10 @@ impl<'a> SteadyCalls<'a> {
     }
 
     /// The audio statistics since the last call of this method.
-    pub(crate) fn take_audio(&self) -> Value {
+    pub(crate) fn take_audio(&self) -> Report {
         let report = self.run.media.as_ref().map(Media::report);
         self.run.media_reset();
-        json!(report.map(|report| report.json()))
+        report.unwrap_or_default()
     }
 
     /// Counts the unfinished calls as failures.

@@ -1,9 +1,9 @@
-//! Creates all registrations or all BLF subscriptions, and refreshes each of them at half its lifetime.
+//! Creates a group's registrations or its subscriptions, and refreshes each of them at half its lifetime.
 
 use super::Options;
+use super::group::Transport;
 use super::tenants::{CALLEE, CALLER, Phone, WATCHER};
 use crate::digest::{Algorithm, Challenge};
-use crate::endpoint::Endpoint;
 use crate::message::{Message, tag_of, uri_of};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,8 +37,39 @@ impl Kind {
     }
 }
 
-#[derive(Default, Clone)]
+/// The progress of some registrations or subscriptions.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Counts {
+    wanted: usize,
+    active: usize,
+    accepted: u64,
+    failures: BTreeMap<String, u64>,
+}
+
+impl Counts {
+    /// Whether the server has accepted every entry.
+    pub(super) fn is_complete(&self) -> bool {
+        self.active == self.wanted
+    }
+
+    pub(super) fn merge(&mut self, other: &Counts) {
+        self.wanted += other.wanted;
+        self.active += other.active;
+        self.accepted += other.accepted;
+        for (cause, count) in &other.failures {
+            *self.failures.entry(cause.clone()).or_default() += count;
+        }
+    }
+
+    pub(super) fn json(&self) -> Value {
+        json!({"active": self.active, "accepted": self.accepted, "failures": self.failures})
+    }
+}
+
 struct Entry {
+    phone: Phone,
+    /// The extension in the To header.
+    to: Phone,
     cseq: u32,
     /// Counts the subscriptions that the server has ended. Each needs a new Call-ID.
     generation: u32,
@@ -46,6 +77,13 @@ struct Entry {
     dialog: Option<Box<(String, String)>>,
     challenges: u8,
     is_active: bool,
+}
+
+impl Entry {
+    fn new(phone: Phone, to: usize) -> Entry {
+        let to = Phone { number: to, ..phone };
+        Entry { phone, to, cseq: 0, generation: 0, dialog: None, challenges: 0, is_active: false }
+    }
 }
 
 pub(super) struct Refresher<'a> {
@@ -57,42 +95,43 @@ pub(super) struct Refresher<'a> {
     next_at: Option<Instant>,
     retries: BTreeSet<(Instant, usize)>,
     open: usize,
-    active: usize,
-    accepted: u64,
-    failures: BTreeMap<String, u64>,
+    /// The time between the requests of the first pass. Each group has its share of the rate.
+    first_interval: Duration,
+    counts: Counts,
 }
 
 impl<'a> Refresher<'a> {
-    pub(super) fn new(options: &'a Options, kind: Kind) -> Self {
-        let per_tenant = if kind == Kind::Registration { options.phones } else { 2 };
+    pub(super) fn new(options: &'a Options, kind: Kind, phones: &[Phone]) -> Self {
+        let entries: Vec<Entry> = match kind {
+            Kind::Registration => phones.iter().map(|phone| Entry::new(*phone, phone.number)).collect(),
+            Kind::Subscription => {
+                let watchers = phones.iter().filter(|phone| phone.number == WATCHER);
+                watchers.flat_map(|phone| [CALLER, CALLEE].map(|to| Entry::new(*phone, to))).collect()
+            }
+        };
+        let share = phones.len().max(1) as f64 / (options.tenants * options.phones) as f64;
         Refresher {
             options,
             kind,
-            entries: vec![Entry::default(); options.tenants * per_tenant],
             turns: 0,
             next_at: None,
             retries: BTreeSet::new(),
             open: 0,
-            active: 0,
-            accepted: 0,
-            failures: BTreeMap::new(),
+            first_interval: (Duration::from_secs(1) / options.rate).div_f64(share),
+            counts: Counts { wanted: entries.len(), ..Counts::default() },
+            entries,
         }
     }
 
-    /// Whether the server has accepted every entry.
-    pub(super) fn is_complete(&self) -> bool {
-        self.active == self.entries.len()
-    }
-
-    pub(super) fn totals(&self) -> Value {
-        json!({"active": self.active, "accepted": self.accepted, "failures": self.failures})
+    pub(super) fn counts(&self) -> &Counts {
+        &self.counts
     }
 
     /// Sends the requests that are due.
-    pub(super) fn send_due<Due>(&mut self, endpoint: &mut Endpoint<Due>, now: Instant) {
+    pub(super) fn send_due(&mut self, transport: &mut impl Transport, now: Instant) {
         while let Some(&(_, index)) = self.retries.first().filter(|(at, _)| *at <= now) {
             self.retries.pop_first();
-            self.begin(endpoint, index);
+            self.begin(transport, index);
         }
         let count = self.entries.len();
         let mut at = self.next_at.unwrap_or(now);
@@ -102,10 +141,10 @@ impl<'a> Refresher<'a> {
                 at = now;
                 break;
             }
-            self.begin(endpoint, self.turns % count);
+            self.begin(transport, self.turns % count);
             self.turns += 1;
             at += if is_first_pass {
-                Duration::from_secs(1) / self.options.rate
+                self.first_interval
             } else {
                 Duration::from_secs(self.kind.expires_s() / 2).div_f64(count as f64)
             };
@@ -113,26 +152,16 @@ impl<'a> Refresher<'a> {
         self.next_at = Some(at);
     }
 
-    fn begin<Due>(&mut self, endpoint: &mut Endpoint<Due>, index: usize) {
+    fn begin(&mut self, transport: &mut impl Transport, index: usize) {
         let Some(entry) = self.entries.get_mut(index) else { return };
         entry.challenges = 0;
         self.open += 1;
-        self.send(endpoint, index, None);
+        self.send(transport, index, None);
     }
 
-    /// The phone that sends an entry's requests, and the phone in their To header.
-    fn phones(&self, index: usize) -> (Phone, Phone) {
-        let (tenant, nth) = (index % self.options.tenants, index / self.options.tenants);
-        let phone = |number| Phone { tenant, number };
-        match self.kind {
-            Kind::Registration => (phone(CALLER + nth), phone(CALLER + nth)),
-            Kind::Subscription => (phone(WATCHER), phone(if nth == 0 { CALLER } else { CALLEE })),
-        }
-    }
-
-    fn send<Due>(&mut self, endpoint: &mut Endpoint<Due>, index: usize, challenge: Option<Challenge>) {
-        let (from, to) = self.phones(index);
+    fn send(&mut self, transport: &mut impl Transport, index: usize, challenge: Option<Challenge>) {
         let Some(entry) = self.entries.get_mut(index) else { return };
+        let (from, to) = (entry.phone, entry.to);
         entry.cseq += 1;
         let method = self.kind.method();
         let (uri, to) = match (self.kind, entry.dialog.as_deref()) {
@@ -142,14 +171,13 @@ impl<'a> Refresher<'a> {
                 (target.clone(), format!("<{}>;tag={tag}", to.uri()))
             }
         };
-        let id = format!("{method}-{index}-{}-{}", entry.generation, std::process::id());
+        let id = format!("{method}-{}-{index}-{}-{}", from.number, entry.generation, std::process::id());
         let mut request = Message::request(method, &uri)
             .with("Max-Forwards", "70")
             .with("From", &format!("<{}>;tag={id}", from.uri()))
             .with("To", &to)
             .with("Call-ID", &format!("{id}@phones"))
             .with("CSeq", &format!("{} {method}", entry.cseq))
-            .with("Contact", &from.contact(endpoint.local()))
             .with("Expires", &self.kind.expires_s().to_string());
         if self.kind == Kind::Subscription {
             request = request.with("Event", "dialog").with("Accept", "application/dialog-info+xml");
@@ -158,15 +186,10 @@ impl<'a> Refresher<'a> {
             let (name, value) = challenge.answer(&from.credentials(self.options), method, &uri);
             request.add(name, &value);
         }
-        endpoint.send(request, from.server(self.options), index);
+        transport.request(request, from, from.server(self.options), index);
     }
 
-    pub(super) fn on_response<Due>(
-        &mut self,
-        endpoint: &mut Endpoint<Due>,
-        index: usize,
-        response: &Message,
-    ) {
+    pub(super) fn on_response(&mut self, transport: &mut impl Transport, index: usize, response: &Message) {
         let Some(entry) = self.entries.get_mut(index) else { return };
         match response.status().unwrap_or(0) {
             0..200 => {}
@@ -174,13 +197,13 @@ impl<'a> Refresher<'a> {
                 if self.kind == Kind::Subscription {
                     entry.dialog = dialog_of(response);
                 }
-                self.active += usize::from(!std::mem::replace(&mut entry.is_active, true));
-                self.accepted += 1;
+                self.counts.active += usize::from(!std::mem::replace(&mut entry.is_active, true));
+                self.counts.accepted += 1;
                 self.open -= 1;
             }
             401 | 407 if entry.challenges < 2 => {
                 entry.challenges += 1;
-                self.send(endpoint, index, Challenge::of(response, Algorithm::First));
+                self.send(transport, index, Challenge::of(response, Algorithm::First));
             }
             status => {
                 if status == 481 {
@@ -193,12 +216,12 @@ impl<'a> Refresher<'a> {
         }
     }
 
-    pub(super) fn on_timeout(&mut self, index: usize) {
-        self.fail(index, "timeout".into(), RETRY_DELAY);
+    pub(super) fn on_failure(&mut self, index: usize, cause: &str) {
+        self.fail(index, cause.into(), RETRY_DELAY);
     }
 
     fn fail(&mut self, index: usize, cause: String, retry_after: Duration) {
-        *self.failures.entry(cause).or_default() += 1;
+        *self.counts.failures.entry(cause).or_default() += 1;
         self.open -= 1;
         self.retries.insert((Instant::now() + retry_after, index));
     }

@@ -12,13 +12,32 @@ pub(super) const WATCHER: usize = 1002;
 const DIALLED: usize = 500;
 
 /// One extension of one tenant.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) struct Phone {
     pub(super) tenant: usize,
     pub(super) number: usize,
 }
 
+/// The socket at which a phone is registered.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Home {
+    /// The socket of the calls. A server sends an INVITE to where the phone has registered, so callees are here.
+    Calls,
+    /// The shared socket of the other UDP phones.
+    Udp,
+}
+
+/// The phones at a socket, ordered by number and then by tenant.
+pub(super) fn phones_at(options: &Options, home: Home) -> Vec<Phone> {
+    let of_number = |number| (0..options.tenants).map(move |tenant| Phone { tenant, number });
+    (CALLER..CALLER + options.phones).flat_map(of_number).filter(|phone| phone.home() == home).collect()
+}
+
 impl Phone {
+    fn home(self) -> Home {
+        if self.number == CALLEE { Home::Calls } else { Home::Udp }
+    }
+
     pub(super) fn domain(self) -> String {
         format!("t{}.example", self.tenant)
     }
@@ -27,9 +46,9 @@ impl Phone {
         format!("sip:{}@{}", self.number, self.domain())
     }
 
-    /// All phones share one address, so the user part of the contact names the tenant too.
+    /// Many phones share one address, so the user part of the contact names the tenant too.
     pub(super) fn contact(self, local: SocketAddrV4) -> String {
-        format!("<sip:{}-{}@{local}>", self.number, self.tenant)
+        format!("sip:{}-{}@{local}", self.number, self.tenant)
     }
 
     pub(super) fn credentials(self, options: &Options) -> Credentials {
