@@ -35,7 +35,7 @@ enum Command {
                             --first 1000 --count 100 --calls 100 --plateau --rtp --hold 30"
     )]
     Calls(CallArgs),
-    /// Run the phones of many tenants: registrations, BLF subscriptions and calls with RTP
+    /// Run the phones of many tenants: registrations, subscriptions and calls with RTP
     ///
     /// Prints one line of JSON per second. A line on standard input holds the active calls and resets the audio
     /// statistics. The end of the input ends the calls, and prints the totals. tests/bench/provider/run.py creates the
@@ -179,8 +179,11 @@ struct ProviderArgs {
     #[arg(long, default_value = "1000")]
     tenants: NonZeroUsize,
     /// Phones of each tenant, with the numbers 1000 and up
-    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u16).range(3..))]
+    #[arg(long, default_value_t = 10, value_parser = clap::value_parser!(u16).range(2..))]
     phones: u16,
+    /// Subscriptions of each phone, at most --phones: one for MWI, and the others for BLF of the next extensions
+    #[arg(long, default_value_t = 3)]
+    subscriptions: u16,
     /// Concurrent calls; a tenant has at most one
     #[arg(long, default_value = "100")]
     calls: NonZeroUsize,
@@ -287,6 +290,7 @@ fn provider_options(args: ProviderArgs) -> provider::Options {
         targets: args.target,
         tenants: args.tenants.get(),
         phones: usize::from(args.phones),
+        subscriptions: usize::from(args.subscriptions.min(args.phones)),
         calls: args.calls.min(args.tenants).get(),
         hold: Duration::from_secs(args.hold),
         rate: args.rate.get(),

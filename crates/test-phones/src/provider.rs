@@ -39,8 +39,10 @@ pub struct Options {
     pub targets: Vec<SocketAddrV4>,
     /// The number of tenants. Tenant `n` has the domain `t<n>.example`.
     pub tenants: usize,
-    /// The phones of each tenant, at least three. Their numbers start at 1000.
+    /// The phones of each tenant, at least two. Their numbers start at 1000.
     pub phones: usize,
+    /// The subscriptions of each phone, at most `phones`: MWI, and BLF for the next extensions.
+    pub subscriptions: usize,
     /// Concurrent calls, at most one for each tenant.
     pub calls: usize,
     /// The duration of a call.
@@ -49,6 +51,23 @@ pub struct Options {
     pub rate: u32,
     /// The password of all phones.
     pub password: String,
+}
+
+#[cfg(test)]
+impl Options {
+    fn example() -> Options {
+        Options {
+            local: crate::arrival::testing::ANY_PORT,
+            targets: Vec::new(),
+            tenants: 5,
+            phones: 3,
+            subscriptions: 3,
+            calls: 2,
+            hold: Duration::ZERO,
+            rate: 1,
+            password: String::new(),
+        }
+    }
 }
 
 struct Run<'a> {

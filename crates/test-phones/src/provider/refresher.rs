@@ -2,7 +2,7 @@
 
 use super::Options;
 use super::group::Transport;
-use super::tenants::{CALLEE, CALLER, Phone, WATCHER};
+use super::tenants::Phone;
 use crate::digest::{Algorithm, Challenge};
 use crate::message::{Message, tag_of, uri_of};
 use serde_json::{Value, json};
@@ -13,6 +13,9 @@ use std::time::{Duration, Instant};
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The first pass pauses at this many open transactions, so that a slow server does not get an avalanche.
 const FIRST_PASS_WINDOW: usize = 200;
+/// The event packages, each with the type of its body.
+const BLF: (&str, &str) = ("dialog", "application/dialog-info+xml");
+const MWI: (&str, &str) = ("message-summary", "application/simple-message-summary");
 
 /// The kind of request that is refreshed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -68,7 +71,7 @@ impl Counts {
 
 struct Entry {
     phone: Phone,
-    /// The extension in the To header.
+    /// The extension in the To header. A subscription to the phone's own is for MWI, and any other for BLF.
     to: Phone,
     cseq: u32,
     /// Counts the subscriptions that the server has ended. Each needs a new Call-ID.
@@ -80,8 +83,7 @@ struct Entry {
 }
 
 impl Entry {
-    fn new(phone: Phone, to: usize) -> Entry {
-        let to = Phone { number: to, ..phone };
+    fn new(phone: Phone, to: Phone) -> Entry {
         Entry { phone, to, cseq: 0, generation: 0, dialog: None, challenges: 0, is_active: false }
     }
 }
@@ -102,13 +104,9 @@ pub(super) struct Refresher<'a> {
 
 impl<'a> Refresher<'a> {
     pub(super) fn new(options: &'a Options, kind: Kind, phones: &[Phone]) -> Self {
-        let entries: Vec<Entry> = match kind {
-            Kind::Registration => phones.iter().map(|phone| Entry::new(*phone, phone.number)).collect(),
-            Kind::Subscription => {
-                let watchers = phones.iter().filter(|phone| phone.number == WATCHER);
-                watchers.flat_map(|phone| [CALLER, CALLEE].map(|to| Entry::new(*phone, to))).collect()
-            }
-        };
+        let per_phone = if kind == Kind::Registration { 1 } else { options.subscriptions };
+        let nth_entries = |nth| phones.iter().map(move |phone| Entry::new(*phone, phone.after(nth, options)));
+        let entries: Vec<Entry> = (0..per_phone).flat_map(nth_entries).collect();
         let share = phones.len().max(1) as f64 / (options.tenants * options.phones) as f64;
         Refresher {
             options,
@@ -171,7 +169,13 @@ impl<'a> Refresher<'a> {
                 (target.clone(), format!("<{}>;tag={tag}", to.uri()))
             }
         };
-        let id = format!("{method}-{}-{index}-{}-{}", from.number, entry.generation, std::process::id());
+        let id = format!(
+            "{method}-{}-{}-{}-{}",
+            from.user(),
+            entry.to.number,
+            entry.generation,
+            std::process::id()
+        );
         let mut request = Message::request(method, &uri)
             .with("Max-Forwards", "70")
             .with("From", &format!("<{}>;tag={id}", from.uri()))
@@ -180,7 +184,8 @@ impl<'a> Refresher<'a> {
             .with("CSeq", &format!("{} {method}", entry.cseq))
             .with("Expires", &self.kind.expires_s().to_string());
         if self.kind == Kind::Subscription {
-            request = request.with("Event", "dialog").with("Accept", "application/dialog-info+xml");
+            let (event, accept) = if entry.to == from { MWI } else { BLF };
+            request = request.with("Event", event).with("Accept", accept);
         }
         if let Some(mut challenge) = challenge {
             let (name, value) = challenge.answer(&from.credentials(self.options), method, &uri);
@@ -229,4 +234,34 @@ impl<'a> Refresher<'a> {
 
 fn dialog_of(ok: &Message) -> Option<Box<(String, String)>> {
     Some(Box::new((tag_of(ok.get("To")?)?.to_owned(), uri_of(ok.get("Contact")?).to_owned())))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::net::SocketAddrV4;
+
+    impl Transport for Vec<Message> {
+        fn request(&mut self, request: Message, _: Phone, _: SocketAddrV4, _: usize) {
+            self.push(request);
+        }
+    }
+
+    #[test]
+    fn a_phone_subscribes_to_its_mwi_and_the_next_extensions_and_refreshes_in_the_dialog() {
+        let (options, mut sent, now) = (Options::example(), Vec::new(), Instant::now());
+        let mut refresher =
+            Refresher::new(&options, Kind::Subscription, &[Phone { tenant: 1, number: 1002 }]);
+        refresher.send_due(&mut sent, now);
+        refresher.send_due(&mut sent, now + Duration::from_secs(40));
+        let first: Vec<_> =
+            sent.iter().map(|sent| (sent.get("Event").unwrap(), sent.uri().unwrap())).collect();
+        let (mwi, blf) = (("message-summary", "sip:1002@t1.example"), ("dialog", "sip:1000@t1.example"));
+        assert_eq!(first, [mwi, blf, ("dialog", "sip:1001@t1.example")]);
+
+        let ok = Message::response(&sent[0], 200, "OK", "server").with("Contact", "<sip:1002@127.0.0.1>");
+        refresher.on_response(&mut sent, 0, &ok);
+        refresher.send_due(&mut sent, now + Duration::from_secs(60));
+        assert_eq!((sent[3].get("To"), sent[3].get("Call-ID")), (ok.get("To"), ok.get("Call-ID")));
+    }
 }

@@ -1,14 +1,12 @@
-//! The phones of the tenants. In each tenant, 1000 calls the number 500, which must lead to 1001, and 1002 has a BLF
-//! key for each of the two.
+//! The phones of the tenants. In each tenant, 1000 calls the number 500, which must lead to 1001.
 
 use super::Options;
 use crate::calls::parties::Parties;
 use crate::digest::Credentials;
 use std::net::SocketAddrV4;
 
-pub(super) const CALLER: usize = 1000;
-pub(super) const CALLEE: usize = 1001;
-pub(super) const WATCHER: usize = 1002;
+const CALLER: usize = 1000;
+const CALLEE: usize = 1001;
 const DIALLED: usize = 500;
 
 /// One extension of one tenant.
@@ -46,9 +44,18 @@ impl Phone {
         format!("sip:{}@{}", self.number, self.domain())
     }
 
+    /// The tenant's `nth` extension after this one. The first follows the last.
+    pub(super) fn after(self, nth: usize, options: &Options) -> Phone {
+        Phone { number: CALLER + (self.number - CALLER + nth) % options.phones, ..self }
+    }
+
     /// Many phones share one address, so the user part of the contact names the tenant too.
+    pub(super) fn user(self) -> String {
+        format!("{}-{}", self.number, self.tenant)
+    }
+
     pub(super) fn contact(self, local: SocketAddrV4) -> String {
-        format!("sip:{}-{}@{local}", self.number, self.tenant)
+        format!("sip:{}@{local}", self.user())
     }
 
     pub(super) fn credentials(self, options: &Options) -> Credentials {
@@ -98,20 +105,10 @@ impl Parties for Rotation<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::time::Duration;
 
     #[test]
     fn a_pair_calls_in_each_of_its_tenants_in_turn() {
-        let options = Options {
-            local: "127.0.0.1:5099".parse().unwrap(),
-            targets: Vec::new(),
-            tenants: 5,
-            phones: 3,
-            calls: 2,
-            hold: Duration::ZERO,
-            rate: 1,
-            password: String::new(),
-        };
+        let options = Options::example();
         let mut rotation = Rotation::new(&options);
         let dialled: Vec<String> = (0..3).map(|_| rotation.next_call(1).1).collect();
         assert_eq!(dialled, ["sip:500@t1.example", "sip:500@t3.example", "sip:500@t1.example"]);
