@@ -187,6 +187,9 @@ struct ProviderArgs {
     /// Concurrent calls; a tenant has at most one
     #[arg(long, default_value = "100")]
     calls: NonZeroUsize,
+    /// Every second tenant dials +1555 and its index. A trunk must send those calls to --local, which answers them
+    #[arg(long)]
+    paid: bool,
     /// Duration of each call, in seconds
     #[arg(long, default_value_t = 60)]
     hold: u64,
@@ -292,6 +295,7 @@ fn provider_options(args: ProviderArgs) -> provider::Options {
         phones: usize::from(args.phones),
         subscriptions: usize::from(args.subscriptions.min(args.phones)),
         calls: args.calls.min(args.tenants).get(),
+        paid: args.paid,
         hold: Duration::from_secs(args.hold),
         rate: args.rate.get(),
         password: std::env::var(&args.password_env).unwrap_or_default(),

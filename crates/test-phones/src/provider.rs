@@ -45,6 +45,8 @@ pub struct Options {
     pub subscriptions: usize,
     /// Concurrent calls, at most one for each tenant.
     pub calls: usize,
+    /// Every second tenant calls the PSTN. The socket of the calls answers as the carrier.
+    pub paid: bool,
     /// The duration of a call.
     pub hold: Duration,
     /// First REGISTERs and SUBSCRIBEs per second; not zero.
@@ -63,6 +65,7 @@ impl Options {
             phones: 3,
             subscriptions: 3,
             calls: 2,
+            paid: false,
             hold: Duration::ZERO,
             rate: 1,
             password: String::new(),

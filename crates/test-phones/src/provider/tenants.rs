@@ -1,4 +1,5 @@
-//! The phones of the tenants. In each tenant, 1000 calls the number 500, which must lead to 1001.
+//! The phones of the tenants. In each tenant, 1000 calls the number 500, which must lead to 1001. With paid
+//! calls, every second tenant dials an E.164 number instead, whose trunk must lead to the socket of the calls.
 
 use super::Options;
 use crate::calls::parties::Parties;
@@ -8,6 +9,12 @@ use std::net::SocketAddrV4;
 const CALLER: usize = 1000;
 const CALLEE: usize = 1001;
 const DIALLED: usize = 500;
+/// The tenant's index follows in seven digits. 555 is no area code of the NANP.
+const PSTN_PREFIX: &str = "+1555";
+
+fn is_paid(options: &Options, tenant: usize) -> bool {
+    options.paid && tenant % 2 == 1
+}
 
 /// One extension of one tenant.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -28,12 +35,15 @@ pub(super) enum Home {
 /// The phones at a socket, ordered by number and then by tenant.
 pub(super) fn phones_at(options: &Options, home: Home) -> Vec<Phone> {
     let of_number = |number| (0..options.tenants).map(move |tenant| Phone { tenant, number });
-    (CALLER..CALLER + options.phones).flat_map(of_number).filter(|phone| phone.home() == home).collect()
+    (CALLER..CALLER + options.phones)
+        .flat_map(of_number)
+        .filter(|phone| phone.home(options) == home)
+        .collect()
 }
 
 impl Phone {
-    fn home(self) -> Home {
-        if self.number == CALLEE { Home::Calls } else { Home::Udp }
+    fn home(self, options: &Options) -> Home {
+        if self.number == CALLEE && !is_paid(options, self.tenant) { Home::Calls } else { Home::Udp }
     }
 
     pub(super) fn domain(self) -> String {
@@ -87,7 +97,11 @@ impl Parties for Rotation<'_> {
             let next = latest.map(|tenant| tenant + calls).filter(|next| *next < tenants);
             *latest.insert(next.unwrap_or(pair))
         });
-        (Phone { tenant, number: CALLER }.uri(), Phone { tenant, number: DIALLED }.uri())
+        let caller = Phone { tenant, number: CALLER };
+        match is_paid(self.options, tenant) {
+            true => (caller.uri(), format!("sip:{PSTN_PREFIX}{tenant:07}@{}", caller.domain())),
+            false => (caller.uri(), Phone { tenant, number: DIALLED }.uri()),
+        }
     }
 
     fn credentials(&self, pair: usize, is_caller: bool) -> Credentials {
@@ -96,7 +110,8 @@ impl Parties for Rotation<'_> {
     }
 
     fn pair_of_callee(&self, user: &str) -> Option<usize> {
-        let tenant: usize = user.split_once('-')?.1.parse().ok()?;
+        let tenant: usize =
+            user.strip_prefix(PSTN_PREFIX).or_else(|| Some(user.split_once('-')?.1))?.parse().ok()?;
         let pair = tenant.checked_rem(self.options.calls)?;
         (self.tenants.get(pair) == Some(&Some(tenant))).then_some(pair)
     }
@@ -114,5 +129,18 @@ mod tests {
         assert_eq!(dialled, ["sip:500@t1.example", "sip:500@t3.example", "sip:500@t1.example"]);
         assert_eq!(rotation.pair_of_callee("1001-1"), Some(1));
         assert_eq!(rotation.pair_of_callee("1001-3"), None);
+    }
+
+    #[test]
+    fn every_second_tenant_calls_the_carrier_and_only_callees_share_the_socket_of_the_calls() {
+        let options = Options { paid: true, ..Options::example() };
+        let mut rotation = Rotation::new(&options);
+        assert_eq!(rotation.next_call(0).1, "sip:500@t0.example");
+        assert_eq!(rotation.next_call(1).1, "sip:+15550000001@t1.example");
+        assert_eq!(rotation.pair_of_callee("+15550000001"), Some(1));
+        assert_eq!(
+            phones_at(&options, Home::Calls),
+            [0, 2, 4].map(|tenant| Phone { tenant, number: CALLEE })
+        );
     }
 }
