@@ -196,6 +196,9 @@ struct ProviderArgs {
     /// First REGISTERs and SUBSCRIBEs per second
     #[arg(long, default_value = "1000")]
     rate: NonZeroU32,
+    /// Place no calls until the first line on standard input
+    #[arg(long)]
+    wait: bool,
     /// Environment variable that holds the password of all phones
     #[arg(long, default_value = "PHONES_PASSWORD")]
     password_env: String,
@@ -298,6 +301,7 @@ fn provider_options(args: ProviderArgs) -> provider::Options {
         paid: args.paid,
         hold: Duration::from_secs(args.hold),
         rate: args.rate.get(),
+        wait: args.wait,
         password: std::env::var(&args.password_env).unwrap_or_default(),
     }
 }

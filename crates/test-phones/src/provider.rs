@@ -51,6 +51,8 @@ pub struct Options {
     pub hold: Duration,
     /// First REGISTERs and SUBSCRIBEs per second; not zero.
     pub rate: u32,
+    /// No call is placed until the first line of input.
+    pub wait: bool,
     /// The password of all phones.
     pub password: String,
 }
@@ -68,6 +70,7 @@ impl Options {
             paid: false,
             hold: Duration::ZERO,
             rate: 1,
+            wait: false,
             password: String::new(),
         }
     }
@@ -95,10 +98,10 @@ pub fn run(options: &Options) -> io::Result<Value> {
             callees: Group::new(options, &phones_at(options, Home::Calls)),
             background: Background::start(scope, options)?,
             is_ready: false,
-            places_calls: true,
+            places_calls: !options.wait,
             report_at: Instant::now(),
         };
-        run.follow(&input_lines(), options.calls)
+        run.follow(&input_lines(), options)
     })
 }
 
@@ -143,9 +146,11 @@ fn print(line: &Value) -> io::Result<()> {
 }
 
 impl Run<'_> {
-    fn follow(mut self, lines: &Receiver<()>, pairs: usize) -> io::Result<Value> {
+    fn follow(mut self, lines: &Receiver<()>, options: &Options) -> io::Result<Value> {
+        let (mut is_waiting, pairs) = (options.wait, options.calls);
         loop {
             match lines.try_recv() {
+                Ok(()) if std::mem::take(&mut is_waiting) => self.start_calls(),
                 Ok(()) => self.hold(pairs)?,
                 Err(TryRecvError::Empty) => self.step()?,
                 Err(TryRecvError::Disconnected) => return self.end(pairs),
@@ -205,6 +210,12 @@ impl Run<'_> {
             self.step()?;
         }
         Ok(())
+    }
+
+    /// The lag of the time without calls does not count.
+    fn start_calls(&mut self) {
+        self.take_statistics();
+        self.places_calls = true;
     }
 
     /// Ends no more calls, and places those that are missing.
