@@ -1,9 +1,11 @@
 //! `tandem-phones`: the command line of the load generator. Each command prints its result as one line of JSON.
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
+use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 use std::io::Write as _;
-use std::net::SocketAddrV4;
+use std::net::{Ipv4Addr, SocketAddrV4};
 use std::num::{NonZeroU32, NonZeroUsize};
+use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use tandem_test_phones::digest::Algorithm;
 use tandem_test_phones::register::Phones;
@@ -202,6 +204,27 @@ struct ProviderArgs {
     /// Environment variable that holds the password of all phones
     #[arg(long, default_value = "PHONES_PASSWORD")]
     password_env: String,
+    #[command(flatten)]
+    tls: TlsArgs,
+}
+
+#[derive(Args)]
+struct TlsArgs {
+    /// Number of phones that use TLS: the tenants' last extensions, but never 1000 or 1001
+    #[arg(long, default_value_t = 0, requires = "tls_ca")]
+    tls_phones: usize,
+    /// PEM file with the trust anchors of the servers' certificates, which must name the --target addresses
+    #[arg(long)]
+    tls_ca: Option<PathBuf>,
+    /// TLS port of the servers
+    #[arg(long, default_value_t = 5061)]
+    tls_port: u16,
+    /// Local address of TLS connections; repeat the flag to spread them over several. Default: that of --local
+    #[arg(long)]
+    tls_source: Vec<Ipv4Addr>,
+    /// Phones of a tenant that share one TLS connection
+    #[arg(long, default_value = "1")]
+    phones_per_connection: NonZeroUsize,
 }
 
 #[derive(Args)]
@@ -250,7 +273,7 @@ fn main() -> std::io::Result<()> {
             calls::run_until_stopped(&call_options(&args), &|| reader.is_finished())?
         }
         Command::Calls(args) => calls::run(&call_options(&args))?,
-        Command::Provider(args) => provider::run(&provider_options(args))?,
+        Command::Provider(args) => provider::run(&provider_options(args)?)?,
         Command::Measure(args) => run_measure(&args),
     };
     writeln!(std::io::stdout(), "{result}")
@@ -290,8 +313,21 @@ fn call_options(args: &CallArgs) -> calls::Options {
     }
 }
 
-fn provider_options(args: ProviderArgs) -> provider::Options {
-    provider::Options {
+fn tls_options(args: TlsArgs) -> std::io::Result<Option<provider::TlsOptions>> {
+    let Some(file) = &args.tls_ca else { return Ok(None) };
+    let anchors = CertificateDer::pem_file_iter(file).and_then(Iterator::collect);
+    Ok(Some(provider::TlsOptions {
+        phones: args.tls_phones,
+        phones_per_connection: args.phones_per_connection.get(),
+        port: args.tls_port,
+        sources: args.tls_source,
+        anchors: anchors.map_err(|error| std::io::Error::other(format!("{}: {error}", file.display())))?,
+    }))
+}
+
+fn provider_options(args: ProviderArgs) -> std::io::Result<provider::Options> {
+    Ok(provider::Options {
+        tls: tls_options(args.tls)?,
         local: args.local,
         targets: args.target,
         tenants: args.tenants.get(),
@@ -303,7 +339,7 @@ fn provider_options(args: ProviderArgs) -> provider::Options {
         rate: args.rate.get(),
         wait: args.wait,
         password: std::env::var(&args.password_env).unwrap_or_default(),
-    }
+    })
 }
 
 fn run_measure(args: &MeasureArgs) -> serde_json::Value {

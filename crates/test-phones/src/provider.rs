@@ -8,6 +8,9 @@ mod background;
 mod group;
 mod refresher;
 mod tenants;
+mod tls;
+
+pub use tls::TlsOptions;
 
 use crate::calls::steady::SteadyCalls;
 use crate::calls::{self, HangupSide};
@@ -43,6 +46,8 @@ pub struct Options {
     pub phones: usize,
     /// The subscriptions of each phone, at most `phones`: MWI, and BLF for the next extensions.
     pub subscriptions: usize,
+    /// The phones on TLS. The others use UDP.
+    pub tls: Option<TlsOptions>,
     /// Concurrent calls, at most one for each tenant.
     pub calls: usize,
     /// Every second tenant calls the PSTN. The socket of the calls answers as the carrier.
@@ -66,6 +71,7 @@ impl Options {
             tenants: 5,
             phones: 3,
             subscriptions: 3,
+            tls: None,
             calls: 2,
             paid: false,
             hold: Duration::ZERO,
@@ -200,7 +206,7 @@ impl Run<'_> {
         json!({
             "registrations": totals.registrations.json(), "subscriptions": totals.subscriptions.json(),
             "calls": self.calls.totals(), "pings": totals.pings, "notifies": totals.notifies, "setups": setups,
-            "ready": self.is_ready,
+            "ready": self.is_ready, "tls_connections": totals.tls_connections,
         })
     }
 

@@ -2,6 +2,7 @@
 
 use super::group::{Group, Totals};
 use super::tenants::{Home, phones_at};
+use super::tls::TlsSockets;
 use super::{Options, TICK};
 use crate::endpoint::Endpoint;
 use crate::lag::Lag;
@@ -14,11 +15,15 @@ use std::time::{Duration, Instant};
 const PUBLISH_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The sockets of a group.
-trait Sockets: Send {
+pub(super) trait Sockets: Send {
     /// Sends what is due, and handles what arrives within a tick.
     fn step(&mut self, group: &mut Group<'_>);
 
     fn take_lag(&mut self) -> Lag;
+
+    fn connections(&self) -> usize {
+        0
+    }
 }
 
 impl Sockets for Endpoint<()> {
@@ -45,9 +50,13 @@ pub(super) struct Background(Vec<Arc<Mutex<Status>>>);
 
 impl Background {
     pub(super) fn start<'a>(scope: &'a Scope<'a, '_>, options: &'a Options) -> io::Result<Background> {
-        let group = |home| Group::new(options, &phones_at(options, home));
         let udp = Endpoint::bind(SocketAddrV4::new(*options.local.ip(), 0))?;
-        Ok(Background(vec![spawn(scope, group(Home::Udp), udp)]))
+        let mut threads = vec![spawn(scope, Group::new(options, &phones_at(options, Home::Udp)), udp)];
+        if let Some(tls) = &options.tls {
+            let phones = phones_at(options, Home::Tls);
+            threads.push(spawn(scope, Group::new(options, &phones), TlsSockets::new(options, tls, &phones)?));
+        }
+        Ok(Background(threads))
     }
 
     pub(super) fn totals(&self) -> Totals {
@@ -75,7 +84,8 @@ fn run(mut group: Group<'_>, mut sockets: impl Sockets, status: &Weak<Mutex<Stat
         while Instant::now() < until {
             sockets.step(&mut group);
         }
-        let (totals, lag) = (group.totals(), sockets.take_lag());
+        let totals = Totals { tls_connections: sockets.connections(), ..group.totals() };
+        let lag = sockets.take_lag();
         let mut status = lock(&status);
         status.totals = totals;
         status.lag.merge(&lag);

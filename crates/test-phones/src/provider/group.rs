@@ -28,6 +28,7 @@ pub(super) struct Totals {
     pub(super) subscriptions: Counts,
     pub(super) pings: u64,
     pub(super) notifies: u64,
+    pub(super) tls_connections: usize,
 }
 
 impl Totals {
@@ -36,6 +37,7 @@ impl Totals {
         self.subscriptions.merge(&other.subscriptions);
         self.pings += other.pings;
         self.notifies += other.notifies;
+        self.tls_connections += other.tls_connections;
         self
     }
 
@@ -68,6 +70,7 @@ impl<'a> Group<'a> {
             subscriptions: self.subscriptions.counts().clone(),
             pings: self.pings,
             notifies: self.notifies,
+            tls_connections: 0,
         }
     }
 
@@ -76,6 +79,11 @@ impl<'a> Group<'a> {
         if self.registrations.counts().is_complete() {
             self.subscriptions.send_due(transport, now);
         }
+    }
+
+    /// Makes the group's `nth` phone register at this time.
+    pub(super) fn register_again(&mut self, nth: usize, at: Instant) {
+        self.registrations.repeat(nth, at);
     }
 
     /// Handles an event of a UDP socket, or returns it if it is not for the group.

@@ -225,6 +225,11 @@ impl<'a> Refresher<'a> {
         self.fail(index, cause.into(), RETRY_DELAY);
     }
 
+    /// Sends an entry's request out of turn.
+    pub(super) fn repeat(&mut self, index: usize, at: Instant) {
+        self.retries.insert((at, index));
+    }
+
     fn fail(&mut self, index: usize, cause: String, retry_after: Duration) {
         *self.counts.failures.entry(cause).or_default() += 1;
         self.open -= 1;

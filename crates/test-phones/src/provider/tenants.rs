@@ -30,6 +30,8 @@ pub(super) enum Home {
     Calls,
     /// The shared socket of the other UDP phones.
     Udp,
+    /// A TLS connection.
+    Tls,
 }
 
 /// The phones at a socket, ordered by number and then by tenant.
@@ -43,7 +45,18 @@ pub(super) fn phones_at(options: &Options, home: Home) -> Vec<Phone> {
 
 impl Phone {
     fn home(self, options: &Options) -> Home {
-        if self.number == CALLEE && !is_paid(options, self.tenant) { Home::Calls } else { Home::Udp }
+        let tls_phones = options.tls.as_ref().map_or(0, |tls| tls.phones);
+        match self.number {
+            CALLEE if !is_paid(options, self.tenant) => Home::Calls,
+            CALLER | CALLEE => Home::Udp,
+            _ if self.rank_from_last(options) * options.tenants + self.tenant < tls_phones => Home::Tls,
+            _ => Home::Udp,
+        }
+    }
+
+    /// The number of the tenant's extensions above this one.
+    pub(super) fn rank_from_last(self, options: &Options) -> usize {
+        CALLER + options.phones - 1 - self.number
     }
 
     pub(super) fn domain(self) -> String {
@@ -120,6 +133,7 @@ impl Parties for Rotation<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::provider::TlsOptions;
 
     #[test]
     fn a_pair_calls_in_each_of_its_tenants_in_turn() {
@@ -129,6 +143,18 @@ mod tests {
         assert_eq!(dialled, ["sip:500@t1.example", "sip:500@t3.example", "sip:500@t1.example"]);
         assert_eq!(rotation.pair_of_callee("1001-1"), Some(1));
         assert_eq!(rotation.pair_of_callee("1001-3"), None);
+    }
+
+    #[test]
+    fn the_last_extensions_are_on_tls_and_never_those_with_calls() {
+        let on_tls = |phones| {
+            let (sources, anchors) = (Vec::new(), Vec::new());
+            let tls = Some(TlsOptions { phones, phones_per_connection: 1, port: 5061, sources, anchors });
+            let phones = phones_at(&Options { tenants: 2, phones: 4, tls, ..Options::example() }, Home::Tls);
+            phones.into_iter().map(Phone::user).collect::<Vec<_>>()
+        };
+        assert_eq!(on_tls(3), ["1002-0", "1003-0", "1003-1"]);
+        assert_eq!(on_tls(8), ["1002-0", "1002-1", "1003-0", "1003-1"]);
     }
 
     #[test]
