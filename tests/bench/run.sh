@@ -7,9 +7,11 @@
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
 #   BENCH_ONLY=age  runs only when named. It keeps its histories in target/bench-age. BENCH_TENANTS (10000) sizes it
-#   BENCH_ONLY=provider  runs only when named. BENCH_TENANTS (10000), BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
+#   BENCH_ONLY=provider  runs only when named, and needs root for its network namespaces. BENCH_TENANTS (10000),
+#                        BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
 #
-# Everything runs on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on 127.0.40.1 to .3.
+# All other parts run on 127.0.0.x: Kamailio and rtpengine .20, etcd .31 to .33, phones .41; Tandem's nodes on
+# 127.0.40.1 to .3.
 # Only processes started here are ended.
 set -u -o pipefail
 cd "$(dirname "$0")/../.." || exit 2

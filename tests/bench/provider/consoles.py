@@ -4,7 +4,8 @@ import threading
 import time
 from http.client import HTTPException
 
-from demo import NODES, Cluster
+from network import NODES
+from nodes import Cluster
 
 BATCH_S = 0.7
 POLL_S = 10

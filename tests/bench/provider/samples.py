@@ -1,4 +1,4 @@
-"""Samples each node's memory, descriptors and CPU time, and notes when it wrote a snapshot."""
+"""Samples each node's memory, descriptors and CPU time, its snapshots, and the round trip between the sites."""
 
 import json
 import os
@@ -6,7 +6,8 @@ import time
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
-from demo import NODES, Cluster
+from network import NODES
+from nodes import Cluster
 
 
 @dataclass(frozen=True)
@@ -38,13 +39,20 @@ class Sampler:
         self.snapshot_seconds = dict.fromkeys(NODES, 0.0)
         # From when to when any node wrote a snapshot, in Unix seconds.
         self.snapshots: list[tuple[float, float]] = []
+        self.round_trips_ms: list[float] = []
 
     def take(self, load: object) -> None:
         for node in NODES:
             self.samples[node].append(sample(self.cluster.pid(node)))
             self.note_snapshot(node)
+        if round_trip_ms := self.cluster.site_round_trip_ms():
+            self.round_trips_ms.append(round_trip_ms)
         with self.file.open("a") as file:
             print(json.dumps({"nodes": [asdict(self.samples[node][-1]) for node in NODES], "load": load}), file=file)
+
+    def since(self, start: float) -> list[list[Sample]]:
+        """The samples of each node from this Unix time on."""
+        return [[sample for sample in self.samples[node] if sample.at >= start] for node in NODES]
 
     def note_snapshot(self, node: int) -> None:
         total = self.cluster.metrics(node).get("tandem_raft_snapshot_seconds_sum", 0.0)
