@@ -12,6 +12,8 @@
 //! Only the simulation knows Tandem's code, so [`replay`] can run a scenario on real processes too.
 
 mod checks;
+#[cfg(test)]
+mod cost;
 mod coverage;
 pub mod devices;
 mod generate;

@@ -71,6 +71,8 @@ pub struct Simulation {
     state: Arc<State>,
     processes: BTreeMap<NodeId, Process>,
     proposals: u64,
+    /// The commands that nodes have committed for calls and phones, and their bytes.
+    committed: (u64, u64),
     /// More than an idle tick has been applied since the invariants were checked.
     has_changed: bool,
     busy: BusyExtensions,
@@ -106,6 +108,7 @@ impl Simulation {
             state: Arc::default(),
             processes: BTreeMap::new(),
             proposals: 0,
+            committed: (0, 0),
             has_changed: true,
             busy: BusyExtensions::default(),
             notifications: 0,
@@ -127,6 +130,11 @@ impl Simulation {
     /// Keeps a trace from here on.
     pub fn with_trace(self) -> Simulation {
         Simulation { trace: Some(Vec::new()), ..self }
+    }
+
+    /// The number and the bytes of the commands so far, without ticks, leases and configuration.
+    pub fn committed(&self) -> (u64, u64) {
+        self.committed
     }
 
     pub fn trace(&self) -> String {

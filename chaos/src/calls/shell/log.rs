@@ -48,6 +48,8 @@ impl Simulation {
 
     /// A proposal that has left its node commits, even if the node has died since.
     pub(super) fn commit(&mut self, node: NodeId, incarnation: u64, command: Command, requester: Requester) {
+        self.committed =
+            (self.committed.0 + 1, self.committed.1 + tandem_encoding::encode(&command).len() as u64);
         let outcome = self.apply(node, incarnation, command);
         if let (Requester::Call(.., kind), Err(refusal @ Refusal::Invalid { .. })) = (&requester, &outcome)
             && *kind != call::Proposal::Move
