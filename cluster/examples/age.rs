@@ -3,9 +3,11 @@
 //! `cargo run --release -p tandem-cluster --example age DIRECTORY MONTHS [CALLS_PER_MONTH] [TENANTS]`
 //!
 //! One node gets a history of free calls through the Raft log. Every second call leaves a recording, and every
-//! twentieth a message, each with tiny audio. There are no invoices. The history stays in `DIRECTORY`. Each measurement
-//! takes a new process, resets the history, and adds one day.
+//! twentieth a message, each with tiny audio. Each tenant gets and pays an invoice for each month, with tiny files.
+//! The history stays in `DIRECTORY`. Each measurement takes a new process, resets the history, and adds one day.
 
+#[path = "age/billing.rs"]
+mod billing;
 mod support;
 
 use std::collections::BTreeMap;
@@ -22,6 +24,9 @@ use tandem_state::bundles::{BundleRow, plan};
 use tandem_state::config::{ConfigChange, Recording, Retention, VoicemailMessage};
 use tandem_state::privacy::PrivacyAction;
 use tandem_state::{Attempt, CallChange, CallEpoch, CallId, Command, NewCall, Principal, Role, TenantId};
+
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 const DAY_MS: i64 = 86_400_000;
 const MONTH_DAYS: i64 = 30;
@@ -50,7 +55,7 @@ async fn main() -> Result<(), Failed> {
         tenants: number(3, 10_000)?.try_into()?,
     };
     let folder = PathBuf::from(args.first().ok_or("name a directory")?);
-    let folder = folder.join(format!("audio-{}-{}-{}", size.months, size.calls, size.tenants));
+    let folder = folder.join(format!("invoices-{}-{}-{}", size.months, size.calls, size.tenants));
     if folder.join(END).exists() {
         return measure(&folder, size).await;
     }
@@ -89,8 +94,9 @@ async fn generate(folder: &Path, size: Size) -> Result<(), Failed> {
     for months_left in (0..size.months).rev() {
         let node = start_at(&data, end_ms - months_left * MONTH_DAYS * DAY_MS).await?;
         for tenant in node.view().config().tenants.len()..size.tenants.try_into()? {
-            commit(&node, support::configure(&format!("t{tenant}"), 100, 10)).await?;
+            commit(&node, billing::customer(&format!("t{tenant}"))?).await?;
         }
+        billing::end_month(&node).await?;
         close_periods(&node).await?;
         place_calls(&node, size.calls, size).await?;
         bundle_audio(&node, &data, size, 1).await?;
@@ -192,6 +198,10 @@ async fn bundle_audio(node: &Cluster, data: &Path, size: Size, step: u32) -> Res
                     let rows = addition.rows.iter().filter_map(|key| BundleRow::of(&view, key)).collect();
                     commit(&node, node.edit_bundle(&view, addition.bundle).await?.add(rows).await?).await?;
                 }
+                let view = node.view();
+                if let Some((bundle, rows)) = plan::due_invoices(&view, tenant) {
+                    commit(&node, node.edit_bundle(&view, bundle).await?.add(rows).await?).await?;
+                }
             }
             Ok::<(), Failed>(())
         })
@@ -224,6 +234,7 @@ async fn measure(folder: &Path, size: Size) -> Result<(), Failed> {
     tokio::time::sleep(Duration::from_secs(10)).await;
     result.insert("memory_mb", memory_kb("RssAnon:")? as f64 / 1e3);
     result.insert("snapshot_mb", node.view().encode_snapshot().len() as f64 / 1e6);
+    result.insert("invoices_in_state", node.view().config().invoices.len() as f64);
     result.insert("bundles", node.view().bundles.all().len() as f64);
     result.insert("disk_mb", bytes_in(&data.join("archive"))? as f64 / 1e6);
     result.extend(blocking(&node, move |node| queries(&node, size)).await?.0);
@@ -319,7 +330,7 @@ fn back_up(node: &Cluster, mut known: Pieces) -> Result<(Pieces, usize), Failed>
 /// Expires the oldest day's worth of CDRs and events. Returns the seconds that their removal from the disk takes.
 async fn expire_a_day(node: &Cluster, size: Size) -> Result<f64, Failed> {
     for (name, stream) in [("cdrs", Stream::Cdrs), ("events", Stream::Events)] {
-        // Downtime ages no record, so `end` decides what expires.
+        // Every record has this age, so `end` decides what expires.
         let rule = Retention { name: name.into(), keep: "1s".parse()?, allow_short: true };
         commit(node, Command::Configure { changes: vec![ConfigChange::put("", rule)] }).await?;
         let end = size.calls / MONTH_DAYS as u64;
