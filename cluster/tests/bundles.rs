@@ -7,8 +7,9 @@ use crate::world::{World, tenant};
 use tandem_cluster::{AudioQuery, Cluster};
 use tandem_state::bundles::{BundleChange, BundleKey, BundleRow, folder_of};
 use tandem_state::config::{ConfigChange, Recording};
+use tandem_state::privacy::PrivacyAction;
 use tandem_state::speech::{AudioKey, AudioKind};
-use tandem_state::{ClusterTime, Command, TenantId};
+use tandem_state::{ClusterTime, Command, Party, TenantId};
 
 fn audio(nth: u8) -> Vec<u8> {
     vec![nth; 200_000]
@@ -22,7 +23,8 @@ async fn world() -> (World, TenantId) {
     let (node, acme) = (world.node(0), world.node(0).view().tenant_by_name("acme").unwrap().0);
     for nth in 0..9 {
         let (sound, start) = (node.store_file(audio(nth)).await.unwrap(), ClusterTime(nth.into()));
-        let recording = Recording { id: nth.to_string(), sound, start, ..Recording::default() };
+        let parties = vec![Party { number: format!("+44207946010{nth}"), ..Party::default() }];
+        let recording = Recording { id: nth.to_string(), sound, start, parties, ..Recording::default() };
         world
             .propose(0, Command::Configure { changes: vec![ConfigChange::put("acme", recording)] })
             .await
@@ -108,6 +110,29 @@ async fn each_node_keeps_its_folders_whole_across_damage_a_restart_and_a_deletio
     world.until("the removal", |world| (0..3).all(|at| !folder(&world.data(at), (acme, 1)).exists())).await;
     assert_eq!(audio_files(&world.data(2), (acme, 2)).len(), 4);
     assert_eq!(listed(world.node(2), AudioQuery::all_of(acme, AudioKind::Recording)).await, "234678");
+    world.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn an_erasure_deletes_an_index_that_was_replaced_before_a_restart() {
+    const NUMBER: &str = "+442079460105";
+    let (mut world, acme) = world().await;
+    world.node(0).purge_log(world.node(0).applied()).await.unwrap();
+    world.kill(0).await;
+    world.start(0).await;
+    let files = world.data(0).join("files");
+    let naming = || {
+        let all = fs::read_dir(&files).unwrap().filter_map(|entry| fs::read(entry.unwrap().path()).ok());
+        all.filter(|bytes| String::from_utf8_lossy(bytes).contains(NUMBER)).count()
+    };
+    assert_eq!(naming(), 2);
+    world.propose(0, PrivacyAction::Erase(acme, NUMBER.into()).into()).await.outcome.unwrap();
+    let node = world.node(0).clone();
+    tokio::task::spawn_blocking(move || node.delete_unreferenced_files(Default::default()))
+        .await
+        .unwrap()
+        .unwrap();
+    assert_eq!(naming(), 1, "the bundle's own index waits for the job");
     world.stop().await;
 }
 

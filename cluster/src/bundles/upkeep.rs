@@ -41,6 +41,8 @@ struct Work {
     open: BTreeMap<BundleKey, Open>,
     /// The indexes that were replaced, and that may still be on the disk, oldest first.
     replaced: VecDeque<(Instant, TenantId, FileHash)>,
+    /// The files that had no reference at the start. Some are indexes that were replaced before it.
+    strays: BTreeSet<FileHash>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -126,6 +128,8 @@ impl Node {
         }
         if is_first {
             self.count_unfetched(&work, &view);
+            work.strays = self.files.all().into_iter().collect();
+            view.files().for_each(|hash| _ = work.strays.remove(&hash));
         }
         let (mut result, keys) = (Ok(()), Vec::from_iter(work.open.keys().copied()));
         for key in keys.into_iter().take_while(|_| !self.stopping()) {
@@ -144,15 +148,34 @@ impl Node {
         result
     }
 
-    /// The earlier indexes of the tenants with an open erasure. They can name its person.
-    pub(crate) fn replaced_indexes(&self, view: &State) -> Vec<FileHash> {
-        let tenants: BTreeSet<TenantId> = view.privacy.open_erasures().map(|(_, one)| one.tenant).collect();
-        let work = self.bundles.work();
-        work.replaced
-            .iter()
-            .filter(|(_, tenant, _)| tenants.contains(tenant))
-            .map(|(_, _, index)| *index)
-            .collect()
+    /// The earlier indexes that can name the person of an open erasure. Blocks.
+    pub(crate) fn replaced_indexes(&self, view: &State) -> io::Result<Vec<FileHash>> {
+        let erasures = Vec::from_iter(view.privacy.open_erasures().map(|(_, one)| one));
+        let mut work = self.bundles.work();
+        let own =
+            work.replaced.iter().filter(|(_, tenant, _)| erasures.iter().any(|one| one.tenant == *tenant));
+        let mut found = Vec::from_iter(own.map(|(_, _, index)| *index));
+        work.strays.retain(|hash| self.files.has(*hash));
+        let strays = if erasures.is_empty() { BTreeSet::new() } else { work.strays.clone() };
+        drop(work);
+        let is_named =
+            |row: &BundleRow| erasures.iter().filter_map(|one| one.person.as_ref()).any(|one| row.names(one));
+        for hash in strays {
+            let index = if self.may_be_index(hash)? { self.files.read(hash)? } else { None };
+            let rows = index.and_then(|index| rows_in(&index).ok()).unwrap_or_default();
+            found.extend(rows.iter().any(is_named).then_some(hash));
+        }
+        Ok(found)
+    }
+
+    /// An index begins with the length of its first row. Audio would give one that is longer than its file.
+    fn may_be_index(&self, hash: FileHash) -> io::Result<bool> {
+        let first_row =
+            |start: &[u8]| start.first_chunk().map(|length| u64::from(u32::from_le_bytes(*length)));
+        Ok(self
+            .files
+            .part(hash, 0)?
+            .is_some_and(|(length, start)| first_row(&start).is_some_and(|row| row < length)))
     }
 
     /// Whether the folders of the tenants with an open erasure have only the files of their indexes.

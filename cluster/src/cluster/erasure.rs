@@ -16,7 +16,7 @@ impl Cluster {
     /// Deletes this node's copies of these files at once, except those that the state still refers to. Blocks.
     pub fn delete_unreferenced_files(&self, mut hashes: BTreeSet<FileHash>) -> io::Result<()> {
         self.node().arrange_bundles()?;
-        hashes.extend(self.node().replaced_indexes(&self.view()));
+        hashes.extend(self.node().replaced_indexes(&self.view())?);
         let (view, files) = (self.view(), &self.node().files);
         // The folders must be at least as new as `view`.
         self.node().arrange_bundles()?;
