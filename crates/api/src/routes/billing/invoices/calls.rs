@@ -100,19 +100,19 @@ struct Rows {
 impl Rows {
     /// The next CSV lines, or `None` at the end.
     async fn next_page(mut self) -> Result<(Option<String>, Rows), Problem> {
-        let read = move || -> Result<(Option<String>, Rows), ArchiveError> {
+        let read = move || -> Result<(Option<String>, Rows), Problem> {
             if let Some(covered) = &mut self.covered {
                 let archive = &self.calls.archive;
-                let page = covered.next_page(&self.view, archive).map_err(ArchiveError::Storage)?;
+                let page = covered.next_page(&self.view, archive).map_err(Problem::unavailable)?;
                 let text =
                     page.map(|charges| itemised::lines_of(&self.view, archive, &charges, &self.currency));
-                return Ok((text.transpose().map_err(ArchiveError::Storage)?, self));
+                return Ok((text.transpose().map_err(Problem::unavailable)?, self));
             }
             let page = self.calls.next_page()?;
             let line = |cdr: &Cdr| itemised::line(&self.view, cdr, self.payer, &self.currency);
             let text = page.map(|cdrs| cdrs.iter().filter_map(line).collect());
             Ok((text, self))
         };
-        Ok(blocking(read).await??)
+        blocking(read).await?
     }
 }
