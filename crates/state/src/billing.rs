@@ -94,7 +94,7 @@ subject_tables! {
             47 former_tenants: OrdMap<TenantId, FormerTenant> => Owner::Provider,
             /// The part of each invoice that write-offs and adjustments have settled, by its number.
             48 written_off: OrdMap<String, Money> => Owner::Provider,
-            /// What is left in the state of the invoices that are in bundles. They outlive their tenant.
+            /// The sums and stubs of the invoices that are in bundles. They outlive their tenant.
             79 sealed: OrdMap<TenantId, std::sync::Arc<SealedInvoices>> => Owner::Provider,
         }
         derived {
