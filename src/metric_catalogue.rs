@@ -631,7 +631,10 @@ const STORAGE: &[Metric] = &[
         "tandem_files",
         "Replicated files on this node, such as prompts, voicemail, call recordings and rate decks.",
     ),
-    gauge("tandem_bundles", "Bundles of older recordings, voicemail, faxes and invoices. Each has up to 500, and one row in the state."),
+    gauge(
+        "tandem_bundles",
+        "Bundles of older recordings, voicemail, faxes and invoices. Each has up to 500, and one row in the state.",
+    ),
     gauge("tandem_damaged_files", "Files and archive segments that this node has found damaged, and not repaired yet."),
     counter(
         "tandem_damage_found_total",

@@ -72,7 +72,7 @@ async fn repair_segment(node: &Arc<Node>, segment: SegmentId) {
 fn damaged_paths(node: &Node) -> Vec<String> {
     let archive = &node.archive.shared;
     let segments = archive.damage.all().into_iter();
-    let segments = segments.filter_map(|(stream, first)| Some(archive.reader(stream).ok()?.path(first)));
+    let segments = segments.filter_map(|(stream, first)| Some(archive.reader(stream).ok()?.place_of(first)));
     let view = node.shared.view.load();
     let files = node.damaged_files().into_iter().enumerate().map(|(index, hash)| {
         // Each name costs a pass over the tables.
@@ -83,7 +83,7 @@ fn damaged_paths(node: &Node) -> Vec<String> {
             name.map(|name| format!(" ({name})")).unwrap_or_default()
         )
     });
-    segments.map(|path| path.display().to_string()).chain(files).collect()
+    segments.chain(files).collect()
 }
 
 fn summary(paths: &[String]) -> Option<String> {

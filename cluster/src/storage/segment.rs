@@ -75,7 +75,7 @@ pub enum SegmentError {
         what: String,
     },
     /// The file has moved to an object store, which does not supply it now.
-    #[error("the object store {store} has older records, and is not available: {why}")]
+    #[error("the object store {store} is not available: {why}")]
     Unavailable {
         /// The store's name.
         store: String,

@@ -96,7 +96,6 @@ pub fn full_node_jobs(egress: &Egress) -> Vec<Service> {
         Service::of(cluster, Outbox::new(egress, mail::Mails::default())),
         Service::of(cluster, Outbox::new(egress, transcripts::Transcripts::default())),
         Service::of(cluster, object_stores::Mover::new(egress)),
-        Service::of(cluster, object_stores::History::new(egress)),
         Service::of(cluster, bundles::Bundling::new(egress)),
         Service::of(cluster, object_stores::Backups::new(egress)),
         Service::of(cluster, object_stores::BackupChecks::new(egress)),
@@ -127,6 +126,7 @@ pub fn cdr_exports(egress: &Egress, data: PathBuf) -> Vec<Service> {
     let cluster = egress.cluster();
     vec![
         Service::of(cluster, archive_periods::Periods(cluster.clone())),
+        Service::of(cluster, object_stores::History::new(egress)),
         Service::of(cluster, cdr_catalog::Catalog(cluster.clone())),
         Service::of(cluster, privacy::Privacy::new(cluster.clone(), data.clone())),
         Service::of(cluster, cdr_feeds::Feeds::new(egress)),

@@ -77,7 +77,7 @@ impl Archive {
             self.replace_index()?;
         }
         if !erasures.is_empty() {
-            self.delete_replaced_objects(state)?;
+            self.delete_replaced_objects()?;
         }
         Ok(digests)
     }

@@ -119,31 +119,31 @@ impl Archive {
         let _no_repair = self.exclude_backups()?;
         if reader.whole_file(records.start)? == bytes {
             reader.replace_with_stub(records.start, &stub)?;
+            tracing::info!(
+                stream = directory(*stream),
+                ?records,
+                store,
+                "moved a segment to an object store"
+            );
         }
         Ok(())
     }
 
     /// Deletes the leftovers in this node's folders, and reports each moved segment without an object as damaged.
     /// Returns the bytes that each store has. Blocks.
-    pub fn check_objects(&self, state: &State) -> Result<BTreeMap<String, u64>, ArchiveError> {
+    pub fn check_objects(&self) -> Result<BTreeMap<String, u64>, ArchiveError> {
         let _only_cleanup = self.lock_cleanup();
-        self.delete_replaced_objects(state)
+        self.delete_replaced_objects()
     }
 
-    /// Like [`Archive::check_objects`]. The caller holds the cleanup's lock.
-    pub(super) fn delete_replaced_objects(
-        &self,
-        state: &State,
-    ) -> Result<BTreeMap<String, u64>, ArchiveError> {
-        let own = state
-            .object_stores
-            .history_folders()
-            .keys()
-            .filter(|(_, node)| Some(node) == self.shared.node.get());
-        own.map(|(store, _)| Ok((store.clone(), self.check_folder(state, store)?))).collect()
+    /// Like [`Archive::check_objects`]. The caller holds the cleanup's lock. Its own state may be from before the first
+    /// move, so this goes by the newest one.
+    pub(super) fn delete_replaced_objects(&self) -> Result<BTreeMap<String, u64>, ArchiveError> {
+        let own = self.shared.node.get().into_iter().flat_map(|node| self.shared.stores.used_by(*node));
+        own.map(|store| self.check_folder(&store).map(|bytes| (store, bytes))).collect()
     }
 
-    fn check_folder(&self, state: &State, store: &str) -> Result<u64, ArchiveError> {
+    fn check_folder(&self, store: &str) -> Result<u64, ArchiveError> {
         let (folder, stores, mut bytes) = (self.folder()?, &self.shared.stores, 0);
         let listed = stores.exchange(store, |objects, store| objects.list(store, &folder))?;
         let mut leftovers =
@@ -157,7 +157,7 @@ impl Archive {
             }
             bytes += stub.bytes;
         }
-        if !leftovers.is_empty() && state.object_store(store).is_some_and(|one| one.read_only) {
+        if !leftovers.is_empty() && stores.exchange(store, |_, store| Ok(store.read_only))? {
             let why = format!("the object store {store} is read-only, and has records that must be deleted");
             return Err(ArchiveError::Unavailable(why));
         }

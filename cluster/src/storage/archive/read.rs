@@ -125,7 +125,7 @@ impl ArchiveShared {
             let reader = self.reader(stream)?;
             let first = reader.file_of(seq)?.start;
             self.damage.report((stream, first), &why);
-            Ok(ArchiveError::Damaged { stream, first, path: reader.path(first).display().to_string() })
+            Ok(ArchiveError::Damaged { stream, first, path: reader.place_of(first) })
         };
         report().unwrap_or_else(|error| error)
     }

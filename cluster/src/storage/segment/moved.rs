@@ -10,7 +10,8 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use arc_swap::ArcSwap;
 use tandem_encoding::{Record, encode};
 use tandem_state::config::{ObjectStore, Rows};
-use tandem_state::{State, TenantId};
+use tandem_state::tables::OrdMap;
+use tandem_state::{NodeId, State, TenantId};
 
 use super::{Reader, SegmentError, frame, scan};
 use crate::version::read_stored;
@@ -38,6 +39,7 @@ pub trait Objects: Send + Sync {
 #[derive(Default)]
 pub(crate) struct Stores {
     known: ArcSwap<Rows<ObjectStore>>,
+    folders: ArcSwap<OrdMap<(String, NodeId), ()>>,
     objects: OnceLock<Arc<dyn Objects>>,
 }
 
@@ -52,6 +54,19 @@ impl Stores {
         if !self.known.load().ptr_eq(&state.config().object_stores) {
             self.known.store(Arc::new(state.config().object_stores.clone()));
         }
+        if !self.folders.load().ptr_eq(state.object_stores.history_folders()) {
+            self.folders.store(Arc::new(state.object_stores.history_folders().clone()));
+        }
+    }
+
+    /// The names of the stores in which a node has a folder.
+    pub(crate) fn used_by(&self, node: NodeId) -> Vec<String> {
+        self.folders
+            .load()
+            .keys()
+            .filter(|(_, owner)| *owner == node)
+            .map(|(store, _)| store.clone())
+            .collect()
     }
 
     /// Only the first call has an effect.
@@ -153,6 +168,14 @@ impl Reader {
         match Stub::in_file(&path, &bytes)? {
             Some(stub) => self.stores.read(&stub, 0..stub.bytes),
             None => Ok(bytes),
+        }
+    }
+
+    /// Where the bytes of a file are, for an operator.
+    pub(crate) fn place_of(&self, first: u64) -> String {
+        match self.stub(first) {
+            Ok(Some(Stub { store, key, .. })) => format!("the object {key} in the object store {store}"),
+            Ok(None) | Err(_) => self.path(first).display().to_string(),
         }
     }
 

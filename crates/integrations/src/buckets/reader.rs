@@ -35,7 +35,7 @@ impl RemoteFiles for MovedFileReader {
 impl MovedFileReader {
     /// Makes the cluster read moved files and segments from their buckets.
     pub fn install(egress: &Egress) {
-        let objects = super::HistoryObjects::new(egress.http().clone(), tokio::runtime::Handle::current());
+        let objects = super::HistoryObjects::of(egress);
         egress.cluster().archive().connect(egress.cluster().node_id(), Arc::new(objects));
         egress.cluster().read_moved_files_with(Arc::new(MovedFileReader {
             egress: egress.clone(),

@@ -18,7 +18,7 @@ const HOUR_MS: u64 = 3_600_000;
 
 pub(crate) struct History {
     egress: Egress,
-    /// What the last complete pass has seen. A pass opens every segment, so it runs only after a change.
+    /// The inputs of the last complete pass. A pass opens every segment, so it runs only after a change.
     last: Mutex<Option<Seen>>,
 }
 
@@ -110,7 +110,7 @@ impl History {
             }
             self.on_archive(move |archive, _| archive.move_file(&one)).await??;
         }
-        let sizes = self.on_archive(|archive, view| archive.check_objects(view)).await??;
+        let sizes = self.on_archive(|archive, _| archive.check_objects()).await??;
         metrics::gauge!("tandem_archive_moved_bytes").set(sizes.values().sum::<u64>() as f64);
         for (store, _) in sizes.iter().filter(|(_, bytes)| **bytes == 0) {
             commit(self.cluster(), store, ObjectStoreAction::CloseHistory(node)).await?;

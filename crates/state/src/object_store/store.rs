@@ -147,7 +147,10 @@ impl Default for ObjectStore {
 impl ObjectStore {
     pub(crate) fn removal_blocker(&self, state: &State) -> Option<String> {
         if self.has_history(state) {
-            return Some("still holds history: bring it back with `files: return` first".to_owned());
+            return Some(
+                "still holds history: bring it back with `files: return`, or else restore a backup"
+                    .to_owned(),
+            );
         }
         let files = self.protected_files(state)?;
         Some(format!(

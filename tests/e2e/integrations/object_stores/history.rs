@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::personal_data::{erase, latest_erasure};
 use super::seaweedfs::SeaweedFs;
-use super::{PASSPHRASE, STORE, call, send};
+use super::{PASSPHRASE, STORE, await_store, call, send};
 use crate::support::demo::Demo;
 use crate::support::disk_search::files_with;
 use crate::support::{SOON, eventually};
@@ -44,7 +44,8 @@ fn a_closed_month_moves_stays_readable_is_erased_there_and_returns() {
     let demo = Demo::start();
     let s3 = SeaweedFs::start(demo.host());
     let did = |number: &str| json!([{"number": number, "to": {"extension": "101"}, "sms": {}}]);
-    demo.apply(&json!({"tenants": [{"name": "acme", "numbers": did(OFFICE)}, {"name": "globex", "numbers": did(SENDER)}]}));
+    demo.apply(&json!({"tenants": [{"name": "acme", "numbers": did(OFFICE)},
+        {"name": "globex", "numbers": did(SENDER)}]}));
     demo.await_applied();
     send_sms(&demo, TEXT);
     // An erasure closes the segments, which would otherwise have to be full.
@@ -62,6 +63,7 @@ fn a_closed_month_moves_stays_readable_is_erased_there_and_returns() {
 
     assert!(s3.signal("-STOP"));
     assert_eq!(send(&demo, 2, "GET", SMS, &Value::Null).0, 503);
+    await_store(&demo, 1, "the error", |store| store["last_error"].is_string());
     assert!(s3.signal("-CONT"));
     assert_eq!(texts(&demo, 2), before);
 

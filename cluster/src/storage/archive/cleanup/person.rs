@@ -26,10 +26,12 @@ impl Archive {
         self.shared.wait_indexed();
         let (began, mut count, mut is_complete) = (Instant::now(), 0, true);
         for file in self.shared.reader(stream)?.files()?.into_iter().rev() {
-            is_complete = self.visit_own(person, stream, file, &mut |records| {
+            let visited = self.visit_own(person, stream, file, &mut |records| {
                 count += records.len() as u64;
                 began.elapsed() < budget
-            })?;
+            });
+            // An object store that is down must not keep an erasure from being ordered.
+            is_complete = !matches!(visited, Err(ArchiveError::Unavailable(_))) && visited?;
             if !is_complete {
                 break;
             }

@@ -1,9 +1,11 @@
 use std::io::{self, ErrorKind};
 use std::sync::Mutex;
 use std::sync::atomic::AtomicBool;
+use std::time::Duration;
 
 use tandem_reports::periods::DAY_MS;
 use tandem_state::TenantId;
+use tandem_state::privacy::Person;
 
 use super::*;
 use crate::storage::archive::CdrQuery;
@@ -83,7 +85,7 @@ fn node() -> (Replica, Arc<Bucket>) {
 fn arrange(node: &Replica) -> usize {
     let moves = node.archive().due_moves(&node.state).unwrap();
     moves.iter().for_each(|one| node.archive().move_file(one).unwrap());
-    node.archive().check_objects(&node.state).unwrap();
+    node.archive().check_objects().unwrap();
     moves.len()
 }
 
@@ -130,6 +132,8 @@ fn an_outage_is_no_damage_and_leaves_recent_calls_readable() {
     bucket.is_down.store(true, Ordering::Relaxed);
     assert!(matches!(all_cdrs(&node), Err(ArchiveError::Unavailable(why)) if why.contains("s3")));
     assert_eq!(node.archive().cdrs(&CdrQuery { limit: 10, ..CdrQuery::default() }).unwrap().items.len(), 10);
+    let dana = Person { tenant: TenantId(1), numbers: vec![DANA.into()], ..Person::default() };
+    assert_eq!(node.archive().count_records_of(&dana, Stream::Cdrs, Duration::MAX).unwrap(), (0, false));
     bucket.is_down.store(false, Ordering::Relaxed);
     assert_eq!(all_cdrs(&node).unwrap(), 300);
 }
@@ -140,7 +144,7 @@ fn an_upload_without_a_response_loses_nothing_and_its_object_is_deleted() {
     bucket.loses_responses.store(true, Ordering::Relaxed);
     assert!(node.archive().move_file(&node.archive().due_moves(&node.state).unwrap()[0]).is_err());
     assert_eq!(bucket.names().len(), 1);
-    assert_eq!(node.archive().check_objects(&node.state).unwrap(), [("s3".to_owned(), 0)].into());
+    assert_eq!(node.archive().check_objects().unwrap(), [("s3".to_owned(), 0)].into());
     assert_eq!((bucket.names(), all_cdrs(&node).unwrap()), (vec![], 300));
 }
 
@@ -162,6 +166,18 @@ fn an_erasure_ends_only_when_no_object_has_the_person_and_rewrites_no_other() {
 }
 
 #[test]
+fn an_erasure_that_began_before_the_first_move_deletes_the_objects_too() {
+    let (mut node, bucket) = node();
+    node.start_erasure();
+    let mut earlier = node.state.clone();
+    earlier.object_stores.edit().history_folders.clear();
+    arrange(&node);
+    assert!(bucket.has(DANA));
+    node.archive().remove_erased(&earlier).unwrap();
+    assert!(!bucket.has(DANA));
+}
+
+#[test]
 fn the_objects_of_expired_records_are_deleted() {
     let (mut node, bucket) = node();
     arrange(&node);
@@ -177,8 +193,10 @@ fn a_lost_object_is_found_and_repaired_from_a_peer() {
     let ((node, bucket), peer) = (node(), node_at(6));
     arrange(&node);
     bucket.objects.lock().unwrap().retain(|key, _| !key.contains("/cdrs-0-"));
-    node.archive().check_objects(&node.state).unwrap();
+    node.archive().check_objects().unwrap();
     assert!(node.archive().shared.damage.contains((Stream::Cdrs, 0)));
+    let place = node.archive().shared.reader(Stream::Cdrs).unwrap().place_of(0);
+    assert!(place.contains("/cdrs-0-") && place.ends_with("object store s3"), "{place}");
     let fetch = |seq| vec![peer.archive().shared.stored_from(Stream::Cdrs, seq, 10_000).unwrap()];
     node.archive().repair((Stream::Cdrs, 0), &fetch).unwrap();
     close_all(&node);
