@@ -36,7 +36,7 @@ mod version;
 
 pub use alerts::{AlertBoard, SentAlerts};
 pub use bundles::BundleEdit;
-pub use bundles::invoices::{FoundInvoice, InvoiceReader};
+pub use bundles::invoices::{FoundInvoice, FoundPayment, InvoiceReader, PaymentQuery};
 pub use bundles::reader::{AudioQuery, AudioReader, FoundAudio};
 pub use cluster::{
     Cluster, Committed, HashError, InviteError, MemberError, ProposeError, ReadError, RotateError, StartError,

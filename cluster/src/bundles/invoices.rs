@@ -1,12 +1,14 @@
-//! Reads sealed invoices from their bundles, and returns one to the state.
+//! Reads sealed invoices and payments from their bundles, and returns one to the state.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Range;
+use std::sync::Arc;
 
 use tandem_state::bundles::{
     BundleChange, BundleKey, BundleKind, BundleRow, BundledItem, FileRef, view_with,
 };
+use tandem_state::commerce::Payment;
 use tandem_state::config::Invoice;
 use tandem_state::{ClusterTime, Command, FileHash, State, TenantId};
 
@@ -29,6 +31,24 @@ impl FoundInvoice {
     }
 }
 
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct FoundPayment {
+    pub tenant: TenantId,
+    pub payment: Arc<Payment>,
+    /// `None` if it is in the state.
+    pub bundle: Option<BundleKey>,
+}
+
+/// Selects the newest of some payments.
+pub struct PaymentQuery<'a> {
+    /// `None` selects all tenants.
+    pub tenant: Option<TenantId>,
+    pub is_wanted: &'a dyn Fn(TenantId, &Payment) -> bool,
+    /// Sealed payments from before this time may be left out.
+    pub since: ClusterTime,
+    pub count: usize,
+}
+
 /// Its methods block the calling thread.
 #[derive(Clone)]
 pub struct InvoiceReader(AudioReader);
@@ -39,15 +59,15 @@ impl Cluster {
         InvoiceReader(self.audio())
     }
 
-    /// Stores the files of a sealed invoice, and returns the command that puts it into the state.
+    /// Stores the files of a sealed invoice or payment, and returns the command that puts it into the state.
     pub async fn unsealing(
         &self,
         view: &State,
         bundle: BundleKey,
-        number: &str,
+        row_id: &str,
     ) -> Result<Command, StoreFileError> {
         let mut edit = self.edit_bundle(view, bundle).await?;
-        let rows = edit.remove(|row| row.id() == number);
+        let rows = edit.remove(|row| row.id() == row_id);
         for row in &rows {
             edit.bring_back(row).await?;
         }
@@ -114,6 +134,41 @@ impl InvoiceReader {
             }
         }
         Ok(())
+    }
+
+    /// Payments, sealed or not, newest first. It reads a bundle only if that can have one of them.
+    pub fn payments(&self, view: &State, query: &PaymentQuery<'_>) -> io::Result<Vec<FoundPayment>> {
+        let (first, last) = query.tenant.map_or((TenantId(0), TenantId(u32::MAX)), |one| (one, one));
+        let (keys, mut found) = ((first, 0)..=(last, u64::MAX), BTreeMap::new());
+        let add = |found: &mut BTreeMap<_, _>, tenant, payment: &Arc<Payment>, bundle| {
+            if (query.is_wanted)(tenant, payment) {
+                let new = || FoundPayment { tenant, payment: Arc::clone(payment), bundle };
+                found.entry((payment.id, tenant)).or_insert_with(new);
+            }
+            if found.len() > query.count {
+                found.pop_first();
+            }
+        };
+        for ((tenant, _), payment) in view.commerce.payments().range(keys.clone()) {
+            add(&mut found, *tenant, payment, None);
+        }
+        let bundles = view.bundles.all().range(keys).filter(|(_, one)| one.kind == BundleKind::Invoices);
+        let mut bundles =
+            Vec::from_iter(bundles.filter_map(|(key, one)| Some((one.contents.as_ref()?.newest, *key, one))));
+        bundles.sort_unstable_by_key(|(newest, key, _)| (*newest, *key));
+        for (newest, key, bundle) in bundles.into_iter().rev() {
+            let is_full =
+                found.len() == query.count && found.keys().next().is_some_and(|(id, _)| *id > newest.0);
+            if is_full || newest < query.since {
+                break;
+            }
+            for one in self.0.of_bundle(view, key, bundle)? {
+                if let BundledItem::Payment(_, payment) = &one.row.item {
+                    add(&mut found, key.0, payment, Some(key));
+                }
+            }
+        }
+        Ok(found.into_values().rev().collect())
     }
 
     /// A copy of the view in which these invoices are not sealed. It must only be read.

@@ -32,7 +32,7 @@ impl FoundAudio {
     }
 
     pub fn audio_file(&self) -> FileRef {
-        self.file(self.row.main_file())
+        self.file(self.row.main_file().unwrap_or_default())
     }
 }
 

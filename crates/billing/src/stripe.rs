@@ -10,7 +10,7 @@ mod tests;
 use serde_json::Value;
 
 pub use amount::to_units;
-pub use event::read_event;
+pub use event::{read_event, sealed_payment_of};
 pub use object::{
     Reading, WrongAmount, decline, ended, failure, read_card, read_dispute, read_intent, read_refund,
     read_session,

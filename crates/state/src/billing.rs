@@ -73,6 +73,7 @@ pub use ledger_action::LedgerAction;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
 pub use peppol::check_peppol_id;
 pub use period::{BillingPeriod, Books, Coverage, Legacy};
+pub(crate) use receivable::REOPENED_MS;
 pub use receivable::{PaymentStatus, Receivable};
 pub use sealed::SealedInvoices;
 pub use source::LedgerSource;

@@ -66,7 +66,7 @@ pub const PORT_NUMBERS_MAX: usize = 1_000;
 pub const PENDING_MAX: u32 = 20;
 /// The card payments that a tenant can start in 24 hours.
 pub const PAYMENTS_PER_DAY_MAX: u32 = 100;
-/// The orders, the port orders and the payments that are kept for each tenant. The ledger keeps their amounts.
+/// The orders, the port orders and the payments that the state keeps for each tenant. The ledger keeps their amounts.
 pub const RECORDS_KEPT: usize = 2_000;
 /// Bytes of a URL.
 pub const URL_MAX: usize = 2_048;

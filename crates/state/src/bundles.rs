@@ -1,5 +1,5 @@
-//! Bundles: the rows of older recordings, voicemail, faxes and invoices, in files instead of the state (decisions 0164
-//! and 0168).
+//! Bundles: the rows of older recordings, voicemail, faxes, invoices and payments, in files instead of the state
+//! (decisions 0164 and 0168).
 //!
 //! A bundle has up to [`BUNDLE_MAX`] rows of one tenant. Its *index* is a file with those rows, and their audio is in a
 //! folder of the bundle, on each full node or in an object store. The state has only the index's hash and its sums. A
@@ -28,7 +28,7 @@ pub use command::{BundleAction, BundleChange, BundleCommand};
 pub(crate) use command::{apply, discard_bundles_of};
 pub use erasures::BundleErasures;
 pub(crate) use mailboxes::{follow_mailbox, restore_mailbox};
-pub use row::{BundleKind, BundleRow, BundledItem, view_with};
+pub use row::{BundleKind, BundleRow, BundledItem, payment_row_id, view_with};
 
 /// The most rows in a bundle.
 pub const BUNDLE_MAX: usize = 500;
@@ -130,7 +130,7 @@ impl BundleContents {
         Some(BundleContents {
             index,
             count: u32::try_from(rows.len()).ok()?,
-            storage: rows.iter().map(|row| crate::shares::stored_bytes(row.resource())).sum(),
+            storage: rows.iter().filter_map(BundleRow::resource).map(crate::shares::stored_bytes).sum(),
             bytes: rows.iter().map(|row| row.bytes).sum(),
             first_id: rows.iter().map(BundleRow::id).min()?.to_owned(),
             last_id: rows.iter().map(BundleRow::id).max()?.to_owned(),

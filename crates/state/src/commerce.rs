@@ -181,9 +181,12 @@ impl Commerce {
         // Another system may collect from the cards of a staged tenant.
         let cards = cards.iter().filter(|_| !common.is_staged(tenant));
         cards.for_each(|card| drop(self.remove_card(common, outbox, step, tenant, card)));
-        for payment in rows_of(&self.payments.clone(), tenant) {
+        for payment in rows_of(&self.payments, tenant) {
             outbox.remove_work(Work::Payment(tenant, payment.id));
-            self.forget_references(payment);
+        }
+        let own = self.payment_references.iter().filter(|(_, (owner, _))| *owner == tenant);
+        for reference in Vec::from_iter(own.map(|(reference, _)| reference.clone())) {
+            self.payment_references.remove(&reference);
         }
     }
 

@@ -15,6 +15,14 @@ pub fn read_event(state: &State, gateway: &str, event: &Value) -> Option<(Tenant
     Some((tenant, payment.id, report_of(payment, text(event, "/type"), object)?))
 }
 
+/// The sealed payment that an event is about. It must return to the state before the event can be read.
+pub fn sealed_payment_of(state: &State, event: &Value) -> Option<(TenantId, u64)> {
+    let object = event.pointer("/data/object")?;
+    ["/id", "/payment_intent"]
+        .iter()
+        .find_map(|field| state.commerce.sealed_by_reference(text(object, field)))
+}
+
 fn find_payment<'a>(state: &'a State, object: &Value) -> Option<(TenantId, &'a Payment)> {
     let by_reference = |field: &str| state.commerce.payment_by_reference(text(object, field));
     by_reference("/id").or_else(|| by_reference("/payment_intent")).or_else(|| {

@@ -135,7 +135,7 @@ impl<'a> Folder<'a> {
         let mut files = Vec::new();
         for hash in row.files() {
             let bytes = match self.view.object_of(hash.into()) {
-                Some((_, object)) if hash == row.main_file() => match bucket.file(object).await {
+                Some((_, object)) if Some(hash) == row.main_file() => match bucket.file(object).await {
                     Err(error) if error.is_about_one_object => self.cluster.file(hash).await.ok().flatten(),
                     read => Some(read?),
                 },

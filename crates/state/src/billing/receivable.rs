@@ -43,7 +43,7 @@ pub enum PaymentStatus {
 }
 
 /// A reversed payment reopens invoices up to this age.
-pub(super) const REOPENED_MS: u64 = 400 * DAY_MS;
+pub(crate) const REOPENED_MS: u64 = 400 * DAY_MS;
 
 impl State {
     /// Uses a credit that is also a line of the next invoice: a refund of a call or a fee, or a re-rating.

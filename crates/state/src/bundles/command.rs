@@ -5,6 +5,7 @@ use std::sync::Arc;
 use sha2::{Digest, Sha256};
 use tandem_encoding::{Record, encode};
 
+use super::row::PAYMENT_PREFIX;
 use super::{Bundle, BundleContents, BundleErasures, BundleKey, BundleKind, BundleRow, BundledItem};
 use crate::apply::{ApplyStep, Publication};
 use crate::command::{Command, IntegrationAction};
@@ -141,7 +142,7 @@ fn follow(
     match change {
         BundleChange::Add(kind, ids, _) => {
             let take_row = |id: &String| match kind {
-                BundleKind::Invoices => take_invoice(state, tenant, id)
+                BundleKind::Invoices => take_sealed(state, tenant, id)
                     .filter(|_| bundle.store.is_none())
                     .ok_or(Refusal::ResourceChanged),
                 _ => take(state, &AudioKey::new(tenant, kind.audio_kind(), id), bundle.store.is_none()),
@@ -193,15 +194,21 @@ fn follow(
     Ok(Reply::Done)
 }
 
-fn take_invoice(state: &mut State, tenant: TenantId, number: &str) -> Option<BundleRow> {
-    let invoice = state.billing.seal(&mut state.common, tenant, number)?;
+fn take_sealed(state: &mut State, tenant: TenantId, id: &str) -> Option<BundleRow> {
+    if let Some(payment) = id.strip_prefix(PAYMENT_PREFIX) {
+        return state
+            .commerce
+            .seal_payment(&state.common, &state.outbox, tenant, payment.parse().ok()?)
+            .map(BundleRow::from);
+    }
+    let invoice = state.billing.seal(&mut state.common, tenant, id)?;
     Some(BundledItem::Invoice(Box::new(invoice)).into())
 }
 
 /// The nodes delete their copies of a file that has moved, so such a file cannot enter a bundle on the nodes.
 fn take(state: &mut State, key: &AudioKey, is_on_nodes: bool) -> Result<BundleRow, Refusal> {
     let row = BundleRow::of(state, key).ok_or(Refusal::ResourceChanged)?;
-    let has_moved = state.object_stores.moved_files().contains_key(&row.main_file());
+    let has_moved = row.main_file().is_some_and(|file| state.object_stores.moved_files().contains_key(&file));
     require(!(state.outbox.needs_audio(key) || (is_on_nodes && has_moved)))?;
     match key.kind {
         AudioKind::Recording => state.common.take_resource::<Recording>(key.tenant, &key.id),

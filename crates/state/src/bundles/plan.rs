@@ -1,6 +1,7 @@
 //! Finds the work on bundles that is due. It follows from the state alone, so a new leader continues it.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use super::{BUNDLE_MAX, Bundle, BundleErasures, BundleKey, BundleKind, BundleRow, BundledItem, legacy};
 use crate::Counterpart;
@@ -16,7 +17,7 @@ use crate::trash::DeletedResource;
 const HOUR_MS: u64 = 3_600_000;
 /// Rows are bundled once this many for one bundle have this age. Each addition rewrites an index.
 const THRESHOLDS: [(usize, u64); 3] = [(BUNDLE_MAX, 0), (30, DAY_MS), (1, 90 * DAY_MS)];
-/// Invoices are bundled once this many are due.
+/// Invoices and payments are bundled once this many of one kind are due.
 const INVOICES_MIN: usize = 3;
 /// The rows that return to the state in one command.
 pub const REOPENED_MAX: usize = 50;
@@ -253,15 +254,19 @@ pub fn additions(state: &State, tenant: TenantId) -> Vec<Addition<'_>> {
     groups.into_iter().zip(numbers).map(addition).collect()
 }
 
-/// A tenant's invoices that are due to leave the state, and a bundle with room for them. They stay on the nodes.
+/// A tenant's invoices and payments that are due to leave the state, and a bundle on the nodes with room for them.
 pub fn due_invoices(state: &State, tenant: TenantId) -> Option<(BundleKey, Vec<BundleRow>)> {
-    let due = Vec::from_iter(state.billing.sealable(state, tenant).take(BUNDLE_MAX));
-    if due.len() < INVOICES_MIN {
+    let invoices = Vec::from_iter(state.billing.sealable(state, tenant).take(BUNDLE_MAX));
+    let payments =
+        Vec::from_iter(state.commerce.sealable_payments(state, &state.outbox, tenant).take(BUNDLE_MAX));
+    if invoices.len().max(payments.len()) < INVOICES_MIN {
         return None;
     }
     let open = open_bundles(state, tenant).remove(&(BundleKind::Invoices, None));
     let (bundle, room) = open.unwrap_or_else(|| ((tenant, first_free_number(state, tenant)), BUNDLE_MAX));
-    Some((bundle, due.into_iter().take(room).map(|one| BundledItem::Invoice(Box::new(one)).into()).collect()))
+    let invoices = invoices.into_iter().map(|one| BundledItem::Invoice(Box::new(one)).into());
+    let payments = payments.into_iter().map(|one| Arc::new(one.clone()).into());
+    Some((bundle, invoices.chain(payments).take(room).collect()))
 }
 
 fn first_free_number(state: &State, tenant: TenantId) -> u64 {

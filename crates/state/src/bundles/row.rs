@@ -1,8 +1,11 @@
 //! The rows of a bundle's index.
 
+use std::sync::Arc;
+
 use tandem_encoding::Record;
 
 use super::{BundleErasures, BundleKey, FileRef};
+use crate::commerce::Payment;
 use crate::config::{DynResource, Invoice, Kind, Recording, VoicemailMessage};
 use crate::ids::{ClusterTime, FileHash, TenantId};
 use crate::privacy::Person;
@@ -20,6 +23,7 @@ pub enum BundleKind {
     Voicemail(#[n(1)] String),
     #[n(3)]
     Faxes(#[n(1)] String),
+    /// Also payments.
     #[n(4)]
     Invoices,
 }
@@ -67,6 +71,23 @@ pub enum BundledItem {
     Message(#[n(1)] VoicemailMessage),
     #[n(3)]
     Invoice(#[n(1)] Box<Invoice>),
+    /// With its [`payment_row_id`].
+    #[n(4)]
+    Payment(#[n(1)] String, #[n(2)] Arc<Payment>),
+}
+
+/// No invoice number has a space.
+pub(super) const PAYMENT_PREFIX: &str = "p ";
+
+/// The ID that a payment has in a bundle.
+pub fn payment_row_id(id: u64) -> String {
+    format!("{PAYMENT_PREFIX}{id}")
+}
+
+impl From<Arc<Payment>> for BundleRow {
+    fn from(payment: Arc<Payment>) -> BundleRow {
+        BundledItem::Payment(payment_row_id(payment.id), payment).into()
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
@@ -104,36 +125,41 @@ impl BundleRow {
         Some(BundleRow { transcript: state.speech.transcripts().get(key).cloned(), ..audio.into() })
     }
 
-    pub fn resource(&self) -> &DynResource {
+    /// `None` for a payment.
+    pub fn resource(&self) -> Option<&DynResource> {
         match &self.item {
-            BundledItem::Recording(recording) => recording,
-            BundledItem::Message(message) => message,
-            BundledItem::Invoice(invoice) => &**invoice,
+            BundledItem::Recording(recording) => Some(recording),
+            BundledItem::Message(message) => Some(message),
+            BundledItem::Invoice(invoice) => Some(&**invoice),
+            BundledItem::Payment(..) => None,
         }
     }
 
     pub fn recording(&self) -> Option<&Recording> {
-        self.resource().downcast()
+        self.resource()?.downcast()
     }
 
     pub fn message(&self) -> Option<&VoicemailMessage> {
-        self.resource().downcast()
+        self.resource()?.downcast()
     }
 
     pub fn invoice(&self) -> Option<&Invoice> {
-        self.resource().downcast()
+        self.resource()?.downcast()
     }
 
     pub fn kind(&self) -> BundleKind {
         match &self.item {
             BundledItem::Recording(_) => BundleKind::Recordings,
             BundledItem::Message(message) => BundleKind::of_message(message),
-            BundledItem::Invoice(_) => BundleKind::Invoices,
+            BundledItem::Invoice(_) | BundledItem::Payment(..) => BundleKind::Invoices,
         }
     }
 
     pub fn id(&self) -> &str {
-        self.resource().key()
+        match &self.item {
+            BundledItem::Payment(id, _) => id,
+            _ => self.resource().map_or("", DynResource::key),
+        }
     }
 
     /// Only for a recording or a message.
@@ -146,24 +172,24 @@ impl BundleRow {
             BundledItem::Recording(recording) => recording.start,
             BundledItem::Message(message) => message.time,
             BundledItem::Invoice(invoice) => invoice.made,
+            BundledItem::Payment(_, payment) => payment.latest_time(),
         }
     }
 
     /// The audio, or an invoice's document.
-    pub fn main_file(&self) -> FileHash {
+    pub fn main_file(&self) -> Option<FileHash> {
         match &self.item {
-            BundledItem::Recording(recording) => recording.sound,
-            BundledItem::Message(message) => message.sound,
-            BundledItem::Invoice(invoice) => invoice.document,
+            BundledItem::Recording(recording) => Some(recording.sound),
+            BundledItem::Message(message) => Some(message.sound),
+            BundledItem::Invoice(invoice) => Some(invoice.document),
+            BundledItem::Payment(..) => None,
         }
     }
 
     /// The main file, a transcript's file, and an invoice as PDF and UBL.
     pub fn files(&self) -> impl Iterator<Item = FileHash> + use<> {
         let [pdf, ubl] = self.invoice().map_or([None; 2], |invoice| [invoice.pdf, invoice.ubl]);
-        [Some(self.main_file()), self.transcript.as_ref().and_then(|one| one.file), pdf, ubl]
-            .into_iter()
-            .flatten()
+        [self.main_file(), self.transcript.as_ref().and_then(|one| one.file), pdf, ubl].into_iter().flatten()
     }
 
     /// Locates one of its files, if it is in this bundle.
@@ -176,23 +202,27 @@ impl BundleRow {
         match &self.item {
             BundledItem::Recording(recording) => person.is_recorded_in(recording),
             BundledItem::Message(message) => person.has_message(message),
-            BundledItem::Invoice(_) => false,
+            BundledItem::Invoice(_) | BundledItem::Payment(..) => false,
         }
     }
 
-    /// Whether readers must skip it: it is erased, or an import has brought its invoice back to the state.
+    /// Whether readers must skip it: it is erased, or an import has brought its invoice or payment back to the state.
     pub fn is_hidden(&self, state: &State, key: BundleKey) -> bool {
-        match self.invoice() {
-            Some(invoice) => state.billing.owner_of_sealed(&invoice.number) != Some(key.0),
-            None => BundleErasures::of(state).covers(key, self),
+        match &self.item {
+            BundledItem::Invoice(invoice) => state.billing.owner_of_sealed(&invoice.number) != Some(key.0),
+            BundledItem::Payment(_, payment) => state.commerce.payment(key.0, payment.id).is_some(),
+            _ => BundleErasures::of(state).covers(key, self),
         }
     }
 
     pub(super) fn put_into(&self, state: &mut State, tenant: TenantId) {
-        if let Some(invoice) = self.invoice() {
-            return state.billing.unseal(&mut state.common, invoice);
-        }
-        state.common.put_row(tenant, self.resource().boxed().into());
+        let audio: &DynResource = match &self.item {
+            BundledItem::Recording(recording) => recording,
+            BundledItem::Message(message) => message,
+            BundledItem::Invoice(invoice) => return state.billing.unseal(&mut state.common, invoice),
+            BundledItem::Payment(_, payment) => return state.commerce.unseal_payment(tenant, payment),
+        };
+        state.common.put_row(tenant, audio.boxed().into());
         state.speech.set_transcript(self.key(tenant), self.transcript.clone());
     }
 }

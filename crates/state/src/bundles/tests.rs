@@ -112,7 +112,7 @@ fn an_erasure_hides_its_rows_at_once_and_lets_none_return_to_the_state() {
     assert!(BundleErasures::of(&state).is_any_due() && tasks_of(&state, ACME) == [BundleTask::Erase(key)]);
     let reopening = replace(&state, key, &[], BundleChange::Reopen(rows.clone()));
     assert_eq!(apply(&mut state, reopening), Err(Refusal::ResourceChanged));
-    let files = vec![rows[1].main_file()];
+    let files = Vec::from_iter(rows[1].main_file());
     let erasure = replace(&state, key, &rows[..1], BundleChange::Erase(1, files.clone()));
     apply(&mut state, erasure).unwrap();
     assert!(!BundleErasures::of(&state).is_any_due() && tasks_of(&state, ACME).is_empty());

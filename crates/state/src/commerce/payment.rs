@@ -4,6 +4,7 @@
 pub(super) mod automatic;
 pub(super) mod book;
 pub(crate) mod gateway;
+mod sealed;
 pub(super) mod start;
 
 use serde::{Deserialize, Serialize};

@@ -20,13 +20,14 @@ use crate::trash::collect::KEPT_TABLES;
 
 const PROVIDER: TenantId = TenantId::PROVIDER;
 pub(super) const INVENTORY: u64 = 21;
+const PAYMENTS: u64 = 26;
 const TRANSCRIPTS: u64 = 36;
 const WRITTEN_OFF: u64 = 48;
 const ADDED_AT: u64 = 81;
 
 /// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers and
 /// emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and invoice numbers.
-const MORE_TABLES: [u64; 8] = [19, 26, TRANSCRIPTS, 59, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
+const MORE_TABLES: [u64; 8] = [19, PAYMENTS, TRANSCRIPTS, 59, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
 
 pub(super) fn tables() -> impl Iterator<Item = u64> {
     KEPT_TABLES.into_iter().chain(MORE_TABLES)
@@ -190,12 +191,15 @@ impl Selection {
     /// The rows of an archive for one of a bundle. Audio follows its tenant, as recordings do.
     pub fn rows_of(tenant: TenantId, row: BundleRow) -> impl Iterator<Item = Row> {
         let transcript = row.transcript.clone().map(|one| (TRANSCRIPTS, encode(&(row.key(tenant), one))));
-        let (table, owned) = match row.item {
-            BundledItem::Recording(recording) => (RECORDINGS, (tenant, Any::Recording(Arc::new(recording)))),
-            BundledItem::Message(message) => (RECORDINGS, (tenant, Any::VoicemailMessage(Arc::new(message)))),
-            BundledItem::Invoice(invoice) => (RESOURCES, (PROVIDER, Any::Invoice(invoice.into()))),
+        let own = match row.item {
+            BundledItem::Recording(one) => (RECORDINGS, encode(&(tenant, Any::Recording(Arc::new(one))))),
+            BundledItem::Message(one) => {
+                (RECORDINGS, encode(&(tenant, Any::VoicemailMessage(Arc::new(one)))))
+            }
+            BundledItem::Invoice(one) => (RESOURCES, encode(&(PROVIDER, Any::Invoice(one.into())))),
+            BundledItem::Payment(_, one) => (PAYMENTS, encode(&((tenant, one.id), one))),
         };
-        std::iter::once((table, encode(&owned))).chain(transcript)
+        std::iter::once(own).chain(transcript)
     }
 
     /// Encodes a record if it is of these tenants, without what an open erasure has yet to remove from the disk.

@@ -52,7 +52,7 @@ pub(crate) async fn list<V: Serialize + 'static>(
         let all = reader
             .list(&session.view, &query)
             .map_while(|one| one.map_err(|error| failure = Some(error)).ok());
-        let visible = all.filter(|one| resources::is_visible(session, one.row.resource()));
+        let visible = all.filter(|one| is_visible(session, &one.row));
         let shown =
             visible.filter_map(|one| Some((one.row.id().to_owned(), show(&session.view, tenant, &one.row)?)));
         let (items, next_cursor) = page.paginate(shown, |(id, _)| id.clone())?;
@@ -88,7 +88,7 @@ pub(crate) async fn lookup(
         }
         found => found,
     };
-    Ok(found.filter(|one| resources::is_visible(session, one.row.resource())))
+    Ok(found.filter(|one| is_visible(session, &one.row)))
 }
 
 /// Commits changes that delete the row, mark it as heard, or copy it. Returns the log position.
@@ -138,4 +138,8 @@ pub(super) async fn transcription(
     edit.bring_back(&found.row).await.map_err(|error| Problem::unavailable(error.to_string()))?;
     edit.remove(|row| row.id() == found.row.id());
     Ok(edit.finish(BundleChange::Transcribe(Box::new(found.row.clone()))).await?)
+}
+
+pub(crate) fn is_visible(session: &Session, row: &BundleRow) -> bool {
+    row.resource().is_some_and(|one| resources::is_visible(session, one))
 }

@@ -3,6 +3,7 @@
 //! A request only commits a payment. A job on the leader talks to the gateway, and the response waits a while for it.
 
 mod bank;
+mod sealed;
 mod settings;
 mod staff;
 mod webhook;
@@ -36,7 +37,6 @@ use crate::views::commerce::payment::{PaymentBody, PaymentView};
 const GATEWAY_WAIT: Duration = Duration::from_secs(10);
 
 type PaymentResult = Result<JsonResponse<PaymentView>, Problem>;
-type PaymentList = Result<List<PaymentView>, Problem>;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
@@ -54,29 +54,9 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns card payments and bank transfers, newest first.
 #[utoipa::path(get, path = "/v1/tenants/{tenant}/payments", tag = "money",
     params(("tenant" = String, Path), PageQuery, ReadConsistency), responses((status = 200, body = List<PaymentView>)))]
-pub(crate) async fn list(list: Listing, Path(tenant): Path<String>) -> Listed {
-    list.read(move |session, page| {
-        let tenant = session.account(&tenant)?;
-        page_of(
-            session,
-            page,
-            session.view.commerce.payments_of(tenant).rev().map(|payment| (tenant, payment)),
-        )
-    })
-    .await
-}
-
-fn page_of<'a>(
-    session: &Session,
-    page: &PageQuery,
-    newest_first: impl Iterator<Item = (TenantId, &'a Payment)>,
-) -> PaymentList {
-    let last = page.after::<u64>()?;
-    let following = newest_first.filter(|(_, payment)| last.is_none_or(|last| payment.id < last));
-    let (found, next_cursor) = page.paginate(following, |(_, payment)| payment.id)?;
-    let view =
-        |(tenant, payment)| PaymentView::of(&session.view, tenant, payment, session.sees_account(tenant));
-    Ok(List { items: found.into_iter().map(view).collect(), next_cursor })
+pub(crate) async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
+    let pages = sealed::Pages::of(&api, &list);
+    list.read(move |session, page| pages.read(session, Some(session.account(&tenant)?), page)).await
 }
 
 /// Get a payment
@@ -84,9 +64,17 @@ fn page_of<'a>(
     params(("tenant" = String, Path),
         ("id" = String, Path, description = "The payment's ID.", example = "1768469400000"), ReadConsistency),
     responses((status = 200, body = PaymentView)))]
-pub(crate) async fn show(session: Session, Path((tenant, id)): Path<(String, String)>) -> PaymentResult {
-    let tenant = session.account(&tenant)?;
-    Ok(session.respond(find(&session, &session.view, tenant, parse_id(&id)?)?))
+pub(crate) async fn show(
+    api: Shared,
+    session: Session,
+    Path((tenant, id)): Path<(String, String)>,
+) -> PaymentResult {
+    let (tenant, id) = (session.account(&tenant)?, parse_id(&id)?);
+    let view = match sealed::find(&api, &session.view, (tenant, id)).await? {
+        Some(one) => PaymentView::of(&session.view, tenant, &one.payment, session.sees_account(tenant)),
+        None => find(&session, &session.view, tenant, id)?,
+    };
+    Ok(session.respond(view))
 }
 
 fn parse_id(id: &str) -> Result<u64, Problem> {
@@ -191,6 +179,7 @@ pub(crate) async fn cancel(
     WriteRequest { session, key }: WriteRequest,
 ) -> PaymentResult {
     let ((tenant, _), id) = (session.tenant(&tenant)?, parse_id(&id)?);
+    sealed::unseal(&api, session.principal(), (tenant, id)).await?;
     execute(&api, &session, key, Action::Tenant(tenant, TenantAction::CancelPayment(id)).into()).await?;
     let view = wait_until(&api, tenant, id, |payment| payment.state != PaymentState::Pending).await;
     Ok(JsonResponse::ok(view.position, find(&session, &view, tenant, id)?))

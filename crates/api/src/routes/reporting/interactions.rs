@@ -25,7 +25,7 @@ use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::audio::stored;
-use crate::routes::{Shared, blocking, resources};
+use crate::routes::{Shared, blocking};
 use crate::session::Session;
 use crate::views::reporting::interaction::Visible;
 use crate::views::reporting::timeline::timeline;
@@ -284,7 +284,7 @@ fn recordings(
     let key = |one: &Recording| AudioKey::new(tenant, AudioKind::Recording, &one.id);
     found.extend(in_state.filter_map(|one| BundleRow::of(&session.view, &key(one))));
     found.sort_by(|one, other| one.id().cmp(other.id()));
-    let visible = found.iter().filter(|row| resources::is_visible(session, row.resource()));
+    let visible = found.iter().filter(|row| stored::is_visible(session, row));
     Ok(visible.filter_map(|row| RecordingView::of(&session.view, tenant, row)).collect())
 }
 

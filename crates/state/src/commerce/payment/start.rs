@@ -140,13 +140,9 @@ impl Commerce {
     fn remove_old_payments(&mut self, outbox: &Outbox, tenant: TenantId) {
         let is_done = |old: &Payment| !outbox.has_work(&Work::Payment(tenant, old.id));
         if let Some(old) = make_room(&mut self.payments, tenant, is_done) {
-            self.forget_references(&old);
+            self.payment_references.remove(&old.session);
+            self.payment_references.remove(&old.intent);
         }
-    }
-
-    pub(crate) fn forget_references(&mut self, payment: &Payment) {
-        self.payment_references.remove(&payment.session);
-        self.payment_references.remove(&payment.intent);
     }
 
     pub(crate) fn set_payment_settings(

@@ -87,7 +87,7 @@ fn paid_invoices_leave_the_state_and_the_books_and_the_numbers_go_on() {
     let mut shop = shop_with(0);
     let (before, found) = (shop.state.clone(), differences(&shop));
     let (_, rows) = seal(&mut shop);
-    assert_eq!((in_state(&shop), rows.len(), differences(&shop)), (vec![1, 8], 6, found));
+    assert_eq!((in_state(&shop), rows.len(), differences(&shop)), (vec![1, 8], 6 + 4, found));
     assert!(due_invoices(&shop.state, ACME).is_none());
     let sealed = Vec::from_iter(shop.state.billing.sealed_after("00000005"));
     assert_eq!(sealed, [("00000006".to_owned(), ACME), ("00000007".to_owned(), ACME)]);
@@ -109,7 +109,7 @@ fn paid_invoices_leave_the_state_and_the_books_and_the_numbers_go_on() {
 fn an_unpaid_credited_or_recent_invoice_stays() {
     let mut shop = shop_with(2);
     credit(&mut shop, "00000002").unwrap();
-    assert_eq!(seal(&mut shop).1.len(), 4);
+    assert_eq!(seal(&mut shop).1.iter().filter_map(BundleRow::invoice).count(), 4);
     assert_eq!(in_state(&shop), [1, 2, 7, 8, 9]);
     let mut young = shop_with(0);
     young.state.common.time = ClusterTime(400 * DAY_MS);
@@ -159,4 +159,46 @@ fn a_payment_and_a_correction_find_a_sealed_invoice() {
     };
     assert!(shop.act(ACME, paying("00000004")).is_ok());
     assert!(shop.act(PARTNER, paying("00000004")).is_err() && shop.act(ACME, paying("00000044")).is_err());
+}
+
+#[test]
+fn old_payments_leave_the_state_except_the_first_and_those_with_a_refund() {
+    let mut shop = Shop::open();
+    shop.state.common.apply_version = 6;
+    let ids = Vec::from_iter((0..6).map(|nth| {
+        let id = shop.act(ACME, pay(PaymentMethod::Checkout, "20")).unwrap();
+        let (session, intent) = (format!("cs_{nth}"), format!("pi_{nth}"));
+        shop.act(ACME, report(id, GatewayReport { session, intent, ..paid() })).unwrap();
+        shop.finish(Work::Payment(ACME, id));
+        id
+    }));
+    let refunded = || GatewayReport { refunded: money("3"), ..GatewayReport::default() };
+    shop.act(ACME, report(ids[5], refunded())).unwrap();
+    shop.wait(399 * DAY_MS);
+    assert!(due_invoices(&shop.state, ACME).is_none());
+    shop.wait(2 * DAY_MS);
+    let (key, mut rows) = seal(&mut shop);
+    let in_state = |shop: &Shop| Vec::from_iter(shop.state.commerce.payments_of(ACME).map(|one| one.id));
+    assert_eq!(in_state(&shop), [ids[0], ids[5]]);
+    let sealed = |shop: &Shop, reference| shop.state.commerce.sealed_by_reference(reference);
+    assert_eq!(["pi_0", "pi_1", "cs_1"].map(|one| sealed(&shop, one)), [None, Some((ACME, ids[1])), None]);
+    shop.assert_snapshot_keeps_everything();
+
+    // A late refund at the gateway is booked once the payment is back.
+    assert!(matches!(shop.act(ACME, report(ids[1], refunded())), Err(Refusal::NoSuch(_))));
+    let second = vec![rows.remove(0)];
+    replace(&mut shop, key, &rows, BundleChange::Reopen(second.clone())).unwrap();
+    shop.act(ACME, report(ids[1], refunded())).unwrap();
+    assert_eq!(replace(&mut shop, key, &rows, BundleChange::Reopen(second)), Err(Refusal::ResourceChanged));
+    assert_eq!((shop.balance(ACME), in_state(&shop).len()), ("124.00".into(), 3));
+
+    // The events of a tenant that has left are not this cluster's.
+    let entry = crate::billing::NewEntry::of(
+        crate::billing::EntryKind::Adjustment,
+        money("-124"),
+        "paid out".to_owned(),
+    );
+    shop.run(Command::PostEntry { tenant: ACME, entry }).unwrap();
+    shop.run(configure(vec![ConfigChange::remove::<Tenant>("", "acme")])).unwrap();
+    assert_eq!(sealed(&shop, "pi_2"), None);
 }

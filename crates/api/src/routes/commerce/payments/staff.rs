@@ -1,12 +1,11 @@
 //! The payment operations of the provider and of resellers: the list of all payments, bank transfers and refunds.
 
-use std::cmp::Reverse;
-
+use tandem_state::Refusal;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::{Action, NewPayment, Payment, PaymentMethod, PaymentState, TenantAction};
 
 use super::{
-    PaymentResult, find, invoice_number, open_amount, page_of, parse_id, start_with_amount, wait_until,
+    PaymentResult, find, invoice_number, open_amount, parse_id, sealed, start_with_amount, wait_until,
 };
 use crate::change::{JsonRequest, execute};
 use crate::freshness::ReadConsistency;
@@ -30,14 +29,9 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// Returns the payments of all tenants, newest first. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/payments", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<PaymentView>)))]
-pub(crate) async fn list_all(list: Listing) -> Listed {
-    list.read(move |session, page| {
-        let all = session.view.commerce.payments().iter().map(|((tenant, _), payment)| (*tenant, &**payment));
-        let mut visible: Vec<_> = all.filter(|(tenant, _)| session.sees_account(*tenant)).collect();
-        visible.sort_unstable_by_key(|(_, payment)| Reverse(payment.id));
-        page_of(session, page, visible.into_iter())
-    })
-    .await
+pub(crate) async fn list_all(api: Shared, list: Listing) -> Listed {
+    let pages = sealed::Pages::of(&api, &list);
+    list.read(move |session, page| pages.read(session, None, page)).await
 }
 
 /// Enter a bank transfer
@@ -60,6 +54,9 @@ pub(crate) async fn enter_transfer(
         value_date: body.value_date.unwrap_or_default(),
         ..NewPayment::default()
     };
+    if sealed::has_reference(&api, &session.view, tenant, &request.reference).await? {
+        return Err(Refusal::Exists(format!("a payment with the reference {}", request.reference)).into());
+    }
     let amount = match body.amount {
         Some(amount) => Ok(amount),
         None => open_amount(&api, tenant, &request.invoice).await,
@@ -84,8 +81,8 @@ pub(crate) async fn refund(
     let (tenant, _) = session.tenant(&tenant)?;
     session.require_reseller(tenant)?;
     let id = parse_id(&id)?;
-    let amount =
-        body.amount.or(api.consistent_view().await?.commerce.payment(tenant, id).map(Payment::refundable));
+    let view = sealed::unseal(&api, session.principal(), (tenant, id)).await?;
+    let amount = body.amount.or(view.commerce.payment(tenant, id).map(Payment::refundable));
     let is_exhausted = body.amount.is_none() && amount == Some(Money(0));
     let action =
         TenantAction::RefundPayment { payment: id, amount: amount.unwrap_or_default(), reason: body.reason };

@@ -12,6 +12,7 @@ use tandem_state::config::PaymentGateway;
 use tandem_state::moves::MovePhase;
 use tandem_state::{Principal, Refusal, State, TenantId};
 
+use super::sealed;
 use crate::api::Api;
 use crate::change::read_body;
 use crate::problem::Problem;
@@ -49,7 +50,7 @@ pub(crate) async fn receive(
 ) -> Result<StatusCode, Problem> {
     let body = read_body(body).await?;
     // The gateway does not repeat an event that was ignored, so this node must not lag.
-    let view = api.consistent_view().await?;
+    let mut view = api.consistent_view().await?;
     let gateway = view.find::<PaymentGateway>(TenantId::PROVIDER, &name);
     authenticate(
         gateway.ok_or_else(|| Problem::not_found(format!("no payment gateway {name}")))?,
@@ -58,8 +59,15 @@ pub(crate) async fn receive(
     )?;
     let event =
         serde_json::from_slice(&body).map_err(|_| Problem::bad_request("the event is not valid JSON"))?;
+    if let Some(payment) = stripe::sealed_payment_of(&view, &event) {
+        view = sealed::unseal(&api, Principal::Node(api.cluster.node_id()), payment).await?;
+    }
     if let Some((tenant, id, report)) = stripe::read_event(&view, &name, &event) {
         book(&api, tenant, id, report).await?;
+        // The leader can seal the payment between the two commands. The gateway then repeats the event.
+        if stripe::sealed_payment_of(&api.cluster.view(), &event).is_some() {
+            return Err(sealed::overtaken());
+        }
     } else {
         pass_on(&api, &view, &name, &headers, &body).await?;
     }
