@@ -12,7 +12,6 @@ use tandem_state::billing::NumberSeries;
 
 use crate::cli::{Format, InvoiceFilter};
 use crate::client::{Client, segment};
-use crate::failure::refused;
 use crate::output::{print, show, table};
 
 pub(super) async fn list(client: Client, filter: InvoiceFilter, format: Format) -> anyhow::Result<()> {
@@ -137,9 +136,7 @@ pub(super) async fn preview(
 /// The padded number of an invoice, and its API path.
 async fn find(client: &Client, number: &str) -> anyhow::Result<(String, String)> {
     let number = NumberSeries::padded(number);
-    let all: List<InvoiceView> = client.list("/v1/invoices", &[], usize::MAX).await?;
-    let found = all.items.into_iter().find(|one| one.number == number);
-    let found = found.ok_or_else(|| refused(format!("no invoice {number}"), "see `tandem invoices`"))?;
+    let found: InvoiceView = client.get(&format!("/v1/invoices/{}", segment(&number)), &[]).await?;
     let path = format!("/v1/tenants/{}/invoices/{number}", segment(&found.tenant));
     Ok((number, path))
 }

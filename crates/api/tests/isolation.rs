@@ -122,7 +122,8 @@ async fn no_route_exposes_another_tenant() {
     for token in tokens(&node, "acme").await {
         for (path, method) in &walked {
             let (status, text) = status(&node, method, path, "globex", &token).await;
-            let is_refused = status == 403 || status == 404 && path.contains("{tenant}");
+            let is_refused = status == 403
+                || status == 404 && (path.contains("{tenant}") || path == "/v1/invoices/{number}");
             let is_narrowed = NARROWED_ROUTES.contains(&path.as_str()) && !text.contains("globex");
             assert!(is_refused || is_narrowed, "{method} {path}: {status} {text}");
             assert!(!text.contains("globex.example"), "{method} {path}");

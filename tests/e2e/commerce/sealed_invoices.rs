@@ -1,4 +1,4 @@
-//! Old, paid invoices leave the state, and every list, file, report and correction stays as it was.
+//! Old payments and paid invoices leave the state, and every list, file, report and correction stays as it was.
 
 use std::time::Duration;
 
@@ -68,12 +68,20 @@ fn seen(demo: &Demo, node: u8, old: &[Value], until: &str) -> Vec<Vec<u8>> {
         format!("/v1/tenants/acme/invoices/{number}/calls"),
         format!("/v1/reports/tax?since=2020-01-01&until={until}"),
         format!("/v1/reports/receivables?until={unpaid_at}"),
+        format!("/v1/invoices/{number}"),
+        "/v1/payments".to_owned(),
+        "/v1/tenants/acme/payments?limit=2".to_owned(),
+        format!("/v1/tenants/acme/payments/{}", second_payment(demo)["id"].as_str().unwrap()),
     ];
     let without_status = |bytes: Vec<u8>| match String::from_utf8(bytes) {
         Ok(text) => text.replace("\"status\":\"overdue\"", "\"status\":\"open\"").into_bytes(),
         Err(error) => error.into_bytes(),
     };
     paths.iter().map(|path| without_status(demo.download(node, path))).collect()
+}
+
+fn second_payment(demo: &Demo) -> Value {
+    demo.items(1, "/v1/tenants/acme/payments?limit=2").into_iter().nth_back(1).unwrap()
 }
 
 fn numbers(all: &[Value]) -> Vec<&str> {
@@ -116,6 +124,23 @@ fn sealed_invoices_are_listed_reported_matched_credited_and_exported_as_before()
     assert_eq!((&note["corrects"], &credited["credited"]), (&json!(number), &json!("2.00")));
     assert_eq!(demo.download(1, &format!("{path}/pdf")), before[4]);
 
+    let shown_to = |tenant: &str| {
+        let token = post(&demo, "/v1/tokens", &json!({"tenant": tenant}).to_string())["token"].clone();
+        let api = format!("TANDEM_API=http://127.0.{}.1:8080", demo.net);
+        let settings = [api, format!("TANDEM_TOKEN={}", token.as_str().unwrap())];
+        let (code, _, error) = demo.cli_with_env(&settings, &["invoice", "show", numbers(&old)[0]]);
+        (code == 0, error.contains("no invoice"))
+    };
+    assert_eq!(["acme", "globex"].map(shown_to), [(true, false), (false, true)]);
+
+    let payment = second_payment(&demo);
+    let again = json!({"amount": "1.00", "reference": payment["reference"]}).to_string();
+    assert_eq!(demo.request(1, "POST", "/v1/tenants/acme/bank-transfers", &again).unwrap().0, 409);
+    let refunds = format!("/v1/tenants/acme/payments/{}/refunds", payment["id"].as_str().unwrap());
+    assert_eq!(post(&demo, &refunds, r#"{"amount": "1.00", "reason": "asked"}"#)["refunded"], "1.00");
+    let payments = demo.items(1, "/v1/tenants/acme/payments");
+    assert_eq!(payments.len(), old.iter().filter(|one| one["total"] != "0.00").count());
+
     // The months that the clock has skipped may still get their invoices.
     let first = format!("/v1/tenants/acme/invoices/{}/pdf", numbers(&old)[0]);
     let (pdf, all) = (demo.download(1, &first), demo.items(1, "/v1/tenants/acme/invoices"));
@@ -143,4 +168,5 @@ fn sealed_invoices_are_listed_reported_matched_credited_and_exported_as_before()
     let arrived = other.items(1, "/v1/tenants/acme/invoices");
     assert!(numbers(&arrived).starts_with(&numbers(&all)), "{:?} of {:?}", numbers(&arrived), numbers(&all));
     assert_eq!(other.download(1, &first), pdf);
+    assert_eq!(other.items(1, "/v1/tenants/acme/payments"), payments);
 }

@@ -38,6 +38,7 @@ use crate::views::{InvoiceDocumentView, InvoiceView};
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(list_all), Access::RESELLER, BodyLimit::None, ListKind::Paged);
     table.route(handler!(list), Access::TENANT_ADMIN, BodyLimit::None, ListKind::Paged);
+    table.route(handler!(show_summary), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(show), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(pdf), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
     table.route(handler!(ubl), Access::TENANT_ADMIN, BodyLimit::None, ListKind::No);
@@ -65,6 +66,25 @@ pub(crate) async fn list_all(api: Shared, list: Listing) -> Listed {
 pub(crate) async fn list(api: Shared, list: Listing, Path(tenant): Path<String>) -> Listed {
     let pages = Pages::of(&api, &list);
     list.read(move |session, page| pages.read(session, Some(session.account(&tenant)?), page)).await
+}
+
+/// Find an invoice by its number
+///
+/// Returns the invoice or credit note as the lists have it, with its tenant.
+#[utoipa::path(get, path = "/v1/invoices/{number}", tag = "money",
+    params(("number" = String, Path, description = "The invoice number."), ReadConsistency),
+    responses((status = 200, body = InvoiceView)))]
+pub(crate) async fn show_summary(
+    api: Shared,
+    session: Session,
+    Path(number): Path<String>,
+) -> Result<JsonResponse<InvoiceView>, Problem> {
+    let (view, billing) = (&session.view, &session.view.billing);
+    let owner = billing.owner_of_invoice(view, &NumberSeries::padded(&number));
+    let tenant =
+        owner.map(|owner| billing.account_name(view, owner)).filter(|name| session.account(name).is_ok());
+    let tenant = tenant.ok_or_else(|| Problem::not_found(format!("no invoice {number}")))?;
+    Ok(session.respond(summary(&session, &find_summary(&api, &session, &tenant, &number).await?.invoice)))
 }
 
 /// Only the seller sees a fault, and decides what to tell its customer.
