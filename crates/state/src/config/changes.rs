@@ -36,11 +36,15 @@ fn is_runtime_data(common: &Common, step: &ApplyStep<'_>, change: &ConfigChange)
         && !crate::registrations::legacy::treats_subscriptions_as_config(common)
 }
 
-/// Whether a node stores what a call has left, or what is on its way to a phone or a mail server. No user has ordered
-/// that, so it is not audited. Programs still learn of it by `tenant.changed`.
+/// Whether a node stores what a call has left, what a calendar says, or what is on its way to a phone or a mail server.
+/// No user has ordered that, so it is not audited. Programs still learn of it by `tenant.changed`.
 fn is_result_of_traffic(common: &Common, step: &ApplyStep<'_>, change: &ConfigChange) -> bool {
     let is_result = match change {
         ConfigChange::Put { resource: AnyResource::Object(file), .. } => !file.text.is_empty(),
+        ConfigChange::Put { tenant, resource: AnyResource::Extension(new) } => {
+            let old = common.tenant_by_name(tenant).and_then(|(id, _)| common.extension(id, &new.number));
+            old.is_some_and(|old| old.differs_only_by_calendar(new))
+        }
         ConfigChange::Put { resource, .. } => {
             matches!(
                 resource.erased().kind(),
@@ -91,11 +95,12 @@ impl State {
         let (mut names, mut touched) = (Vec::new(), Vec::new());
         let (mut billed, mut claims) = (std::collections::BTreeSet::new(), Claims::default());
         for change in changes {
-            let before = self.before_change(change);
+            let (before, is_audited) =
+                (self.before_change(change), !is_result_of_traffic(&self.common, step, change));
             let Some((tenant, verb, name)) = change_one(self, step, change)? else { continue };
             follow_change(self, step, tenant, before, &mut billed);
             if !is_runtime_data(&self.common, step, change) {
-                if !is_result_of_traffic(&self.common, step, change) {
+                if is_audited {
                     step.effects.push(Publication::Audit(format!("{verb} {name}")));
                 }
                 touched.push(tenant);

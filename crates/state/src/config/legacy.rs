@@ -18,6 +18,6 @@ pub(super) fn is_always_removed(table: u64) -> bool {
 }
 
 crate::before_version! { 6:
-    /// A node's recordings, messages, e-mails, instant messages and cached speech are audited.
+    /// A node's recordings, messages, e-mails, instant messages, cached speech and busy times are audited.
     pub(super) fn audits_traffic;
 }

@@ -205,6 +205,13 @@ impl Extension {
         self.do_not_disturb || is_busy()
     }
 
+    /// Whether `other` has the same settings, and only another result of reading the calendar.
+    pub(crate) fn differs_only_by_calendar(&self, other: &Extension) -> bool {
+        let Some((own, new)) = self.calendar.as_deref().zip(other.calendar.as_deref()) else { return false };
+        let calendar = Some(Box::new(Calendar { error: new.error.clone(), ..own.clone() }));
+        Extension { busy_until: other.busy_until, calendar, ..self.clone() } == *other
+    }
+
     /// The PIN, or an empty string if there is none.
     pub fn pin(&self) -> &str {
         self.pin.as_ref().map(|pin| pin.0.as_str()).unwrap_or_default()

@@ -239,3 +239,19 @@ fn a_recording_that_a_node_stores_has_an_event_and_from_version_6_no_audit_recor
     assert_eq!([published(5, new()), published(6, new())], [(1, 1), (0, 1)]);
     assert_eq!(published(6, ConfigChange::remove::<Recording>("acme", "known")), (1, 1));
 }
+
+#[test]
+fn from_version_6_on_a_calendars_busy_time_is_not_audited() {
+    let audited = |version: u16, name: &str| {
+        let mut state = started().at_version(version);
+        let calendar = Calendar { url: "https://calendar.example/ann.ics".into(), ..Calendar::default() };
+        let own = state.extension(TenantId(1), "101").unwrap().clone();
+        let own = Extension { name: "Ann".into(), calendar: Some(Box::new(calendar)), ..own };
+        run(&mut state, propose(1, 90, configure(vec![ConfigChange::put("acme", own.clone())])));
+        let busy = Extension { name: name.into(), busy_until: ClusterTime(9_000_000), ..own };
+        let applied = run(&mut state, propose(1, 91, configure(vec![ConfigChange::put("acme", busy)])));
+        assert_eq!(applied.events.len(), 1);
+        applied.archive.iter().filter(|one| one.record.stream == crate::archive::Stream::Audit).count()
+    };
+    assert_eq!([audited(5, "Ann"), audited(6, "Ann"), audited(6, "Anne")], [1, 0, 1]);
+}
