@@ -26,8 +26,9 @@ use crate::storage::files::hash_of;
 use crate::{Cluster, legacy};
 
 const MAGIC: &[u8; 8] = b"TANDEMB2";
-/// A piece ends at the first part that takes it to this size. A smaller rest stays in the backup itself.
-const PIECE_BYTES: usize = 16 * 1024 * 1024;
+/// A piece ends at the first part that takes it to the larger size. A rest below the smaller one stays in the backup
+/// itself, and so is uploaded with each.
+const PIECE_BYTES: Range<usize> = 256 * 1024..16 * 1024 * 1024;
 
 /// Reads the piece with this name.
 pub type PieceSource<'a> = &'a dyn Fn(&PieceName) -> io::Result<Vec<u8>>;
@@ -203,7 +204,12 @@ impl Cluster {
 }
 
 impl Source<'_> {
-    fn cut(&self, known: &mut Pieces, sink: PieceSink<'_>, bytes: usize) -> Result<Pieces, BackupError> {
+    fn cut(
+        &self,
+        known: &mut Pieces,
+        sink: PieceSink<'_>,
+        bytes: Range<usize>,
+    ) -> Result<Pieces, BackupError> {
         if legacy::backs_up_whole(self.state) {
             return Ok(Pieces::default());
         }
@@ -229,7 +235,7 @@ impl Source<'_> {
 struct Cutter<'a, 'b> {
     source: &'a Source<'a>,
     erasure: (u64, bool),
-    bytes: usize,
+    bytes: Range<usize>,
     known: &'a mut Pieces,
     sink: PieceSink<'b>,
     used: Pieces,
@@ -269,7 +275,7 @@ impl Cutter<'_, '_> {
         Ok(found)
     }
 
-    /// A short rest becomes a piece only if another one follows it.
+    /// If another piece follows, even a short rest becomes one.
     fn cut_records(
         &mut self,
         stream: Stream,
@@ -280,7 +286,9 @@ impl Cutter<'_, '_> {
         while !left.is_empty() {
             let head = self.source.put_part(&mut frames, stream, left.clone())?;
             left.start = head.count;
-            if frames.len() >= self.bytes || (left.is_empty() && has_next) {
+            if frames.len() >= self.bytes.end
+                || (left.is_empty() && (has_next || frames.len() >= self.bytes.start))
+            {
                 self.add(Content::Records(stream, first, head), &std::mem::take(&mut frames))?;
                 first = head.count;
             }
@@ -306,11 +314,11 @@ impl Cutter<'_, '_> {
         for (_, hash) in by_age {
             self.source.put_file(&mut frames, hash.into())?;
             files.push(hash);
-            if frames.len() >= self.bytes {
+            if frames.len() >= self.bytes.end {
                 self.add(Content::Files(std::mem::take(&mut files)), &std::mem::take(&mut frames))?;
             }
         }
-        Ok(())
+        Ok(self.add_rest(Content::Files(files), &frames)?)
     }
 
     /// A piece is made again if a row has left one of its bundles, unless only later rows have.
@@ -329,11 +337,16 @@ impl Cutter<'_, '_> {
             if !runs.last_mut().is_some_and(|last| last.extend(row)) {
                 runs.push(row);
             }
-            if frames.len() >= self.bytes {
+            if frames.len() >= self.bytes.end {
                 self.add(Content::Bundles(std::mem::take(&mut runs)), &std::mem::take(&mut frames))?;
             }
             Ok(())
-        })
+        })?;
+        Ok(self.add_rest(Content::Bundles(runs), &frames)?)
+    }
+
+    fn add_rest(&mut self, content: Content, frames: &[u8]) -> io::Result<()> {
+        if frames.len() >= self.bytes.start { self.add(content, frames) } else { Ok(()) }
     }
 
     fn add(&mut self, content: Content, frames: &[u8]) -> io::Result<()> {

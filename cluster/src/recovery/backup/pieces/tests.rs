@@ -15,6 +15,8 @@ const PASSPHRASE: &str = "open sesame";
 struct Bucket {
     objects: RefCell<BTreeMap<PieceName, Vec<u8>>>,
     known: Pieces,
+    /// The size from which a rest becomes a piece.
+    rest: Option<usize>,
 }
 
 fn content(nth: u8) -> Vec<u8> {
@@ -68,7 +70,7 @@ impl Bucket {
             self.objects.borrow_mut().insert(name.clone(), bytes);
             Ok(())
         };
-        let pieces = source.cut(&mut self.known, &mut sink, 600).unwrap();
+        let pieces = source.cut(&mut self.known, &mut sink, self.rest.unwrap_or(600)..600).unwrap();
         source.write(PASSPHRASE, &pieces, &mut backup).unwrap();
         source.write(PASSPHRASE, &Pieces::default(), &mut whole).unwrap();
 
@@ -184,4 +186,13 @@ fn a_bundle_that_grows_keeps_its_pieces_and_one_that_loses_a_row_does_not() {
     // Two pieces have the CDRs, and each further one two recordings.
     assert_eq!([with(&[0, 1, 2]), with(&[0, 1, 2]), with(&[0, 1, 2, 3, 4, 5])], [[0, 3], [3, 0], [3, 2]]);
     assert_eq!([with(&[0, 1, 2, 3, 4]), with(&[1, 2, 3, 4, 5])], [[4, 0], [2, 2]]);
+}
+
+#[test]
+fn a_large_rest_is_uploaded_only_once() {
+    let (mut node, mut bucket) = (node(), Bucket { rest: Some(1), ..Bucket::default() });
+    let [_, first] = bucket.counts(&node);
+    add_cdrs(&mut node, CDRS..CDRS + 1, OTHER);
+    assert_eq!(bucket.counts(&node), [first, 1]);
+    assert_eq!(bucket.counts(&node), [first + 1, 0]);
 }
