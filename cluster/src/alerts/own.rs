@@ -36,7 +36,8 @@ fn from_finding(kind: AlertKind, node: &str, about: &str, finding: Finding) -> O
 }
 
 pub(crate) fn books(node: &str, result: &ReconciliationResult) -> Option<Alert> {
-    from_finding(AlertKind::BooksDiffer, node, "", result.finding())
+    let difference = Some(result.finding()).filter(|finding| finding.level == Level::Failure)?;
+    from_finding(AlertKind::BooksDiffer, node, "", difference)
 }
 
 fn disk_space(node: &Node) -> Option<Alert> {

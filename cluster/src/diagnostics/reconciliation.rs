@@ -31,9 +31,13 @@ const READ_DELAY: Duration = Duration::from_millis(100);
 /// The limit on mismatched accounts that a finding lists.
 const LISTED_MAX: usize = 5;
 
-/// The mismatched accounts of the last reconciliation. `None` until the first one completes.
 #[derive(Debug, Default)]
-pub(crate) struct ReconciliationResult(Mutex<Option<Vec<String>>>);
+pub(crate) struct ReconciliationResult {
+    /// The mismatched accounts of the last reconciliation. `None` until the first one completes.
+    mismatches: Mutex<Option<Vec<String>>>,
+    /// Why the last step could not read the archive.
+    failure: Mutex<Option<String>>,
+}
 
 /// Reconciles new records until the node stops.
 pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
@@ -54,6 +58,7 @@ pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
         });
         let Ok((kept, found)) = read.await else { return };
         reconciler = kept;
+        node.reconciliation.note_failure(found.as_ref().err());
         let pause = match found {
             Ok(None) => (started.elapsed() * IDLE_FACTOR).max(READ_DELAY),
             Ok(Some(mismatches)) => {
@@ -71,9 +76,14 @@ pub(crate) async fn reconcile_continuously(node: Arc<Node>) {
 }
 
 impl ReconciliationResult {
+    fn note_failure(&self, error: Option<&ArchiveError>) {
+        let error = error.filter(|error| !matches!(error, ArchiveError::Rebuilding { .. }));
+        *self.failure.lock().unwrap_or_else(PoisonError::into_inner) = error.map(ToString::to_string);
+    }
+
     fn publish(&self, mismatches: Vec<String>) {
         metrics::gauge!("tandem_books_wrong").set(u32::try_from(mismatches.len()).unwrap_or(u32::MAX));
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.mismatches.lock().unwrap_or_else(PoisonError::into_inner);
         if !mismatches.is_empty() && known.as_ref() != Some(&mismatches) {
             tracing::error!(
                 alert = "books_differ",
@@ -86,7 +96,12 @@ impl ReconciliationResult {
 
     /// For `doctor`.
     pub(crate) fn finding(&self) -> Finding {
-        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let known = self.mismatches.lock().unwrap_or_else(PoisonError::into_inner);
+        let failure = self.failure.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(why) = failure.as_ref().filter(|_| known.as_ref().is_none_or(Vec::is_empty)) {
+            let what = format!("the reconciliation cannot read the archive: {why}");
+            return Finding::bad("books", Level::Warning, what, "it goes on once the records can be read");
+        }
         match known.as_deref() {
             None => Finding::ok("books", "reconciliation is in progress"),
             Some([]) => Finding::ok("books", "balances, invoices, ledger and CDRs agree"),
@@ -327,6 +342,17 @@ mod tests {
     #[track_caller]
     fn assert_cleared(result: &ReconciliationResult, kind: AlertKind) {
         assert_ne!(crate::alerts::own::books("n1", result).map(|alert| alert.kind), Some(kind));
+    }
+
+    #[test]
+    fn doctor_warns_while_the_archive_cannot_be_read_and_no_alert_says_that_the_books_differ() {
+        let result = ReconciliationResult::default();
+        result.publish(Vec::new());
+        result.note_failure(Some(&ArchiveError::Storage("the bucket is down".into())));
+        assert_eq!(result.finding().level, Level::Warning);
+        assert_cleared(&result, AlertKind::BooksDiffer);
+        result.note_failure(None);
+        assert_eq!(result.finding().level, Level::Ok);
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
