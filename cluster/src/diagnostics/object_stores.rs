@@ -10,15 +10,19 @@ pub(super) fn findings(view: &State, now: ClusterTime) -> Vec<Finding> {
     let mut found = Vec::new();
     for (name, contents) in view.object_stores.contents() {
         let store = view.object_store(name);
-        found.push(files(name, store, contents));
+        let histories = view.object_stores.history_folders().keys().filter(|(of, _)| of == name).count();
+        found.push(files(name, store, contents, histories));
         found.extend(store.and_then(|store| backups(view, store, contents, now)));
     }
     found
 }
 
-fn files(name: &str, store: Option<&ObjectStore>, contents: &StoreContents) -> Finding {
+fn files(name: &str, store: Option<&ObjectStore>, contents: &StoreContents, histories: usize) -> Finding {
     let check = format!("object store {name}");
-    let what = format!("files: {} ({:.1} MB), in no backup", contents.files, contents.bytes as f64 / 1e6);
+    let mut what = format!("files: {} ({:.1} MB), in no backup", contents.files, contents.bytes as f64 / 1e6);
+    if histories > 0 {
+        what = format!("{what}; nodes with older history there: {histories}");
+    }
     match store {
         None => Finding::bad(
             &check,
