@@ -43,9 +43,15 @@ fn confirmation_prompt(survivor: &SurvivorInfo, lost: &[String], now: Duration) 
     let age = now.saturating_sub(Duration::from_millis(survivor.last_time.0));
     let others: Vec<String> =
         survivor.others.iter().map(|other| format!("{} ({})", other.name, other.address)).collect();
+    let unfetched = match survivor.unfetched {
+        0 => String::new(),
+        count => format!(
+            "This node lacks up to {count} older recordings, messages and invoices. Only a backup or another node has them.\n"
+        ),
+    };
     format!(
         "cluster    {}, generation {}\nthis node  {}\nothers     {}\nits log    ends at position {}, {} s ago\n\n\
-         Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
+         {unfetched}Anything committed after that is lost. If {} still run somewhere, you will have a split brain:\n\
          power them off first. To continue, type the cluster's id:",
         survivor.cluster_id,
         survivor.generation,
@@ -98,9 +104,11 @@ mod tests {
             others: vec![OtherVoter { name: "n1".into(), address: "127.0.0.1:7400".into() }],
             last_log: 120,
             last_time: ClusterTime(4_000),
+            unfetched: 7,
         };
         let text = confirmation_prompt(&survivor, &["n1".into()], Duration::from_secs(64));
         assert!(text.contains("ends at position 120, 60 s ago"), "{text}");
+        assert!(text.contains("lacks up to 7 older recordings"), "{text}");
         assert!(text.contains("others     n1 (127.0.0.1:7400)"), "{text}");
     }
 }

@@ -43,6 +43,8 @@ pub struct SurvivorInfo {
     pub last_log: u64,
     /// Cluster time at that position.
     pub last_time: ClusterTime,
+    /// At most this many older recordings, messages and invoices are not on its disk.
+    pub unfetched: u64,
 }
 
 /// Another voter.
@@ -104,8 +106,9 @@ const ALIVE_WAIT: Duration = Duration::from_secs(2);
 
 /// Inspects a stopped node's data directory.
 pub async fn examine(directory: impl Into<DataDirectory>) -> Result<SurvivorInfo, ForceQuorumError> {
-    let survivor = OfflineNode::open(&directory.into()).await?;
-    let info = survivor.info();
+    let directory: DataDirectory = directory.into();
+    let survivor = OfflineNode::open(&directory).await?;
+    let info = survivor.info(&directory.path);
     survivor.log.close().await;
     Ok(info)
 }
@@ -170,7 +173,7 @@ impl OfflineNode {
         others
     }
 
-    fn info(&self) -> SurvivorInfo {
+    fn info(&self, data: &Path) -> SurvivorInfo {
         SurvivorInfo {
             cluster_id: self.identity.cluster,
             generation: self.identity.generation,
@@ -178,6 +181,7 @@ impl OfflineNode {
             others: self.others(),
             last_log: self.last.index,
             last_time: self.state.time,
+            unfetched: crate::storage::bundles::incomplete_rows(&data.join("files"), &self.state),
         }
     }
 

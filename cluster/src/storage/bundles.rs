@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use tandem_state::bundles::{BundleKey, folder_of};
-use tandem_state::{FileHash, TenantId};
+use tandem_state::{FileHash, State, TenantId};
 
 use super::damage::is_damage;
 use super::disk::{open_past_cache, replace_file, system};
@@ -37,6 +37,16 @@ pub(crate) struct Mark {
     /// An older state does not know all files of the folder, as when the node replays its log.
     pub(crate) position: u64,
     pub(crate) complete: Option<FileHash>,
+}
+
+/// The rows of the bundles whose folders in the files' directory of a stopped node are not complete.
+pub(crate) fn incomplete_rows(root: &Path, state: &State) -> u64 {
+    let folders = BundleFolders::new(root);
+    let on_nodes = state.bundles.all().iter().filter(|(_, bundle)| bundle.store.is_none());
+    let all = on_nodes.filter_map(|(key, bundle)| Some((*key, bundle.contents.as_ref()?)));
+    all.filter(|(key, one)| folders.mark(*key).complete != Some(one.index))
+        .map(|(_, one)| u64::from(one.count))
+        .sum()
 }
 
 impl BundleFolders {
