@@ -83,7 +83,7 @@ impl Node {
         if self.has_left_raft() || (is_non_voting && !self.lease().holds()) {
             return false;
         }
-        is_alone(&metrics) || is_recent(max_age, [acknowledged(&metrics), self.last_contact.age()])
+        is_recent(max_age, [acknowledged(&metrics), self.last_contact.age()]) || is_alone(&metrics)
     }
 }
 
