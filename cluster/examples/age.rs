@@ -4,13 +4,15 @@
 //!
 //! One node gets a history of free calls through the Raft log. Every second call leaves a recording, and every
 //! twentieth a message, each with tiny audio. Each tenant gets and pays an invoice for each month, with tiny files.
-//! The history stays in `DIRECTORY`. Each measurement takes a new process, resets the history, and adds one day.
+//! The history stays in `DIRECTORY`. The first run only writes it, and may do so under `eatmydata`. Each further one
+//! resets the history, adds one day, and measures.
 
 #[path = "age/billing.rs"]
 mod billing;
 mod support;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
@@ -23,7 +25,9 @@ use tandem_state::archive::Stream;
 use tandem_state::bundles::{BundleRow, plan};
 use tandem_state::config::{ConfigChange, Recording, Retention, VoicemailMessage};
 use tandem_state::privacy::PrivacyAction;
-use tandem_state::{Attempt, CallChange, CallEpoch, CallId, Command, NewCall, Principal, Role, TenantId};
+use tandem_state::{
+    Attempt, CallChange, CallEpoch, CallId, Command, FileHash, NewCall, Principal, Role, TenantId,
+};
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -55,13 +59,8 @@ async fn main() -> Result<(), Failed> {
         tenants: number(3, 10_000)?.try_into()?,
     };
     let folder = PathBuf::from(args.first().ok_or("name a directory")?);
-    let folder = folder.join(format!("invoices-{}-{}-{}", size.months, size.calls, size.tenants));
-    if folder.join(END).exists() {
-        return measure(&folder, size).await;
-    }
-    generate(&folder, size).await?;
-    let measured = std::process::Command::new(std::env::current_exe()?).args(&args).status()?;
-    measured.success().then_some(()).ok_or("the measurement has failed".into())
+    let folder = folder.join(format!("{}-{}-{}", size.months, size.calls, size.tenants));
+    if folder.join(END).exists() { measure(&folder, size).await } else { generate(&folder, size).await }
 }
 
 fn wall_ms() -> Result<i64, Failed> {
@@ -235,6 +234,7 @@ async fn measure(folder: &Path, size: Size) -> Result<(), Failed> {
     result.insert("memory_mb", memory_kb("RssAnon:")? as f64 / 1e3);
     result.insert("snapshot_mb", node.view().encode_snapshot().len() as f64 / 1e6);
     result.insert("invoices_in_state", node.view().config().invoices.len() as f64);
+    result.insert("payments_in_state", node.view().commerce.payments().len() as f64);
     result.insert("bundles", node.view().bundles.all().len() as f64);
     result.insert("disk_mb", bytes_in(&data.join("archive"))? as f64 / 1e6);
     result.extend(blocking(&node, move |node| queries(&node, size)).await?.0);
@@ -263,29 +263,46 @@ async fn measure(folder: &Path, size: Size) -> Result<(), Failed> {
     Ok(())
 }
 
-/// Resets the directory to the end of its history. A node refuses a copy of `identity.json`, so that file stays in
-/// place.
+/// Resets the directory to the end of its history.
 fn working_copy(folder: &Path, scratch: &Path) -> Result<PathBuf, Failed> {
     let (data, pristine) = (folder.join("data"), folder.join("pristine"));
-    let copy = |from: &Path, to: &Path| -> Result<(), Failed> {
-        let copied = std::process::Command::new("cp").arg("-aT").args([from, to]).status()?;
-        copied.success().then_some(()).ok_or("cp has failed".into())
-    };
     if scratch.exists() {
         std::fs::remove_dir_all(scratch)?;
     }
     std::fs::create_dir(scratch)?;
-    if !pristine.exists() {
-        copy(&data, &pristine)?;
+    if pristine.exists() {
+        mirror(&pristine, &data)?
+    } else {
+        mirror(&data, &pristine)?
     }
-    for entry in std::fs::read_dir(&data)? {
-        let entry = entry?;
-        if entry.file_name() != "identity.json" {
-            std::fs::rename(entry.path(), scratch.join(entry.file_name()))?;
+    std::process::Command::new("sync").status()?;
+    Ok(data)
+}
+
+/// Makes `to` like `from`. A file with a hash as its name never changes, so a link does for it. A node refuses a copy
+/// of `identity.json`, so that file stays in place.
+fn mirror(from: &Path, to: &Path) -> Result<(), Failed> {
+    std::fs::create_dir_all(to)?;
+    let names = |folder: &Path| -> Result<BTreeSet<OsString>, Failed> {
+        let all = std::fs::read_dir(folder)?.map(|entry| entry.map(|entry| entry.file_name()));
+        Ok(all
+            .filter(|name| !name.as_ref().is_ok_and(|name| name == "identity.json"))
+            .collect::<Result<_, _>>()?)
+    };
+    let (wanted, present) = (names(from)?, names(to)?);
+    for path in present.difference(&wanted).map(|name| to.join(name)) {
+        if path.is_dir() { std::fs::remove_dir_all(path)? } else { std::fs::remove_file(path)? }
+    }
+    for name in &wanted {
+        let (from, to) = (from.join(name), to.join(name));
+        match name.to_str().is_some_and(|name| name.parse::<FileHash>().is_ok()) {
+            true if present.contains(name) => {}
+            true => std::fs::hard_link(from, to)?,
+            false if from.is_dir() => mirror(&from, &to)?,
+            false => drop(std::fs::copy(from, to)?),
         }
     }
-    copy(&pristine, &data)?;
-    Ok(data)
+    Ok(())
 }
 
 /// The medians of nine queries, each for another tenant or number.

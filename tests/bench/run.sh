@@ -2,11 +2,11 @@
 # Tandem beside Kamailio, rtpengine and etcd, in one run on this machine: medians of three, as a table and in
 # docs/internals/benchmarks.md.
 #
-#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import"  a part
+#   BENCH_QUICK=1  one short round instead of three    BENCH_ONLY="register idle calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import"  a part
 #
 #   BENCH_BIN=DIR  programs other than those in target/release
 #
-#   BENCH_ONLY=age  runs only when named. It keeps its histories in target/bench-age. BENCH_TENANTS (10000) sizes it
+#   BENCH_ONLY=age  runs only when named. It keeps its histories in target/bench-age. BENCH_TENANTS (1000) sizes it
 #   BENCH_ONLY=provider  runs only when named, and needs root for its network namespaces. BENCH_TENANTS (10000),
 #                        BENCH_CALLS (a tenth of that) and BENCH_MINUTES (120) size it
 #
@@ -19,9 +19,9 @@ export PATH=$PATH:/usr/sbin:/sbin
 target=${CARGO_TARGET_DIR:-$PWD/target}
 bin=${BENCH_BIN:-$target/release}
 phones=$bin/tandem-phones
-only=${BENCH_ONLY:-register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import}
-rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10 month_calls=100000
-if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5 month_calls=20000; fi
+only=${BENCH_ONLY:-register idle calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage scrub lists reports import}
+rounds=3 registers=2000 calls=1500 hold=40 commit_s=6 kills=100 town=20000 commands=1000000 step_s=10
+if [ -n "${BENCH_QUICK:-}" ]; then rounds=1 registers=500 calls=300 hold=10 commit_s=2 kills=10 town=2000 commands=50000 step_s=5; fi
 
 for program in "$phones" "$bin/tandem" kamailio rtpengine etcd jq node; do
     command -v "$program" >/dev/null || { echo "bench: no $program; run make bench" >&2; exit 1; }
@@ -103,7 +103,7 @@ tandem_up() { # tandem_up [PHONES MORE]: sets $tandem and the nodes' pids $n1 $n
     {
         printf 'tenants:\n  - name: bench\n    domain: %s\n    timezone: UTC\n    extensions:\n' $domain
         seq 1000 6999 | sed "s/.*/      - {number: \"&\", name: Bench &, password: $PHONES_PASSWORD}/"
-        [ "$more" = 0 ] || seq 10000 $((9999 + more)) | sed "s/.*/      - {number: \"&\", name: Bench &, password: $PHONES_PASSWORD}/"
+        [ "$more" = 0 ] || seq 10000 $((9999 + more)) | grep -vx 90000 | sed "s/.*/      - {number: \"&\", name: Bench &, password: $PHONES_PASSWORD}/"
         printf '      - {number: "90000", name: Probe, password: %s}\n' "$PHONES_PASSWORD"
     } >"$work/bench.yaml"
     tandem_start
@@ -169,6 +169,30 @@ bench_register() {
         registration_memory
         stop "$tandem"
     done
+}
+
+# refresh WHO TARGET...: all phones register at once, and then refresh in turn for five minutes.
+refresh() {
+    local one
+    one=$("$phones" register --local 127.0.0.41:0 --domain $domain --first 10000 --count $((5 * town)) --avalanche \
+        --rate $((5 * town / 300)) --expires 700 "${@:2}")
+    sound "$1" "$one"
+    take "$one" "idle/$1" '.peer_cpu_s / .seconds * 100'
+}
+
+# Phones that refresh and are pinged, without calls. Only CPU time counts, so both systems run at once.
+bench_idle() {
+    local peer
+    say "$((5 * town)) phones without calls"
+    kamailio_up WITH_PINGS
+    tandem_up $((5 * town))
+    refresh kamailio --target 127.0.0.20:5060 --pid "$kamailio" &
+    peer=$!
+    refresh tandem --target 127.0.40.1:5060 --target 127.0.40.2:5060 --target 127.0.40.3:5060 \
+        --pid "$n1" --pid "$n2" --pid "$n3"
+    wait $peer
+    stop "$kamailio"
+    stop "$tandem"
 }
 
 bench_calls() {
@@ -505,11 +529,15 @@ bench_storage() {
 }
 
 bench_age() {
-    local months result field
+    local months result field age tenants=${BENCH_TENANTS:-1000}
     for months in 6 60; do
-        say "a history of $months months with $month_calls calls each"
-        result=$("$bin/examples/age" "$target/bench-age" $months "$month_calls" "${BENCH_TENANTS:-10000}") || { say "age failed"; return; }
-        for field in $(jq -r 'keys[]' <<<"$result"); do take "$result" "age/$months/$field" ".$field"; done
+        say "a history of $months months for $tenants tenants"
+        age=("$bin/examples/age" "$target/bench-age" "$months" $((tenants * 10)) "$tenants")
+        [ -e "$target/bench-age/$months-$((tenants * 10))-$tenants/end-ms" ] || eatmydata "${age[@]}"
+        for _ in $(seq "$rounds"); do
+            result=$("${age[@]}") || { say "age failed"; return; }
+            for field in $(jq -r 'keys[]' <<<"$result"); do take "$result" "age/$months/$field" ".$field"; done
+        done
     done
 }
 
@@ -661,6 +689,9 @@ table() { # table PART
         row 'Idle node with registrations, % of one core' idle - ''
         row 'Memory per registration, KB' memory/registration - ''
         ;;
+    idle)
+        row "$((5 * town)) phones with refreshes and pings, % of one core, three nodes together" idle/tandem idle/kamailio 'Kamailio, one server'
+        ;;
     calls)
         row 'Call on one node, CPU-s per 1,000 (that node)' calls/one/tandem calls/kamailio 'Kamailio, no dialog state'
         row 'Call across two nodes, CPU-s per 1,000 (all three nodes)' calls/cluster/tandem - ''
@@ -766,7 +797,7 @@ table() { # table PART
         ;;
     age)
         aged() { row "$1" "age/60/$2" "age/6/$2" 'Tandem at 6 months'; }
-        aged "The archive after 60 months of $month_calls calls, MB" disk_mb
+        aged "The archive after 60 months of ${BENCH_TENANTS:-1000} tenants, MB" disk_mb
         aged 'Anonymous memory after a start, MB' memory_mb
         aged 'Snapshot, MB' snapshot_mb
         aged 'Restart, s' restart_s
@@ -844,7 +875,7 @@ section() { # section PART
     } | tee -a "$work/table"
 }
 : >"$work/table"
-for part in register calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage age scrub lists reports import provider; do section $part; done >"$work/section"
+for part in register idle calls ladder sustained tenants relay browser media streams commits failover binary avalanche storage age scrub lists reports import provider; do section $part; done >"$work/section"
 cat "$work/table"
 [ "$(grep -xF -e "$begin" -e "$end" "$page")" = "$begin"$'\n'"$end" ] ||
     { say "$page needs the lines $begin and $end, once each; the results are in $work/table"; exit 1; }
