@@ -71,9 +71,7 @@ pub fn granted_s(response: &Message, contact: &str) -> Option<u32> {
     let own = Uri::parse(contact).ok()?;
     let bindings = || response.values(Header::Contact).filter_map(|value| NameAddr::parse(value).ok());
     let is_own = |uri: Uri<'_>| {
-        uri.user == own.user
-            && uri.host.eq_ignore_ascii_case(own.host)
-            && uri.port.unwrap_or(5060) == own.port.unwrap_or(5060)
+        uri.user == own.user && uri.is_same_host(&own) && uri.port.unwrap_or(5060) == own.port.unwrap_or(5060)
     };
     let header = || response.header(Header::Expires)?.trim().parse().ok();
     match bindings().find(|binding| binding.parse_uri().is_ok_and(is_own)) {

@@ -144,8 +144,15 @@ impl Sdp {
     /// 3264 section 8.4 and its older form).
     pub fn is_hold(&self) -> bool {
         let Some(audio) = self.audio() else { return false };
-        let nowhere = self.destination(audio).is_some_and(|(address, _)| matches!(address, "0.0.0.0" | "::"));
-        nowhere || matches!(self.direction(audio), Direction::SendOnly | Direction::Inactive)
+        self.has_null_address(audio)
+            || matches!(self.direction(audio), Direction::SendOnly | Direction::Inactive)
+    }
+
+    /// Whether the line's address is the unspecified one, in any spelling.
+    fn has_null_address(&self, media: &Media) -> bool {
+        let address =
+            self.destination(media).and_then(|(address, _)| address.parse::<std::net::IpAddr>().ok());
+        address.is_some_and(|address| address.to_canonical().is_unspecified())
     }
 }
 

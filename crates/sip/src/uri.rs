@@ -161,7 +161,8 @@ impl<'a> Uri<'a> {
             && same_headers(self.headers, other.headers)
     }
 
-    fn is_same_host(&self, other: &Uri<'_>) -> bool {
+    /// Whether both have the same host name or IP address, in any spelling.
+    pub fn is_same_host(&self, other: &Uri<'_>) -> bool {
         self.host.eq_ignore_ascii_case(other.host) || (self.ip().is_some() && self.ip() == other.ip())
     }
 }

@@ -220,8 +220,7 @@ fn rewrite_media(theirs: &Sdp, line: &Media, port: Option<u16>) -> Media {
         attributes: relayed_attributes(&line.attributes).collect(),
     };
     // Put a session-level direction and the legacy `0.0.0.0` hold into the m-line, where every phone looks.
-    let is_hold = theirs.destination(line).is_some_and(|(address, _)| matches!(address, "0.0.0.0" | "::"));
-    let direction = match (theirs.direction(line), is_hold) {
+    let direction = match (theirs.direction(line), theirs.has_null_address(line)) {
         (super::Direction::SendRecv, true) => super::Direction::SendOnly,
         (super::Direction::RecvOnly, true) => super::Direction::Inactive,
         (direction, _) => direction,

@@ -230,3 +230,17 @@ fn codecs_are_matched_by_encoding_under_any_payload_type() {
     assert_eq!(ours.first_codec_shared_with(&line("13 8", 111)), None);
     assert_eq!([0, 96, 97].map(|number| ours.clock_rate(number)), [Some(8000), Some(48000), None]);
 }
+
+#[test]
+fn each_spelling_of_the_null_address_is_a_hold() {
+    let is_hold = |address: &str| {
+        let text = format!(
+            "v=0\r\no=- 1 1 IN IP6 2001:db8::1\r\ns=-\r\nc=IN IP6 {address}\r\nt=0 0\r\nm=audio 4000 RTP/AVP 8\r\n"
+        );
+        Sdp::parse(&text).unwrap().is_hold()
+    };
+    assert_eq!(
+        ["::", "::0", "0:0:0:0:0:0:0:0", "0000::", "::1"].map(is_hold),
+        [true, true, true, true, false]
+    );
+}

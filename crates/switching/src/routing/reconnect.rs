@@ -48,7 +48,7 @@ fn registered_flow(
         let contact = Uri::parse(&binding.spec.contact).ok();
         (
             contact.as_ref().is_some_and(|contact| contact.is_same(target)),
-            contact.is_some_and(|contact| contact.host.eq_ignore_ascii_case(target.host)),
+            contact.is_some_and(|contact| contact.is_same_host(target)),
             binding.spec.flow.remote.ip() == closed.remote.ip(),
         )
     };

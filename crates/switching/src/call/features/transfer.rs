@@ -199,7 +199,9 @@ impl Transfers {
             return None;
         }
         // Teams names its own proxy.
-        let is_local = refer_target.replaces.is_some() || leg.is_teams() || refer_target.host == leg.domain();
+        let is_local = refer_target.replaces.is_some()
+            || leg.is_teams()
+            || refer_target.host.eq_ignore_ascii_case(&leg.domain());
         let host = if is_local { String::new() } else { refer_target.host.clone() };
         let transferor = leg.party.clone();
         let Phase::Bridged { .. } = legs.phase else {
