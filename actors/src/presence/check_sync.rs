@@ -1,10 +1,11 @@
-//! Sends a check-sync NOTIFY to provisioned phones whose settings have changed. Each node notifies the phones whose
-//! flows it holds. [`tandem_switching::presence::check_sync`] builds the request.
+//! Sends a check-sync NOTIFY to provisioned phones whose settings have changed. [`flow_from`] chooses the node for
+//! each phone, and [`tandem_switching::presence::check_sync`] builds the request.
 
 use std::time::Duration;
 
 use tandem_state::{Binding, State};
 use tandem_switching::presence::check_sync::{OutdatedPhone, PhoneSettings};
+use tandem_switching::presence::flow_from;
 use tandem_switching::routing;
 
 use crate::node::random;
@@ -47,10 +48,8 @@ fn notify(client: &Client, phone: &OutdatedPhone) {
 }
 
 fn notify_at(client: &Client, view: &State, phone: &OutdatedPhone, binding: &Binding) {
-    let flow = &binding.spec.flow;
-    if view.nodes.holder_of(flow) != client.node.id || !client.node.lease.holds() {
-        return;
-    }
+    let flow = flow_from(&client.env.context(view), binding).filter(|_| client.node.lease.holds());
+    let Some(flow) = &flow else { return };
     let (sent_by, token) = (routing::sent_by(view, flow), random());
     if let Some(request) = phone.notify(binding, &sent_by, &client.product, token) {
         // An unreachable phone fetches its settings when it next boots.

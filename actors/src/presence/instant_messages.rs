@@ -1,4 +1,4 @@
-//! Delivers stored instant messages as SIP MESSAGE. Each node serves the phones whose flows it holds.
+//! Delivers stored instant messages as SIP MESSAGE. [`flow_from`] chooses the node for each phone.
 //! [`tandem_switching::presence::instant_message`] builds the request.
 
 use std::sync::Arc;
@@ -10,7 +10,7 @@ use tandem_state::messaging::chat::ChatAction;
 use tandem_state::messaging::legacy;
 use tandem_state::{State, TenantId};
 use tandem_switching::endpoint::Input;
-use tandem_switching::presence::instant_message;
+use tandem_switching::presence::{flow_from, instant_message};
 
 use crate::sip::client::Client;
 
@@ -33,14 +33,14 @@ pub(crate) fn deliver(client: &Client, view: &State, tenant: TenantId, number: &
     }
 }
 
-/// Sends a message to those of its recipient's phones whose flows this node holds.
+/// Sends a message to those of its recipient's phones that this node serves.
 fn send(client: &Client, view: &State, tenant: TenantId, text: &InstantMessage) {
     let ctx = client.env.context(view);
     let Some(lease_epoch) = ctx.lease.epoch.filter(|_| ctx.lease.is_valid) else { return };
     for binding in view.registrations.phones_of(&view.nodes, tenant, &text.to) {
-        let flow = binding.spec.flow.clone();
-        if view.nodes.holder_of(&flow) == client.node.id
-            && let Some(message) = instant_message::build_message(&ctx, text, binding, &client.product)
+        if let Some(flow) = flow_from(&ctx, binding)
+            && let Some(message) =
+                instant_message::build_message(&ctx, text, (binding, &flow), &client.product)
         {
             client.endpoints.send(Input::Request { message, flow, under: lease_epoch });
         }

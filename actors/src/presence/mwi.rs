@@ -1,4 +1,4 @@
-//! MWI (message waiting indication). Each node notifies the phones whose flows it holds.
+//! MWI (message waiting indication). [`flow_from`] chooses the node for each phone.
 //! [`tandem_switching::presence::mwi`] builds the NOTIFY.
 
 use std::collections::HashSet;
@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use tandem_state::shares::Share;
 use tandem_state::{Binding, State};
-use tandem_switching::presence::{instant_message, mwi};
+use tandem_switching::presence::{flow_from, instant_message, mwi};
 use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::routing;
 
@@ -89,12 +89,10 @@ pub(crate) fn on_registered(mwi: &Arc<Mwi>, id: &BindingId, is_new: bool) {
     });
 }
 
-/// Sends the NOTIFY if this node holds the phone's flow.
+/// Sends the NOTIFY if this node serves the phone.
 fn notify(mwi: &Mwi, view: &State, binding: &Binding) {
-    let flow = &binding.spec.flow;
-    if view.nodes.holder_of(flow) != mwi.client.node.id || !mwi.client.node.lease.holds() {
-        return;
-    }
+    let flow = flow_from(&mwi.client.env.context(view), binding).filter(|_| mwi.client.node.lease.holds());
+    let Some(flow) = &flow else { return };
     let (sent_by, token) = (routing::sent_by(view, flow), random());
     if let Some(request) = mwi::notify(view, binding, &sent_by, &mwi.client.product, token) {
         mwi.active

@@ -311,7 +311,7 @@ pub fn build_notify(
     let NotifyParams { tenant, subscription, subscribe_flow, cseq, version, expires } = params;
     let (view, now) = (ctx.view, ctx.now.cluster);
     let binding = binding_of(view, tenant, subscription)?;
-    let flow = subscribe_flow.cloned().or_else(|| flow_from(ctx, binding))?;
+    let flow = subscribe_flow.cloned().or_else(|| super::flow_from(ctx, binding))?;
     let sent_by = routing::sent_by(view, &flow);
     let domain = &view.tenant(tenant)?.domain;
     let left_s = expires.since_ms(now) / 1_000;
@@ -408,17 +408,6 @@ fn binding_of<'a>(state: &'a State, tenant: TenantId, subscription: &Subscriptio
     let is_up = |binding: &&Binding| state.nodes.is_flow_up(&binding.spec.flow);
     let others = std::iter::once_with(bound).flatten().filter(|binding| binding.is_same_phone(found));
     std::iter::once(found).chain(others).find(is_up).or(Some(found))
-}
-
-/// The flow to the phone, if this node is responsible for notifying it.
-fn flow_from(ctx: &NodeContext<'_>, binding: &Binding) -> Option<Flow> {
-    let (view, flow) = (ctx.view, &binding.spec.flow);
-    let holder = view.nodes.holder_of(flow);
-    match view.nodes.is_down(holder) {
-        false => (holder == ctx.node()).then(|| flow.clone()),
-        true if first_live_node(view) == Some(ctx.node()) => routing::substitute_flow(ctx.here, flow),
-        true => None,
-    }
 }
 
 /// The live full node with the lowest ID.

@@ -82,12 +82,12 @@ fn body_for<'a>(text: &'a InstantMessage, user_agent: &str) -> (&'a str, &'a str
 pub fn build_message(
     ctx: &NodeContext<'_>,
     text: &InstantMessage,
-    binding: &Binding,
+    (binding, flow): (&Binding, &tandem_state::Flow),
     product: &str,
 ) -> Option<Message> {
     let spec = &binding.spec;
     let domain = &ctx.view.tenant(spec.tenant)?.domain;
-    let sent_by = routing::sent_by(ctx.view, &spec.flow);
+    let sent_by = routing::sent_by(ctx.view, flow);
     let dialog = DialogId::from(ctx.generate_leg_id());
     let request = RequestBuilder::new(Method::Message, &spec.contact).via(
         to_sip(spec.flow.transport).name(),
