@@ -166,6 +166,7 @@ impl CallPorts {
             Effect::RecordName => self.calls.media.recordings.begin_name(call::name_recording_id(self.call)),
             Effect::Webhook { number, webhook } => self.call_webhook(slot, number, *webhook),
             Effect::RecordingEnded(recording) => self.calls.media.recordings.on_recording_ended(recording),
+            Effect::RecordingAbandoned(recording) => self.calls.media.recordings.discard(recording),
             Effect::CountPackets(end) => self.count_packets(slot, end),
             Effect::StreamDigit(digit) => self.streams.send_digit(digit),
             Effect::CloseMedia => self.close_media(slot),

@@ -162,7 +162,7 @@ impl Recordings {
         drop(all);
         let taken = recording::with_participants(&self.node.cluster.view(), taken);
         let piece = Piece { tenant, taken, epoch, number, audio: audio.narrow, wideband: audio.wide };
-        let name = name_of(&piece);
+        let name = name_of(piece.tenant, &piece.taken);
         if !piece.audio.is_empty() {
             let message = encode(&CallPeerMessage::RecordingPiece(piece.clone()));
             replica_nodes(&self.node)
@@ -189,9 +189,22 @@ impl Recordings {
         });
     }
 
+    /// Drops a recording in progress.
+    pub(crate) fn discard(&self, recording: u128) {
+        let Some(open) = lock(&self.open).remove(&recording) else { return };
+        self.delete_everywhere(&name_of(open.tenant, &open.taken));
+    }
+
+    fn delete_everywhere(&self, name: &str) {
+        self.delete(name);
+        let message = encode(&CallPeerMessage::RecordingCommitted(name.to_owned()));
+        replica_nodes(&self.node)
+            .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
+    }
+
     /// Appends a piece to the spool on this node's disk.
     pub(crate) fn write(&self, piece: &Piece) {
-        let name = name_of(piece);
+        let name = name_of(piece.tenant, &piece.taken);
         if !self.node.cluster.has_free_space() {
             metrics::counter!("tandem_recordings_lost_seconds_total").increment(1);
             return tracing::error!(
@@ -293,10 +306,7 @@ impl Recordings {
             return self.delete(name);
         }
         if propose_recording(&self.node, tenant, taken, file).await {
-            self.delete(name);
-            let message = encode(&CallPeerMessage::RecordingCommitted(name.to_owned()));
-            replica_nodes(&self.node)
-                .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
+            self.delete_everywhere(name);
         }
     }
 
@@ -377,8 +387,8 @@ fn replica_nodes(local: &LocalNode) -> impl Iterator<Item = NodeId> {
     others.map(|node| node.id).collect::<Vec<_>>().into_iter()
 }
 
-fn name_of(piece: &Piece) -> String {
-    format!("{}-{}", piece.tenant, piece.taken.id())
+fn name_of(tenant: TenantId, taken: &StoredAudio) -> String {
+    format!("{tenant}-{}", taken.id())
 }
 
 /// The service that commits recordings left behind by other nodes, by a previous process or by a failed attempt.

@@ -202,6 +202,7 @@ impl Sim {
                 | Effect::SetMedia(_)
                 | Effect::Record { .. }
                 | Effect::RecordingEnded(_)
+                | Effect::RecordingAbandoned(_)
                 | Effect::Emergency(_)
                 | Effect::AvoidAddress(_),
             ) => {}

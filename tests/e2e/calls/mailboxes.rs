@@ -55,7 +55,8 @@ fn a_shared_message_reaches_all_members_and_a_login_survives_a_node_failure() {
             {"number": "8290", "pin": "258046", "members": [ann.number, ben.number], "emails": emails}]}],
     }));
     let summary = format!("sip:8290@{}\r\nVoice-Message: 1/0", ann.domain);
-    let (mut ann, mut ben) = (Phone::registered(&demo, &ann, 2), Phone::registered(&demo, &ben, 3));
+    // The second phone does not subscribe, and its node is the one that fails.
+    let (mut ann, mut ben) = (Phone::registered(&demo, &ann, 2), Phone::registered(&demo, &ben, 1));
     let mut visitor = Phone::registered(&demo, &visitor, 1);
     ann.subscribe("8290", "message-summary");
     ann.await_notify("Voice-Message: 0/0");
@@ -130,5 +131,11 @@ fn a_pstn_caller_reaches_reception_and_with_the_pin_records_a_greeting_but_place
         demo.get(3, "/v1/tenants/acme/greetings/8290").ok().filter(|(_, text)| text.contains("standard"))
     });
     assert!(demo.download(3, path).starts_with(b"RIFF"));
+
+    // A hang-up saves nothing, also not when a node finds the pieces in its spool, which takes 8 s.
+    press(&mut pstn, &mut call, "2");
+    audio.send_for(Duration::from_secs(7));
     pstn.hang_up(&mut call);
+    std::thread::sleep(Duration::from_secs(10));
+    assert_eq!(demo.get(3, "/v1/tenants/acme/greetings/8290/busy").unwrap().0, 404);
 }

@@ -299,7 +299,9 @@ impl Simulation {
             Effect::Feature(request) => self.run_feature(node, call, request),
             Effect::SetMedia(plan) => self.set_media(node, call, plan),
             Effect::Record { recording, .. } => media.begin_recording(recording),
-            Effect::RecordingEnded(recording) => media.end_recording(recording),
+            Effect::RecordingEnded(recording) | Effect::RecordingAbandoned(recording) => {
+                media.end_recording(recording)
+            }
             // A party that answers sends RTP.
             Effect::CountPackets(_) => self.reply(node, call, 1, Input::PacketCount(u64::MAX)),
             Effect::CloseMedia => {

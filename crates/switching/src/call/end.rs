@@ -159,7 +159,7 @@ impl Call {
         }
         let retry_ms = Some(now.steady_ms.saturating_add(STATS_TIMEOUT_MS));
         self.legs.phase = Phase::Ending { has_stats: false, retry_ms };
-        self.flow.stop_voicemail_recording(&mut self.legs, now);
+        self.flow.interrupt_recording(&mut self.legs, now);
         self.recorder.finish_part(&mut self.legs);
         self.legs.emit(Effect::CloseMedia);
         if is_end_urgent {

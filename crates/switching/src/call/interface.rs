@@ -251,6 +251,8 @@ pub enum Effect {
     },
     /// This recording has ended. Its last chunks are still in flight.
     RecordingEnded(u128),
+    /// This greeting was not finished. Discard it on all nodes.
+    RecordingAbandoned(u128),
     /// Count the RTP packets that this end has received, and reply with [`Input::PacketCount`].
     CountPackets(EndId),
     /// Close the media session, and reply with [`Input::MediaStats`].

@@ -114,8 +114,21 @@ impl FlowRunner {
         running.record(legs, |id| StoredAudio::Message(VoiceMessage { id, ..message }));
     }
 
+    /// Ends the recording of a caller who leaves. A message is kept, but only its own end saves a greeting.
+    pub(in crate::call) fn interrupt_recording(&mut self, legs: &mut Legs, now: Now) {
+        let Some(running) = &mut self.running else { return };
+        let is_greeting = |id: &mut u128| running.mailbox.is_none() && *id != name_recording_id(legs.info.id);
+        match running.recording.take_if(is_greeting) {
+            Some(recording) => {
+                running.recordings_done += 1;
+                legs.emit(Effect::RecordingAbandoned(recording));
+            }
+            None => self.stop_voicemail_recording(legs, now),
+        }
+    }
+
     /// Ends the recording. Its last second arrives after the media session has applied the new plan.
-    pub(in crate::call) fn stop_voicemail_recording(&mut self, legs: &mut Legs, now: Now) {
+    pub(super) fn stop_voicemail_recording(&mut self, legs: &mut Legs, now: Now) {
         let Some(running) = &mut self.running else { return };
         let Some(recording) = running.recording.take() else { return };
         if let Some((extension, since_ms)) = running.mailbox.take() {

@@ -195,6 +195,7 @@ pub(super) fn effect(effect: &Effect) -> String {
             }
         },
         Effect::RecordingEnded(_) => "recorded".into(),
+        Effect::RecordingAbandoned(_) => "recording abandoned".into(),
         Effect::RecordName => "record the caller's name".into(),
         Effect::StreamDigit(digit) => format!("pass {digit} to the bot"),
         Effect::Webhook { webhook, .. } => {

@@ -116,7 +116,7 @@ impl Call {
     /// The call flow takes the transferor's place: it gets the caller back if the target does not answer.
     fn transfer_out_of_flow(&mut self, now: Now, position: FlowPosition) {
         let payer = self.flow.responsible_party(&self.legs, &self.attempts, &self.transfers);
-        self.flow.stop_voicemail_recording(&mut self.legs, now);
+        self.flow.interrupt_recording(&mut self.legs, now);
         self.transfers.release_callees(&mut self.legs, &mut self.attempts, now, None, Cause::Cancelled);
         self.attempts.end_unanswered(now, Cause::Cancelled);
         // In an originated call, the current attempt is the caller's own, and must not end with the flow.
