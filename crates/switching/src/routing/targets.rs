@@ -6,8 +6,10 @@ use std::sync::Arc;
 
 use tandem_callflow::{Forwarding, Span};
 use tandem_media::plan::EndId;
-use tandem_state::calls::{DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason};
-use tandem_state::config::{CodeTable, Extension, NumberTarget, VOICEMAIL};
+use tandem_state::calls::{
+    DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason, VOICEMAIL_TARGET,
+};
+use tandem_state::config::{CodeTable, Extension, Feature, NumberTarget, VOICEMAIL};
 use tandem_state::{Cause, Party, TenantId};
 
 use super::caller_id::Caller;
@@ -338,10 +340,29 @@ impl Resolver<'_> {
         own
     }
 
+    /// The mailbox of an extension that redirects, forwards or transfers a caller to its own voicemail number.
+    fn senders_mailbox(&self, from: &Party, number: &str, diversions: &[Diversion]) -> Option<Destination> {
+        let (view, tenant) = (self.ctx.view, self.tenant);
+        let has_diverted =
+            diversions.last().is_some_and(|last| (last.tenant, &last.extension) == (tenant, &from.number));
+        let has_transferred = self.request.is_dialled && *from == self.request.from;
+        let is_sent = (has_diverted || has_transferred) && self.caller().number != from.number;
+        if !is_sent || CodeTable::of(view, tenant).code(Feature::Voicemail) != Some(number) {
+            return None;
+        }
+        let mut mailbox =
+            super::named_targets::destination(view, tenant, &format!("{VOICEMAIL_TARGET}{}", from.number))?;
+        mailbox.resolved.position = mailbox.resolved.position.take().map(|one| one.following(diversions));
+        Some(mailbox)
+    }
+
     /// Resolves a feature code, a call flow's number or an external number.
     fn resolve_other(&self, from: &Party, number: &str, diversions: &[Diversion]) -> Destination {
         let (view, tenant, request) = (self.ctx.view, self.tenant, self.request);
         let unknown = || Party { number: number.to_owned(), name: String::new() };
+        if let Some(mailbox) = self.senders_mailbox(from, number, diversions) {
+            return mailbox;
+        }
         // These feature codes act on the caller's own extension, so another party must not send the caller to them.
         let is_setting = CodeTable::of(view, tenant).is_personal(number);
         if is_setting && request.original_caller.as_ref().is_none_or(|caller| caller.number != from.number) {

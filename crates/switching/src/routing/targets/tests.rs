@@ -312,3 +312,13 @@ fn explain_shows_that_a_ring_group_skips_the_member_who_calls_it() {
     let explained = crate::routing::explain::explain(&node.context(&state, 2_000), TenantId(1), "101", "640");
     assert!(format!("{explained:?}").contains("101 is the caller, so the group skips it"), "{explained:?}");
 }
+
+#[test]
+fn a_caller_who_is_sent_to_the_voicemail_number_leaves_a_message_for_the_sender() {
+    let (state, from) = (office(&[]), Party { number: "101".into(), name: String::new() });
+    let plain = ResolveRequest { from, ..request(&["*97"], Forwarding::Full) };
+    let diverter = Some(("101".to_owned(), DiversionReason::Redirect));
+    for sent in [ResolveRequest { diverter, ..plain.clone() }, ResolveRequest { is_dialled: true, ..plain }] {
+        assert_eq!(resolved(&state, &sent), ["forwarding of *99101"]);
+    }
+}
