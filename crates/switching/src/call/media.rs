@@ -58,6 +58,13 @@ pub fn has_unreadable_body(invite: &Message) -> bool {
     !invite.body().is_empty() && !invite.has_body_of("application/sdp") && !is_optional()
 }
 
+impl SdpText {
+    /// Whether T.38 has taken the place of the audio.
+    pub(super) fn is_fax(&self) -> bool {
+        self.parsed().and_then(|sdp| sdp.media.get(relay::main_line(sdp)?)).is_some_and(Media::is_fax)
+    }
+}
+
 impl LegMedia {
     /// Our SDP, parsed.
     pub(super) fn local_sdp(&self) -> Option<&Sdp> {
@@ -228,6 +235,10 @@ impl Leg {
             (None, None) => (1, Suite::default().name()),
         };
         Some(Crypto { tag, suite, key, mki_len: 0 })
+    }
+
+    pub(super) fn is_encrypted(&self) -> bool {
+        self.media.key.is_some() || self.media.webrtc.is_some()
     }
 
     fn remote_crypto(&self) -> Option<Crypto> {

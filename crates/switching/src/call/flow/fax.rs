@@ -91,8 +91,7 @@ impl FlowRunner {
 impl Call {
     /// Starts sending or receiving a fax for a call flow step.
     pub(in crate::call) fn begin_fax(&mut self, now: Now, fax: Fax) {
-        let is_encrypted = self.legs.caller.media.key.is_some() || self.legs.caller.media.webrtc.is_some();
-        let t38_policy = match (fax.g711_only || is_encrypted, fax.sends.is_empty()) {
+        let t38_policy = match (fax.g711_only || self.legs.caller.is_encrypted(), fax.sends.is_empty()) {
             (true, _) => T38Policy::Refuses,
             (false, true) => T38Policy::Offers,
             (false, false) => T38Policy::Accepts,

@@ -105,6 +105,11 @@ impl OfferAnswer {
             let (status, retry) = self.glare_response(legs, id).unwrap_or((491, None));
             return legs.respond_without_body(id, key, &message, status, retry);
         };
+        // T.38 would send the pages unencrypted, so the fax stays on audio.
+        let is_encrypted = |id| legs.find_leg(id).is_some_and(Leg::is_encrypted);
+        if sdp_body.as_ref().is_some_and(SdpText::is_fax) && (is_encrypted(id) || is_encrypted(peer)) {
+            return legs.respond_without_body(id, key, &message, 488, None);
+        }
         let previous_remotes = [legs.remote_state(id), legs.remote_state(peer)];
         if let Some(leg) = legs.leg_mut(id) {
             leg.refresh_target(&message);

@@ -216,3 +216,15 @@ fn only_teams_may_send_notify_in_a_call() {
     assert!(play(&mut harness, "1000 102a > NOTIFY").contains("102a < SIP/2.0 200"));
     assert!(play(&mut harness, "1010 101 > NOTIFY").contains("101 < SIP/2.0 405"));
 }
+
+#[test]
+fn t38_is_refused_while_a_leg_has_srtp() {
+    for (offer, by, status) in
+        [("srtp", "102a", Some(488)), ("srtp", "101", Some(488)), ("sendrecv", "102a", None)]
+    {
+        let events = format!("{}\n1000 {by} > INVITE sdp=fax", answered(offer, "sendrecv"));
+        let outputs = play(&mut Harness::new(), &events);
+        assert_eq!(outputs.contains(&format!("{by} < SIP/2.0 488")).then_some(488), status, "{outputs}");
+        assert_eq!(outputs.contains("< INVITE"), status.is_none(), "{outputs}");
+    }
+}

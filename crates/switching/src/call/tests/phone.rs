@@ -194,10 +194,14 @@ impl Phone {
     /// `g729`, `video` or `fax`. `events` and `events96` add telephone-event as 101 or 96, and `moved` has another
     /// port. `two_lines` offers a G.729 line before the usual one, and `second_line` rejects that line.
     /// `wideband` has G.722 before G.711, and `opus` has only Opus. `ipv6` has an IPv6 address.
-    /// `no_video` rejects the video line.
+    /// `no_video` rejects the video line, and `srtp` has a key.
     fn sdp(&self, kind: &str) -> String {
         if kind == "no_video" {
             return self.sdp("video").replace("m=video 4002", "m=video 0");
+        }
+        if kind == "srtp" {
+            let crypto = format!("a=crypto:1 AES_CM_128_HMAC_SHA1_80 inline:{}\r\n", "QUJD".repeat(10));
+            return self.sdp("sendrecv").replace("RTP/AVP", "RTP/SAVP") + &crypto;
         }
         if kind == "ipv6" {
             return self.sdp("sendrecv").replace("IP4 192.0.2.", "IP6 2001:db8::");
