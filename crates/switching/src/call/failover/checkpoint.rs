@@ -81,7 +81,10 @@ impl Call {
             Proposal::Reserve => self.on_reservation_outcome(now, outcome),
             Proposal::Extend => self.attempts.on_reservation_extended(outcome),
             Proposal::Checkpoint => self.on_checkpoint_done(),
-            Proposal::Answer => self.on_answer_outcome(now, outcome),
+            Proposal::Answer => {
+                self.on_answer_outcome(now, outcome);
+                self.resume_deferred_offer(now);
+            }
             Proposal::Exchange => self.offers.on_outcome(&mut self.legs, now),
             Proposal::Move => self.on_move_outcome(now, outcome),
             Proposal::End => self.on_end_outcome(now, outcome),

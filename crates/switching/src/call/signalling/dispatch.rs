@@ -273,7 +273,7 @@ impl Call {
         self.offers.relay(&mut self.legs, id, key, message, sdp_body);
     }
 
-    /// Handles the offer that waited for an ACK or for our re-INVITE. If that has failed, its retry goes first.
+    /// Handles the offer that waited for the answer, an ACK or our re-INVITE. If that has failed, its retry goes first.
     pub(in crate::call) fn resume_deferred_offer(&mut self, now: Now) {
         let Some((id, key, message)) = self.offers.take_deferred() else { return };
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));

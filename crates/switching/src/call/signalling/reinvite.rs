@@ -6,13 +6,13 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, LegId};
 
-use crate::call::Output;
 use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::media::stream_renewal::StreamRenewal;
 use crate::call::setup::CSEQ_BLOCK;
+use crate::call::{Output, Phase};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -95,8 +95,9 @@ impl OfferAnswer {
         message: Message,
         sdp_body: Option<SdpText>,
     ) {
+        let is_being_answered = matches!(legs.phase, Phase::Answering { winner } if winner == id);
         if self.deferred.is_none()
-            && (self.lacks_only_an_ack(legs) || self.follows_refresh(legs, id, &message))
+            && (is_being_answered || self.lacks_only_an_ack(legs) || self.follows_refresh(legs, id, &message))
         {
             self.deferred = Some((id, key, message));
             return;

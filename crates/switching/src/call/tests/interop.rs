@@ -228,3 +228,17 @@ fn t38_is_refused_while_a_leg_has_srtp() {
         assert_eq!(outputs.contains("< INVITE"), status.is_none(), "{outputs}");
     }
 }
+
+#[test]
+fn an_offer_right_behind_the_callees_200_waits_for_the_answer() {
+    for method in ["UPDATE", "INVITE"] {
+        let mut harness = Harness::new();
+        let events =
+            format!("0 start sdp\n5 log create ok\n100 102a > 200 sdp\n101 102a > {method} sdp=moved");
+        for outputs in [play(&mut harness, &events), play(&mut harness, "110 log answer ok")] {
+            assert!(!outputs.contains("491"), "{outputs}");
+        }
+        let relayed = play(&mut harness, "120 101 > ACK");
+        assert!(relayed.contains(&format!("101 < {method}")), "{relayed}");
+    }
+}
