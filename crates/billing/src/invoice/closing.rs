@@ -14,10 +14,11 @@ const DAY_MS: u64 = 86_400_000;
 /// The oldest closed month of each account, if it is due. Before version 5 a call belongs to the month in which it
 /// starts, so the month waits for it.
 pub fn due_months(view: &State) -> impl Iterator<Item = (TenantId, &ClosedMonth)> {
-    // Version 4 has kept the accounts of deleted tenants.
-    let accounts = view.billing.accounts().iter().filter(|(tenant, _)| view.tenant(**tenant).is_some());
-    let accounts = accounts.filter(|(tenant, _)| !view.billing.is_bill_held(&view.common, **tenant));
+    let accounts = view.billing.accounts().iter();
     let closed = accounts.filter_map(|(tenant, account)| Some((*tenant, account.closed_months.first()?)));
+    // Version 4 has kept the accounts of deleted tenants.
+    let closed = closed.filter(|(tenant, _)| view.tenant(*tenant).is_some());
+    let closed = closed.filter(|(tenant, _)| !view.billing.is_bill_held(&view.common, *tenant));
     let mut oldest_calls = (!legacy::bills_calls_by_start(view)).then(BTreeMap::new);
     closed.filter(move |(tenant, month)| {
         let starts = oldest_calls.get_or_insert_with(|| oldest_active_calls(view));
