@@ -4,6 +4,8 @@
 //! `Node` supervises it. After a restart it reconciles this node with the replicated state, so a missed event does no
 //! harm.
 
+mod inherited;
+
 use std::sync::Arc;
 
 use ractor::{Actor, ActorProcessingErr, ActorRef};
@@ -14,8 +16,9 @@ use tandem_switching::call;
 use tandem_switching::failover::follower::{self, Order, RunningMachines};
 use tandem_switching::presence::check_sync::PhoneSettings;
 use tandem_switching::presence::mwi::Mailboxes;
-use tandem_switching::registrar::registration::Input;
+use tandem_switching::registrar::registration::{BindingId, Input};
 
+use self::inherited::{BATCH, Inherited};
 use crate::calls::takeover::{on_flow_node_back, on_flow_node_lost, on_phone_registered, take_over};
 use crate::calls::{Calls, drain, scheduled};
 use crate::presence::mwi::{self, Mwi};
@@ -56,6 +59,7 @@ pub(crate) struct FollowerState {
     messages: Mailboxes,
     texts: Rows<InstantMessage>,
     phones: PhoneSettings,
+    inherited: Inherited,
 }
 
 impl Actor for Follower {
@@ -75,7 +79,7 @@ impl Actor for Follower {
         let view = handles.client.node.cluster.view();
         let (messages, texts) = (Mailboxes::of(&view), view.config().texts.clone());
         let phones = PhoneSettings::of(&view);
-        Ok(FollowerState { handles, feed, messages, texts, phones })
+        Ok(FollowerState { handles, feed, messages, texts, phones, inherited: Inherited::default() })
     }
 
     async fn handle(
@@ -84,13 +88,20 @@ impl Actor for Follower {
         _: Next,
         state: &mut FollowerState,
     ) -> Result<(), ActorProcessingErr> {
-        let item = state.feed.next().await;
+        let item = loop {
+            tokio::select! {
+                item = state.feed.next() => break item,
+                batch = state.inherited.next_batch() => start_bindings(&state.handles, batch),
+            }
+        };
         #[cfg(feature = "faults")]
         panic_if_injected(&state.handles);
         match item {
             Ok(FeedItem::Applied { events, .. }) => {
                 let handles = &state.handles;
-                if events.iter().any(|event| follower::affects_service_addresses(&event.kind)) {
+                let moves_addresses =
+                    events.iter().any(|event| follower::affects_service_addresses(&event.kind));
+                if moves_addresses {
                     // Open the addresses first: calls that move with a service address send from it.
                     handles.sync_service_addresses().await;
                 }
@@ -100,7 +111,16 @@ impl Actor for Follower {
                 let (ctx, kinds) =
                     (handles.client.env.context(&view), events.iter().map(|event| &event.kind));
                 handles.calls.outage.follow(&view, ctx.now, kinds.clone());
-                follower::follow(ctx, kinds).for_each(|order| execute(handles, order));
+                let mut started = 0;
+                for order in follower::follow(ctx, kinds) {
+                    started += usize::from(moves_addresses && matches!(order, Order::StartBinding(_)));
+                    match order {
+                        Order::StartBinding(one) if started > BATCH => {
+                            state.inherited.push(BindingId::of(&one))
+                        }
+                        order => execute(handles, order),
+                    }
+                }
                 for event in events.iter() {
                     if let EventKind::Stream(news) = &event.kind {
                         crate::media::streams::sync(&handles.calls, news.call.id);
@@ -134,6 +154,16 @@ impl Actor for Follower {
         }
         myself.cast(Next)?;
         Ok(())
+    }
+}
+
+/// Starts the machines of those bindings that are still this node's.
+fn start_bindings(handles: &Followers, ids: Vec<BindingId>) {
+    let view = handles.client.node.cluster.view();
+    for BindingId { tenant, number, key } in ids {
+        let binding = view.registrations.bindings().get(&(tenant, number, key));
+        let own = binding.filter(|one| view.nodes.holder_of(&one.spec.flow) == handles.client.node.id);
+        own.into_iter().for_each(|binding| handles.registrations.on_bound(binding, None));
     }
 }
 
