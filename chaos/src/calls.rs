@@ -5,6 +5,7 @@
 //! | [`scenario`] | The settings and steps of a scenario, its transcript and its apply file |
 //! | [`Generator`] | Makes a scenario from a seed |
 //! | `model`, `checks` | The expected behaviour, and its comparison with the actual one |
+//! | `owed` | Rules from the caller's side, which need no model |
 //! | [`devices`] | Phones, PBXs and carriers, without I/O |
 //! | [`system`] | A scenario's interface to a cluster |
 //! | [`Simulation`] | Such a cluster: three nodes with the production `switching` and `state` code |
@@ -18,6 +19,8 @@ mod coverage;
 pub mod devices;
 mod generate;
 mod model;
+#[cfg(test)]
+mod owed;
 mod run;
 pub mod scenario;
 mod shell;
