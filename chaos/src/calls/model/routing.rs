@@ -312,15 +312,7 @@ impl Model {
 
     /// Whenever others can take the call, an outside party that it was forwarded to must press 1.
     fn decide_confirmations(&mut self, call: &mut Call) {
-        let is_shared = match call.stage {
-            Stage::Queue { .. } => true,
-            Stage::Group { number, member } => {
-                let mut later = self.members_from(call, number, member + 1).into_iter();
-                (self.setup.rings_in_turn(number) && later.any(|(_, number)| self.is_plain(number)))
-                    || matches!(self.setup.overflow(number), Some(Target::Internal(_)))
-            }
-            _ => false,
-        };
+        let is_shared = matches!(call.stage, Stage::Queue { .. } | Stage::Group { .. });
         if call.rings.iter().all(|ring| ring.confirmation != Confirmation::Undecided) {
             return;
         }

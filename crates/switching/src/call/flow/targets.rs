@@ -323,9 +323,10 @@ impl Call {
         let first = self.legs.callees.len();
         let others = self.legs.callees.iter().filter(|leg| leg.is_open_attempt()).count();
         let rung = resolved.iter().filter(|target| !target.phones.is_empty()).count();
-        // A mobile's voicemail must not take a call that somebody else could answer.
+        // A mobile's voicemail must not take a group's call, or one that somebody else could answer.
         let is_shared = others + rung > 1 && running.position.redirect_forwarding() != Forwarding::Full;
-        let is_contested = is_shared || running.position.has_later_takers(resolved.len());
+        let is_of_group = running.position.step_forwarding() == Forwarding::Group;
+        let is_contested = is_shared || is_of_group || running.position.has_later_takers(resolved.len());
         let may_confirm = || self.legs.caller.media.remote.is_none() || self.legs.supports_caller_codec();
         let has_forwards = resolved.iter().any(|target| target.forwarded_by.is_some());
         let confirms_forwards = has_forwards && is_contested && may_confirm();
