@@ -132,9 +132,24 @@ impl Calls {
     /// Whether one of the extension's phones, or its mobile, is in a call. A link keeps its party's number for a while
     /// after that party has left the other call.
     pub fn has_leg(&self, common: &Common, tenant: TenantId, number: &str) -> bool {
+        self.has_other_leg(common, (tenant, number), &[])
+    }
+
+    /// Like [`Calls::has_leg`], without the legs that ring for these calls or for calls that are linked to them.
+    pub fn has_other_leg(&self, common: &Common, (tenant, number): (TenantId, &str), own: &[CallId]) -> bool {
         let row = (tenant, TextKey::from(number));
         let links = self.links_per_number.get(&row).filter(|_| !legacy::counts_links_as_calls(common));
-        self.legs_per_number.get(&row) > links
+        let rings = |id: &&LegId| {
+            self.legs.get(*id).is_some_and(|leg| {
+                let is_unanswered = leg.direction == LegDirection::Out && leg.answered.is_none();
+                is_unanswered && leg.party.number == number && leg.is_own_party() && !leg.is_transfer_link()
+            })
+        };
+        let calls = own.iter().filter_map(|id| self.active.get(id));
+        let calls = calls.flat_map(|call| self.conversation(call).calls().to_vec());
+        let ringing = std::collections::BTreeSet::from_iter(calls.flat_map(|call| &call.legs).filter(rings));
+        let count = |legs: Option<&u32>| legs.map_or(0, |legs| *legs as usize);
+        count(self.legs_per_number.get(&row)) > count(links) + ringing.len()
     }
 
     /// Whether the number has more than one leg, as it does if it is in two calls.

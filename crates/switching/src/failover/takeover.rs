@@ -285,6 +285,7 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
         is_private,
         invite: request,
         diversions: diversions(record),
+        own_calls: &[record.id],
         source: (!caller.trunk.is_empty()).then(|| caller.flow.remote.ip()),
         ..Default::default()
     };

@@ -390,6 +390,7 @@ impl RequestHandler {
             options,
             invite: Some((invite, flow)),
             source: None,
+            own_calls: &[],
         };
         let routed = trunks::route_for_caller(ctx, user.tenant, caller, &dialled.number);
         let route = routed.map_err(|refused| (refused.to, refused.cause))?;

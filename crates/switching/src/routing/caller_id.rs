@@ -81,6 +81,8 @@ pub(crate) struct Caller<'a> {
     pub(crate) diversions: &'a [Diversion],
     /// The address from which a trunk has brought the call.
     pub(crate) source: Option<std::net::IpAddr>,
+    /// The call itself, if it is routed again after a takeover.
+    pub(crate) own_calls: &'a [tandem_state::CallId],
 }
 
 /// Applies the module's table to a call to `called` at a carrier's `host`, in the trunk's dialect.

@@ -6,7 +6,7 @@ use std::borrow::Cow;
 use tandem_callflow::{Forwarding, Span};
 use tandem_state::calls::{Diversion, DiversionReason};
 use tandem_state::config::Extension;
-use tandem_state::{Cause, State, TenantId};
+use tandem_state::{CallId, Cause, State, TenantId};
 
 use super::fallback::Fallback;
 use super::phones::targets_of;
@@ -36,6 +36,8 @@ pub(crate) struct Approach<'a> {
     pub(crate) diversions: &'a [Diversion],
     /// The extensions that have rejected this call, and must not ring again.
     pub(crate) rejected_by: &'a [String],
+    /// See [`ResolveRequest::own_calls`](crate::call::ResolveRequest::own_calls).
+    pub(crate) own_calls: &'a [CallId],
     /// The way to the old system, where the phones of an unregistered extension may still be.
     pub(crate) fallback: Option<Fallback<'a>>,
 }
@@ -85,6 +87,7 @@ impl<'a> Approach<'a> {
             sender: caller,
             diversions: &[],
             rejected_by: &[],
+            own_calls: &[],
             fallback: None,
         }
     }
@@ -100,11 +103,23 @@ impl<'a> Approach<'a> {
         if is_anonymous || extension.refuses(self.caller) || extension.refuses.iter().any(is_written) {
             return Some(Cause::Declined);
         }
-        let talks = || state.calls.has_leg(&state.common, tenant, &extension.number);
         // A call that Tandem originates for the extension itself was requested, so it overrides DND.
         let is_dnd = self.caller != extension.number && extension.is_dnd(state.time, self.caller);
         let has_rejected = self.rejected_by.contains(&extension.number);
-        (is_dnd || has_rejected || (extension.one_call && talks())).then_some(Cause::Busy)
+        (is_dnd || has_rejected || (extension.one_call && self.finds_busy(state, tenant, &extension.number)))
+            .then_some(Cause::Busy)
+    }
+
+    /// Whether the extension is in another call. A phone that still rings for this one, or for the consultation call of
+    /// its transfer, is not.
+    fn finds_busy(&self, state: &State, tenant: TenantId, number: &str) -> bool {
+        let is_busy = |own: &[CallId]| state.calls.has_other_leg(&state.common, (tenant, number), own);
+        let with_related = |own: &tandem_state::Call| {
+            let related = state.calls.of_tenant(tenant).filter(|one| one.interaction == own.interaction);
+            is_busy(&Vec::from_iter(related.map(|one| one.id).chain(self.own_calls.iter().copied())))
+        };
+        is_busy(self.own_calls)
+            && self.own_calls.first().and_then(|own| state.calls.active().get(own)).is_none_or(with_related)
     }
 
     fn phones(

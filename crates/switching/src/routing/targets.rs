@@ -239,6 +239,7 @@ impl Resolver<'_> {
             sender: &from.number,
             diversions,
             rejected_by: &request.rejected_by,
+            own_calls: &request.own_calls,
             fallback: Fallback::of(self.ctx, self.tenant, caller),
         };
         let Handling { phones, forward } =

@@ -143,9 +143,10 @@ pub(crate) fn route_for_caller(
     match routing::dial_plan::external(ctx.view, tenant, dialled).or_else(service) {
         Some(external) => outbound::route_outbound(ctx, tenant, caller, &external),
         None => {
-            let Caller { is_private, diversions, .. } = caller;
+            let Caller { is_private, diversions, own_calls, .. } = caller;
             let fallback = Fallback::of(ctx, tenant, caller);
-            let call = Approach { is_private, diversions, fallback, ..Approach::direct(&from.number) };
+            let call =
+                Approach { is_private, diversions, own_calls, fallback, ..Approach::direct(&from.number) };
             routing::route_direct(ctx.view, ctx.here, tenant, call, dialled)
         }
     }

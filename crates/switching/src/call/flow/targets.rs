@@ -45,6 +45,9 @@ pub struct ResolveRequest {
     pub host: String,
     /// The extensions that have rejected this call, and must not ring again.
     pub rejected_by: Vec<String>,
+    /// This call, and the consultation call whose step it has taken over. A phone that still rings for one of them, as
+    /// after a takeover, is not busy.
+    pub own_calls: Vec<CallId>,
     /// The name of the call flow that dials.
     pub flow: String,
     /// The step that dials is a queue.
@@ -164,6 +167,7 @@ impl FlowRunner {
         ResolveRequest {
             to,
             ends,
+            own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
             is_private: legs.caller.is_private,
             source: is_brought.then(|| legs.caller.flow.remote.ip()),
             diversions: running.map(|running| running.position.diversions.clone()).unwrap_or_default(),
@@ -285,6 +289,9 @@ impl Call {
             resolved.first().and_then(|target| Some((target.consultation?, target.to.clone())));
         if let Some((consultation, to)) = &consultation {
             self.transfers.note_consultation(*consultation, to);
+            if let Consultation::InFlow(call) = consultation {
+                self.flow.consultation = Some(*call);
+            }
             if *consultation == Consultation::Ringing && matches!(self.legs.phase, Phase::Dialling { .. }) {
                 self.legs.wait_for_targets(now, CONSULTATION_RING_MS.max(self.legs.settings.ring_ms));
             }
