@@ -75,6 +75,7 @@ pub(crate) struct Calls {
     pub(crate) env: Arc<Environment>,
     pub(crate) sockets: Arc<Sockets>,
     pub(crate) endpoints: Arc<Endpoints>,
+    pub(crate) client: crate::sip::client::Client,
     pub(crate) tasks: Arc<Tasks>,
     pub(crate) supervision: Arc<Supervision>,
     pub(crate) media: Media,

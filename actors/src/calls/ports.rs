@@ -19,6 +19,7 @@ use crate::calls::quality::{party_media, quality_stats};
 use crate::calls::{Calls, node_share, older_voicemail, webhooks};
 use crate::media::plan_order::PlanOrder;
 use crate::media::{fax, open_end, prompts};
+use crate::sip::connections;
 use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
 use crate::supervision::slot::Slot;
@@ -125,7 +126,7 @@ impl CallPorts {
             Effect::Send { ref message, .. } if !self.calls.node.may_send(self.epoch, message) => {}
             Effect::Send { message, flow } => {
                 // If an ACK is lost, the peer retransmits its 2xx, which triggers another ACK.
-                let _ = self.calls.sockets.send(&flow, message.bytes().clone());
+                let _ = connections::send(&self.calls.client, &flow, message.bytes().clone());
             }
             Effect::Propose { kind, command } => self.propose(slot, kind, command),
             Effect::OpenEnds(count) => {

@@ -49,7 +49,7 @@ pub(crate) async fn serve(calls: Arc<Calls>) {
 pub(crate) fn send(client: &Client, flow: &Flow, bytes: Bytes) -> Result<(), SendFailed> {
     // The relay to a lost node reports no failure.
     let is_lost = || flow.node != client.node.id && !client.node.cluster.view().nodes.is_flow_up(flow);
-    if is_stream(flow) && bytes.starts_with(b"BYE ") && client.node.lease.holds() && is_lost() {
+    if is_stream(flow) && !bytes.starts_with(b"SIP/") && client.node.lease.holds() && is_lost() {
         return resend(client, flow, bytes);
     }
     client.sockets.send(flow, bytes.clone()).or_else(|_| resend(client, flow, bytes))

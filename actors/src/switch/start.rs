@@ -261,6 +261,7 @@ fn assemble(
     let calls = Arc::new(Calls {
         share: crate::calls::node_share::NodeShare::new(config.calls_max, pairs, config.call_reserve_percent),
         egress: egress.clone(),
+        client: client.clone(),
         node: node.clone(),
         env,
         sockets,

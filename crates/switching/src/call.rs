@@ -29,7 +29,6 @@ use std::sync::Arc;
 
 pub(crate) use diagnosis::faults_of_refused_invite;
 pub use failover::late_hangup::Outage;
-pub use failover::retarget::SignallingPath;
 pub use failover::takeover::{Takeover, TakeoverLeg, call_of_invite, invite_of, legs_of};
 pub(crate) use failover::takeover::{invite_of_link, is_answer_to_previous_owner, leg_of_pickup};
 pub use features::confirmation::{CALLER_NAME_SOURCE, name_recording_id};
@@ -39,7 +38,7 @@ pub use flow::position::FlowPosition;
 pub use flow::targets::{Consultation, ResolveRequest, ResolvedTarget};
 pub use flow::{PRIVATE_SPEECH_SOURCE_PREFIX, SPEECH_SOURCE_PREFIX, VOICEMAIL_SOURCE_PREFIX};
 pub use interface::{Effect, Input, Output, Proposal};
-pub use leg::Leg;
+pub use leg::{Leg, SignallingPath};
 pub use media::extra_streams::{count_extra_streams, extra_streams_of};
 pub use media::webrtc::Handshake;
 pub use media::{has_unreadable_body, is_relayable, offers_other_family};

@@ -27,8 +27,9 @@ pub mod trunks;
 
 pub(crate) use consultation::may_join;
 pub(crate) use dial_plan::{e164, external_number, is_tenant_host, without_hash};
-pub use phones::{Phone, sent_by, signalling_paths};
+pub use phones::sent_by;
 pub(crate) use phones::{is_reachable, substitute_flow};
+pub use reconnect::Phone;
 pub use targets::resolve_targets;
 
 use std::net::SocketAddr;

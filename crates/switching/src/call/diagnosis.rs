@@ -58,10 +58,10 @@ impl Leg {
     }
 
     fn circumstances(&self, has_timed_out: bool) -> rtp::Circumstances {
-        let is_readable = matches!(self.flow.transport, Transport::Udp | Transport::Tcp);
+        let is_readable = matches!(self.path.flow().transport, Transport::Udp | Transport::Tcp);
         let signalling = nat::Signalling {
             sdp: self.media.remote.as_deref().unwrap_or_default(),
-            source: self.flow.remote,
+            source: self.path.flow().remote,
             is_readable,
             contact: &self.dialog.remote_target,
             call_id: if self.direction == LegDirection::In { &self.dialog.call_id } else { "" },

@@ -31,9 +31,10 @@ use tandem_state::bounds::truncate_party;
 use tandem_state::config::{StoredAudio, VoicemailMessage as VoiceMessage};
 use tandem_state::{CallId, Cause, LegId, LegRecord, NodeId, Party};
 
-use super::failover::retarget::{SignallingPath, TargetRefresh};
+use super::failover::retarget::TargetRefresh;
 use super::features::confirmation::name_recording_id;
 use super::features::monitoring::monitoring_conference;
+use super::leg::SignallingPath;
 use super::leg::{Hold, Leg, Stage};
 use super::legs::Legs;
 use super::{Call, CheckpointState, Creation, Effect, Output, Phase};

@@ -1,5 +1,7 @@
 //! A call leg: one SIP dialog with a phone or a trunk, and its media state.
 
+mod path;
+
 use std::collections::VecDeque;
 use std::sync::Arc;
 
@@ -8,10 +10,10 @@ use tandem_media::srtp::MasterKey;
 use tandem_sip::dialog::Dialog;
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
-use tandem_state::{Cause, ClusterTime, Flow, LegDirection, LegId, Party};
+use tandem_state::{Cause, ClusterTime, LegDirection, LegId, Party};
 
 use super::copy_on_write::CopyOnWrite;
-use super::failover::retarget::{SignallingPath, TargetRefresh};
+use super::failover::retarget::TargetRefresh;
 use super::features::confirmation::AnswerConfirmation;
 use super::media::SdpText;
 use super::media::timeout::MediaPing;
@@ -21,6 +23,9 @@ use super::signalling::messages::name_addr;
 use super::signalling::session_timer::SessionTimer;
 use crate::routing::Target;
 use crate::routing::trunks::TrunkLine;
+
+pub(super) use path::PeerPath;
+pub use path::SignallingPath;
 
 /// One leg of a call.
 #[derive(Debug, Clone)]
@@ -34,9 +39,7 @@ pub struct Leg {
     /// The peer's product name, from its INVITE or its 2xx.
     pub(super) user_agent: String,
     pub(super) connected: super::signalling::connected_line::ConnectedLine,
-    pub(super) flow: Flow,
-    /// The `host:port` of the flow node, as the peer knows it.
-    pub(super) sent_by: String,
+    pub(super) path: PeerPath,
     /// Failover targets: other flows of the same phone, or other outbound routes.
     pub(super) fallbacks: VecDeque<Target>,
     /// The trunk, if the peer is a carrier.
@@ -54,8 +57,6 @@ pub struct Leg {
     pub(super) abandoned_invites: Vec<AbandonedInvite>,
     /// The cause in our BYE to a carrier, kept until the final response in case the BYE is challenged.
     pub(super) pending_bye: Option<Cause>,
-    /// Paths to the phone after a takeover. The first is in use.
-    pub(super) paths: VecDeque<SignallingPath>,
     pub(super) refresh: TargetRefresh,
     /// When a target that has not responded to our INVITE counts as unreachable.
     pub(super) response_deadline_ms: u64,
@@ -225,7 +226,7 @@ impl Leg {
     /// is none.
     pub(super) fn fail_over(&mut self) -> bool {
         let Some(next) = self.fallbacks.pop_front() else { return false };
-        (self.flow, self.sent_by) = (next.flow, next.sent_by);
+        self.path = PeerPath::new(next.flow, next.sent_by);
         (self.dialog.route_set, self.dialog.remote_target) = (next.path, next.contact);
         (self.challenge, self.replaces, self.wants_srtp) = (None, next.replaces, next.srtp);
         (self.has_channel_limit, self.wants_100rel) = (next.has_channel_limit, false);
@@ -238,7 +239,8 @@ impl Leg {
 
     /// Puts the gateways that a carrier's 3xx names before the other routes. Returns false if there are none.
     pub(super) fn accept_redirect(&mut self, response: &Message) -> bool {
-        let plain = Target::new(self.flow.clone(), self.sent_by.clone(), self.dialog.remote_target.clone());
+        let (flow, sent_by) = (self.path.flow().clone(), self.path.sent_by().to_owned());
+        let plain = Target::new(flow, sent_by, self.dialog.remote_target.clone());
         let (srtp, has_channel_limit) = (self.wants_srtp, self.has_channel_limit);
         let tried = Target { trunk_line: self.trunk_line.clone(), srtp, has_channel_limit, ..plain };
         let targets = crate::routing::trunks::redirect_targets(&tried, &self.party.number, response);

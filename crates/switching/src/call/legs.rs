@@ -258,7 +258,7 @@ impl Legs {
         let product = self.settings.product.clone();
         let leg = self.leg_mut(id)?;
         let message = leg.request(method, body, None, &product)?;
-        let (cseq, flow) = (leg.dialog.local_cseq, leg.flow.clone());
+        let (cseq, flow) = (leg.dialog.local_cseq, leg.path.flow().clone());
         self.emit(Output::Request { message, flow });
         Some(cseq)
     }

@@ -40,7 +40,7 @@ impl Legs {
                     if hides_target { Cause::Unreachable } else { cause },
                 );
                 let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
-                let flow = leg.flow.clone();
+                let flow = leg.path.flow().clone();
                 let rejection = self
                     .carrier_rejection
                     .as_ref()
@@ -78,7 +78,7 @@ impl Legs {
         let Stage::Inviting { invite, .. } = &leg.stage else { return };
         let Some(message) = super::signalling::messages::cancel(invite, cause) else { return };
         leg.stage = Stage::Cancelling { cause };
-        let flow = leg.flow.clone();
+        let flow = leg.path.flow().clone();
         self.emit(Output::Request { message, flow });
     }
 
@@ -88,7 +88,7 @@ impl Legs {
         let Some(leg) = self.leg_mut(id) else { return };
         let reason = super::signalling::messages::reason(cause);
         let message = leg.request(&Method::Bye, None, Some(&reason), &product);
-        let flow = leg.flow.clone();
+        let flow = leg.path.flow().clone();
         leg.pending_bye = (leg.trunk_line.is_some() && message.is_some()).then_some(cause);
         if let Some(message) = message {
             self.emit(Output::Request { message, flow });

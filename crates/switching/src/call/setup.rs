@@ -17,9 +17,9 @@ use tandem_state::{
 };
 
 use super::attempts::Attempts;
-use super::failover::retarget::SignallingPath;
 use super::flow::position::FlowPosition;
 use super::flow::{FlowRunner, UNNUMBERED};
+use super::leg::SignallingPath;
 use super::leg::{Hold, Leg, LegMedia, Stage};
 use super::legs::{CallInfo, Legs};
 use super::signalling::connected_line::ConnectedLine;
@@ -388,8 +388,7 @@ pub(super) fn leg(
         is_private: false,
         user_agent: String::new(),
         connected: Default::default(),
-        flow,
-        sent_by,
+        path: super::leg::PeerPath::new(flow, sent_by),
         fallbacks: Default::default(),
         trunk_line: None,
         challenge: None,
@@ -399,7 +398,6 @@ pub(super) fn leg(
         is_ringing: false,
         abandoned_invites: Vec::new(),
         pending_bye: None,
-        paths: Default::default(),
         refresh: Default::default(),
         response_deadline_ms: 0,
         invited_at_ms: 0,

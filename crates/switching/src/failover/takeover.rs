@@ -9,9 +9,7 @@ use tandem_sip::transaction::ServerKey;
 use tandem_sip::uri::Uri;
 use tandem_state as state;
 use tandem_state::config::ScheduledCall;
-use tandem_state::{
-    Binding, CallPhase, Cause, Flow, LegDirection, LegId, LegRecord, NodeId, TenantId, Transport,
-};
+use tandem_state::{Binding, CallPhase, Cause, LegDirection, LegId, LegRecord, NodeId, TenantId, Transport};
 
 use super::links;
 use crate::call::{
@@ -20,10 +18,10 @@ use crate::call::{
 };
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
-use crate::endpoint::nat::address_of;
 use crate::features::{linked_calls, monitoring, scheduled_call};
 use crate::machine::Machine;
 use crate::routing::feature_codes::{self, FeatureCode};
+use crate::routing::reconnect::{path_of_binding, path_over, signalling_paths};
 use crate::routing::trunks::{self, TrunkLine};
 use crate::routing::{self, Phone, Target, caller_id};
 
@@ -294,7 +292,7 @@ fn ringing_call(ctx: &NodeContext<'_>, record: &state::Call) -> Option<RingingCa
     let by = signalling_paths(ctx, record.tenant, &phone(caller)).into_iter().next();
     let originate_to =
         record.program.scheduled_call().and_then(|_| scheduled_call::originate_to(ctx.view, record));
-    let to_itself = || signalling_path(ctx, &linked_calls::placeholder_flow(ctx.here));
+    let to_itself = || path_over(ctx.view, &linked_calls::placeholder_flow(ctx.here));
     Some(RingingCall {
         domain: ctx.view.tenant(record.tenant)?.domain.clone(),
         caller: match originate_to {
@@ -337,7 +335,7 @@ fn resume_ringing(
     let leg = if is_emergency && !exit_confirmed { marked(ctx.generate_leg_id()) } else { caller.id };
     let is_caller_lost = signalling_path.is_none();
     // A lost caller's leg needs an address too, or the call could not be built to cancel its ringing legs.
-    let signalling_path = signalling_path.unwrap_or_else(|| self::signalling_path(ctx, &caller.flow));
+    let signalling_path = signalling_path.unwrap_or_else(|| path_over(ctx.view, &caller.flow));
     let setup = Setup {
         takes_tones: routing::takes_tones(ctx.view, record.tenant, &caller.party.number, &caller.flow),
         wants_srtp: caller.trunk.is_empty()
@@ -391,26 +389,10 @@ fn phone(record: &LegRecord) -> Phone<'_> {
     Phone {
         number: record.mobile().unwrap_or(&record.party.number),
         contact: &record.dialog.remote_target,
+        route: record.dialog.route_set.first().map(String::as_str),
         flow: &record.flow,
         trunk: &record.trunk,
     }
-}
-
-/// The paths to a phone, best first. If the replicated state has none, a phone that used TCP may be listening at its
-/// Contact address.
-fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'_>) -> Vec<SignallingPath> {
-    let signalling_paths = routing::signalling_paths(ctx.view, ctx.here, tenant, phone);
-    if !signalling_paths.is_empty() || !phone.flow.is_connection() {
-        return signalling_paths;
-    }
-    let listens = || address_of(phone.contact).filter(|_| phone.flow.transport == Transport::Tcp);
-    let flow = match phone.trunk {
-        "" => {
-            routing::teams::reconnect(ctx, tenant, phone.flow).or_else(|| ctx.local.connect(listens()?, None))
-        }
-        trunk => trunks::reconnect(ctx, trunk, phone.flow),
-    };
-    flow.iter().map(|flow| signalling_path(ctx, flow)).collect()
 }
 
 /// The inputs for a call when a node is lost: each leg whose flow was on that node gets other paths.
@@ -439,11 +421,7 @@ pub fn on_flow_node_back(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Ve
         .filter_map(|leg| Some((leg.id, &ctx.view.calls.legs().get(&leg.id)?.flow)));
     let by_it = leg_flows
         .filter(|(_, flow)| flow.transport == Transport::Udp && ctx.view.nodes.holder_of(flow) == node);
-    by_it.map(|(leg, flow)| Input::Reachable { leg, path: signalling_path(ctx, flow) }).collect()
-}
-
-fn signalling_path(ctx: &NodeContext<'_>, flow: &Flow) -> SignallingPath {
-    SignallingPath { sent_by: routing::sent_by(ctx.view, flow), flow: flow.clone() }
+    by_it.map(|(leg, flow)| Input::Reachable { leg, path: path_over(ctx.view, flow) }).collect()
 }
 
 /// The inputs for a call when a phone has registered: its legs that await a target refresh use the new flow.
@@ -452,8 +430,8 @@ pub fn on_phone_registered(ctx: &NodeContext<'_>, call: &Call, binding: &Binding
     let user = ctx.view.effective_extension(spec.tenant, &spec.number);
     let legs = call.legs_awaiting_refresh().filter(|leg| [&spec.number, user].contains(&leg.phone().number));
     let legs = legs.filter(|_| call.tenant() == spec.tenant);
-    let signalling_path = signalling_path(ctx, &spec.flow);
-    legs.map(|leg| Input::Reachable { leg: leg.id, path: signalling_path.clone() }).collect()
+    legs.map(|leg| Input::Reachable { leg: leg.id, path: path_of_binding(ctx.view, &leg.phone(), binding) })
+        .collect()
 }
 
 /// Whether, according to the replicated state, a party of this call was last offered media at this address. The new

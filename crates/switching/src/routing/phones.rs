@@ -1,14 +1,12 @@
-//! Location lookup: turns an extension's bindings into call targets, and finds the flows to a phone after a failover.
+//! Location lookup: turns an extension's bindings into call targets.
 
 use std::cmp::Reverse;
 use std::net::SocketAddr;
 
-use tandem_sip::uri::Uri;
 use tandem_state::config::Extension;
 use tandem_state::{Binding, Flow, State, TenantId};
 
 use super::{TARGETS_MAX, Target, ThisNode};
-use crate::call::SignallingPath;
 use crate::context::NodeContext;
 use crate::features::linked_calls;
 use crate::routing::{pbx, push, teams};
@@ -101,73 +99,6 @@ pub(crate) fn substitute_flow(here: &ThisNode, lost: &Flow) -> Option<Flow> {
     Some(Flow { node: here.node, local, remote, ..lost.clone() })
 }
 
-/// The remote party of a leg.
-#[derive(Debug, Clone, Copy)]
-pub struct Phone<'a> {
-    /// The extension number.
-    pub number: &'a str,
-    pub contact: &'a str,
-    /// The flow that the leg used.
-    pub flow: &'a Flow,
-    /// The trunk's name, for a carrier's leg.
-    pub trunk: &'a str,
-}
-
-/// The paths to a leg's phone when its call moves to this node, best first:
-/// 1. The leg's own flow, if its holder is up and the flow survives the move.
-/// 2. Flows on which the same phone is registered.
-/// 3. A UDP flow from this node to the phone's address.
-pub fn signalling_paths(
-    state: &State,
-    here: &ThisNode,
-    tenant: TenantId,
-    phone: &Phone<'_>,
-) -> Vec<SignallingPath> {
-    let is_up = |flow: &Flow| !state.nodes.is_down(state.nodes.holder_of(flow));
-    // A connection that this node has lost fails at once, and the next path is tried.
-    let lasts = |flow: &Flow| {
-        (flow.node != here.node || flow.is_connection() || outlives_its_node(state, flow)) && is_up(flow)
-    };
-    let own = Some(phone.flow.clone()).filter(lasts);
-    let bound = || {
-        state
-            .ringing_extensions(tenant, phone.number)
-            .flat_map(|desk| state.registrations.bindings_of(tenant, desk))
-    };
-    // In a dialog, a phone adds parameters such as `ob` (RFC 5626) to the Contact that it has registered.
-    let contact = Uri::parse(phone.contact).ok();
-    let has_contact = |binding: &&Binding| {
-        let is_same_uri =
-            |contact: &Uri<'_>| Uri::parse(&binding.spec.contact).is_ok_and(|own| own.is_same(contact));
-        binding.spec.contact == phone.contact || contact.as_ref().is_some_and(is_same_uri)
-    };
-    // A proxy's flow carries many phones, so it identifies none.
-    let has_flow = |binding: &Binding| binding.spec.flow == *phone.flow && binding.spec.path.is_empty();
-    let mut known: Vec<&Binding> =
-        bound().filter(|binding| has_contact(binding) || has_flow(binding)).collect();
-    // A phone behind another NAT may have the same private Contact.
-    let has_source = |binding: &&Binding| binding.spec.flow.remote.ip() == phone.flow.remote.ip();
-    if known.iter().any(has_source) {
-        known.retain(has_source);
-    }
-    let is_same = |binding: &&Binding| known.iter().any(|known| known.is_same_phone(binding));
-    let registered = bound().filter(is_same).map(|binding| binding.spec.flow.clone());
-    let registered = registered.filter(is_up);
-    let substitute_flow = substitute_flow(here, phone.flow);
-    let mut signalling_paths: Vec<SignallingPath> = Vec::new();
-    for flow in own.into_iter().chain(registered).chain(substitute_flow) {
-        if signalling_paths.iter().all(|signalling_path| signalling_path.flow != flow) {
-            signalling_paths.push(SignallingPath { sent_by: sent_by(state, &flow), flow });
-        }
-    }
-    signalling_paths
-}
-
-/// Whether this is a UDP flow on a service address, which moves to another node.
-fn outlives_its_node(state: &State, flow: &Flow) -> bool {
-    !flow.is_connection() && state.nodes.service_addresses().contains_key(&flow.local.ip())
-}
-
 /// The `host:port` by which the remote end of `flow` knows the flow's node.
 pub fn sent_by(state: &State, flow: &Flow) -> String {
     let port = flow.local.port();
@@ -243,60 +174,5 @@ mod tests {
             [],
             "no socket of the phone's address family"
         );
-    }
-
-    #[test]
-    fn a_phone_of_a_lost_node_is_reached_over_its_other_flow() {
-        let mut state = fixture::state();
-        bind(&mut state, flow_of(1), "sip:a@192.0.2.1", Flow { node: NodeId(1), ..fixture::flow(1) });
-        bind(&mut state, flow_of(2), "sip:a@192.0.2.1:5070", fixture::flow(2));
-        let lost = Flow { node: NodeId(2), ..fixture::flow(7) };
-        let phone = Phone { number: "101", contact: "sip:a@192.0.2.1", flow: &lost, trunk: "" };
-        let signalling_paths = signalling_paths(&state, &here(), TenantId(1), &phone);
-        let flows: Vec<Flow> =
-            signalling_paths.into_iter().map(|signalling_path| signalling_path.flow).collect();
-        assert_eq!(flows, [fixture::flow(1), fixture::flow(2)]);
-    }
-
-    #[test]
-    fn a_phone_that_has_already_registered_elsewhere_is_found_although_its_dialog_adds_ob() {
-        let mut state = fixture::state();
-        bind(&mut state, flow_of(1), "sip:a@phone.invalid;transport=ws", fixture::flow(1));
-        let lost = Flow { node: NodeId(2), ..fixture::flow(7) };
-        let flows = |contact| {
-            let phone = Phone { number: "101", contact, flow: &lost, trunk: "" };
-            signalling_paths(&state, &here(), TenantId(1), &phone)
-                .into_iter()
-                .map(|path| path.flow)
-                .collect::<Vec<_>>()
-        };
-        assert_eq!(flows("sip:a@phone.invalid;transport=ws;ob"), [fixture::flow(1)]);
-        assert_eq!(flows("sip:b@phone.invalid;transport=ws;ob"), [], "another phone of the extension");
-    }
-
-    #[test]
-    fn a_phone_connected_to_the_successor_is_reached_over_that_connection() {
-        let (state, flow) = (fixture::state(), fixture::flow(7));
-        // In the dialog it names another Contact than it registered.
-        let phone =
-            Phone { number: "101", contact: "sip:x@10.0.0.1:1;transport=tls", flow: &flow, trunk: "" };
-        let signalling_paths =
-            signalling_paths(&state, &ThisNode { node: NodeId(1), ..here() }, TenantId(1), &phone);
-        assert_eq!(
-            signalling_paths.iter().map(|signalling_path| &signalling_path.flow).collect::<Vec<&Flow>>(),
-            [&flow]
-        );
-    }
-
-    #[test]
-    fn a_flow_on_a_moved_service_address_uses_its_new_holder() {
-        let mut state = fixture::state();
-        let flow = Flow { node: NodeId(2), ..fixture::flow(0) };
-        let address = tandem_state::ServiceAddress { home: NodeId(2), holder: NodeId(1) };
-        let phone = Phone { number: "101", contact: "sip:a@10.0.0.1", flow: &flow, trunk: "" };
-        let here = ThisNode { node: NodeId(1), ..here() };
-        assert_ne!(signalling_paths(&state, &here, TenantId(1), &phone)[0].flow, flow, "node 2 is lost");
-        state.nodes.edit().service_addresses.insert(flow.local.ip(), address);
-        assert_eq!(signalling_paths(&state, &here, TenantId(1), &phone)[0].flow, flow);
     }
 }

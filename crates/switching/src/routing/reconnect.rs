@@ -1,61 +1,172 @@
-//! Finds another connection for a request within a dialog, after the dialog's TCP or TLS connection has closed.
+//! Finds the path of a dialog whose flow is lost: at a takeover, at the loss of the flow's node, when a phone registers,
+//! and when a connection has closed under a request. All of them use [`other_paths`].
 
 mod missed_byes;
 
-use std::net::{IpAddr, SocketAddr};
+use std::cmp::Reverse;
+use std::net::SocketAddr;
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::name_addr::NameAddr;
 use tandem_sip::uri::Uri;
-use tandem_state::{Binding, Flow, TenantId, Transport};
+use tandem_state::{Binding, Flow, State, TenantId, Transport};
 
-use super::trunks;
+use super::{sent_by, substitute_flow, teams, trunks};
+use crate::call::SignallingPath;
 use crate::context::NodeContext;
 use crate::endpoint::nat::DEFAULT_PORT;
 use crate::requests::authentication::addressed_extension;
 
 pub use missed_byes::MissedByes;
 
-/// A new connection to the carrier, the phone's newest registration (RFC 5626 section 5.3), or a new connection to the
-/// request's next hop (RFC 3261 section 18.1.1).
-///
-/// Returns `None` for a request outside a dialog, whose sender has other targets to try.
-pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {
-    request.to().tag().filter(|_| request.is_request())?;
-    let target = Uri::parse(request.request_uri()).ok()?;
-    let found = registered_flow(ctx, closed, request, &target).or_else(|| {
-        let listener = next_hop(request, target).filter(|hop| hop.ip() == closed.remote.ip());
-        trunks::reconnect_to_host(ctx, closed, listener)
-            .or_else(|| ctx.local.connect(listener.filter(|_| closed.transport == Transport::Tcp)?, None))
-    });
-    found.filter(|flow| flow != closed)
+/// The remote party of a dialog.
+#[derive(Debug, Clone, Copy)]
+pub struct Phone<'a> {
+    /// The extension number.
+    pub number: &'a str,
+    pub contact: &'a str,
+    /// The first entry of the route set.
+    pub route: Option<&'a str>,
+    /// The flow that the dialog used.
+    pub flow: &'a Flow,
+    /// The trunk's name, for a carrier's leg.
+    pub trunk: &'a str,
 }
 
-/// The flow of the binding that is most like the dialog's: by Contact, then by the Contact's host, then by source host.
-fn registered_flow(
+/// The paths to a leg's peer when its call moves to this node, or its flow's node is lost, best first.
+pub fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'_>) -> Vec<SignallingPath> {
+    // A connection that this node has lost fails at once, and the next path is tried.
+    let (view, flow) = (ctx.view, phone.flow);
+    let moves = !flow.is_connection() && view.nodes.service_addresses().contains_key(&flow.local.ip());
+    let lasts = (flow.node != ctx.here.node || flow.is_connection() || moves) && is_up(view, flow);
+    let connect = || match phone.trunk {
+        _ if lasts => None,
+        "" => teams::reconnect(ctx, tenant, flow).or_else(|| connect_to_phone(ctx, phone)),
+        name => trunks::reconnect(ctx, |trunk| trunk.name == name, flow, listener(phone))
+            .or_else(|| connect_to_phone(ctx, phone)),
+    };
+    let own = lasts.then(|| path_over(view, flow));
+    let others = other_paths(ctx, Some(tenant), phone, connect).filter(|path| !(lasts && path.is_guess));
+    let mut paths: Vec<SignallingPath> = Vec::new();
+    for path in own.into_iter().chain(others) {
+        if paths.iter().all(|known| known.flow != path.flow) {
+            paths.push(path);
+        }
+    }
+    paths
+}
+
+/// The path that a new registration of the peer's extension gives. A phone that has reconnected has another port.
+pub fn path_of_binding(view: &State, phone: &Phone<'_>, binding: &Binding) -> SignallingPath {
+    let is_guess = likeness(view, phone, binding) < Likeness::Host;
+    SignallingPath { is_guess, ..path_over(view, &binding.spec.flow) }
+}
+
+/// Another connection for a request whose own has closed. Returns `None` for a request outside a dialog, whose sender
+/// has other targets to try.
+pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {
+    other_flow_or(ctx, closed, request, |phone| {
+        trunks::reconnect(ctx, |trunk| trunks::has_peer(ctx, trunk, closed), closed, listener(phone))
+            .or_else(|| connect_to_phone(ctx, phone))
+    })
+}
+
+fn other_flow_or(
     ctx: &NodeContext<'_>,
     closed: &Flow,
     request: &Message,
-    target: &Uri<'_>,
+    connect: impl FnOnce(&Phone<'_>) -> Option<Flow>,
 ) -> Option<Flow> {
-    let (tenant, number) = addressee(ctx, closed, request)?;
-    let bindings = ctx
-        .view
-        .ringing_extensions(tenant, &number)
-        .flat_map(|desk| ctx.view.registrations.bindings_of(tenant, desk));
-    let likeness = |binding: &Binding| {
-        let contact = Uri::parse(&binding.spec.contact).ok();
-        (
-            contact.as_ref().is_some_and(|contact| contact.is_same(target)),
-            contact.is_some_and(|contact| contact.is_same_host(target)),
-            binding.spec.flow.remote.ip() == closed.remote.ip(),
-        )
-    };
-    let others =
-        bindings.filter(|one| one.spec.flow.transport == closed.transport && one.spec.flow != *closed);
-    let alike = others.filter(|one| likeness(one) != (false, false, false));
-    alike.max_by_key(|one| (likeness(one), one.revision)).map(|one| one.spec.flow.clone())
+    request.to().tag().filter(|_| request.is_request())?;
+    let (tenant, number) = addressee(ctx, closed, request).unzip();
+    let (number, route) = (number.unwrap_or_default(), request.values(Header::Route).next());
+    let phone = Phone { number: &number, contact: request.request_uri(), route, flow: closed, trunk: "" };
+    let mut flows = other_paths(ctx, tenant, &phone, || connect(&phone)).map(|path| path.flow);
+    // The request's Via names the transport.
+    flows.find(|flow| flow.transport == closed.transport && flow != closed)
+}
+
+/// The paths beside a dialog's own flow, best first:
+/// 1. The flows on which the same phone is registered (RFC 5626 section 5.3).
+/// 2. For UDP, a flow from this node to the peer's address.
+/// 3. For a connection, if 1 gives none: the flows of the extension's phones that may be the same, and then a new
+///    connection (RFC 3261 section 18.1.1). That is opened only when the iterator reaches it.
+fn other_paths<'a>(
+    ctx: &'a NodeContext<'a>,
+    tenant: Option<TenantId>,
+    phone: &Phone<'_>,
+    connect: impl FnOnce() -> Option<Flow> + 'a,
+) -> impl Iterator<Item = SignallingPath> + 'a {
+    let (view, lost) = (ctx.view, phone.flow);
+    let desks = |tenant| view.ringing_extensions(tenant, phone.number).map(move |desk| (tenant, desk));
+    let bound = tenant.into_iter().flat_map(desks);
+    let bound = bound.flat_map(|(tenant, desk)| view.registrations.bindings_of(tenant, desk));
+    let mut bound: Vec<_> = bound.map(|binding| (likeness(view, phone, binding), binding)).collect();
+    bound.sort_by_key(|(likeness, binding)| Reverse((*likeness, binding.revision)));
+    // A phone behind another NAT may have the same private Contact.
+    let best = bound.first().map(|(likeness, _)| *likeness);
+    let needed = if best >= Some(Likeness::Socket) { Likeness::Socket } else { Likeness::Contact };
+    let is_same = |binding| bound.iter().any(|(like, known)| *like >= needed && known.is_same_phone(binding));
+    let usable = || bound.iter().filter(|(_, one)| is_up(view, &one.spec.flow) && one.spec.flow != *lost);
+    let same = usable().filter(|(_, binding)| is_same(binding)).map(|(_, binding)| binding.spec.flow.clone());
+    let flows = same.chain(substitute_flow(ctx.here, lost));
+    let mut paths: Vec<SignallingPath> = flows.map(|flow| path_over(view, &flow)).collect();
+    let has_none = lost.is_connection() && paths.iter().all(|path| path.flow.transport != lost.transport);
+    let alike = usable().filter(|(likeness, binding)| {
+        has_none && *likeness > Likeness::None && binding.spec.flow.transport == lost.transport
+    });
+    paths.extend(alike.map(|(_, one)| SignallingPath { is_guess: true, ..path_over(view, &one.spec.flow) }));
+    let connected = std::iter::once_with(move || has_none.then(connect).flatten()).flatten();
+    paths.into_iter().chain(connected.map(move |flow| path_over(view, &flow)))
+}
+
+/// What a binding has in common with a dialog's peer. From `Contact` on, they are the same phone.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Likeness {
+    None,
+    /// The source host, or the Contact's host.
+    OneHost,
+    /// Both hosts.
+    Host,
+    /// The Contact, from another source host.
+    Contact,
+    /// The flow, or the source host and the Contact's address. Asterisk has another user part in each dialog.
+    Socket,
+}
+
+fn likeness(view: &State, phone: &Phone<'_>, Binding { spec, .. }: &Binding) -> Likeness {
+    let uris = Uri::parse(&spec.contact).ok().zip(Uri::parse(phone.contact).ok());
+    let holds = |test: fn(&Uri<'_>, &Uri<'_>) -> bool| uris.as_ref().is_some_and(|(a, b)| test(a, b));
+    // In a dialog, a phone adds parameters such as `ob` (RFC 5626) to the Contact that it has registered.
+    let has_contact = spec.contact == phone.contact || holds(|a, b| a.is_same(b));
+    let has_host = holds(|a, b| a.is_same_host(b));
+    let has_socket = has_host && holds(|a, b| a.ip().is_some() && a.port == b.port);
+    let is_pbx = view.extension(spec.tenant, &spec.number).is_some_and(|extension| extension.pbx.is_some());
+    // A proxy's flow carries many phones, so it identifies none.
+    let is_direct = spec.path.is_empty();
+    match spec.flow.remote.ip() == phone.flow.remote.ip() {
+        true if has_contact || (is_direct && (spec.flow == *phone.flow || has_socket)) => Likeness::Socket,
+        true if is_pbx && has_host => Likeness::Socket,
+        false if has_contact => Likeness::Contact,
+        true if has_host => Likeness::Host,
+        has_source if has_source || has_host => Likeness::OneHost,
+        _ => Likeness::None,
+    }
+}
+
+fn is_up(view: &State, flow: &Flow) -> bool {
+    !view.nodes.is_down(view.nodes.holder_of(flow))
+}
+
+/// The path over a flow that is known to reach the peer.
+pub fn path_over(view: &State, flow: &Flow) -> SignallingPath {
+    SignallingPath { sent_by: sent_by(view, flow), flow: flow.clone(), is_guess: false }
+}
+
+/// A phone on TLS has no certificate that Tandem could check, so only one on TCP gets a connection.
+fn connect_to_phone(ctx: &NodeContext<'_>, phone: &Phone<'_>) -> Option<Flow> {
+    ctx.local.connect(listener(phone).filter(|_| phone.flow.transport == Transport::Tcp)?, None)
 }
 
 /// The tenant and the extension in a request's `To`.
@@ -63,12 +174,14 @@ fn addressee(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<
     addressed_extension(ctx.view, &request.to().parse_uri().ok()?, closed.remote.ip())
 }
 
-/// The address of the first `Route`, or else of the Request-URI, if it is an IP address.
-fn next_hop(request: &Message, target: Uri<'_>) -> Option<SocketAddr> {
-    let route =
-        request.values(Header::Route).next().and_then(|route| NameAddr::parse(route).ok()?.parse_uri().ok());
-    let hop = route.unwrap_or(target);
-    let is_tls = hop.transport().is_some_and(|transport| transport.eq_ignore_ascii_case("tls"));
-    let ip: IpAddr = hop.ip()?;
-    Some(SocketAddr::new(ip, hop.port.unwrap_or(if is_tls { trunks::SECURE_PORT } else { DEFAULT_PORT })))
+/// The address of the first route, or else of the Contact, if it is on the host that the dialog came from.
+fn listener(phone: &Phone<'_>) -> Option<SocketAddr> {
+    let route = phone.route.and_then(|route| NameAddr::parse(route).ok()?.parse_uri().ok());
+    let hop = route.or_else(|| Uri::parse(phone.contact).ok())?;
+    let usual = if phone.flow.transport == Transport::Tls { trunks::SECURE_PORT } else { DEFAULT_PORT };
+    let ip = hop.ip().filter(|ip| *ip == phone.flow.remote.ip())?;
+    Some(SocketAddr::new(ip, hop.port.unwrap_or(usual)))
 }
+
+#[cfg(test)]
+mod tests;

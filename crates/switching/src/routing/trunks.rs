@@ -292,30 +292,29 @@ pub(crate) fn flow(ctx: &NodeContext<'_>, hop: Hop, host: &str) -> Option<Flow> 
     Some(Flow { node: ctx.node(), transport: hop.transport, local, remote: hop.address, connection: 0 })
 }
 
-/// Opens a new connection to a carrier, to replace one that another node had.
-pub(crate) fn reconnect(ctx: &NodeContext<'_>, trunk: &str, lost: &Flow) -> Option<Flow> {
-    let trunk = ctx.view.find::<Trunk>(TenantId::PROVIDER, trunk)?;
-    let found = hops(ctx, trunk).into_iter().find(|(_, hop)| hop.address == lost.remote);
-    let proxy = found.map(|(proxy, _)| proxy).or_else(|| trunk.proxies().next())?;
-    flow(ctx, Hop { transport: lost.transport, address: lost.remote }, proxy.host)
+/// Whether the trunk has opened or admits this connection.
+pub(super) fn has_peer(ctx: &NodeContext<'_>, trunk: &Trunk, flow: &Flow) -> bool {
+    trunk.allows_source(flow.remote.ip())
+        || hops(ctx, trunk).iter().any(|(_, hop)| hop.address == flow.remote)
 }
 
 /// Opens a connection to a carrier in place of one that has closed. If the carrier had opened that one, its `listener`
-/// is used, or else the trunk's proxy. Returns `None` if the host is no carrier's.
-pub(super) fn reconnect_to_host(
+/// is used, or else the trunk's proxy.
+pub(super) fn reconnect(
     ctx: &NodeContext<'_>,
+    is_carrier: impl Fn(&Trunk) -> bool,
     closed: &Flow,
     listener: Option<SocketAddr>,
 ) -> Option<Flow> {
-    let trunks = || ctx.view.all_of::<Trunk>(TenantId::PROVIDER);
-    let ways = |trunk| hops(ctx, trunk).into_iter().filter(|(_, hop)| hop.transport == closed.transport);
-    if let Some((proxy, hop)) = trunks().flat_map(ways).find(|(_, hop)| hop.address == closed.remote) {
-        return flow(ctx, hop, proxy.host);
-    }
-    let trunk = trunks().find(|trunk| trunk.allows_source(closed.remote.ip()))?;
-    let listed = || ways(trunk).next().map(|(_, hop)| hop);
-    let hop = listener.map(|address| Hop { transport: closed.transport, address }).or_else(listed)?;
-    flow(ctx, hop, trunk.proxies().next()?.host)
+    let trunks = || ctx.view.all_of::<Trunk>(TenantId::PROVIDER).filter(|trunk| is_carrier(trunk));
+    let ways =
+        trunks().flat_map(|trunk| hops(ctx, trunk)).filter(|(_, hop)| hop.transport == closed.transport);
+    let nearest =
+        ways.min_by_key(|(_, hop)| (hop.address != closed.remote, hop.address.ip() != closed.remote.ip()));
+    let listed = nearest.as_ref().map(|(_, hop)| hop.address);
+    let address = listed.filter(|address| *address == closed.remote).or(listener).or(listed)?;
+    let proxy = nearest.map(|(proxy, _)| proxy).or_else(|| trunks().next()?.proxies().next())?;
+    flow(ctx, Hop { transport: closed.transport, address }, proxy.host)
 }
 
 /// Only an extension's own name is presented. That of a call flow or a scheduled call is internal.

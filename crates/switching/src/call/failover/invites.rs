@@ -4,9 +4,8 @@
 use tandem_sip::message::Message;
 use tandem_state::{LegId, LegRecord};
 
-use super::retarget::SignallingPath;
 use super::takeover::is_answered;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Leg, SignallingPath, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Creation, Output, Phase};
 use crate::features::linked_calls::is_loopback_flow;

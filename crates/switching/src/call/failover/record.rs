@@ -231,7 +231,7 @@ impl CallRecord<'_> {
             call: self.legs.info.id,
             direction: leg.direction,
             party: leg.party.clone(),
-            flow: leg.flow.clone(),
+            flow: leg.path.flow().clone(),
             held: leg.hold == Hold::Held,
             control: (leg.control != Default::default()).then(|| Box::new(leg.control.clone())),
             answered: leg.answered,

@@ -9,23 +9,15 @@ use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
 use tandem_sip::sdp::{Direction, Media, Sdp, relay};
-use tandem_state::{Cause, Flow, LegDirection, LegId};
+use tandem_state::{Cause, LegDirection, LegId};
 
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Leg, SignallingPath, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::signalling::reinvite::OfferAnswer;
 use crate::call::{Call, Effect};
 use crate::machine::Now;
 use crate::routing::Phone;
-
-/// A signalling path to a leg's phone: a flow and its local address.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct SignallingPath {
-    pub flow: Flow,
-    /// The `host:port` under which the phone knows the flow's node.
-    pub sent_by: String,
-}
 
 /// The state of a leg's target refresh: the re-INVITE that updates its Contact and SDP.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -94,7 +86,7 @@ impl OfferAnswer {
     /// Starts the re-INVITEs of a takeover. If the previous owner is known to be dead (`is_proven`), both legs get
     /// theirs at once. Otherwise it may still be relaying, so the leg that is harder to reach goes first.
     pub(in crate::call) fn begin_refresh(&mut self, legs: &mut Legs, now: Now, exit_confirmed: bool) {
-        let hard = |leg: &Leg| leg.paths.is_empty() || leg.flow.is_connection();
+        let hard = |leg: &Leg| leg.path.is_guess() || leg.path.flow().is_connection();
         let callee_first = legs.callees.first().is_some_and(hard) && !hard(&legs.caller);
         let due = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
         let later = if exit_confirmed { due } else { TargetRefresh::Waiting };
@@ -170,7 +162,8 @@ impl OfferAnswer {
     pub(in crate::call) fn on_refresh_timeout(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let Some(TargetRefresh::Sent { tries, .. }) = legs.leg_mut(id).map(|leg| leg.refresh) else { return };
         if let Some(leg) = legs.leg_mut(id) {
-            leg.rotate_path();
+            leg.path.rotate();
+            leg.use_teams_name();
             leg.unanswered.timeouts = leg.unanswered.timeouts.saturating_add(1);
         }
         legs.schedule_refresh_retry(now, id, tries, None);
@@ -208,9 +201,9 @@ impl OfferAnswer {
         if leg.is_teams() || matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
             return;
         }
-        leg.paths.retain(|known| *known != path);
-        leg.paths.push_front(path);
-        leg.apply_path();
+        if !leg.path.add(path) {
+            return;
+        }
         leg.unanswered = Unanswered::default();
         leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
         self.send_due_refreshes(legs, now);
@@ -304,6 +297,9 @@ impl Call {
     pub(in crate::call) fn on_refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         let TargetRefresh::Sent { tries, .. } = leg.refresh else { return };
+        if leg.path.is_guess() && message.status() == Some(481) {
+            return self.offers.on_refresh_timeout(&mut self.legs, now, id);
+        }
         leg.unanswered = Unanswered::default();
         let is_optional = leg.reinvite_is_optional;
         // After a challenge or glare, the same offer is sent again.
@@ -379,8 +375,8 @@ impl Call {
         }
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
         leg.cut_off_at_ms.get_or_insert(now.steady_ms.saturating_sub(ago_ms));
-        leg.paths = paths.into();
-        leg.apply_path();
+        leg.path.replace(paths);
+        leg.use_teams_name();
         (leg.refresh, leg.reinvite_is_optional) =
             (TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 }, false);
         if leg.media_move == MediaMove::OfferedAgain {
@@ -412,6 +408,7 @@ impl Call {
         let answer = crate::call::signalling::messages::sdp_body(message);
         let Some(leg) = self.legs.leg_mut(id) else { return };
         leg.refresh_target(message);
+        leg.path.confirm();
         leg.cut_off_at_ms = None;
         if let Stage::ByeAfterAck { cause } = leg.stage {
             // The peer has the dialog, so the BYE need not wait for its ACK.
@@ -469,7 +466,8 @@ impl Leg {
     pub fn phone(&self) -> Phone<'_> {
         let (number, contact) = (self.reached_number(), &self.dialog.remote_target);
         let trunk = self.trunk_line.as_deref().map_or("", |line| line.trunk.as_str());
-        Phone { number, contact, flow: &self.flow, trunk }
+        let route = self.dialog.route_set.first().map(String::as_str);
+        Phone { number, contact, route, flow: self.path.flow(), trunk }
     }
 
     /// The payload type of the RTP keep-alives that this leg is sent, if it gets any.
@@ -484,18 +482,6 @@ impl Leg {
             TargetRefresh::Due { at_ms, .. } => Some(at_ms),
             TargetRefresh::Done | TargetRefresh::Waiting | TargetRefresh::Sent { .. } => None,
         }
-    }
-
-    fn rotate_path(&mut self) {
-        self.paths.rotate_left(usize::from(self.paths.len() > 1));
-        self.apply_path();
-    }
-
-    pub(in crate::call) fn apply_path(&mut self) {
-        if let Some(path) = self.paths.front() {
-            (self.flow, self.sent_by) = (path.flow.clone(), path.sent_by.clone());
-        }
-        self.use_teams_name();
     }
 
     /// The delay after 491 glare (RFC 3261 section 14.1): 2.1 to 4 s for the owner of the Call-ID, up to 2 s for the

@@ -17,11 +17,11 @@ use tandem_sip::uri::Uri;
 use tandem_state as state;
 use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State};
 
-use super::retarget::{MediaMove, SignallingPath};
+use super::retarget::MediaMove;
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Hold, Leg, LegMedia, Stage};
+use crate::call::leg::{Hold, Leg, LegMedia, SignallingPath, Stage};
 use crate::call::legs::{CallInfo, Legs};
 use crate::call::media::dtmf::GeneratedDtmf;
 use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
@@ -104,7 +104,7 @@ impl Legs {
         let product = self.settings.product.clone();
         let Some(callee) = self.callees.first() else { return };
         let ack = callee.ack(cseq, None, &product);
-        let flow = callee.flow.clone();
+        let flow = callee.path.flow().clone();
         if let Some(message) = ack.filter(|_| callee.direction == LegDirection::Out) {
             self.emit(Effect::Send { message, flow });
         }
@@ -115,7 +115,7 @@ impl Legs {
     pub(in crate::call) fn resend_answer(&mut self, now: Now, id: LegId, invite: Message) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
-        let (sdp, flow) = (leg.renewed_offer(), leg.flow.clone());
+        let (sdp, flow) = (leg.renewed_offer(), leg.path.flow().clone());
         let response = leg.response(&invite, 200, None, sdp.as_deref(), &product);
         let Some(response) = response else { return };
         let (key, cseq) = (ServerKey::of(&invite), invite.cseq().number);
@@ -392,7 +392,8 @@ fn previous_leg(record: LegRecord) -> Option<Leg> {
     let taken =
         TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None, teams: None, takes_tones: false };
     let mut leg = restore_leg(taken, EndId(0), 0);
-    (leg.sent_by, leg.dialog.local_cseq) = (sent_by, cseq.saturating_sub(1));
+    leg.path.rename(sent_by);
+    leg.dialog.local_cseq = cseq.saturating_sub(1);
     Some(leg)
 }
 
@@ -439,7 +440,6 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
     };
     let (flow, sent_by) = (record.flow, String::new());
     let mut leg = Leg {
-        paths: paths.into(),
         teams,
         trunk_line,
         stage: Stage::Confirmed,
@@ -452,7 +452,8 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         generated_dtmf: GeneratedDtmf::new(takes_tones),
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
     };
-    leg.apply_path();
+    leg.path.replace(paths);
+    leg.use_teams_name();
     leg
 }
 

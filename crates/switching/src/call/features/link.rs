@@ -19,7 +19,7 @@ use crate::machine::Now;
 
 impl Leg {
     pub(in crate::call) fn is_link(&self) -> bool {
-        linked_calls::is_loopback_flow(&self.flow)
+        linked_calls::is_loopback_flow(self.path.flow())
     }
 
     /// Whether this link joins two calls of one tenant. An on-net call's link is addressed to a node, not to the domain

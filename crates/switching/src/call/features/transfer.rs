@@ -18,8 +18,8 @@ use tandem_state::{CallDirection, CallId, Cause, LegId, LegRecord, Party};
 
 use super::in_call_codes::InCallCode;
 use crate::call::attempts::Attempts;
-use crate::call::failover::retarget::SignallingPath;
 use crate::call::flow::position::FlowPosition;
+use crate::call::leg::SignallingPath;
 use crate::call::leg::{Hold, Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
@@ -357,7 +357,7 @@ impl Transfers {
         let Some(leg) = legs.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed) else {
             return;
         };
-        let (message, flow) = (leg.notify(refer, status, is_last, &product), leg.flow.clone());
+        let (message, flow) = (leg.notify(refer, status, is_last, &product), leg.path.flow().clone());
         message
             .into_iter()
             .for_each(|message| legs.emit(crate::call::Output::Request { message, flow: flow.clone() }));

@@ -169,7 +169,7 @@ impl FlowRunner {
             ends,
             own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
             is_private: legs.caller.is_private,
-            source: is_brought.then(|| legs.caller.flow.remote.ip()),
+            source: is_brought.then(|| legs.caller.path.flow().remote.ip()),
             diversions: running.map(|running| running.position.diversions.clone()).unwrap_or_default(),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),

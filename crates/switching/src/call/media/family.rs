@@ -100,8 +100,8 @@ impl Leg {
     /// reverse proxy hides where the browser is.
     fn address_inside_nat(&self) -> Option<IpAddr> {
         let nat = self.media.families.nat.as_deref()?;
-        let is_browser = matches!(self.flow.transport, Transport::Ws | Transport::Wss);
-        let is_inside = nat.is_inside(self.flow.remote.ip()) && nat.is_inside(self.signalling_host());
+        let is_browser = matches!(self.path.flow().transport, Transport::Ws | Transport::Wss);
+        let is_inside = nat.is_inside(self.path.flow().remote.ip()) && nat.is_inside(self.signalling_host());
         nat.local_of(self.media.local_address.ip()).filter(|_| is_inside && !is_browser)
     }
 
@@ -118,7 +118,8 @@ impl Leg {
         match self.media.remote_sdp().and_then(main_host).or_else(agreed) {
             Some(host) => host.is_ipv6(),
             None => {
-                self.media.families.rejected_by != Some(self.flow.remote) && self.signalling_host().is_ipv6()
+                self.media.families.rejected_by != Some(self.path.flow().remote)
+                    && self.signalling_host().is_ipv6()
             }
         }
     }
@@ -127,7 +128,9 @@ impl Leg {
     fn signalling_host(&self) -> IpAddr {
         let routes = &self.dialog.route_set;
         let contact = || address_of(&self.dialog.remote_target).filter(|_| !routes.is_empty());
-        host_behind(routes).unwrap_or_else(|| contact().unwrap_or(self.flow.remote).ip()).to_canonical()
+        host_behind(routes)
+            .unwrap_or_else(|| contact().unwrap_or(self.path.flow().remote).ip())
+            .to_canonical()
     }
 
     /// Handles a rejected offer, and returns whether to repeat it with IPv4: some devices signal over IPv6 but have
@@ -135,7 +138,7 @@ impl Leg {
     pub(in crate::call) fn fall_back_to_ipv4(&mut self) -> bool {
         let was_ipv6 = self.media.local_sdp().and_then(main_host).is_some_and(|host| host.is_ipv6());
         let falls_back = was_ipv6 && self.media.families.ipv6.is_some();
-        self.media.families.rejected_by = falls_back.then_some(self.flow.remote);
+        self.media.families.rejected_by = falls_back.then_some(self.path.flow().remote);
         falls_back
     }
 }

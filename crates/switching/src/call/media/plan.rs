@@ -16,7 +16,7 @@ impl Leg {
     pub(in crate::call) fn end_plan(&self) -> EndPlan {
         let remote = self.media.remote_sdp();
         let mut plan = EndPlan::symmetric(self.media.end, None);
-        plan.sip_source = host_behind(&self.dialog.route_set).or(Some(self.flow.remote.ip()));
+        plan.sip_source = host_behind(&self.dialog.route_set).or(Some(self.path.flow().remote.ip()));
         plan.trusted_networks =
             self.trunk_line.iter().flat_map(|line| &line.networks).map(Network::range).collect();
         plan.former_host = self.media.rtp_host;
@@ -50,7 +50,7 @@ impl Leg {
 
     /// Sets the remote address and the direction in `plan` from an `m=` line of the peer's SDP.
     pub(in crate::call) fn with_remote_media(&self, mut plan: EndPlan, sdp: &Sdp, line: &Media) -> EndPlan {
-        plan.sip_source = host_behind(&self.dialog.route_set).or(Some(self.flow.remote.ip()));
+        plan.sip_source = host_behind(&self.dialog.route_set).or(Some(self.path.flow().remote.ip()));
         let destination = family::destination(sdp, line);
         plan.remote = destination.filter(|remote| !is_null_address(remote.ip()));
         plan.remote_rtcp = plan.remote.and_then(|rtp| Some(SocketAddr::new(rtp.ip(), line.rtcp_port()?)));

@@ -60,7 +60,7 @@ impl Legs {
         let Some(ping) = self.take_pending_ping(id, cseq) else { return };
         let ago_ms = |then_ms: u64| now.steady_ms.saturating_sub(then_ms);
         // A silent peer that has closed its connection is gone, for example a closed browser tab.
-        let has_closed = self.leg_mut(id).is_some_and(|leg| leg.flow.is_connection());
+        let has_closed = self.leg_mut(id).is_some_and(|leg| leg.path.flow().is_connection());
         if ago_ms(ping.sent_ms) >= PING_TIMEOUT_MIN_MS
             || has_closed && ago_ms(ping.last_media_ms) >= PING_TIMEOUT_MIN_MS
         {

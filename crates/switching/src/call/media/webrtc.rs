@@ -88,7 +88,7 @@ impl Leg {
     fn is_webrtc(&self) -> bool {
         let sdp = self.media.remote.as_deref();
         let is_called = self.direction == LegDirection::Out && sdp.is_none();
-        let is_websocket = matches!(self.flow.transport, Transport::Ws | Transport::Wss);
+        let is_websocket = matches!(self.path.flow().transport, Transport::Ws | Transport::Wss);
         sdp.is_some_and(|sdp| sdp.contains("\na=fingerprint:")) || (is_called && is_websocket)
     }
 

@@ -23,7 +23,8 @@ impl Leg {
     pub(in crate::call) fn abandon_invite(&mut self) -> Option<(Message, Flow)> {
         let Stage::Inviting { invite, provisional, .. } = &self.stage else { return None };
         let cancel = if *provisional { super::messages::cancel(invite, Cause::Cancelled) } else { None };
-        let (invite, flow, sent_by) = (invite.clone(), self.flow.clone(), self.sent_by.clone());
+        let (invite, flow, sent_by) =
+            (invite.clone(), self.path.flow().clone(), self.path.sent_by().to_owned());
         let is_cancelled = cancel.is_some();
         self.abandoned_invites.push(AbandonedInvite {
             invite,

@@ -52,7 +52,7 @@ impl Legs {
         }
         let sent = leg.ack.clone().filter(|(acked, _)| *acked == cseq).map(|(_, ack)| ack);
         let Some(message) = sent.or_else(|| leg.ack(cseq, None, &product)) else { return };
-        let flow = leg.flow.clone();
+        let flow = leg.path.flow().clone();
         self.emit(Effect::Send { message, flow });
     }
 
@@ -70,7 +70,7 @@ impl Legs {
         let cseq = leg.ack_due.take().unwrap_or(leg.dialog.local_cseq);
         let Some(message) = leg.ack(cseq, sdp, &product) else { return };
         leg.ack = Some((cseq, message.clone()));
-        let flow = leg.flow.clone();
+        let flow = leg.path.flow().clone();
         self.emit(Effect::Send { message, flow });
     }
 

@@ -189,7 +189,7 @@ impl Legs {
     fn send_early_updates(&mut self) {
         let product = self.settings.product.clone();
         let update = |leg: &mut Leg| {
-            Some(Output::Request { message: leg.early_update(&product)?, flow: leg.flow.clone() })
+            Some(Output::Request { message: leg.early_update(&product)?, flow: leg.path.flow().clone() })
         };
         let updates: Vec<Output> = self.callees.iter_mut().filter_map(update).collect();
         updates.into_iter().for_each(|update| self.emit(update));

@@ -9,9 +9,9 @@ use tandem_sip::sdp::own::Preference;
 use tandem_state::{CallEvent, Cause, Command, LegId, Refusal, Reply};
 
 use crate::call::attempts::Attempts;
-use crate::call::failover::retarget::SignallingPath;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::transfer::Transfers;
+use crate::call::leg::SignallingPath;
 use crate::call::leg::Stage;
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, CheckpointState, Creation, Effect, FlowPosition, Output, Phase, Proposal, Ringing};
@@ -122,7 +122,7 @@ impl Legs {
                 matches!(leg.stage, Stage::Inviting { provisional: true, .. })
                     || leg.trunk_line.as_ref().is_none_or(|line| line.location().is_none())
             })
-            .map(|leg| leg.flow.remote);
+            .map(|leg| leg.path.flow().remote);
         address.into_iter().for_each(|address| self.emit(Effect::AvoidAddress(address)));
     }
 
@@ -222,7 +222,7 @@ impl Dialling {
         leg.superseded_answer = None;
         let is_first = leg.initial_invite.replace(invite.clone()).is_none();
         leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
-        let (id, flow) = (leg.id, leg.flow.clone());
+        let (id, flow) = (leg.id, leg.path.flow().clone());
         if legs.notify_phone(now, id) {
             return true;
         }
@@ -283,7 +283,7 @@ impl Dialling {
             _ => None,
         };
         leg.abandon_invite();
-        (leg.flow, leg.sent_by) = (path.flow.clone(), path.sent_by);
+        leg.path = crate::call::leg::PeerPath::new(path.flow.clone(), path.sent_by);
         if let Some(message) = cancel {
             legs.emit(Effect::Send { message, flow: path.flow });
         }

@@ -197,10 +197,6 @@ impl Call {
         if !leg.accept_cseq(&message) {
             return self.legs.respond_without_body(id, key, &message, 500, None);
         }
-        if leg.sent_by.is_empty() {
-            // No path to the phone was known at the takeover, so use the address on which its request arrived.
-            leg.sent_by = flow.local.to_string();
-        }
         leg.follow_flow(flow, &message);
         if !super::messages::unsupported_option_tags(&message).is_empty() && *message.method() != Method::Bye
         {

@@ -32,9 +32,11 @@ impl Legs {
     fn release_fork(&mut self, id: LegId, message: &Message, nth: usize, first_time: bool) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
-        let (Some(invite), sent_by) = (leg.initial_invite.clone(), leg.sent_by.clone()) else { return };
+        let (Some(invite), sent_by) = (leg.initial_invite.clone(), leg.path.sent_by().to_owned()) else {
+            return;
+        };
         let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::AnsweredElsewhere, &product);
-        let (flow, Some((ack, bye))) = (leg.flow.clone(), left) else { return };
+        let (flow, Some((ack, bye))) = (leg.path.flow().clone(), left) else { return };
         self.emit(Effect::Send { message: ack, flow: flow.clone() });
         if first_time {
             self.emit(Output::Request { message: bye, flow });

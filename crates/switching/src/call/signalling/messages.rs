@@ -71,7 +71,7 @@ pub(crate) fn last_cseq(number: u32) -> u32 {
 impl Leg {
     /// Our Contact: the leg ID at the node address that the peer knows.
     pub(in crate::call) fn contact(&self) -> String {
-        let (id, sent_by, transport) = (self.id, &self.sent_by, to_sip(self.flow.transport));
+        let (id, sent_by, transport) = (self.id, self.path.sent_by(), to_sip(self.path.flow().transport));
         match transport {
             Transport::Udp => format!("<sip:{id}@{sent_by}>"),
             other => format!("<sip:{id}@{sent_by};transport={}>", other.uri_name()),
@@ -108,7 +108,11 @@ impl Leg {
         let request = self.authorized_request(Method::Invite);
         self.initial_cseq = self.dialog.local_cseq;
         let request = request
-            .via(to_sip(self.flow.transport).name(), &self.sent_by, &self.branch(self.initial_cseq, ""))
+            .via(
+                to_sip(self.path.flow().transport).name(),
+                self.path.sent_by(),
+                &self.branch(self.initial_cseq, ""),
+            )
             .max_forwards(max_forwards)
             .header(Header::Contact, &self.contact())
             .header(Header::Allow, self.allowed_methods())
@@ -183,7 +187,7 @@ impl Leg {
         connected.iter().for_each(|_| self.connected.mark_sent());
         let session = self.session_offer().filter(|_| target_refresh && self.session_timer.is_some());
         let request = request
-            .via(to_sip(self.flow.transport).name(), &self.sent_by, &branch)
+            .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch)
             .optional_header(Header::Contact, contact.as_deref())
             .optional_header(Header::Allow, target_refresh.then_some(self.allowed_methods()))
             .optional_header(Header::PAssertedIdentity, connected.as_deref())
@@ -210,7 +214,7 @@ impl Leg {
         let branch = self.branch(self.dialog.local_cseq, "");
         let state = if is_last { "terminated;reason=noresource" } else { "active;expires=180" };
         let request = request
-            .via(to_sip(self.flow.transport).name(), &self.sent_by, &branch)
+            .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch)
             .header(Header::Contact, &self.contact())
             .header(Header::Event, &format!("refer;id={refer}"))
             .header(Header::SubscriptionState, state)
@@ -223,7 +227,7 @@ impl Leg {
     pub(in crate::call) fn prack(&mut self, acknowledges: &str, product: &str) -> Option<Message> {
         let request = self.authorized_request(Method::Prack);
         let branch = self.branch(self.dialog.local_cseq, "");
-        let request = request.via(to_sip(self.flow.transport).name(), &self.sent_by, &branch);
+        let request = request.via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch);
         request.header(Header::RAck, acknowledges).header(Header::UserAgent, product).build().ok()
     }
 
@@ -232,7 +236,7 @@ impl Leg {
         let request = self
             .dialog
             .ack(cseq)
-            .via(to_sip(self.flow.transport).name(), &self.sent_by, &self.branch(cseq, "a"))
+            .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &self.branch(cseq, "a"))
             .header(Header::UserAgent, product);
         with_sdp(request, sdp_body).build().ok()
     }
@@ -256,7 +260,7 @@ impl Leg {
         let via = |request: RequestBuilder, name: &str| {
             let branch = self.branch(cseq, &format!("{name}{nth}"));
             request
-                .via(to_sip(self.flow.transport).name(), sent_by, &branch)
+                .via(to_sip(self.path.flow().transport).name(), sent_by, &branch)
                 .header(Header::UserAgent, product)
         };
         let ack = via(dialog.ack(cseq), "k").build().ok()?;

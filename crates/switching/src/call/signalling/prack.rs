@@ -163,7 +163,7 @@ impl Legs {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return false };
         let Some(message) = leg.prack_for(message, &product) else { return false };
-        let flow = leg.flow.clone();
+        let flow = leg.path.flow().clone();
         self.emit(Output::Request { message, flow });
         true
     }

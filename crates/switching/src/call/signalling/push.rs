@@ -9,7 +9,7 @@ use tandem_state::{Cause, LegId, Party, Revision};
 use super::dial::RESPONSE_TIMEOUT_MS;
 use crate::call::Effect;
 use crate::call::attempts::Attempts;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Leg, PeerPath, Stage};
 use crate::call::legs::Legs;
 use crate::call::signalling::dial::Dialling;
 use crate::machine::Now;
@@ -117,7 +117,7 @@ impl Dialling {
         target: Target,
     ) {
         let is_news = |leg: &Leg| {
-            let is_other_flow = leg.is_asleep() || leg.flow != target.flow;
+            let is_other_flow = leg.is_asleep() || *leg.path.flow() != target.flow;
             leg.id == id && is_other_flow && leg.push_wait().is_some_and(|wait| wait.revision < revision)
         };
         let Some(index) = legs.callees.iter().position(is_news) else { return };
@@ -126,7 +126,7 @@ impl Dialling {
             leg.abandon_invite();
         }
         leg.push.iter_mut().for_each(|wait| (wait.is_asleep, wait.revision) = (false, revision));
-        (leg.flow, leg.sent_by) = (target.flow, target.sent_by);
+        leg.path = PeerPath::new(target.flow, target.sent_by);
         (leg.dialog.route_set, leg.dialog.remote_target) = (target.path, target.contact);
         if !self.send_invite(legs, attempts, now, index) {
             self.on_target_failed(legs, attempts, now, id, Cause::Unreachable);

@@ -24,7 +24,7 @@ impl Leg {
     /// Puts Tandem's FQDN into Via and Contact, in place of the node's address.
     pub(in crate::call) fn use_teams_name(&mut self) {
         if let Some(line) = &self.teams {
-            self.sent_by = line.sent_by(&self.flow);
+            self.path.rename(line.sent_by(self.path.flow()));
         }
     }
 
@@ -40,7 +40,7 @@ impl Leg {
     /// flow of that path is of no use to a dialog that has the other one.
     pub(in crate::call) fn follow_flow(&mut self, flow: Flow, request: &Message) {
         if !(self.is_teams() && relay::has_other_path(request, &self.dialog.route_set)) {
-            self.flow = flow;
+            self.path.follow(flow);
         }
     }
 
@@ -68,7 +68,8 @@ impl Dialling {
         now: Now,
         id: LegId,
     ) -> bool {
-        let Some(address) = legs.leg_mut(id).filter(|leg| leg.is_teams()).map(|leg| leg.flow.remote) else {
+        let Some(address) = legs.leg_mut(id).filter(|leg| leg.is_teams()).map(|leg| leg.path.flow().remote)
+        else {
             return false;
         };
         legs.emit(Effect::AvoidAddress(address));

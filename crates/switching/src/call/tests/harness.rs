@@ -538,7 +538,7 @@ pub(super) fn signalling_path(node: NodeId, old: &Flow) -> SignallingPath {
     let sent_by = format!("198.51.100.{}:5060", node.0);
     let local = sent_by.parse().unwrap();
     let remote = if linked_calls::is_loopback_flow(old) { local } else { old.remote };
-    SignallingPath { flow: Flow { node, local, remote, ..old.clone() }, sent_by }
+    SignallingPath { flow: Flow { node, local, remote, ..old.clone() }, sent_by, is_guess: false }
 }
 
 fn cause_of(name: &str) -> Cause {

@@ -206,7 +206,7 @@ fn a_direct_leg_to_teams_keeps_its_flow_when_a_former_cluster_forwards_a_request
         let (mut harness, other) = (call_to_teams(), crate::fixture::flow(77));
         let leg = &mut harness.call.as_mut().unwrap().legs.callees[0];
         leg.follow_flow(other.clone(), &crate::fixture::register("102", "acme.example", 2, more));
-        assert_eq!(leg.flow == other, is_followed);
+        assert_eq!(*leg.path.flow() == other, is_followed);
     }
 }
 

@@ -5,7 +5,7 @@ use tandem_state::{NewBinding, NodeId, NodeRecord, Revision, TenantId};
 use super::*;
 use crate::fixture::{self, here};
 use crate::registrar::contact_values;
-use crate::routing::{Phone, signalling_paths};
+use crate::routing::reconnect::{Phone, signalling_paths};
 
 const EAST: u64 = 1;
 const WEST: u64 = 2;
@@ -109,7 +109,8 @@ fn after_the_loss_of_a_site_a_leg_goes_to_the_other_flow_first() {
         register(&mut state, WEST, "b", &key, device);
         register(&mut state, EAST, "a", &key, device);
         state.nodes.edit().leases.remove(&NodeId(EAST));
-        let phone = Phone { number: "101", contact: "sip:another@10.0.0.1", flow: &flow(EAST), trunk: "" };
-        assert_eq!(signalling_paths(&state, &here(), TenantId(1), &phone)[0].flow, flow(WEST));
+        let (contact, node) = ("sip:another@10.0.0.1", fixture::Node { here: here(), ..Default::default() });
+        let phone = Phone { number: "101", contact, route: None, flow: &flow(EAST), trunk: "" };
+        assert_eq!(signalling_paths(&node.context(&state, 0), TenantId(1), &phone)[0].flow, flow(WEST));
     }
 }

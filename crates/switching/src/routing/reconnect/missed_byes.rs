@@ -5,10 +5,9 @@ use std::collections::VecDeque;
 
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
-use tandem_sip::uri::Uri;
 use tandem_state::{Binding, Flow, TenantId};
 
-use super::{addressee, registered_flow};
+use super::{addressee, other_flow_or};
 use crate::context::NodeContext;
 
 /// The most BYEs that a node keeps. The oldest makes room for a new one.
@@ -73,7 +72,7 @@ impl MissedByes {
 }
 
 fn present_flow(ctx: &NodeContext<'_>, closed: &Flow, bye: &Message) -> Option<Flow> {
-    registered_flow(ctx, closed, bye, &Uri::parse(bye.request_uri()).ok()?)
+    other_flow_or(ctx, closed, bye, |_| None)
 }
 
 #[cfg(test)]

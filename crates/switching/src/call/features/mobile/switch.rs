@@ -5,9 +5,10 @@ use tandem_state::{Attempt, AttemptEnd, Cause, LegId, LegRecord};
 
 use super::HandoverStage;
 use crate::call::attempts::Attempts;
-use crate::call::failover::retarget::{SignallingPath, TargetRefresh};
+use crate::call::failover::retarget::TargetRefresh;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::mobile::Mobility;
+use crate::call::leg::SignallingPath;
 use crate::call::leg::{Hold, Leg};
 use crate::call::legs::Legs;
 use crate::call::{Call, CheckpointState, Phase};

@@ -55,7 +55,7 @@ impl Legs {
         let link = self.leg_mut(id).filter(|leg| leg.is_transfer_link() && leg.stage == Stage::Confirmed);
         let Some(link) = link else { return };
         if let Some(message) = link.request(&Method::Update, None, Some(TRANSFER_REASON), &product) {
-            let flow = link.flow.clone();
+            let flow = link.path.flow().clone();
             self.emit(Output::Request { message, flow });
         }
     }

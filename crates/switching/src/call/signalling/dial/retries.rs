@@ -84,7 +84,7 @@ impl Dialling {
         id: LegId,
     ) -> bool {
         let may_need_srtp = |leg: &crate::call::Leg| {
-            let is_tls_phone = leg.flow.transport == Transport::Tls && leg.trunk_line.is_none();
+            let is_tls_phone = leg.path.flow().transport == Transport::Tls && leg.trunk_line.is_none();
             leg.id == id && leg.is_open_attempt() && is_tls_phone && !leg.wants_srtp
         };
         let Some(index) = legs.callees.iter().position(may_need_srtp) else { return false };
@@ -141,7 +141,7 @@ impl Dialling {
         let lines = leg.trunk_line.iter_mut().filter_map(|line| Arc::make_mut(line).emergency.as_mut());
         lines.for_each(|line| line.location = None);
         // The attempt without the location that was planned for a timeout would be the same.
-        let remote = leg.flow.remote;
+        let remote = leg.path.flow().remote;
         leg.fallbacks.retain(|next| next.flow.remote != remote || next.trunk_line != leg.trunk_line);
         self.send_invite(legs, attempts, now, index)
     }
