@@ -158,3 +158,22 @@ fn the_fallback_trunk_joins_both_systems_and_no_call_circles_between_them() {
     let out = phone.call(&bob.number);
     talk(&mut phone, out, &mut arrived);
 }
+
+#[test]
+fn a_caller_from_the_old_system_is_transferred_back_to_it_through_the_targets_forwards() {
+    let demo = Demo::start();
+    let (ann, bob) = (demo.account(), demo.account());
+    let (fallback, mut old) = trunk(&demo, json!({"name": "old", "tenant": "acme"}), 3);
+    let extensions = json!([{"number": bob.number, "forward": {"unreachable": "voicemail"}}]);
+    demo.apply(&json!({
+        "trunks": [fallback],
+        "tenants": [{"name": "acme", "fallback_trunk": "old", "extensions": extensions}],
+    }));
+    let mut phone = Phone::registered(&demo, &ann, 2);
+    let mut out = old.call_as("7555", &format!("sip:{}@acme.example", ann.number));
+    let mut inc = answer_next_call(&mut phone);
+    old.expect(&mut out, 200);
+    phone.refer(&mut inc, &format!("<sip:{}@acme.example>", bob.number));
+    let back = old.incoming();
+    assert!(back.invite.start.starts_with(&format!("INVITE sip:{}@", bob.number)), "{}", back.invite.start);
+}

@@ -1,7 +1,7 @@
 //! Resolves the numbers that a call in progress dials, for a call flow, a redirect or a transfer. It follows the
 //! forwards that [`handling`] finds for each extension.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_callflow::{Forwarding, Span};
@@ -212,11 +212,6 @@ impl Resolver<'_> {
         self.request.original_caller.as_ref().unwrap_or(&self.request.from)
     }
 
-    /// The address from which a trunk has brought the call. A user's transfer is no loop, so it may go back there.
-    fn source(&self) -> Option<IpAddr> {
-        self.request.source.filter(|_| !self.request.is_dialled)
-    }
-
     /// Whether a ring group would ring its own caller at this number. A PBX has other users, who can answer.
     fn is_calling_member(&self, number: &str) -> bool {
         self.request.calling_member.as_deref() == Some(number)
@@ -230,7 +225,7 @@ impl Resolver<'_> {
         diversions: &[Diversion],
     ) -> Destination {
         let request = self.request;
-        let (own, source) = (Some(self.caller()), self.source());
+        let (own, source) = (Some(self.caller()), request.source);
         let caller = Caller { own, source, is_private: request.is_private, ..Caller::default() };
         let call = Approach {
             path: if request.is_handover { Path::Handover } else { Path::Step(request.forwarding) },
@@ -385,7 +380,7 @@ impl Resolver<'_> {
             // The call behind a PIN is the caller's own.
             is_private: request.is_private && request.is_pin_verified && is_requester,
             diversions,
-            source: self.source(),
+            source: request.source,
             ..Caller::default()
         };
         let (_, called) = feature_codes::with_options(view, tenant, &from.number, number);

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use tandem_callflow::{Event, Forwarding};
 use tandem_media::plan::EndId;
-use tandem_state::calls::{CallLabel, Decision, Diversion, DiversionReason};
+use tandem_state::calls::{CallLabel, Decision, DecisionKind, Diversion, DiversionReason};
 use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirection, LegId, Party};
 
 use super::RINGBACK;
@@ -77,7 +77,7 @@ pub struct ResolveRequest {
     pub is_supervisor: bool,
     /// `from` moves its own call, so its DND, blocklist and call waiting do not apply.
     pub is_handover: bool,
-    /// The address from which a trunk has brought the caller.
+    /// The address from which a trunk has brought the caller, until a user transfers it.
     pub source: Option<IpAddr>,
     /// Free media ends for the targets, each with its local RTP address.
     pub ends: Vec<(EndId, SocketAddr)>,
@@ -163,7 +163,11 @@ impl FlowRunner {
         let ends = legs.free_ends();
         let running = self.running.as_deref();
         let ringing = legs.callees.iter().filter(|leg| leg.is_open_attempt());
-        let is_brought = legs.caller.trunk_line.is_some() && legs.caller.direction == LegDirection::In;
+        // A user's transfer is no loop, so from then on the call may go back to where it came from.
+        let is_transferred =
+            legs.timeline.entries().iter().any(|one| one.decision.kind == DecisionKind::Transfer);
+        let is_brought =
+            legs.caller.trunk_line.is_some() && legs.caller.direction == LegDirection::In && !is_transferred;
         ResolveRequest {
             to,
             ends,

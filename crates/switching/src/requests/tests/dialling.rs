@@ -224,7 +224,8 @@ fn a_call_from_the_old_system_reaches_extensions_and_never_returns() {
     let returning = ["102@h", "+442079460100@h", "555@h", "+442079460777@h", "+4930123@h"];
     assert_eq!(returning.map(|to| harness.arrives(OLD, "103@h", to)), ["480", "480", "404", "404", "404"]);
     assert_eq!([OLD, SHARED].map(|source| harness.flow_rings(source, "102", false)), ["", "old"]);
-    assert_eq!([false, true].map(|is_transfer| harness.flow_rings(OLD, "555", is_transfer)), ["", "old"]);
+    // A call that a user has transferred has no source.
+    assert_eq!([OLD, ""].map(|source| harness.flow_rings(source, "555", true)), ["", "old"]);
     let phone = harness.arrives("203.0.113.3:40000", "101@acme.example", "102@acme.example");
     assert_eq!(phone, "401", "a phone behind the old system's NAT authenticates as itself");
     let unregistered = harness.arrives("203.0.113.3:40002", "102@acme.example", "999@acme.example");
