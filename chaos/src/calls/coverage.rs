@@ -19,9 +19,14 @@ const SITUATIONS: &[&str] = &[
     "recall",
 ];
 
+/// The settings that only the rules of `owed` use.
+const WITHOUT_MODEL: &[&str] = &["one-line"];
+
 /// The names of all features. A setting counts for a call only if it has a bearing on it.
 pub fn features() -> impl Iterator<Item = &'static str> + Clone {
-    [Setting::KEYWORDS, Action::KEYWORDS, Fault::KEYWORDS, SITUATIONS].into_iter().flatten().copied()
+    let all =
+        [Setting::KEYWORDS, Action::KEYWORDS, Fault::KEYWORDS, SITUATIONS].into_iter().flatten().copied();
+    all.filter(|name| !WITHOUT_MODEL.contains(name))
 }
 
 /// The features of one call.

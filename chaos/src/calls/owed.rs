@@ -48,6 +48,8 @@ const TARGETS: &[(&str, &str)] = &[
     ("ring-group 111, forward 102 always m102", "111"),
     ("greeting 111", "111"),
     ("greeting 111, one-call 102", "111"),
+    ("greeting 111, one-line 102", "111"),
+    ("one-line 102", "121"),
     ("greeting 111, in-turn 111, one-call 102", "111"),
     ("greeting 211, one-call 202", "+211"),
 ];

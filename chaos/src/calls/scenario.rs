@@ -149,6 +149,8 @@ lines! {
         "names" Names { tenant: Tenant },
         /// The shared mailbox has a PIN.
         "mailbox-pin" MailboxPin { tenant: Tenant },
+        /// The phone itself responds to a second call with 486.
+        "one-line" OneLine { of: Party },
     }
 }
 

@@ -51,6 +51,7 @@ pub(super) struct Device {
     pub(super) codes: Codes,
     pub(super) entries: Entries,
     takes_replaces: bool,
+    has_one_line: bool,
     reflex: Reflex,
     next_port: u16,
     pub(super) wire: Wire,
@@ -106,6 +107,7 @@ impl Device {
             codes: Codes::of(of.extension().and_then(|own| setup.preset(tenant_of(own)))),
             entries: Entries::default(),
             takes_replaces: !setup.has(&Setting::NoReplaces { of }),
+            has_one_line: setup.has(&Setting::OneLine { of }),
             reflex: reflex.unwrap_or(Reflex::Ring),
             next_port: 10_000 + 1_000 * nth,
             wire: Wire::new(of.number(), of.to_string()),
@@ -234,6 +236,7 @@ impl Device {
             (Some(_), _) if !self.takes_replaces => Some(420),
             (Some(None), _) => Some(481),
             (_, Some(None)) => Some(488),
+            (None, _) if self.has_one_line && !self.lines.is_empty() => Some(486),
             _ => None,
         };
         if let Some(status) = refusal {

@@ -20,6 +20,9 @@ const LINK_PAUSE_MS: u64 = 500;
 const CARRIER_PAUSE_MS: u64 = 2_000;
 /// The same when a step gives up on another tenant's number, whose call needs only a commit to end.
 const ON_NET_PAUSE_MS: u64 = 40;
+/// How long a transferee's INVITEs wait for the CANCELs of the consultation call whose step it starts again. A phone
+/// without call waiting would otherwise be busy with that call.
+const CONSULTATION_PAUSE_MS: u64 = 200;
 
 #[derive(Debug, Clone, Default)]
 pub(in crate::call) struct HeldInvites {
@@ -28,6 +31,8 @@ pub(in crate::call) struct HeldInvites {
     held: Vec<(LegId, Output)>,
     /// Until when the INVITEs of links and carriers wait.
     paused_until_ms: Option<u64>,
+    /// Those of phones wait too.
+    pauses_phones: bool,
 }
 
 impl HeldInvites {
@@ -57,6 +62,11 @@ impl HeldInvites {
         self.pause_for(now, ON_NET_PAUSE_MS);
     }
 
+    pub(in crate::call) fn pause_for_consultation(&mut self, now: Now) {
+        self.pause_for(now, CONSULTATION_PAUSE_MS);
+        self.pauses_phones = true;
+    }
+
     fn pause_for(&mut self, now: Now, ms: u64) {
         self.paused_until_ms = self.paused_until_ms.max(Some(now.steady_ms.saturating_add(ms)));
     }
@@ -76,7 +86,8 @@ impl HeldInvites {
 
     fn must_wait(&self, leg: &Leg) -> bool {
         let is_carrier = leg.trunk_line.as_ref().is_some_and(|line| line.emergency.is_none());
-        self.unproposed.contains(&leg.id) || (self.paused_until_ms.is_some() && (leg.is_link() || is_carrier))
+        let is_paused = leg.is_link() || is_carrier || (self.pauses_phones && leg.trunk_line.is_none());
+        self.unproposed.contains(&leg.id) || (self.paused_until_ms.is_some() && is_paused)
     }
 }
 
@@ -118,6 +129,7 @@ impl Legs {
             return;
         }
         invites.paused_until_ms.take_if(|until_ms| *until_ms <= now.steady_ms);
+        invites.pauses_phones &= invites.paused_until_ms.is_some();
         let mut held = std::mem::take(&mut invites.held);
         for leg in callees.iter_mut().filter(|_| *phase != Phase::Over) {
             let waiting = held.extract_if(.., |(_, output)| sends_invite(output, leg)).next();

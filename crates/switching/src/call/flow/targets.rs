@@ -295,6 +295,7 @@ impl Call {
             self.transfers.note_consultation(*consultation, to);
             if let Consultation::InFlow(call) = consultation {
                 self.flow.consultation = Some(*call);
+                self.legs.held_invites.pause_for_consultation(now);
             }
             if *consultation == Consultation::Ringing && matches!(self.legs.phase, Phase::Dialling { .. }) {
                 self.legs.wait_for_targets(now, CONSULTATION_RING_MS.max(self.legs.settings.ring_ms));
