@@ -14,6 +14,7 @@ mod index;
 pub(crate) mod invite;
 pub(crate) mod label;
 mod last_callers;
+mod last_parties;
 pub(crate) mod leg;
 pub mod legacy;
 pub(crate) mod lifecycle;
@@ -67,6 +68,8 @@ subject_tables! {
             5 legs: SharedRows<LegId, LegRecord> => Owner::Call,
             /// The last caller for whom each extension has rung.
             59 last_callers: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
+            /// The PSTN caller of each extension's latest call.
+            100 last_parties: OrdMap<(TenantId, String), String> => Owner::Key(|tenant| (tenant, String::new())),
         }
         derived {
             /// Callers' legs by the Call-ID of their INVITEs.
@@ -97,6 +100,7 @@ impl Subject for Calls {
     fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
         if change.removes(Kind::Extension) {
             self.last_callers.remove(&(change.owner, change.key.to_owned()));
+            self.last_parties.remove(&(change.owner, change.key.to_owned()));
         }
     }
 

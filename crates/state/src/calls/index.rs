@@ -116,8 +116,14 @@ impl Calls {
     /// Rebuilds the indexes, and the trunks' channels in use.
     pub(crate) fn reindex(&mut self, trunks: &mut Trunks) {
         let (active, legs) = (self.active.clone(), self.legs.clone());
-        let last_callers = self.last_callers.clone();
-        *self = Calls { active: active.clone(), legs: legs.clone(), last_callers, ..Calls::default() };
+        let (last_callers, last_parties) = (self.last_callers.clone(), self.last_parties.clone());
+        *self = Calls {
+            active: active.clone(),
+            legs: legs.clone(),
+            last_callers,
+            last_parties,
+            ..Calls::default()
+        };
         trunks.release_all_channels();
         for call in active.values() {
             self.per_tenant.increment(call.tenant);

@@ -1,4 +1,4 @@
-//! The last caller for whom each extension has rung, for returning or blocking that call.
+//! The last caller for whom each extension has rung, for returning that call.
 
 use super::{Call, Calls, LegDirection, LegRecord, legacy};
 use crate::config::{Common, is_number};
@@ -7,7 +7,7 @@ use crate::numbers::dialled::e164;
 use crate::privacy::Person;
 
 /// The number that the phone was shown in `From`. So a withheld number is unknown here too.
-fn shown_number(leg: &LegRecord) -> Option<&str> {
+pub(super) fn shown_number(leg: &LegRecord) -> Option<&str> {
     let (number, _) = leg.dialog.local.rsplit_once("<sip:")?.1.split_once('@')?;
     Some(number).filter(|number| is_number(number))
 }
@@ -35,6 +35,9 @@ impl Calls {
         let dialable =
             |number: &str| if is_extension(number) { Some(number.to_owned()) } else { public(number) };
         let (row, caller) = ((call.tenant, leg.party.number.clone()), shown_number(leg).and_then(dialable));
+        if !self.has_other_leg(common, (call.tenant, &leg.party.number), &[call.id]) {
+            self.note_party(common, row.clone(), caller.clone());
+        }
         match caller {
             _ if self.last_callers.get(&row) == caller.as_ref() => {}
             Some(caller) => drop(self.last_callers.insert(row, caller)),
@@ -43,11 +46,14 @@ impl Calls {
     }
 
     pub(super) fn erase_last_callers(&mut self, person: &Person) {
-        let rows = self.last_callers.range((person.tenant, String::new())..);
-        let own = rows.take_while(|((tenant, _), _)| *tenant == person.tenant);
-        let named = own.filter(|((_, extension), caller)| person.is_in(extension) || person.is_in(caller));
-        for row in named.map(|(row, _)| row.clone()).collect::<Vec<_>>() {
-            self.last_callers.remove(&row);
+        for table in [&mut self.last_callers, &mut self.last_parties] {
+            let rows = table.range((person.tenant, String::new())..);
+            let own = rows.take_while(|((tenant, _), _)| *tenant == person.tenant);
+            let named =
+                own.filter(|((_, extension), caller)| person.is_in(extension) || person.is_in(caller));
+            for row in named.map(|(row, _)| row.clone()).collect::<Vec<_>>() {
+                table.remove(&row);
+            }
         }
     }
 }

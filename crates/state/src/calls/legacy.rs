@@ -64,6 +64,11 @@ crate::before_version! { 5:
     pub fn predates_refused_sources;
 }
 
+crate::before_version! { 6:
+    /// The code that blocks a caller takes the last one for whom the extension has rung.
+    pub(super) fn blocks_last_ringer;
+}
+
 /// The most legs and attempts of one call in this state machine version.
 pub(crate) fn call_limits(apply_version: u16) -> (usize, u32) {
     if apply_version >= 5 { (GROUP_LEGS_MAX, GROUP_ATTEMPTS_MAX) } else { (LEGS_MAX, ATTEMPTS_MAX) }

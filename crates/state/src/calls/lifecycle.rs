@@ -278,12 +278,19 @@ pub(crate) fn store_changed(
     let tenant = changed.call.tenant;
     let room = |call: &Call| call.participant.as_ref().map(|participant| participant.room.clone());
     let left = state.calls.active.get(&changed.call.id).and_then(room);
+    let changes_parties = state.calls.changes_parties(&changed.call);
+    if changes_parties {
+        state.calls.note_parting(&state.common, changed.call.id);
+    }
     for id in changed.removed_legs {
         state.calls.take_leg(&mut state.trunks, tenant, id);
     }
     for leg in changed.legs {
         state.calls.note_caller(&state.common, &changed.call, &leg);
         state.calls.put_leg(&mut state.trunks, tenant, leg);
+    }
+    if changes_parties {
+        state.calls.note_meeting(&state.common, &changed.call);
     }
     if let Some(event) = event {
         step.event(Some(changed.call.tenant), event_kind(event, call_info(&changed.call)));

@@ -52,7 +52,7 @@ const NOT_RESTORED: [(&[u64], &str); 5] = [
     (&[3, 10, 46], "phones register again"),
     (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
     (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
-    (&[42, 59, 80, 85], "the rows count for a short time"),
+    (&[42, 59, 80, 85, 100], "the rows count for a short time"),
     (&[88, 89], "the trash itself"),
 ];
 
@@ -111,6 +111,7 @@ fn fill_phones(state: &mut State) {
     state.queues.edit().agents.insert((ID, "101".into()), Default::default());
     state.queues.edit().statistics.insert((ID, ZERO, StatsSubject::Agent("101".into())), Default::default());
     state.calls.edit().last_callers.insert((ID, "101".into()), "102".into());
+    state.calls.edit().last_parties.insert((ID, "101".into()), "+441".into());
     state.ring_groups.edit().logouts.insert((ID, "101".into()), BTreeSet::from(["a".to_owned()]));
     state.ring_groups.edit().rotations.insert((ID, "a".into()), 1);
     state.recordings.edit().daily_ms.insert((ID, 1), 1);

@@ -27,7 +27,7 @@ const ADDED_AT: u64 = 81;
 
 /// The tables that travel besides those that the trash keeps: meters, payments, transcripts, last callers and
 /// emergency addresses, whose `Owner` leads to the rows, and three tables whose keys are DIDs and invoice numbers.
-const MORE_TABLES: [u64; 8] = [19, PAYMENTS, TRANSCRIPTS, 59, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
+const MORE_TABLES: [u64; 9] = [19, PAYMENTS, TRANSCRIPTS, 59, 100, 84, INVENTORY, WRITTEN_OFF, ADDED_AT];
 
 pub(super) fn tables() -> impl Iterator<Item = u64> {
     KEPT_TABLES.into_iter().chain(MORE_TABLES)

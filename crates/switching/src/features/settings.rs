@@ -201,11 +201,10 @@ fn toggle_blocked_caller(
     Some((on_off_prompt(is_on), put_extension(state, tenant, now)?))
 }
 
-/// Puts the extension's last caller on the tenant's blocklist, unless that is a colleague. The change is conditional, so
+/// Puts the PSTN caller of the extension's latest call on the tenant's blocklist. The change is conditional, so
 /// that a node that lags cannot undo a change of the tenant's other settings.
 fn block_last_caller(state: &State, tenant: TenantId, number: &str) -> Option<(&'static str, Command)> {
-    let Some(caller) = state.calls.last_caller(tenant, number).filter(|caller| caller.starts_with('+'))
-    else {
+    let Some(caller) = state.calls.caller_to_block(state, tenant, number) else {
         return Some(("no-call", Command::Configure { changes: Vec::new() }));
     };
     let mut config = state.tenant(tenant)?.clone();

@@ -146,6 +146,7 @@ fn the_last_caller_is_called_back_or_blocked() {
     state.calls.edit().last_callers.insert((ACME, "101".into()), "102".into());
     assert_eq!(block(&state).0, "no-call", "a colleague is not blocked");
     state.calls.edit().last_callers.insert((ACME, "101".into()), "+441134960000".into());
+    state.calls.edit().last_parties.insert((ACME, "101".into()), "+441134960000".into());
     assert_eq!(dial(&state, "*67*69"), Ok("+441134960000 anonymous".to_owned()));
     let (_, command) = block(&state);
     fixture::apply(&mut state, 3_000, command);
