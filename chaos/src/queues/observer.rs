@@ -95,6 +95,7 @@ impl Observer {
                 remove_from_queue(&mut self.waiting_by_queue, &event.queue, id);
                 self.set_state(id, Caller::Rejected);
             }
+            QueueEventKind::Transferred(_) => return Err(format!("{id} is no consultation")),
             QueueEventKind::Left => self.add(queue, |all| all.left += 1),
             QueueEventKind::Abandoned => {
                 remove_from_queue(&mut self.waiting_by_queue, &event.queue, id);

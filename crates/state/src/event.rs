@@ -404,6 +404,9 @@ pub enum QueueEventKind {
     /// `queue.returned`: the caller answered the callback, and waits at the former position
     #[n(10)]
     CallbackAnswered,
+    /// `queue.transferred`: a consultation has ended with its transfer, while these extensions rang for it
+    #[n(11, since = 6)]
+    Transferred(#[n(1)] Vec<String>),
 }
 
 impl QueueEventKind {
@@ -420,6 +423,7 @@ impl QueueEventKind {
             QueueEventKind::Served { .. } => "queue.served",
             QueueEventKind::CallbackRequested => "queue.callback",
             QueueEventKind::CallbackAnswered => "queue.returned",
+            QueueEventKind::Transferred(_) => "queue.transferred",
         }
     }
 }

@@ -353,9 +353,9 @@ impl EventView {
                 self.call = Some(EventCallView::of(state, &news.call));
                 self.queue = Some(news.queue.clone());
                 match &news.kind {
-                    QueueEventKind::Offered { to, .. } | QueueEventKind::Missed(to) => {
-                        self.agents.clone_from(to)
-                    }
+                    QueueEventKind::Offered { to, .. }
+                    | QueueEventKind::Missed(to)
+                    | QueueEventKind::Transferred(to) => self.agents.clone_from(to),
                     QueueEventKind::Answered { by, .. } | QueueEventKind::Served { by, .. } => {
                         self.agents = vec![by.clone()]
                     }

@@ -112,7 +112,7 @@ pub(super) fn close_call(
     state.calls.note_parting(&state.common, id);
     let Some(mut call) = state.take_call(id) else { return 0 };
     let mut stream_attempts = call.attempts.split_off(crate::streams::STREAM_ATTEMPTS.start());
-    state.queues.leave_queue(&state.common, step, &mut call);
+    state.queues.leave_queue(&state.common, &state.calls, step, &mut call);
     let room = call.participant.as_ref().map(|participant| participant.room.clone());
     state.conferences.leave_conference(&state.common, &state.calls, step, &mut call);
     room.iter().for_each(|room| state.start_conference_recording(step, call.tenant, room));

@@ -330,9 +330,28 @@ impl Queues {
     }
 
     /// Takes an ended call out of its queue. The call has already been removed from the tables.
-    pub(crate) fn leave_queue(&mut self, common: &Common, step: &mut ApplyStep<'_>, call: &mut Call) {
+    pub(crate) fn leave_queue(
+        &mut self,
+        common: &Common,
+        calls: &Calls,
+        step: &mut ApplyStep<'_>,
+        call: &mut Call,
+    ) {
         let Some(queued) = call.queued.take() else { return };
+        // The transfer has joined the two calls' interactions, and its caller now waits in place of the transferor.
+        let is_consultation = || {
+            !legacy::counts_consultations(common)
+                && call.direction == CallDirection::Internal
+                && !call.is_left_by_caller
+                && calls.of_tenant(call.tenant).any(|other| other.interaction == call.interaction)
+        };
         match &queued.stage {
+            QueueStage::Waiting if is_consultation() => {
+                self.emit_queue_event(step, call, &queued, QueueEventKind::Transferred(Vec::new()))
+            }
+            QueueStage::Offered(to) if is_consultation() => {
+                self.emit_queue_event(step, call, &queued, QueueEventKind::Transferred(to.clone()))
+            }
             QueueStage::Served(by, answered) => {
                 let (by, answered) = (by.clone(), *answered);
                 self.start_wrap_up(common, step, call, &queued, by, answered);

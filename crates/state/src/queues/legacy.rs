@@ -25,3 +25,10 @@ crate::before_version! { 5:
     /// An agent's available time follows neither queue membership nor the hours that are kept.
     pub(super) fn counts_time_without_bounds;
 }
+
+crate::before_version! { 6:
+    /// A consultation that waits in a queue has abandoned it when its transfer is made.
+    pub(super) fn counts_consultations;
+    /// A caller's wait before a callback does not count.
+    pub(crate) fn forgets_wait_before_callback;
+}

@@ -75,6 +75,11 @@ impl Queues {
             }
             QueueEventKind::Left => self.update_stats(tenant, &queue, since, |all| all.left += 1),
             QueueEventKind::Abandoned => self.update_stats(tenant, &queue, since, |all| all.missed += 1),
+            QueueEventKind::Transferred(rang) => {
+                let retract = |all: &mut QueueStats| all.offered = all.offered.saturating_sub(1);
+                rang.iter().for_each(|one| self.update_stats(tenant, &agent(one), now, retract));
+                self.update_stats(tenant, &queue, since, retract);
+            }
             QueueEventKind::Served { by, answered, wrap_up_ms } => {
                 for of in [agent(by), queue] {
                     self.count_span(tenant, &of, (*answered, now), |all| &mut all.talked_ms);

@@ -77,6 +77,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "queue.offered",
     "queue.returned",
     "queue.served",
+    "queue.transferred",
     "queue.turned_away",
     "recording.refused",
     "recording.started",

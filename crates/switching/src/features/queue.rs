@@ -121,6 +121,7 @@ pub(crate) fn queue_input(event: &QueueEvent) -> Option<QueueDecision> {
         | QueueEventKind::Abandoned
         | QueueEventKind::Served { .. }
         | QueueEventKind::CallbackRequested
+        | QueueEventKind::Transferred(_)
         | QueueEventKind::CallbackAnswered => None,
     }
 }

@@ -110,6 +110,8 @@ fn queue_kinds() -> Vec<QueueEventKind> {
         QueueEventKind::Abandoned,
         QueueEventKind::CallbackRequested,
         QueueEventKind::CallbackAnswered,
+        QueueEventKind::Transferred(vec!["101".into()]),
+        QueueEventKind::Transferred(Vec::new()),
     ]
 }
 

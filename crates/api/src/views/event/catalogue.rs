@@ -215,6 +215,12 @@ const QUEUES: &[Event] = &[
     ("queue.left", "The caller left the queue unanswered, and the call flow continues.", &["call", "queue"]),
     ("queue.abandoned", "The caller hung up while waiting.", &["call", "queue"]),
     (
+        "queue.transferred",
+        "A user who waited in the queue has transferred a caller to it, who joins in the user's place. The \
+         statistics take back the user's call, and its offer to `agents`.",
+        &["call", "queue", "agents?"],
+    ),
+    (
         "queue.callback",
         "The caller requested a callback and hung up. Tandem calls back when the caller reaches the head of \
          the queue.",

@@ -89,6 +89,7 @@ fn reported(applied: &Applied) -> Vec<String> {
         | QueueEventKind::Left
         | QueueEventKind::Abandoned
         | QueueEventKind::CallbackRequested
+        | QueueEventKind::Transferred(_)
         | QueueEventKind::CallbackAnswered => {
             format!("{call} {}", what.name().trim_start_matches("queue."))
         }
