@@ -1,7 +1,7 @@
 //! Call queues (ACD): callers, agents, distribution and statistics.
 
 pub(crate) mod distribution;
-mod legacy;
+pub(crate) mod legacy;
 pub(crate) mod members;
 mod misses;
 mod old_system;

@@ -266,7 +266,9 @@ impl Calls {
         };
         let known = common.callbacks(call.tenant).find(is_same_caller).cloned()?;
         common.take_resource::<ScheduledCall>(call.tenant, &known.id);
-        known.callback.map(|callback| Queued { since: now, ..callback.queued })
+        let queued = known.callback?.queued;
+        let is_kept = !crate::queues::legacy::forgets_wait_before_callback(common);
+        Some(Queued { since: now, first_since: is_kept.then(|| queued.arrival()), ..queued })
     }
 }
 
@@ -457,7 +459,14 @@ mod tests {
         // Waiting queue callbacks do not count towards the dispatch limits either.
         for position in 0..200 {
             let (queue, since) = ("support".to_owned(), ClusterTime(2_000));
-            let queued = Queued { queue, position, since, unanswered_offers: 0, stage: QueueStage::Waiting };
+            let queued = Queued {
+                queue,
+                position,
+                since,
+                unanswered_offers: 0,
+                stage: QueueStage::Waiting,
+                first_since: None,
+            };
             let (skill, interaction, party) = (String::new(), InteractionId(1), Party::default());
             let callback = Some(Box::new(Callback { queued, skill, level: 0, interaction, party }));
             let id = ScheduledCall::callback_id("support", position);

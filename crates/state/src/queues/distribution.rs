@@ -13,7 +13,7 @@ use super::old_system;
 use crate::apply::ApplyStep;
 use crate::bounds::{DISPLAY_NAME_MAX, check_len, invalid};
 use crate::calls::lifecycle::call_info;
-use crate::calls::{Attempt, Call, Calls, LegDirection, LegRecord, StepKind};
+use crate::calls::{Attempt, Call, CallDirection, Calls, LegDirection, LegRecord, StepKind};
 use crate::config::{Common, Kind, Queue, QueueAgent, QueueStrategy, Reference};
 use crate::event::{CallInfo, EventKind, QueueEvent, QueueEventKind};
 use crate::ids::*;
@@ -225,6 +225,7 @@ impl Queues {
             // A step that is resumed, as after a failed transfer, ignores an offer with a lower number.
             unanswered_offers: if legacy::resets_offer_count(common) { 0 } else { unanswered_offers },
             stage: QueueStage::Waiting,
+            first_since: None,
         };
         self.emit_queue_event(step, call, &queued, QueueEventKind::Joined);
         let capacity = common.find::<Queue>(call.tenant, &queued.queue).and_then(|queue| queue.places);
@@ -415,11 +416,12 @@ impl Queues {
         &mut self,
         step: &mut ApplyStep<'_>,
         (tenant, call): (TenantId, CallInfo),
-        Queued { queue, since, .. }: &Queued,
+        queued: &Queued,
         kind: QueueEventKind,
     ) {
-        self.count_queue_event((tenant, queue), *since, step.now, &kind);
-        let event = QueueEvent { call, queue: queue.clone(), since: *since, kind };
+        let (queue, since) = (queued.queue.clone(), queued.arrival());
+        self.count_queue_event((tenant, &queue), since, step.now, &kind);
+        let event = QueueEvent { call, queue, since, kind };
         step.event(Some(tenant), EventKind::Queue(Box::new(event)));
     }
 
@@ -502,7 +504,7 @@ impl Common {
 /// Whether an answer at this time meets the queue's service level threshold.
 fn is_in_time(common: &Common, tenant: TenantId, queued: &Queued, answered: ClusterTime) -> bool {
     let within_ms = common.find::<Queue>(tenant, &queued.queue).map_or(0, |queue| queue.answer_within.0);
-    answered.since_ms(queued.since) <= within_ms
+    answered.since_ms(queued.arrival()) <= within_ms
 }
 
 /// Times out the callers that have reached `longest_wait`, or all callers if the queue was deleted.

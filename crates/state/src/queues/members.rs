@@ -21,6 +21,16 @@ pub struct Queued {
     pub unanswered_offers: u32,
     #[n(5)]
     pub stage: QueueStage,
+    /// After a callback: when the caller first joined.
+    #[n(6, since = 6)]
+    pub first_since: Option<ClusterTime>,
+}
+
+impl Queued {
+    /// The time from which statistics and events count the wait.
+    pub(crate) fn arrival(&self) -> ClusterTime {
+        self.first_since.unwrap_or(self.since)
+    }
 }
 
 /// A caller's progress through a queue.

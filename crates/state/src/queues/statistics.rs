@@ -103,17 +103,17 @@ impl Queues {
     ) {
         let agent = StatsSubject::Agent(by.to_owned());
         self.update_stats(tenant, &agent, answered, |all| all.answered = all.answered.saturating_sub(1));
-        self.update_stats(tenant, &StatsSubject::Queue(queued.queue.clone()), queued.since, |all| {
+        self.update_stats(tenant, &StatsSubject::Queue(queued.queue.clone()), queued.arrival(), |all| {
             all.answered = all.answered.saturating_sub(1);
             all.in_time = all.in_time.saturating_sub(u32::from(in_time));
-            all.waited_ms = all.waited_ms.saturating_sub(answered.since_ms(queued.since));
+            all.waited_ms = all.waited_ms.saturating_sub(answered.since_ms(queued.arrival()));
         });
     }
 
     /// Counts an answered caller's wait towards the queue's longest one.
     pub(super) fn count_longest_wait(&mut self, tenant: TenantId, queued: &Queued, answered: ClusterTime) {
-        self.update_stats(tenant, &StatsSubject::Queue(queued.queue.clone()), queued.since, |all| {
-            all.longest_ms = all.longest_ms.max(answered.since_ms(queued.since));
+        self.update_stats(tenant, &StatsSubject::Queue(queued.queue.clone()), queued.arrival(), |all| {
+            all.longest_ms = all.longest_ms.max(answered.since_ms(queued.arrival()));
         });
     }
 
