@@ -54,7 +54,8 @@ pub(crate) use scrub::StreamScrub;
 pub use search::{CdrFilter, party_has_text};
 pub use tandem_reports::endpoints::EndpointFilter;
 pub use tandem_reports::history::{
-    CallOutcome, History, Interaction, decisions, is_accepted_outbound, is_answered_locally, is_consultation,
+    CallOutcome, Callback, History, Interaction, decisions, is_accepted_outbound, is_answered_locally,
+    is_consultation,
 };
 pub use tandem_reports::quality::{QualityDimension, QualityGroup, QualityReport, QualityTotals};
 pub use tandem_reports::traffic::{Dimension, Group, Totals, Traffic};

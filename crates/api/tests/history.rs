@@ -203,6 +203,38 @@ async fn each_call_is_one_item_with_its_outcome() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_calls_that_need_a_callback_are_those_whose_callers_reached_nobody_in_the_end() {
+    let node = Node::with_tenants().await;
+    let call = |id| Call::inbound(&node, id);
+    let connected = || (5, Decision::by(Kind::Connected, "101"));
+    let transferred = |id, then| {
+        let transfer = (20, Decision::by(Kind::Transfer, "101").with_target("600").with_result("blind"));
+        call(id).answers("101", 0, 5, 20).answers("600", 20, 20, 60).timeline(vec![
+            connected(),
+            transfer,
+            then,
+        ])
+    };
+    let calls = [
+        call(1)
+            .answers(DID, 0, 0, 40)
+            .timeline(vec![(37, Decision::by(Kind::Message, "101").with_result("fax"))]),
+        transferred(2, (21, Decision::at(Kind::Queue, "support"))),
+        transferred(3, (21, Decision::at(Kind::Flow, "survey"))),
+        call(4).rings("101", Cause::NoAnswer).timeline(Vec::new()),
+        call(5).rings(&caller(4), Cause::ClassNotAllowed).paid_by("101"),
+        call(6).rings("101", Cause::NoAnswer).timeline(Vec::new()),
+        call(7).answers("101", 0, 5, 20).timeline(vec![connected()]).with(|cdr| cdr.from = party(&caller(6))),
+    ];
+    node.archive(calls.into_iter().flat_map(|call| call.cdrs)).await;
+    assert_eq!(listed(&node, &node.operator, "called_back=false").await, [4, 2]);
+    assert_eq!(listed(&node, &node.operator, "outcome=answered").await, [7, 3, 1]);
+    let callback = &node.get(&path_of(6)).await.body["callback"];
+    assert_eq!(json!([callback["by"], callback["by_caller"]]), json!(["101", true]));
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_filter_finds_each_matching_call_once_across_pages() {
     let node = with_calls().await;
     let period = format!("since={}&until={}", at(3, 0).rfc3339(), at(8, 1).rfc3339());

@@ -3,6 +3,8 @@
 //! A call's [timeline](tandem_state::calls::Timeline) says who was connected, and whether a message was left. For CDRs
 //! without one, that is inferred from their media statistics and endpoints, and from the tenant's present resources.
 
+mod callback;
+
 use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -11,6 +13,8 @@ use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::config::{Number, NumberTarget, SharedMailbox, VoicemailMessage};
 use tandem_state::phones::EndpointRole;
 use tandem_state::{CallDirection, CallId, Cause, Cdr, ClusterTime, Common, InteractionId, Party, TenantId};
+
+pub use callback::{CALLBACK_WITHIN_MS, Callback};
 
 /// Without a timeline, a mailbox that has had the caller for this long counts as having taken a message. The message
 /// itself may have been deleted.
@@ -38,6 +42,8 @@ pub enum OutcomeDetail {
     MailboxLogin,
     /// The caller dialled a feature code that changes a setting.
     Setting,
+    /// The caller sent a fax.
+    Fax,
 }
 
 impl OutcomeDetail {
@@ -46,6 +52,7 @@ impl OutcomeDetail {
             OutcomeDetail::Blocked => "blocked",
             OutcomeDetail::MailboxLogin => "mailbox_login",
             OutcomeDetail::Setting => "setting",
+            OutcomeDetail::Fax => "fax",
         }
     }
 }
@@ -105,10 +112,42 @@ pub fn decisions(cdr: &Cdr) -> impl Iterator<Item = (ClusterTime, &Decision)> {
     })
 }
 
-/// Whether this CDR alone shows that its interaction is [`CallOutcome::Answered`], whatever the tenant's resources are.
-pub fn proves_answer(cdr: &Cdr) -> bool {
+/// Whether the CDRs of one call show that its interaction is [`CallOutcome::Answered`], whatever the tenant's resources
+/// and the interaction's other calls are.
+pub fn proves_answer<'a>(mut call: impl Iterator<Item = &'a Cdr> + Clone) -> bool {
+    let is_handed_on = call.clone().flat_map(decisions).any(|(_, one)| one.kind == DecisionKind::Transfer);
+    !is_handed_on && call.any(has_conversation)
+}
+
+fn has_conversation(cdr: &Cdr) -> bool {
     let is_joined = |kind| matches!(kind, DecisionKind::Connected | DecisionKind::Conference);
     has_callees_audio(cdr) || decisions(cdr).any(|(_, decision)| is_joined(decision.kind))
+}
+
+/// Whether the caller was transferred to somebody whom it never reached: it gave up, or ended at a mailbox. A transfer
+/// to an announcement or a menu is no such case.
+fn is_left_waiting(cdrs: &[Cdr]) -> bool {
+    use DecisionKind::{Conference, Connected, Mailbox, Parked, Queue, RingGroup, Transfer};
+    let all = || cdrs.iter().flat_map(decisions);
+    let Some((since, transfer)) = all().filter(|(_, one)| one.kind == Transfer).max_by_key(|(at, _)| *at)
+    else {
+        return false;
+    };
+    // A transfer that fails at once leaves the caller with the transferor, and the timeline without a new connection.
+    let end = cdrs.iter().map(|cdr| cdr.end).max();
+    let last = || cdrs.iter().filter(|cdr| Some(cdr.end) == end && !cdr.is_stream());
+    if last().all(|cdr| cdr.answer.is_some() && cdr.start < since)
+        && last().any(|cdr| cdr.to.number == transfer.party)
+    {
+        return false;
+    }
+    let later = || all().filter(|(at, _)| *at >= since).map(|(_, one)| one);
+    let is_person = |one: &Decision| one.kind == Connected && !is_call_flow(cdrs, &one.party);
+    let has_rung = |cdr: &Cdr| cdr.end >= since && cdr.answer.is_none() && !cdr.is_stream();
+    let waits =
+        |one: &Decision| matches!(one.kind, Queue | RingGroup | Mailbox | Parked) && one.result != "login";
+    !later().any(|one| is_person(one) || one.kind == Conference)
+        && (later().any(waits) || cdrs.iter().any(has_rung))
 }
 
 /// The endpoints tell a callee's audio from the early media of a carrier that did not answer.
@@ -140,8 +179,8 @@ fn is_unanswered_cause(cause: Cause) -> bool {
 pub struct History<'a> {
     common: &'a Common,
     tenant: TenantId,
-    /// The mailbox of each stored message, by its call.
-    messages: OnceCell<BTreeMap<CallId, &'a str>>,
+    /// The stored messages, by their calls.
+    messages: OnceCell<BTreeMap<CallId, &'a VoicemailMessage>>,
 }
 
 impl<'a> History<'a> {
@@ -157,11 +196,13 @@ impl<'a> History<'a> {
         let end = cdrs.iter().map(|cdr| cdr.end).max()?;
         let (direction, from, dialled) = origin(&cdrs, first_call)?;
         let mut talks: Vec<&Cdr> = cdrs.iter().filter(|cdr| self.is_talk(cdr, &cdrs)).collect();
-        let is_connected = !talks.is_empty() || cdrs.iter().any(proves_answer);
-        let mailbox = (!is_connected).then(|| self.mailbox(&cdrs)).flatten();
+        let has_talked = !talks.is_empty() || cdrs.iter().any(has_conversation);
+        let is_connected = has_talked && !(direction == CallDirection::Inbound && is_left_waiting(&cdrs));
+        let mailbox = (!is_connected && !self.has_fax(&cdrs)).then(|| self.mailbox(&cdrs)).flatten();
         let is_service = mailbox.is_none() && direction != CallDirection::Inbound && self.is_service(&cdrs);
         let detail = if is_connected || mailbox.is_some() { None } else { self.detail(&cdrs) };
-        let is_served = is_service || detail == Some(OutcomeDetail::MailboxLogin);
+        let is_served =
+            is_service || matches!(detail, Some(OutcomeDetail::MailboxLogin | OutcomeDetail::Fax));
         let is_refused =
             detail == Some(OutcomeDetail::Blocked) || cdrs.iter().all(|cdr| self.is_refused_code(cdr));
         let answered_by = is_connected.then(|| self.last_party(&cdrs, &talks, &from)).flatten();
@@ -201,11 +242,21 @@ impl<'a> History<'a> {
         let is_login = |one: &Decision| one.kind == DecisionKind::Mailbox && one.result == "login";
         if cdrs.iter().flat_map(decisions).any(|(_, one)| is_login(one)) {
             Some(OutcomeDetail::MailboxLogin)
+        } else if self.has_fax(cdrs) {
+            Some(OutcomeDetail::Fax)
         } else if cdrs.iter().all(|cdr| cdr.cause == Cause::CallerBlocked) {
             Some(OutcomeDetail::Blocked)
         } else {
             cdrs.iter().all(|cdr| self.is_code(cdr, &SETTING_CODES)).then_some(OutcomeDetail::Setting)
         }
+    }
+
+    /// Before format 6, a timeline does not note a fax, which is then known only while it is stored.
+    fn has_fax(&self, cdrs: &[Cdr]) -> bool {
+        let is_noted = |one: &Decision| one.kind == DecisionKind::Message && one.result == "fax";
+        let is_stored =
+            |cdr: &Cdr| is_answered(cdr) && self.stored_message(cdr.call).is_some_and(|one| one.pages > 0);
+        cdrs.iter().flat_map(decisions).any(|(_, one)| is_noted(one)) || cdrs.iter().any(is_stored)
     }
 
     /// Whether the callee is a feature code with one of these names. A resource can have such a name too.
@@ -250,15 +301,15 @@ impl<'a> History<'a> {
     /// A mailbox answers under its extension's number, but has no endpoint, and sends no packets to Tandem.
     fn is_mailbox(&self, cdr: &Cdr) -> bool {
         let is_one_way = cdr.quality.is_some_and(|one| one.caller_packets > 0 && one.callee_packets == 0);
-        let has_message = || self.stored_message(cdr.call) == Some(cdr.to.number.as_str());
+        let has_message = || self.stored_message(cdr.call).is_some_and(|one| one.extension == cdr.to.number);
         !has_callee(cdr) && (is_one_way || !cdr.endpoints.is_empty() || has_message())
     }
 
-    fn stored_message(&self, call: CallId) -> Option<&'a str> {
+    fn stored_message(&self, call: CallId) -> Option<&'a VoicemailMessage> {
         let common = self.common;
         let all = || {
             let messages = common.all_of::<VoicemailMessage>(self.tenant);
-            messages.map(|message| (message.call, message.extension.as_str())).collect()
+            messages.map(|message| (message.call, message)).collect()
         };
         self.messages.get_or_init(all).get(&call).copied()
     }
@@ -274,7 +325,7 @@ impl<'a> History<'a> {
             let mut long = cdrs.iter().filter(|cdr| is_old && cdr.billed_s >= GREETING_S);
             long.find(|cdr| self.is_extension(cdr) && self.is_mailbox(cdr)).map(|cdr| cdr.to.number.clone())
         };
-        noted.map(str::to_owned).or_else(|| stored().map(str::to_owned)).or_else(inferred)
+        noted.map(str::to_owned).or_else(|| stored().map(|one| one.extension.clone())).or_else(inferred)
     }
 
     /// Whether Tandem itself was the destination, as for a feature code or a wake-up call.

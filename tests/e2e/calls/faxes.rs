@@ -108,6 +108,13 @@ fn between_tenants(demo: &Demo, by: &str) {
     eventually(Duration::from_secs(30), "the scheduled fax is completed", || {
         demo.items(1, "/v1/tenants/acme/appointments").is_empty().then_some(())
     });
+    let call = eventually(Duration::from_secs(30), "the fax in the call history", || {
+        demo.items(1, "/v1/tenants/globex/interactions").pop()
+    });
+    assert_eq!(
+        json!([call["outcome"], call["outcome_detail"], call["called_back"]]),
+        json!(["answered", "fax", null])
+    );
     let mails = eventually(Duration::from_secs(30), "the mail", || {
         Some(server.mails()).filter(|mails| !mails.is_empty())
     });

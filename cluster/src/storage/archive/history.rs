@@ -7,7 +7,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::{Duration, Instant};
 
-use tandem_reports::history::{Interaction, is_accepted_outbound, numbers, proves_answer, summary_numbers};
+use tandem_reports::history::{
+    CALLBACK_WITHIN_MS, Callback, Interaction, numbers, proves_answer, summary_numbers,
+};
 use tandem_reports::periods::{DAY_MS, HOUR_MS};
 use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
 
@@ -27,8 +29,6 @@ const ROWS_PER_READ: usize = 50;
 const LATE_PARTY_MS: u64 = 4 * HOUR_MS;
 /// A list looks for the other CDRs of an interaction this far before and after the one that it has found.
 const INTERACTION_MS_MAX: u64 = 7 * DAY_MS;
-/// A call to the caller counts as a callback for this long.
-const CALLBACK_WITHIN_MS: u64 = 7 * DAY_MS;
 /// The most CDRs of the caller's number that are read in search of a callback.
 const CALLBACK_READS_MAX: usize = 200;
 
@@ -91,7 +91,7 @@ pub(super) fn history_rows(cdrs: &[(u64, Cdr)]) -> Rows {
             let terms = summary_numbers(cdr).map(Term::Number).chain([Term::Interaction(cdr.interaction)]);
             rows.extend(terms.map(|term| term_row(term, *seq, cdr)));
         }
-        if call.iter().any(|(_, cdr)| proves_answer(cdr)) {
+        if proves_answer(call.iter().map(|(_, cdr)| cdr)) {
             continue;
         }
         let first = Candidates::Unanswered.anchor(call);
@@ -163,19 +163,15 @@ impl HistoryReader<'_> {
         }
     }
 
-    /// The tenant's call back to the caller of an interaction: the first that was answered, or else the latest.
-    pub fn callback(&self, tenant: TenantId, call: &Interaction) -> Result<Option<Cdr>, ArchiveError> {
+    /// The callback for an interaction: the first that was answered, or else the latest.
+    pub fn callback(&self, tenant: TenantId, call: &Interaction) -> Result<Option<Callback>, ArchiveError> {
         let period = call.start..call.end.plus_ms(CALLBACK_WITHIN_MS);
         let mut latest = None;
         let of_caller = Term::Number(&call.from.number).prefix();
         for seq in self.index.oldest_with_term(&of_caller, tenant, period, CALLBACK_READS_MAX)? {
-            let cdr = self.archive.cdr(seq)?;
-            let is_to_caller = plain_number(&cdr.to.number) == plain_number(&call.from.number);
-            if cdr.direction == CallDirection::Outbound && is_to_caller && cdr.call != call.first_call {
-                if is_accepted_outbound(&cdr) {
-                    return Ok(Some(cdr));
-                }
-                latest = Some(cdr);
+            match Callback::of(call, &self.archive.cdr(seq)?) {
+                Some(callback) if callback.is_answered => return Ok(Some(callback)),
+                found => latest = found.or(latest),
             }
         }
         Ok(latest)

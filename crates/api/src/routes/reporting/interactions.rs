@@ -6,13 +6,14 @@ use std::time::Duration;
 
 use serde::Deserialize;
 use tandem_cluster::archive::{
-    ArchiveError, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text, plain_number,
+    ArchiveError, Callback, Candidates, History, HistoryQuery, HistoryReader, Interaction, party_has_text,
+    plain_number,
 };
 use tandem_cluster::{AudioQuery, AudioReader};
 use tandem_state::bundles::BundleRow;
 use tandem_state::config::Recording;
 use tandem_state::speech::{AudioKey, AudioKind};
-use tandem_state::{CallDirection, Cdr, ClusterTime, InteractionId, TenantId};
+use tandem_state::{CallDirection, ClusterTime, InteractionId, TenantId};
 use utoipa::IntoParams;
 
 use super::cdrs::{cdr_view, parse_time, variant};
@@ -211,7 +212,7 @@ fn callback(
     reader: &HistoryReader<'_>,
     tenant: TenantId,
     call: &Interaction,
-) -> Result<Option<Option<Cdr>>, ArchiveError> {
+) -> Result<Option<Option<Callback>>, ArchiveError> {
     call.needs_callback().then(|| reader.callback(tenant, call)).transpose()
 }
 

@@ -1,7 +1,7 @@
 //! The JSON types of the call history.
 
 use serde::{Deserialize, Serialize};
-use tandem_cluster::archive::{CallOutcome, Interaction, is_accepted_outbound};
+use tandem_cluster::archive::{CallOutcome, Callback, Interaction};
 use tandem_state::billing::money::Money;
 use tandem_state::{CallDirection, Cdr, Party};
 use utoipa::ToSchema;
@@ -12,7 +12,7 @@ use crate::views::{CdrView, RecordingView, variant_name};
 /// How a call ended for its caller.
 ///
 /// - `answered`: a person or a conference took the call. A menu, a queue or a mailbox does not count.
-/// - `missed`: nobody took the call, and the caller left no message.
+/// - `missed`: nobody took the call or its last transfer, and the caller left no message.
 /// - `voicemail`: the caller left a message.
 /// - `failed`: the call was refused, or could not be routed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -59,8 +59,8 @@ pub struct InteractionView {
     /// Outcome. How the call ended for its caller.
     pub outcome: InteractionOutcome,
     /// Outcome detail. `blocked` for a blocked caller, `mailbox_login` for a mailbox that was opened with its PIN,
-    /// `setting` for a feature code that changes a setting, or `null`. Later releases may add values.
-    /// Example: `"blocked"`.
+    /// `setting` for a feature code that changes a setting, `fax` for a received fax, or `null`. Later releases may add
+    /// values. Example: `"blocked"`.
     pub outcome_detail: Option<String>,
     /// Answered by. The number of the last party that the caller was connected to, or `null`. Example: `"102"`.
     pub answered_by: Option<String>,
@@ -76,8 +76,8 @@ pub struct InteractionView {
     pub cost: Option<String>,
     /// Currency. The ISO 4217 code of the cost's currency. Example: `"GBP"`.
     pub currency: String,
-    /// Called back. Whether somebody in the tenant called the caller's number in the next seven days. `null` unless
-    /// this is an unanswered inbound call with a caller ID that is not blocked.
+    /// Called back. Whether somebody in the tenant called the caller's number in the next seven days, or the caller got
+    /// through in that time. `null` unless this is an unanswered inbound call with a caller ID that is not blocked.
     pub called_back: Option<bool>,
     /// Callback. The first such call that was answered, or else the latest.
     pub callback: Option<CallbackView>,
@@ -97,6 +97,9 @@ pub struct CallbackView {
     pub by_name: String,
     /// Answered. Whether the callback was answered.
     pub answered: bool,
+    /// By the caller. The caller called again and got through. `by` is then the party that answered.
+    #[serde(default)]
+    pub by_caller: bool,
 }
 
 /// A call with its timeline and its CDRs.
@@ -168,7 +171,7 @@ impl<'a> Visible<'a> {
     }
 
     /// `callback` is `None` for a call that needs none, and `Some(None)` if nobody has called back.
-    pub(crate) fn view(self, callback: Option<Option<Cdr>>) -> InteractionView {
+    pub(crate) fn view(self, callback: Option<Option<Callback>>) -> InteractionView {
         let (call, answered_by) = (self.call, self.answered_by());
         let costs = self.cdrs().filter_map(|cdr| cdr.cost);
         InteractionView {
@@ -190,12 +193,13 @@ impl<'a> Visible<'a> {
             cost: costs.reduce(|sum, cost| Money(sum.0.saturating_add(cost.0))).map(|sum| sum.to_string()),
             currency: call.cdrs.first().map(|cdr| cdr.currency.clone()).unwrap_or_default(),
             called_back: callback.as_ref().map(Option::is_some),
-            callback: callback.flatten().map(|cdr| CallbackView {
-                interaction: cdr.interaction.to_string(),
-                at: cdr.start.rfc3339(),
-                answered: is_accepted_outbound(&cdr),
-                by: cdr.from.number,
-                by_name: cdr.from.name,
+            callback: callback.flatten().map(|one| CallbackView {
+                interaction: one.interaction.to_string(),
+                at: one.at.rfc3339(),
+                answered: one.is_answered,
+                by: one.by.number,
+                by_name: one.by.name,
+                by_caller: one.is_by_caller,
             }),
         }
     }

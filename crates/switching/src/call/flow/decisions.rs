@@ -32,6 +32,7 @@ impl FlowPosition {
             decisions.extend(self.diverter().map(forward));
             decisions.push(Decision::by(DecisionKind::Mailbox, extension));
         }
+        decisions.extend(actions.contains(&Action::Checkpoint).then(|| self.received_fax()).flatten());
         decisions.extend(actions.iter().filter_map(mailbox_login));
         decisions.extend(actions.iter().flat_map(in_ring_group));
         decisions
@@ -55,9 +56,19 @@ impl FlowPosition {
         Some(Decision::at(kind, step).with_target(to.first()?))
     }
 
+    /// A `fax` step asks for a checkpoint when it has all pages.
+    fn received_fax(&self) -> Option<Decision> {
+        let mailbox = self.mailbox_of("fax").filter(|_| !self.is_built_in())?;
+        Some(Decision::by(DecisionKind::Message, mailbox).with_result("fax"))
+    }
+
     /// The mailbox that the current step records for.
     pub(super) fn mailbox_owner(&self) -> Option<&str> {
-        let step = self.flow.steps.get(self.progress.step()).filter(|step| step.kind() == "voicemail")?;
+        self.mailbox_of("voicemail")
+    }
+
+    fn mailbox_of(&self, kind: &str) -> Option<&str> {
+        let step = self.flow.steps.get(self.progress.step()).filter(|step| step.kind() == kind)?;
         step.references().into_iter().find_map(|named| match named {
             ResourceRef::Mailbox(number) => Some(number),
             _ => None,
