@@ -4,9 +4,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tandem_actors::{
-    CallHangupError, Explanation, Outcome, ServiceAddresses, Services, TraceEntry, TraceFilter,
+    CallHangupError, Explanation, Member, Outcome, Ring, ServiceAddresses, Services, TraceEntry, TraceFilter,
 };
-use tandem_api::views::{DecisionView, ExplanationView, StepView};
+use tandem_api::views::{DecisionView, ExplainedMemberView, ExplanationView, StepView};
 use tandem_api::{
     BindingStatus, BindingsFuture, HangupError, HangupFuture, PhoneSocket, TraceFuture, TraceSelection,
     TracedMessage,
@@ -253,7 +253,7 @@ impl tandem_api::Switch for ApiAdapter {
     }
 }
 
-fn explanation_view(Explanation { steps, outcome }: Explanation) -> ExplanationView {
+fn explanation_view(Explanation { steps, outcome, members }: Explanation) -> ExplanationView {
     let steps = steps.into_iter().map(|(step, found)| StepView { step: step.to_owned(), found });
     let to = |outcome: &str, target| DecisionView {
         outcome: outcome.to_owned(),
@@ -265,10 +265,19 @@ fn explanation_view(Explanation { steps, outcome }: Explanation) -> ExplanationV
         Outcome::Trunk(name) => to("trunk", name),
         Outcome::Extension(number) => to("extension", number),
         Outcome::Flow(name) => to("flow", name),
+        Outcome::Call(id) => to("call", id),
         Outcome::Refused(cause, sip) => {
             let cause = serde_json::to_value(cause).ok().and_then(|word| Some(word.as_str()?.to_owned()));
             DecisionView { outcome: "refused".to_owned(), target: None, cause, sip: Some(sip) }
         }
     };
-    ExplanationView { steps: steps.collect(), decision }
+    let members = members.into_iter().map(|Member { number, ring, forwarded_by }| {
+        let (result, reason) = match ring {
+            Ring::Rings => ("rings", None),
+            Ring::Available => ("available", None),
+            Ring::Skipped(reason) => ("skipped", Some(reason)),
+        };
+        ExplainedMemberView { number, result: result.to_owned(), reason, forwarded_by }
+    });
+    ExplanationView { steps: steps.collect(), decision, members: members.collect() }
 }

@@ -29,7 +29,7 @@ pub use billing::rates::{
     RerateView, RerateViewItem,
 };
 pub use calls::call::{BusyView, CallView, LegView, MoveView, OriginatedCallView};
-pub use calls::explain::{DecisionView, ExplanationView, SimulationView, StepView};
+pub use calls::explain::{DecisionView, ExplainedMemberView, ExplanationView, SimulationView, StepView};
 pub use calls::parking::ParkedCallView;
 pub use event::{EventCallView, EventView, ResetView, catalogue as event_catalogue};
 pub use import_column::ImportColumnView;

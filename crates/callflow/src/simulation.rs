@@ -14,6 +14,10 @@ use crate::step::{ExtensionSearch, SearchResult};
 use crate::step::{RingTurn, Setting, TurnRequest, WantedTurn};
 use crate::{Fact, Lookup};
 
+/// The outcome of dialling these numbers in this step, such as `busy`, or `None` if one of them answers. A queue dials
+/// no number.
+pub type Unanswered<'a> = &'a dyn Fn(&[String], &Progress) -> Option<&'static str>;
+
 /// The script of a simulated call.
 #[derive(Clone, Copy)]
 pub struct SimulatedCaller<'a> {
@@ -21,8 +25,7 @@ pub struct SimulatedCaller<'a> {
     pub at: DateTime,
     /// DTMF input: the caller presses the next key each time that a step waits.
     pub keys: &'a str,
-    /// The outcome of dialling these numbers, such as `busy`, or `None` if one of them answers.
-    pub unanswered: &'a dyn Fn(&[String]) -> Option<&'static str>,
+    pub unanswered: Unanswered<'a>,
     /// The members of a ring group that ring next.
     pub ring_group: &'a dyn Fn(&TurnRequest) -> RingTurn,
     /// Searches the tenant's extensions.
@@ -39,8 +42,12 @@ pub struct TranscriptLine {
     pub step: String,
     /// Human-readable text.
     pub text: String,
-    /// The numbers that this action dials.
+    /// The numbers or the named target that this action dials.
     pub dialled: Vec<String>,
+    /// The members that a ring group passes over.
+    pub logged_out: Vec<String>,
+    /// Where the call is once the action has begun.
+    pub progress: Progress,
 }
 
 /// How the simulation continues after an action.
@@ -66,22 +73,28 @@ pub fn simulate(
     for _ in 0..EVENTS_MAX {
         let mut step = progress.step().to_owned();
         let mut next = None;
-        for action in progress.handle_event(steps, event) {
+        let actions = progress.handle_event(steps, event);
+        let line = |step, text, dialled| TranscriptLine {
+            step,
+            text,
+            dialled,
+            logged_out: Vec::new(),
+            progress: progress.clone(),
+        };
+        for action in actions {
             if let Action::Enter { outcome, step: entered } = action {
-                transcript.push(TranscriptLine {
-                    step,
-                    text: format!("ends with {outcome}"),
-                    dialled: Vec::new(),
-                });
+                transcript.push(line(step, format!("ends with {outcome}"), Vec::new()));
                 (step, next) = (entered, None);
                 continue;
             }
-            let dialled = match &action {
-                Action::Dial { to, .. } if named_target(to).is_none() => to.clone(),
-                _ => Vec::new(),
+            let (dialled, logged_out) = match &action {
+                Action::Dial { to, .. } => (to.clone(), Vec::new()),
+                Action::NoteMembers { logged_out, .. } => (Vec::new(), logged_out.clone()),
+                _ => (Vec::new(), Vec::new()),
             };
-            let (what, then) = simulate_action(action, caller, steps.get(&step));
-            transcript.extend(what.map(|text| TranscriptLine { step: step.clone(), text, dialled }));
+            let (what, then) = simulate_action(action, caller, steps.get(&step), &progress);
+            transcript
+                .extend(what.map(|text| TranscriptLine { logged_out, ..line(step.clone(), text, dialled) }));
             next = match (then, next) {
                 (None, next) => next,
                 // The result of a dial takes precedence over a timer that was set after it.
@@ -94,23 +107,15 @@ pub fn simulate(
             Some(Next::End) | None => return transcript,
             Some(Next::AwaitInput) => match keys.next() {
                 Some(key) => {
-                    transcript.push(TranscriptLine {
-                        step,
-                        text: format!("the caller presses {key}"),
-                        dialled: Vec::new(),
-                    });
+                    transcript.push(line(step, format!("the caller presses {key}"), Vec::new()));
                     Event::Digit(key)
                 }
                 None => Event::TimerExpired,
             },
         };
     }
-    let step = progress.step().to_owned();
-    transcript.push(TranscriptLine {
-        step,
-        text: "the simulation stops at its event limit".to_owned(),
-        dialled: Vec::new(),
-    });
+    let (step, text) = (progress.step().to_owned(), "the simulation stops at its event limit".to_owned());
+    transcript.push(TranscriptLine { step, text, dialled: Vec::new(), logged_out: Vec::new(), progress });
     transcript
 }
 
@@ -119,6 +124,7 @@ fn simulate_action(
     action: Action,
     caller: &SimulatedCaller,
     step: Option<&Step>,
+    progress: &Progress,
 ) -> (Option<String>, Option<Next>) {
     let event = |event| Some(Next::Event(event));
     match action {
@@ -152,10 +158,9 @@ fn simulate_action(
             if let Some(target) = named_target(&to) {
                 return (Some(format!("the call continues in {target}")), Some(Next::End));
             }
-            let ring = format!("{} {}", to.join(", "), if to.len() == 1 { "rings" } else { "ring" });
-            match (caller.unanswered)(&to) {
-                Some(why) => (Some(ring), event(Event::Unanswered(why))),
-                None => (Some(format!("{ring}, and the call is answered")), Some(Next::End)),
+            match (caller.unanswered)(&to, progress) {
+                Some(why) => (Some(ringing_text(&to, false)), event(Event::Unanswered(why))),
+                None => (Some(ringing_text(&to, true)), Some(Next::End)),
             }
         }
         Action::Record(extension) => (Some(format!("the caller leaves a voicemail for {extension}")), None),
@@ -197,7 +202,7 @@ fn simulate_action(
             (Some(what), event(Event::WebhookReply(WebhookReply { outcome, values })))
         }
         Action::QueryQueue(queue) => {
-            let ended = (caller.unanswered)(&[])
+            let ended = (caller.unanswered)(&[], progress)
                 .map(|_| Event::QueueDecision(QueueDecision::Ended("timeout".to_owned())));
             let what = format!("the caller waits in the queue {queue}");
             match ended {
@@ -255,6 +260,16 @@ fn simulate_action(
     }
 }
 
+/// The transcript's text for these numbers ringing.
+pub fn ringing_text(numbers: &[String], is_answered: bool) -> String {
+    let answer = if is_answered { ", and the call is answered" } else { "" };
+    match numbers {
+        [] => "nobody rings".to_owned(),
+        [one] => format!("{one} rings{answer}"),
+        _ => format!("{} ring{answer}", numbers.join(", ")),
+    }
+}
+
 /// Describes a target such as `queue:support`, at which no phone rings. `None` for numbers.
 fn named_target(to: &[String]) -> Option<String> {
     let (kind, name) = to.first()?.split_once(':')?;
@@ -294,7 +309,7 @@ mod tests {
         SimulatedCaller {
             at: date(2026, 12, 24).at(10, 30, 0, 0),
             keys,
-            unanswered: &|_| None,
+            unanswered: &|_, _| None,
             ring_group: &|_| RingTurn::default(),
             extensions: &SearchResult::nothing,
             webhook_outcome: None,
@@ -315,7 +330,7 @@ mod tests {
         ];
         assert_eq!(transcript, expected);
         let transcript =
-            walk(FRONT_DESK, "hours", &SimulatedCaller { unanswered: &|_| Some("busy"), ..caller("1") });
+            walk(FRONT_DESK, "hours", &SimulatedCaller { unanswered: &|_, _| Some("busy"), ..caller("1") });
         let expected = [
             "sales: 101 rings",
             "sales: 102 rings",

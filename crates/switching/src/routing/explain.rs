@@ -1,7 +1,8 @@
 //! `tandem explain`: a dry run of routing and rating. It makes the real decision without placing the call, and lists
 //! the facts that the decision is based on.
 
-use tandem_callflow::TurnRequest;
+mod walk;
+
 use tandem_sip::uri::Uri;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::origin::CallOrigin;
@@ -10,31 +11,44 @@ use tandem_state::config::{
     CallOptions, CodeTable, Number, NumberTarget, Rate, Tenant, Trunk, blocking_entry,
 };
 use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
-use tandem_state::hours::Circumstances;
 use tandem_state::numbers::dial_plan::{ExternalNumber, is_short};
 use tandem_state::numbers::service::{self, ServiceCost};
+use tandem_state::trunks::is_pbx_full;
 use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
 
-use super::{dial_plan, targets};
-use crate::call::ResolveRequest;
+use super::dial_plan;
 use crate::context::NodeContext;
 use crate::refusal;
 use crate::routing::caller_id::Caller;
 use crate::routing::fallback::Fallback;
+use crate::routing::feature_codes::FeatureCode;
 use crate::routing::handling::Approach;
 use crate::routing::rating::RatedCall;
 use crate::routing::trunks::{self, SkipReason, TrunkCandidate};
 use crate::routing::{self, Route, feature_codes, rating};
 
-/// The maximum number of call flow steps to list. Some call flows loop until the caller hangs up.
-const FLOW_STEPS_MAX: usize = 20;
+use walk::Walk;
+pub use walk::{Member, Ring};
+
+/// The caller of an inbound call that withholds its number.
+const ANONYMOUS: &str = "anonymous";
+
+/// The name and finding of each step. The names are part of the API.
+type Steps = Vec<(&'static str, String)>;
 
 /// The predicted outcome of a call, with its reasons.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Explanation {
-    /// The name and finding of each step. The names are part of the API.
-    pub steps: Vec<(&'static str, String)>,
+    pub steps: Steps,
     pub outcome: Outcome,
+    /// The parties that the call rings or passes over, until one of them can answer.
+    pub members: Vec<Member>,
+}
+
+impl Explanation {
+    fn refused(steps: Steps, cause: Cause, status: u16) -> Explanation {
+        Explanation { steps, outcome: Outcome::Refused(cause, status), members: Vec::new() }
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,6 +59,8 @@ pub enum Outcome {
     Extension(String),
     /// The call flow that answers.
     Flow(String),
+    /// The ID of the call that is picked up.
+    Call(String),
     /// The cause, and the SIP status that the caller gets.
     Refused(Cause, u16),
 }
@@ -56,6 +72,9 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     let uri = format!("sip:{}@invalid", dialled.replace(' ', ""));
     let plain = Uri::parse(&uri).ok().and_then(|uri| Some(uri.number()?.into_owned()));
     let dialled = routing::without_hash(plain.as_deref().unwrap_or(dialled));
+    if let Some((caller, did)) = as_inbound(ctx, tenant, from, dialled) {
+        return explain_inbound(ctx, tenant, &caller, &did);
+    }
     // A hot-desk guest's emergency call is that of the phone.
     let (phone, guest) = (from, ctx.view.effective_extension(tenant, from));
     let (options, called) = feature_codes::with_options(ctx.view, tenant, guest, dialled);
@@ -78,11 +97,11 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
     if let Some(entry) = blocking_entry(ctx.view, tenant, from).filter(|_| extension.is_none()) {
         steps.push(("blocklist", format!("the entry {entry} blocks calls from {from}")));
         let status = refusal::response_for(Cause::CallerBlocked).status;
-        return Explanation { steps, outcome: Outcome::Refused(Cause::CallerBlocked, status) };
+        return Explanation::refused(steps, Cause::CallerBlocked, status);
     }
     if extension.is_none() {
         steps.push(("caller", format!("{from} is not an extension of this tenant")));
-        return Explanation { steps, outcome: Outcome::Refused(Cause::Forbidden, 403) };
+        return Explanation::refused(steps, Cause::Forbidden, 403);
     }
     let (made, limit) = ctx.view.calls.calls_placed(&ctx.view.common, tenant, from);
     steps.push(("caller", format!("{from} is using {made} of {limit} concurrent call(s)")));
@@ -92,8 +111,13 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
             "node",
             "this node has no lease (for example, no quorum) and accepts only emergency calls".to_owned(),
         ));
-        return Explanation { steps, outcome: Outcome::Refused(Cause::NodeLost, 503) };
+        return Explanation::refused(steps, Cause::NodeLost, 503);
     }
+    if let Some(outcome) = explain_pickup(ctx, &mut steps, tenant, from, dialled) {
+        return Explanation { steps, outcome, members: Vec::new() };
+    }
+    let is_full = is_at_limit(ctx, &mut steps, tenant)
+        || extension.is_some_and(|own| is_pbx_full(&ctx.view.common, &ctx.view.calls, tenant, own, None));
     if ctx.view.is_off_net(tenant) {
         steps.push(("staged", "the tenant is staged: no outbound calls but emergency calls".to_owned()));
     }
@@ -156,47 +180,101 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         steps.push(("pin", format!("{from} requires its PIN before an outbound call")));
     }
     let caller = Caller { own: Some(&party), is_pin_verified: true, is_dialled: true, ..Caller::default() };
-    let has_capacity = is_emergency || (made < limit && !is_locked);
+    let has_capacity = is_emergency || (made < limit && !is_locked && !is_full);
     let routed =
         if has_capacity { decide(ctx, tenant, caller, with_options) } else { Err(Cause::LimitReached) };
     let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
-    let outcome = match routed {
-        Ok(route) => outcome_of_route(ctx, tenant, &mut steps, &party, &route),
-        Err(cause) => Outcome::Refused(cause, refusal::response_for_direction(direction, cause).status),
-    };
-    Explanation { steps, outcome }
+    conclude(Walk::new(ctx, tenant, &party, direction), steps, routed)
+}
+
+/// The caller and the DID in E.164, if an outside or withheld number calls one of the tenant's DIDs.
+fn as_inbound(
+    ctx: &NodeContext<'_>,
+    tenant: TenantId,
+    from: &str,
+    dialled: &str,
+) -> Option<(String, String)> {
+    let public = |number: &str| routing::e164(ctx.view.tenant(tenant)?.dial_rules.as_ref(), number);
+    let did = public(dialled).filter(|did| ctx.view.find::<Number>(tenant, did).is_some())?;
+    let caller = if from == ANONYMOUS { from.to_owned() } else { public(&from.replace(' ', ""))? };
+    ctx.view.extension(tenant, from).is_none().then_some((caller, did))
 }
 
 /// Routes a carrier's call from the external number `from` to one of the tenant's numbers.
 pub fn explain_inbound(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, to: &str) -> Explanation {
     let (mut steps, party) = (Vec::new(), Party { number: from.to_owned(), name: String::new() });
-    let routed = match blocking_entry(ctx.view, tenant, from) {
-        Some(_) => Err(Cause::CallerBlocked),
-        None => {
-            let fallback = Fallback::of(ctx, tenant, Caller { own: Some(&party), ..Caller::default() });
-            routing::route_inbound(
-                ctx.view,
-                ctx.here,
-                tenant,
-                Approach { fallback, ..Approach::direct(from) },
-                to,
-            )
-            .map_err(|refused| refused.cause)
-        }
+    let walk = Walk::new(ctx, tenant, &party, CallDirection::Inbound);
+    let callback = routing::emergency::callback(ctx.view, tenant, to);
+    let routed = if callback.is_some() {
+        steps.push((
+            "caller",
+            format!("{to} has made an emergency call, so this call counts as its callback"),
+        ));
+        Ok(Route::to_flow(Party { number: to.to_owned(), name: String::new() }, callback))
+    } else if let Some(entry) = blocking_entry(ctx.view, tenant, from) {
+        steps.push(("blocklist", format!("the entry {entry} blocks calls from {from}")));
+        Err(Cause::CallerBlocked)
+    } else if is_at_limit(ctx, &mut steps, tenant) {
+        Err(Cause::LimitReached)
+    } else {
+        let is_private = from == ANONYMOUS;
+        let fallback =
+            Fallback::of(ctx, tenant, Caller { own: Some(&party), is_private, ..Caller::default() });
+        let call = Approach { fallback, is_private, ..Approach::direct(from) };
+        routing::route_inbound(ctx.view, ctx.here, tenant, call, to).map_err(|refused| refused.cause)
     };
+    conclude(walk, steps, routed)
+}
+
+fn conclude(mut walk: Walk<'_>, mut steps: Steps, routed: Result<Route, Cause>) -> Explanation {
     let outcome = match routed {
-        Ok(route) => outcome_of_route(ctx, tenant, &mut steps, &party, &route),
-        Err(cause) => {
-            Outcome::Refused(cause, refusal::response_for_direction(CallDirection::Inbound, cause).status)
-        }
+        Ok(route) => outcome_of_route(&mut walk, &mut steps, None, &route),
+        Err(cause) => Outcome::Refused(cause, refusal::response_for_direction(walk.direction, cause).status),
     };
-    Explanation { steps, outcome }
+    Explanation { steps, outcome, members: walk.into_members() }
+}
+
+fn is_at_limit(ctx: &NodeContext<'_>, steps: &mut Steps, tenant: TenantId) -> bool {
+    let limit = ctx.view.tenant(tenant).and_then(|config| config.limits.calls);
+    let reached = limit.filter(|limit| ctx.view.calls.slots_of(&ctx.view.common, tenant) >= *limit);
+    steps.extend(
+        reached.map(|limit| ("limit", format!("the tenant is using all of its {limit} concurrent call(s)"))),
+    );
+    reached.is_some()
+}
+
+/// The outcome of a code that takes an existing call. `None` for any other number.
+fn explain_pickup(
+    ctx: &NodeContext<'_>,
+    steps: &mut Steps,
+    tenant: TenantId,
+    by: &str,
+    dialled: &str,
+) -> Option<Outcome> {
+    let code = feature_codes::parse(ctx.view, tenant, dialled)?;
+    let nothing = match code {
+        FeatureCode::Park(_) => format!("no call is parked in {dialled}"),
+        FeatureCode::PickUp(_) => "no call rings that could be picked up".to_owned(),
+        FeatureCode::CallPull => format!("{by} has no call to pull"),
+        _ => return None,
+    };
+    let is_talking = || crate::features::linked_calls::bridged_legs(ctx.view, tenant, by).next().is_some();
+    let parks = matches!(code, FeatureCode::Park(_)) && is_talking();
+    let (found, outcome) = match feature_codes::find_pickup(ctx.view, tenant, by, code) {
+        Some(taken) => (format!("{by} takes over a call"), Outcome::Call(taken.call.id.to_string())),
+        None if parks => {
+            (format!("{nothing}, so {by} can park its call"), Outcome::Flow("Parking".to_owned()))
+        }
+        None => (nothing, Outcome::Refused(Cause::UnknownNumber, 404)),
+    };
+    steps.push(("pickup", found));
+    Some(outcome)
 }
 
 /// The rule, price and trunks of a call that `payer` makes with the caller ID of `shown`.
 fn explain_outbound(
     ctx: &NodeContext<'_>,
-    steps: &mut Vec<(&'static str, String)>,
+    steps: &mut Steps,
     (tenant, payer): (TenantId, &str),
     shown: &str,
     external: &ExternalNumber<'_>,
@@ -215,7 +293,7 @@ fn explain_outbound(
 /// The caller ID and the account code of an outbound call.
 fn explain_options(
     ctx: &NodeContext<'_>,
-    steps: &mut Vec<(&'static str, String)>,
+    steps: &mut Steps,
     tenant: TenantId,
     from: &str,
     options: CallOptions<'_>,
@@ -231,12 +309,7 @@ fn explain_options(
 }
 
 /// The number and address of an emergency call from the extension's phone that has registered last.
-fn explain_location(
-    ctx: &NodeContext<'_>,
-    steps: &mut Vec<(&'static str, String)>,
-    tenant: TenantId,
-    from: &str,
-) {
+fn explain_location(ctx: &NodeContext<'_>, steps: &mut Steps, tenant: TenantId, from: &str) {
     let place = Whereabouts::of(ctx.view, tenant, CallingPhone::of_extension(ctx.view, tenant, from));
     let location = place.location.map_or_else(String::new, |(location, by)| {
         let by = match by {
@@ -305,13 +378,14 @@ fn own(ctx: &NodeContext<'_>, tenant: TenantId, dialled: &str) -> String {
     }
 }
 
+/// `forwarder` is the extension whose forward has led to the route.
 fn outcome_of_route(
-    ctx: &NodeContext<'_>,
-    tenant: TenantId,
-    steps: &mut Vec<(&'static str, String)>,
-    from: &Party,
+    walk: &mut Walk<'_>,
+    steps: &mut Steps,
+    forwarder: Option<&Party>,
     route: &Route,
 ) -> Outcome {
+    let (ctx, tenant) = (walk.ctx, walk.tenant);
     let Some(position) = &route.position else {
         let line = route.targets.iter().find_map(|target| target.trunk_line.as_ref());
         let trunk = line.map(|line| line.trunk.clone()).filter(|trunk| !trunk.is_empty());
@@ -322,9 +396,11 @@ fn outcome_of_route(
                 format!("{number} has no phone here, so {trunk} takes the call to the old system"),
             ));
         }
+        walk.note(&route.to.number, Ring::Rings, forwarder);
         return trunk.map_or_else(|| Outcome::Extension(route.to.number.clone()), Outcome::Trunk);
     };
-    let payer = if position.is_paid_by_callee() { &route.to } else { from };
+    let is_paid_by_callee = position.is_paid_by_callee() || walk.direction == CallDirection::Inbound;
+    let payer = if is_paid_by_callee { &route.to } else { forwarder.unwrap_or(walk.caller) };
     let caller = Caller { own: Some(payer), ..Caller::default() };
     let is_reachable = |number: &str| match ctx.view.extension(tenant, number) {
         Some(extension) => routing::is_reachable(ctx, tenant, extension),
@@ -335,6 +411,7 @@ fn outcome_of_route(
     if let Some((pbx, other)) = position.pbx() {
         if is_reachable(pbx) {
             steps.push(("pbx", format!("PBX {pbx} is reachable; if it is not, calls fail over to {other}")));
+            walk.note(pbx, Ring::Rings, None);
             return Outcome::Extension(pbx.to_owned());
         }
         steps.push(("pbx", format!("PBX {pbx} is unreachable, so calls fail over to {other}")));
@@ -349,45 +426,11 @@ fn outcome_of_route(
         ));
         explain_outbound(ctx, steps, (tenant, payer.number.as_str()), &payer.number, &external);
         return match decide(ctx, tenant, caller, written) {
-            Ok(route) => outcome_of_route(ctx, tenant, steps, payer, &route),
+            Ok(route) => outcome_of_route(walk, steps, Some(payer), &route),
             Err(cause) => Outcome::Refused(cause, refusal::response_for(cause).status),
         };
     }
-    // A queue step lists no targets.
-    let forwarded = |number: &str| {
-        let (to, forwarding) = (vec![number.to_owned()], position.forwarding_in(ctx.view, tenant, number));
-        let flow = position.name().to_owned();
-        let request =
-            ResolveRequest { from: from.clone(), to, forwarding, flow, ..ResolveRequest::default() };
-        targets::forward_of(ctx, tenant, &request, number)
-    };
-    let is_member = std::cell::Cell::new(false);
-    let is_skipped = |number: &String| is_member.get() && *number == from.number;
-    let rings = |number: &String| {
-        !is_skipped(number) && forwarded(number).map_or_else(|| is_reachable(number), |(_, rings)| rings)
-    };
-    let unanswered = |to: &[String]| (!to.is_empty() && !to.iter().any(rings)).then_some("unreachable");
-    let ring_group = |request: &TurnRequest| {
-        let turn = ctx.view.ring_groups.next_turn(ctx.view, tenant, request);
-        is_member.set(is_member.get() || turn.to.contains(&from.number));
-        turn
-    };
-    let call = Circumstances { state: ctx.view, tenant, now: ctx.now.cluster, caller: &from.number };
-    let transcript = position.dry_run(ctx.now, &unanswered, &ring_group, &|lookup| call.look_up(lookup));
-    for one in transcript.into_iter().take(FLOW_STEPS_MAX) {
-        steps.push(("flow", format!("{}: {}", one.step, one.text)));
-        if one.dialled.iter().any(is_skipped) {
-            steps.push(("target", format!("{} is the caller, so the group skips it", from.number)));
-        }
-        let rung = one.dialled.iter().filter(|number| !is_skipped(number));
-        let forwards = rung.filter_map(|number| Some((number, forwarded(number)?.0)));
-        steps.extend(forwards.map(|(number, to)| ("forward", format!("{number} forwards the call to {to}"))));
-        let others = one.dialled.iter().filter(|number| ctx.view.extension(tenant, number).is_none());
-        steps
-            .extend(others.filter_map(|number| {
-                Some(("target", explain_indirect_target(ctx, tenant, caller, number)?))
-            }));
-    }
+    walk.follow(position, payer, steps);
     Outcome::Flow(key_of(ctx, tenant, &route.to).to_owned())
 }
 
@@ -396,20 +439,6 @@ fn key_of<'a>(ctx: &NodeContext<'a>, tenant: TenantId, to: &'a Party) -> &'a str
     match ctx.view.find::<Number>(tenant, &to.number).map(|number| &number.to) {
         Some(NumberTarget::Flow(name) | NumberTarget::Queue(name) | NumberTarget::Room(name)) => name,
         _ => &to.name,
-    }
-}
-
-/// Explains a call flow's target that rings no phone directly. `None` if it does ring one.
-fn explain_indirect_target(
-    ctx: &NodeContext<'_>,
-    tenant: TenantId,
-    caller: Caller<'_>,
-    number: &str,
-) -> Option<String> {
-    match decide(ctx, tenant, caller, number) {
-        Ok(Route { to, position, .. }) => position
-            .map(|_| format!("{number} routes to {}; explain a call to {number} for details", to.name)),
-        Err(cause) => Some(format!("a call to {number} is refused: {}", refusal::response_for(cause).metric)),
     }
 }
 
@@ -429,7 +458,7 @@ fn describe(rate: &Rate) -> String {
 
 fn explain_rating(
     ctx: &NodeContext<'_>,
-    steps: &mut Vec<(&'static str, String)>,
+    steps: &mut Steps,
     tenant: TenantId,
     from: &str,
     call: RatedCall<'_>,
@@ -508,7 +537,7 @@ fn explain_rating(
 
 fn explain_trunks(
     ctx: &NodeContext<'_>,
-    steps: &mut Vec<(&'static str, String)>,
+    steps: &mut Steps,
     (tenant, from): (TenantId, &str),
     call: RatedCall<'_>,
     external: &ExternalNumber<'_>,

@@ -78,23 +78,6 @@ pub fn resolve_targets(
     destinations.into_iter().map(allocate).collect()
 }
 
-/// Where the extension `number` forwards a call flow's call before any phone rings, and whether that target can take
-/// it.
-pub(super) fn forward_of(
-    ctx: &NodeContext<'_>,
-    tenant: TenantId,
-    request: &ResolveRequest,
-    number: &str,
-) -> Option<(String, bool)> {
-    let extension = ctx.view.extension(tenant, number)?;
-    let Destination { resolved, targets } = Resolver { ctx, tenant, request }.resolve(number);
-    if let Some(position) = resolved.position {
-        let to = position.forwards_to(extension, super::is_reachable(ctx, tenant, extension))?;
-        return Some((to.to_owned(), true));
-    }
-    resolved.forwarded_by.map(|_| (resolved.to.number, !targets.is_empty()))
-}
-
 pub(super) struct Resolver<'a> {
     pub(super) ctx: &'a NodeContext<'a>,
     pub(super) tenant: TenantId,
@@ -103,7 +86,7 @@ pub(super) struct Resolver<'a> {
 
 impl Resolver<'_> {
     /// Resolves each number. A party that several numbers lead to rings once.
-    fn resolve_all(&self) -> Vec<Destination> {
+    pub(super) fn resolve_all(&self) -> Vec<Destination> {
         let mut seen = self.request.ringing.clone();
         let mut destinations: Vec<Destination> =
             self.request.to.iter().map(|number| self.resolve(number)).collect();

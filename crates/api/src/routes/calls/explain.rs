@@ -23,7 +23,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ExplainQuery {
-    /// The calling extension. Required.
+    /// The calling extension. For a call to one of the tenant's DIDs, also a phone number or `anonymous`. Required.
     #[serde(default)]
     from: String,
     /// The dialled number. Required.
@@ -48,7 +48,7 @@ pub(crate) async fn explain(
     if from.is_empty() || to.is_empty() {
         return Err(Problem::bad_parameter(
             "from",
-            "both from (the calling extension) and to (the dialled number) are required",
+            "both from (the caller) and to (the dialled number) are required",
         ));
     }
     let explained = api.switch.explain(id, &from, &to);

@@ -114,7 +114,7 @@ pub(crate) async fn run(
         &SimulatedCaller {
             at,
             keys,
-            unanswered: &|to| unanswered.filter(|_| destination(to).is_none()),
+            unanswered: &|to, _| unanswered.filter(|_| destination(to).is_none()),
             ring_group: &|request| session.view.ring_groups.next_turn(&session.view, id, request),
             extensions: &|search| {
                 tandem_state::callflows::directory::find_extension(&session.view, id, search)
@@ -125,7 +125,7 @@ pub(crate) async fn run(
     );
     let steps = transcript
         .into_iter()
-        .map(|TranscriptLine { step, text, dialled }| StepView {
+        .map(|TranscriptLine { step, text, dialled, .. }| StepView {
             step,
             found: destination(&dialled).unwrap_or(text),
         })

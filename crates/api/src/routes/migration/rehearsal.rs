@@ -108,6 +108,10 @@ fn run(
             explained.ok_or_else(|| Problem::unavailable("this node does not handle calls; use another"))?;
         let (rank, result, count) = match explained.decision.cause.as_deref() {
             None | Some("not_registered") => (2, "routed", &mut view.routed),
+            // The call that was picked up is long over.
+            Some(_) if explained.steps.iter().any(|one| one.step == "pickup") => {
+                (2, "routed", &mut view.routed)
+            }
             Some(_) if answered == 0 => (1, "failed_before", &mut view.failed_before),
             Some(_) => (0, "refused", &mut view.refused),
         };

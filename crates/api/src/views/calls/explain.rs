@@ -11,6 +11,24 @@ pub struct ExplanationView {
     pub steps: Vec<StepView>,
     /// Decision. Where the call would go.
     pub decision: DecisionView,
+    /// Members. The parties that the call would ring or pass over, in order, until one of them can answer.
+    #[serde(default)]
+    pub members: Vec<ExplainedMemberView>,
+}
+
+/// A party that an explained call would ring or pass over.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ExplainedMemberView {
+    /// Number. An extension or a phone number. Example: `"102"`.
+    pub number: String,
+    /// Result. `rings`, `skipped`, or `available` for an idle agent whom the queue's strategy may choose.
+    /// Example: `"skipped"`.
+    pub result: String,
+    /// Reason. Why it is skipped: `dnd`, `busy`, `blocked`, `unreachable`, `logged_out`, `caller`, `refused`,
+    /// `leads_elsewhere`, or for an agent `wrap_up`, `paused` or `away`. Example: `"dnd"`.
+    pub reason: Option<String>,
+    /// Forwarded by. The extension whose forward leads to this party, or `null`. Example: `"101"`.
+    pub forwarded_by: Option<String>,
 }
 
 /// One step of a routing explanation or a call flow simulation.
@@ -35,9 +53,10 @@ pub struct SimulationView {
 /// The routing decision for a call.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct DecisionView {
-    /// Outcome. `trunk`, `extension`, `flow` or `refused`. Example: `"trunk"`.
+    /// Outcome. `trunk`, `extension`, `flow`, `call` for a pickup, or `refused`. Example: `"trunk"`.
     pub outcome: String,
-    /// Target. The trunk, extension or call flow that would get the call. Example: `"carrier-a"`.
+    /// Target. The trunk, extension or call flow that would get the call, or the ID of the call that would be picked
+    /// up. Example: `"carrier-a"`.
     pub target: Option<String>,
     /// Cause. Why the call would be refused. `null` if it would not be. Example: `"no_credit"`.
     pub cause: Option<String>,

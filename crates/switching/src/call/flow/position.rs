@@ -3,6 +3,7 @@
 
 mod directory;
 mod forwarding;
+mod request;
 mod ring_group;
 
 use std::sync::Arc;
@@ -12,8 +13,8 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use tandem_callflow::simulation::{SimulatedCaller, TranscriptLine, simulate};
 use tandem_callflow::{
-    ConferenceStep, Dial, Fax, Forwarding, Hangup, Hold, Mailbox, Menu, Play, Progress, QueueStep,
-    ResourceRef, Setting, Span, Step, Supervise, Voicemail,
+    ConferenceStep, Dial, Fax, Forwarding, Hangup, Hold, Mailbox, Menu, Play, Progress, QueueStep, Setting,
+    Span, Step, Supervise, Voicemail,
 };
 use tandem_state as state;
 use tandem_state::calls::Diversion;
@@ -416,14 +417,6 @@ impl FlowPosition {
         of_group.or(step.map(Step::forwarding)).unwrap_or_default()
     }
 
-    /// How far the steps that ring this extension follow its call forwarding.
-    pub(crate) fn forwarding_for(&self, number: &str) -> Forwarding {
-        let rings = |step: &&Step| {
-            step.kind() == "dial" && step.references().contains(&ResourceRef::Extension(number))
-        };
-        self.flow.steps.values().find(rings).map(Step::forwarding).unwrap_or_default()
-    }
-
     pub(in crate::call) fn is_at_queue(&self) -> bool {
         matches!(self.progress.step_state(), tandem_callflow::StepState::QueueStep(_))
     }
@@ -522,7 +515,7 @@ impl FlowPosition {
     pub(crate) fn dry_run(
         &self,
         now: Now,
-        unanswered: &dyn Fn(&[String]) -> Option<&'static str>,
+        unanswered: tandem_callflow::simulation::Unanswered<'_>,
         ring_group: &dyn Fn(&tandem_callflow::TurnRequest) -> tandem_callflow::RingTurn,
         look_up: &dyn Fn(&tandem_callflow::Lookup) -> tandem_callflow::Fact,
     ) -> Vec<TranscriptLine> {

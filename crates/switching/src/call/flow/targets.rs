@@ -174,16 +174,9 @@ impl FlowRunner {
             own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
             is_private: legs.caller.is_private,
             source: is_brought.then(|| legs.caller.path.flow().remote.ip()),
-            diversions: running.map(|running| running.position.diversions.clone()).unwrap_or_default(),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
-            flow: running.map(|running| running.position.name().to_owned()).unwrap_or_default(),
-            is_at_queue: running.is_some_and(|running| running.position.is_at_queue()),
-            queue: running
-                .and_then(|running| running.position.current_queue())
-                .map(|(name, _)| name.to_owned()),
-            ring_group: running.and_then(|running| running.position.current_group()).map(str::to_owned),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
-            ..ResolveRequest::default()
+            ..running.map(|running| running.position.whereabouts()).unwrap_or_default()
         }
     }
 
@@ -244,23 +237,15 @@ impl Call {
         let from = payer.unwrap_or_else(|| self.legs.info.from.clone());
         let is_internal = self.legs.info.direction == CallDirection::Internal
             && self.legs.legs_in_use().all(|leg| leg.trunk_line.is_none());
-        let position = self.flow.position();
-        let request = ResolveRequest {
+        let mut request = ResolveRequest {
             is_own_call: is_internal && from.number == self.legs.info.from.number,
             from,
             original_caller,
-            forwarding: position.map(FlowPosition::step_forwarding).unwrap_or_default(),
-            diverter: position
-                .and_then(FlowPosition::diverter)
-                .map(|(number, reason)| (number.to_owned(), reason)),
-            is_callers_choice: position
-                .is_some_and(|position| position.progress.step_state().rings_chosen_extension()),
-            calling_member: position
-                .filter(|position| position.rings_members())
-                .and_then(|_| member_number(&self.legs)),
-            is_pin_verified: position.is_some_and(FlowPosition::is_pin_protected),
             ..self.transfers.with_consultation(self.legs.info.id, common)
         };
+        if let Some(position) = self.flow.position() {
+            request = position.dialling(request, member_number(&self.legs));
+        }
         self.legs.emit(Effect::ResolveTargets(Box::new(request)));
     }
 
@@ -404,11 +389,8 @@ impl Call {
         if !self.flow.running.as_mut().is_some_and(|running| running.count_jump(now)) {
             return self.finish(now, Cause::Unreachable);
         }
-        let payer = if position.is_paid_by_callee() {
-            Some(to.clone())
-        } else {
-            forwarded_by.or_else(|| self.flow.payer(&self.legs, &self.attempts, &self.transfers))
-        };
+        let payer = forwarded_by.or_else(|| self.flow.payer(&self.legs, &self.attempts, &self.transfers));
+        let payer = position.payer_after_jump(&to, payer);
         let position = position.paid_by(payer.as_ref());
         self.transfers.forget_consultation();
         self.transfers.release_callees(
@@ -484,15 +466,7 @@ impl Call {
                 running.cause = Some(cause);
             }
         }
-        let is_pbx = self.flow.running.as_ref().is_some_and(|running| running.position.pbx().is_some());
-        let outcome = match cause {
-            // A PBX that rejects the number is not down.
-            Cause::UnknownNumber if is_pbx => "declined",
-            Cause::Busy => "busy",
-            Cause::NoAnswer => "no_answer",
-            Cause::Declined => "declined",
-            _ => "unreachable",
-        };
+        let Some(outcome) = self.flow.position().map(|position| position.outcome_of(cause)) else { return };
         self.run_step(now, Event::Unanswered(outcome));
     }
 

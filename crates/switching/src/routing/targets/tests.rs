@@ -187,7 +187,7 @@ fn an_emergency_callback_rings_the_caller_beside_the_people_behind_a_queue_or_a_
         let to = position
             .dry_run(
                 Default::default(),
-                &|_| None,
+                &|_, _| None,
                 &|_| Default::default(),
                 &tandem_callflow::Lookup::default_fact,
             )

@@ -1,8 +1,6 @@
 //! The built-in flow of a ring group, and a position's place in a group or a queue.
 
-use tandem_callflow::{Dial, DialStepState, Forwarding, ResourceRef, Step, StepState};
-use tandem_state::config::RingGroup;
-use tandem_state::{State, TenantId};
+use tandem_callflow::{Dial, DialStepState, ResourceRef, StepState};
 
 use super::FlowPosition;
 
@@ -33,19 +31,8 @@ impl FlowPosition {
         if self.name() == RING_GROUP { self.current_group() == group } else { self.name() == flow }
     }
 
-    /// How far this flow's steps and ring groups follow the call forwarding of this extension.
-    pub(crate) fn forwarding_in(&self, state: &State, tenant: TenantId, number: &str) -> Forwarding {
-        let mut groups =
-            self.flow.steps.values().flat_map(Step::references).filter_map(|named| match named {
-                ResourceRef::RingGroup(name) => state.find::<RingGroup>(tenant, name),
-                _ => None,
-            });
-        let is_ignored = groups.any(|group| group.ignore_forwarding && group.has_member(number));
-        if is_ignored { Forwarding::Ignored } else { self.forwarding_for(number) }
-    }
-
     /// The queue of the current step, and the caller's priority in it.
-    pub(in crate::call) fn current_queue(&self) -> Option<(&str, u32)> {
+    pub(crate) fn current_queue(&self) -> Option<(&str, u32)> {
         match self.progress.step_state() {
             StepState::QueueStep(state) => Some((state.queue.as_str(), state.priority)),
             _ => None,
@@ -60,7 +47,7 @@ impl FlowPosition {
     }
 
     /// Whether the current step dials the members of a ring group.
-    pub(in crate::call) fn rings_members(&self) -> bool {
+    pub(crate) fn rings_members(&self) -> bool {
         self.dial_state().is_some_and(DialStepState::rings_members)
     }
 }

@@ -1,0 +1,241 @@
+//! Takes an explained call through its call flows. Each number is resolved by the code that resolves it for a real
+//! call, and the first party that rings answers.
+
+use tandem_callflow::simulation::ringing_text;
+use tandem_callflow::{Progress, TurnRequest};
+use tandem_state::calls::{Decision, DecisionKind};
+use tandem_state::config::Queue;
+use tandem_state::hours::Circumstances;
+use tandem_state::{AgentState, CallDirection, Cause, Party, TenantId};
+
+use super::{ANONYMOUS, Steps};
+use crate::call::{FlowPosition, ResolveRequest};
+use crate::context::NodeContext;
+use crate::routing::targets::{Destination, Resolver};
+use crate::{refusal, routing};
+
+/// The most steps that are listed of a call flow. Some call flows loop until the caller hangs up.
+const FLOW_STEPS_MAX: usize = 20;
+/// The most call flows that a call is followed through.
+const FLOWS_MAX: usize = 12;
+
+/// A party that a call would ring or pass over.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Member {
+    pub number: String,
+    pub ring: Ring,
+    /// The extension whose forward leads to it.
+    pub forwarded_by: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Ring {
+    Rings,
+    /// An idle agent. The queue's strategy chooses among them.
+    Available,
+    /// With the reason, which is part of the API.
+    Skipped(String),
+}
+
+pub(super) struct Walk<'a> {
+    pub(super) ctx: &'a NodeContext<'a>,
+    pub(super) tenant: TenantId,
+    pub(super) caller: &'a Party,
+    pub(super) direction: CallDirection,
+    members: Vec<Member>,
+    flows: usize,
+}
+
+impl<'a> Walk<'a> {
+    pub(super) fn new(
+        ctx: &'a NodeContext<'a>,
+        tenant: TenantId,
+        caller: &'a Party,
+        direction: CallDirection,
+    ) -> Self {
+        Walk { ctx, tenant, caller, direction, members: Vec::new(), flows: 0 }
+    }
+
+    pub(super) fn into_members(self) -> Vec<Member> {
+        self.members
+    }
+
+    pub(super) fn note(&mut self, number: &str, ring: Ring, forwarded_by: Option<&Party>) {
+        let forwarded_by = forwarded_by.map(|by| by.number.clone());
+        let member = Member { number: number.to_owned(), ring, forwarded_by };
+        if !self.members.contains(&member) {
+            self.members.push(member);
+        }
+    }
+
+    /// Lists the steps of this flow. Of the flows to which it leads, only the members are noted.
+    pub(super) fn follow(&mut self, start: &FlowPosition, payer: &Party, steps: &mut Steps) {
+        self.flows += 1;
+        let (view, tenant) = (self.ctx.view, self.tenant);
+        let unanswered = |to: &[String], progress: &Progress| {
+            let position = start.with_progress(progress);
+            failure(&position, &self.resolve(&position, payer, to))
+        };
+        let ring_group = |request: &TurnRequest| view.ring_groups.next_turn(view, tenant, request);
+        let call =
+            Circumstances { state: view, tenant, now: self.ctx.now.cluster, caller: &self.caller.number };
+        let transcript =
+            start.dry_run(self.ctx.now, &unanswered, &ring_group, &|lookup| call.look_up(lookup));
+        let mut queue = None;
+        for line in transcript.into_iter().take(FLOW_STEPS_MAX) {
+            line.logged_out
+                .iter()
+                .for_each(|one| self.note(one, Ring::Skipped("logged_out".to_owned()), None));
+            let (position, mut details) = (start.with_progress(&line.progress), Steps::new());
+            let text = self.dial(&position, payer, &line.dialled, &mut details).unwrap_or(line.text);
+            steps.push(("flow", format!("{}: {text}", line.step)));
+            steps.append(&mut details);
+            queue = position.current_queue().is_some().then_some(position).or(queue);
+        }
+        queue.iter().for_each(|position| self.offer(position, payer, steps));
+    }
+
+    fn resolve(&self, position: &FlowPosition, payer: &Party, to: &[String]) -> Vec<Destination> {
+        let request = ResolveRequest {
+            from: payer.clone(),
+            original_caller: Some(self.caller.clone()),
+            is_private: self.caller.number == ANONYMOUS,
+            to: to.to_vec(),
+            ..position.whereabouts()
+        };
+        let request = position.dialling(request, Some(self.caller.number.clone()));
+        Resolver { ctx: self.ctx, tenant: self.tenant, request: &request }.resolve_all()
+    }
+
+    /// Notes the parties behind these numbers. Returns the step's text, unless the call goes on in another flow.
+    fn dial(
+        &mut self,
+        position: &FlowPosition,
+        payer: &Party,
+        to: &[String],
+        steps: &mut Steps,
+    ) -> Option<String> {
+        let found = self.resolve(position, payer, to);
+        if let Some((destination, next)) = jump(position, &found) {
+            self.enter(destination, next, payer, to.first()?, steps);
+            return None;
+        }
+        let mut ringing = Vec::new();
+        for destination in &found {
+            ringing.extend(self.note_destination(destination, Ring::Rings, steps));
+        }
+        (!to.is_empty()).then(|| ringing_text(&ringing, true))
+    }
+
+    /// Returns the dialled number, if anything rings for it.
+    fn note_destination(&mut self, found: &Destination, ring: Ring, steps: &mut Steps) -> Option<String> {
+        let (resolved, by) = (&found.resolved, found.resolved.forwarded_by.as_ref());
+        let of_kind = |kind| resolved.decisions.iter().filter(move |one: &&Decision| one.kind == kind);
+        let forwards = of_kind(DecisionKind::Forward);
+        steps.extend(
+            forwards.map(|one| ("forward", format!("{} forwards the call to {}", one.party, one.to))),
+        );
+        let number = &resolved.to.number;
+        if !found.targets.is_empty() {
+            self.note(number, ring, by);
+            return Some(of_kind(DecisionKind::Forward).next().map_or(number, |first| &first.party).clone());
+        }
+        let is_extension = self.ctx.view.extension(self.tenant, number).is_some();
+        let reason = match of_kind(DecisionKind::Skipped).next_back() {
+            Some(_) if *number == self.caller.number && resolved.cause == Cause::Busy => "caller",
+            Some(skipped) => &skipped.result,
+            None if is_extension || resolved.position.is_some() => "leads_elsewhere",
+            None => "refused",
+        };
+        steps.push(("target", skipped_text(number, reason, resolved.cause)));
+        self.note(number, Ring::Skipped(reason.to_owned()), by);
+        None
+    }
+
+    fn enter(
+        &mut self,
+        found: &Destination,
+        next: &FlowPosition,
+        payer: &Party,
+        number: &str,
+        steps: &mut Steps,
+    ) {
+        let (ctx, to) = (self.ctx, &found.resolved.to);
+        if let Some(own) = ctx.view.extension(self.tenant, &to.number).filter(|_| next.is_paid_by_callee()) {
+            let onward = next.forwards_to(own, routing::is_reachable(ctx, self.tenant, own));
+            steps.extend(
+                onward.map(|onward| ("forward", format!("{} forwards the call to {onward}", own.number))),
+            );
+        } else if !number.contains(':') {
+            let text = format!("{number} routes to {}; explain a call to {number} for details", to.name);
+            steps.push(("target", text));
+        }
+        let payer =
+            next.payer_after_jump(to, found.resolved.forwarded_by.clone()).unwrap_or_else(|| payer.clone());
+        if self.flows < FLOWS_MAX {
+            self.follow(next, &payer, &mut Steps::new());
+        }
+    }
+
+    /// Notes the agents of the position's queue.
+    fn offer(&mut self, position: &FlowPosition, payer: &Party, steps: &mut Steps) {
+        let (view, tenant) = (self.ctx.view, self.tenant);
+        let queue = position.current_queue().and_then(|(name, _)| view.find::<Queue>(tenant, name));
+        for number in queue.into_iter().flat_map(|queue| &queue.agents).map(|agent| &agent.extension) {
+            let is_dnd = view.extension(tenant, number).is_some_and(|own| own.is_dnd(view.time, ""));
+            let reason = match view.agent(tenant, number).0 {
+                AgentState::Idle if *number == self.caller.number => "busy",
+                AgentState::Idle => {
+                    for found in self.resolve(position, payer, std::slice::from_ref(number)) {
+                        let available = self.note_destination(&found, Ring::Available, steps);
+                        steps.extend(
+                            available.map(|agent| ("target", format!("the agent {agent} is available"))),
+                        );
+                    }
+                    continue;
+                }
+                AgentState::Offered | AgentState::Talking => "busy",
+                AgentState::WrapUp => "wrap_up",
+                AgentState::Paused if is_dnd => "dnd",
+                AgentState::Paused => "paused",
+                AgentState::Away => "away",
+            };
+            steps.push(("target", skipped_text(number, reason, Cause::Busy)));
+            self.note(number, Ring::Skipped(reason.to_owned()), None);
+        }
+    }
+}
+
+/// The flow in which the call goes on. A member's number that leads to one does not take a group's call.
+fn jump<'d>(
+    position: &FlowPosition,
+    found: &'d [Destination],
+) -> Option<(&'d Destination, &'d FlowPosition)> {
+    let [only] = found else { return None };
+    Some((only, only.resolved.position.as_ref().filter(|_| !position.rings_members())?))
+}
+
+/// The outcome of a step whose numbers ring nobody.
+fn failure(position: &FlowPosition, found: &[Destination]) -> Option<&'static str> {
+    let rings = found.iter().any(|one| !one.targets.is_empty()) || jump(position, found).is_some();
+    let cause = found.iter().map(|one| one.resolved.cause).max_by_key(|cause| refusal::weight(*cause));
+    cause.filter(|_| !rings).map(|cause| position.outcome_of(cause))
+}
+
+fn skipped_text(number: &str, reason: &str, cause: Cause) -> String {
+    let why = match reason {
+        "caller" => return format!("{number} is the caller, so the group skips it"),
+        "refused" => {
+            return format!("a call to {number} is refused: {}", refusal::response_for(cause).metric);
+        }
+        "dnd" => "it is on DND",
+        "blocked" => "it blocks this caller",
+        "unreachable" => "it has no registered phone",
+        "leads_elsewhere" => "its calls go to a mailbox or a call flow",
+        "wrap_up" => "it is in wrap-up",
+        "paused" => "it is paused",
+        "away" => "it is logged out or has no registered phone",
+        _ => "it is busy",
+    };
+    format!("{number} is skipped: {why}")
+}
