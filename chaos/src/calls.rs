@@ -6,6 +6,7 @@
 //! | [`Generator`] | Makes a scenario from a seed |
 //! | `model`, `checks` | The expected behaviour, and its comparison with the actual one |
 //! | `owed` | Rules from the caller's side, which need no model |
+//! | `witness` | The call history, against what the devices have seen |
 //! | [`devices`] | Phones, PBXs and carriers, without I/O |
 //! | [`system`] | A scenario's interface to a cluster |
 //! | [`Simulation`] | Such a cluster: three nodes with the production `switching` and `state` code |
@@ -28,6 +29,7 @@ mod shrink;
 pub mod system;
 #[cfg(test)]
 mod tests;
+mod witness;
 
 pub use checks::Violation;
 pub use coverage::{Coverage, features};

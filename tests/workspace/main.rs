@@ -101,6 +101,7 @@ const EDGES: [(&str, &[&str]); 22] = [
             "tandem-sip",
             "tandem-media",
             "tandem-state",
+            "tandem-reports",
             "tandem-switching",
             "tandem-transport",
             "tandem-cluster",

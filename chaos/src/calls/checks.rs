@@ -20,7 +20,7 @@ pub struct Violation {
 type Check = fn(&Expectation, &Observation) -> Result<(), String>;
 
 /// The checks of each moment. A later one makes sense only if the earlier ones pass.
-const CHECKS: [(&str, Check); 10] = [
+const CHECKS: [(&str, Check); 11] = [
     ("sip", sip),
     ("status", statuses),
     ("lines", lines),
@@ -31,6 +31,7 @@ const CHECKS: [(&str, Check); 10] = [
     ("blf", blf),
     ("agents", agents),
     ("slots", slots),
+    ("explain", explanations),
 ];
 
 /// The first violation, after the number of checks that have passed. A step with a kill repeats some of its work.
@@ -52,6 +53,10 @@ fn require(holds: bool, detail: impl FnOnce() -> String) -> Result<(), String> {
 
 fn sip(_: &Expectation, seen: &Observation) -> Result<(), String> {
     seen.errors.first().cloned().map_or(Ok(()), Err)
+}
+
+fn explanations(_: &Expectation, seen: &Observation) -> Result<(), String> {
+    seen.unexplained.first().cloned().map_or(Ok(()), Err)
 }
 
 /// A carrier takes a 5xx or a `Retry-After` as the state of the whole server (RFC 3261 section 21.5.4).
@@ -176,7 +181,9 @@ fn slots(expected: &Expectation, seen: &Observation) -> Result<(), String> {
 pub(super) fn check_end(model: &Model, remains: &Remains, has_kill: bool) -> Result<(), Violation> {
     let leftovers = require(remains.leftovers.is_empty(), || remains.leftovers.join("; "));
     leftovers.map_err(|detail| Violation { check: "leftovers", detail })?;
-    charges(model, remains, has_kill).map_err(|detail| Violation { check: "charges", detail })
+    charges(model, remains, has_kill).map_err(|detail| Violation { check: "charges", detail })?;
+    let records = require(remains.misrecorded.is_empty(), || remains.misrecorded.join("; "));
+    records.map_err(|detail| Violation { check: "records", detail })
 }
 
 /// Each leg that a carrier has answered is charged once, for its duration, to the right payer.

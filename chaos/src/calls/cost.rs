@@ -10,7 +10,7 @@ use super::{Mutant, Simulation};
 /// Commits, their bytes in the Raft log, allocations, and the rows that scans visit.
 fn cost_of(transcript: &str) -> [u64; 4] {
     let scenario: Scenario = transcript.parse().unwrap();
-    let mut simulation = Simulation::new(&scenario.setup, Mutant::None);
+    let mut simulation = Simulation::new(&scenario.setup, Mutant::None).without_explain();
     let (before, mut rows) = (simulation.committed(), 0);
     let call = || {
         for step in &scenario.steps {

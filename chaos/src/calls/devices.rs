@@ -178,6 +178,11 @@ impl Devices {
         device.tidy();
     }
 
+    /// What this party dials for a target.
+    pub fn digits_for(&self, party: Party, to: Target) -> Option<String> {
+        Some(self.devices.get(&party)?.digits_for(to))
+    }
+
     /// The Call-ID of the call that a program controls for this party.
     pub fn call_id_of(&mut self, party: Party) -> Option<String> {
         Some(self.devices.get_mut(&party)?.line(&[Connected, Holding])?.0.dialog.call_id.clone())
@@ -261,6 +266,7 @@ impl Devices {
             let name = |key: &str| if key == park { Target::Slot.dialled() } else { key.to_owned() };
             seen.blf
                 .extend(device.account.keys.iter().map(|(key, (_, shown))| ((tenant, name(key)), *shown)));
+            seen.invited.extend(std::mem::take(&mut device.is_invited).then_some(*party));
             seen.refusals.append(&mut device.refusals);
             seen.errors.append(&mut device.errors);
             seen.rejections.append(&mut device.rejections);

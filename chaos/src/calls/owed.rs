@@ -1,6 +1,8 @@
 //! Checks calls from the caller's side, without the model. Each rule either compares two ways that must end alike, or
 //! looks only at the phones.
 
+mod records;
+
 use std::collections::BTreeSet;
 
 use super::scenario::{Party, Scenario};
@@ -67,13 +69,15 @@ struct Office {
     simulation: Simulation,
     seen: Observation,
     transcript: String,
+    /// Somebody answers a phone that rings.
+    answers: bool,
 }
 
 impl Office {
     fn with(settings: &str) -> Office {
         let transcript = settings.replace(", ", "\n") + "\n";
         let simulation = Simulation::new(&transcript.parse::<Scenario>().unwrap().setup, Mutant::None);
-        Office { simulation, seen: Observation::default(), transcript }
+        Office { simulation, seen: Observation::default(), transcript, answers: true }
     }
 
     fn take(&mut self, line: &str) {
@@ -91,7 +95,7 @@ impl Office {
     fn answer(&mut self) -> BTreeSet<Party> {
         let rung =
             BTreeSet::from_iter(Party::all().into_iter().filter(|one| self.has(*one, LineState::Ringing)));
-        if let Some(first) = rung.first() {
+        if let Some(first) = rung.first().filter(|_| self.answers) {
             self.take(&format!("answer {first}"));
             if first.carrier().is_some() {
                 self.take(&format!("press {first} 1"));

@@ -5,6 +5,7 @@
 //! partitions and leases. A scenario's transcript therefore determines its run.
 
 mod api;
+mod explain;
 mod log;
 mod media;
 mod mutant;
@@ -28,6 +29,7 @@ use self::process::Process;
 use super::devices::{Datagram, Devices, Network};
 use super::scenario::{Action, Fault, Setup, Step};
 use super::system::{Observation, Remains, System};
+use super::witness::Witness;
 use crate::scheduler::Scheduler;
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -80,6 +82,10 @@ pub struct Simulation {
     cdrs: Vec<Cdr>,
     calls_begun: usize,
     errors: Vec<String>,
+    /// What `explain` has said about the call of the present step.
+    prediction: Option<explain::Prediction>,
+    asks_explain: bool,
+    witness: Witness,
     /// Each SIP message, commit and media plan, if it is kept.
     trace: Option<Vec<String>>,
 }
@@ -115,6 +121,9 @@ impl Simulation {
             cdrs: Vec::new(),
             calls_begun: 0,
             errors: Vec::new(),
+            prediction: None,
+            asks_explain: true,
+            witness: Witness::default(),
             trace: None,
         };
         NODES.into_iter().for_each(|node| simulation.start(node));
@@ -301,6 +310,8 @@ impl Simulation {
 impl System for Simulation {
     fn begin(&mut self, step: &Step) -> Result<(), String> {
         self.note(|| format!("=== {step}"));
+        self.prediction = self.asks_explain.then(|| self.predict(step)).flatten();
+        self.witness.begin(self.now().cluster, step);
         self.devices.act(self.scheduler.now_ms(), &step.action);
         self.flush_devices();
         self.request(step.action.clone(), 0);
@@ -328,6 +339,8 @@ impl System for Simulation {
         let mut seen = self.devices.observe();
         self.observe_media(&mut seen);
         self.observe_api(&mut seen);
+        seen.unexplained = Vec::from_iter(self.prediction.take().and_then(|said| said.compare(&seen)));
+        self.witness.observe(self.now().cluster, &seen);
         seen
     }
 
@@ -347,6 +360,7 @@ impl System for Simulation {
             carried: self.devices.carried(),
             charges: self.charges(),
             spent: self.spent(),
+            misrecorded: self.misrecorded(),
         }
     }
 }

@@ -53,6 +53,10 @@ pub struct Observation {
     pub refusals: Vec<Refusal>,
     /// How often each party's device has sent a call on by itself since the last observation.
     pub diversions: BTreeMap<Party, usize>,
+    /// The parties whose devices have got a new call since the last observation.
+    pub invited: BTreeSet<Party>,
+    /// How that differs from what `explain` said before the call.
+    pub unexplained: Vec<String>,
     /// The calls that began since the last observation.
     pub calls_begun: usize,
     /// Violations of SIP that devices have noticed, and of the replicated state's invariants.
@@ -111,6 +115,8 @@ pub struct Remains {
     pub charges: Vec<Charge>,
     /// How far each tenant's balance has fallen, in millionths.
     pub spent: BTreeMap<Tenant, i64>,
+    /// How the call history and the queues' statistics differ from what the devices have seen.
+    pub misrecorded: Vec<String>,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq)]

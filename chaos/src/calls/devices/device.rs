@@ -59,6 +59,7 @@ pub(super) struct Device {
     pub(super) lines: Vec<Line>,
     pub(super) refusals: Vec<Refusal>,
     pub(super) diversions: usize,
+    pub(super) is_invited: bool,
     /// The seconds of each call that the device has answered.
     pub(super) carried: Vec<u64>,
     pub(super) errors: Vec<String>,
@@ -115,6 +116,7 @@ impl Device {
             lines: Vec::new(),
             refusals: Vec::new(),
             diversions: 0,
+            is_invited: false,
             carried: Vec::new(),
             errors: Vec::new(),
             rejections: Vec::new(),
@@ -152,10 +154,14 @@ impl Device {
         self.lines.push(line);
     }
 
-    pub(super) fn dial_target(&mut self, prefix: &str, to: Target) {
+    pub(super) fn digits_for(&self, to: Target) -> String {
         let has_code = self.dials_account_code && matches!(to, Target::Outside(_));
         let code = if has_code { format!("{}4711*", self.codes.account_code) } else { String::new() };
-        self.dial(&format!("{prefix}{code}{}", self.codes.dialled(to)));
+        code + &self.codes.dialled(to)
+    }
+
+    pub(super) fn dial_target(&mut self, prefix: &str, to: Target) {
+        self.dial(&format!("{prefix}{}", self.digits_for(to)));
         self.lines.last_mut().into_iter().for_each(|line| line.shows = to.dialled());
     }
 
@@ -223,6 +229,7 @@ impl Device {
     fn on_invite(&mut self, invite: &Datagram) {
         let (message, tag) = (&invite.message, self.wire.new_id());
         self.errors.extend(super::label::fault(self.party, message));
+        self.is_invited = true;
         if let Some(second) = self.second_host.filter(|second| *second != invite.to) {
             let contact = format!("<sip:{}@{second}>", self.party.number());
             return self.wire.respond(invite, 302, &tag, Content::default().header("Contact", &contact));

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use tandem_reports::history::{History, Interaction};
 use tandem_state::calls::{ControlAction, ControlOrder, ControlRefusal};
 use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget};
-use tandem_state::{Cause, Command, TenantId};
+use tandem_state::{Cause, Command, QueueStats, TenantId};
 use tandem_switching::call::Input;
 
 use super::{Event, Simulation, node};
@@ -18,7 +19,7 @@ const RETRY_MS: u64 = 50;
 const BALANCE: i64 = 100_000_000;
 
 impl Simulation {
-    fn tenant_id(&self, tenant: Tenant) -> TenantId {
+    pub(super) fn tenant_id(&self, tenant: Tenant) -> TenantId {
         self.state.tenant_by_name(tenant_name(tenant)).expect("the tenant exists").0
     }
 
@@ -116,6 +117,41 @@ impl Simulation {
             .filter(|(_, count)| *count > 0)
             .map(|(what, count)| format!("{count} {what}"))
             .collect()
+    }
+
+    /// The tenant's call history, oldest first.
+    pub fn history(&self, tenant: Tenant) -> Vec<Interaction> {
+        let (id, mut calls) = (self.tenant_id(tenant), BTreeMap::<_, Vec<_>>::new());
+        for cdr in self.cdrs.iter().filter(|cdr| cdr.tenant == id) {
+            calls.entry(cdr.interaction).or_default().push(cdr.clone());
+        }
+        let history = History::new(&self.state.common, id);
+        let mut calls = Vec::from_iter(calls.into_values().filter_map(|cdrs| history.interaction(cdrs)));
+        calls.sort_by_key(|call| call.start);
+        calls
+    }
+
+    pub fn queue_stats(&self, queue: Number) -> QueueStats {
+        let tenant = self.tenant_id(tenant_of(queue));
+        self.state.queues.queue_stats_since(&self.state.common, tenant, &format!("n{queue}"), 86_400_000)
+    }
+
+    /// The caller whom the extension's code would put on the blocklist.
+    pub fn caller_to_block(&self, extension: Number) -> Option<&str> {
+        let tenant = self.tenant_id(tenant_of(extension));
+        self.state.calls.caller_to_block(&self.state.common, tenant, &extension.to_string())
+    }
+
+    pub(super) fn misrecorded(&self) -> Vec<String> {
+        let calls =
+            TENANTS.into_iter().flat_map(|tenant| self.witness.misrecorded(tenant, &self.history(tenant)));
+        let queues =
+            TENANTS.into_iter().flat_map(|tenant| numbers(tenant, Kind::Queue)).filter_map(|queue| {
+                let all = self.queue_stats(queue);
+                (all.offered != all.answered + all.missed + all.left)
+                    .then(|| format!("queue {queue} has {all:?}"))
+            });
+        calls.chain(queues).collect()
     }
 
     pub(super) fn charges(&self) -> Vec<Charge> {

@@ -273,7 +273,7 @@ impl System for Cluster {
             |all| all.iter().map(|one| one.cost).sum::<i64>() == total,
         );
         let carried = self.phones.with(|devices, _| devices.carried());
-        self.remains = Remains { leftovers, carried, charges, spent };
+        self.remains = Remains { leftovers, carried, charges, spent, ..Remains::default() };
         self.remains.clone()
     }
 }
