@@ -28,11 +28,12 @@ use super::{Endpoint, FlowPeer, Output, Request};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::failover::authority::owner_of;
-use crate::features::linked_calls::is_loopback_flow;
+use crate::features::linked_calls::{is_loopback_flow, replaced_leg};
 use crate::metric::Count;
 use crate::requests::authentication::{Claim, has_wrong_credentials};
 use crate::requests::response::Answer;
 use crate::requests::{dials_emergency, is_emergency_invite};
+use crate::routing::feature_codes;
 use crate::routing::{self, pbx, reconnect, teams, trunks};
 
 /// An address that has left a request unanswered for this long is tried last. The sender's second retransmission then
@@ -119,6 +120,21 @@ fn ticket_in(view: &State, via: &Via<'_>) -> Option<Ticket> {
 
 fn short(call_id: &str) -> String {
     ha1_md5(call_id, "", "")
+}
+
+/// Whether this INVITE retrieves, picks up, pulls or replaces a call that has begun before the tenant's move.
+fn takes_call_here(view: &State, tenant: TenantId, flow: &Flow, request: &Message) -> bool {
+    let by_code = || {
+        let dialled = Uri::parse(request.request_uri()).ok()?.number()?;
+        let code = feature_codes::parse(view, tenant, &dialled)?;
+        let claim = Claim::of(view, request).sent_over(view, flow);
+        let by = pbx::caller(view, flow, request).map(|user| user.party.number);
+        let by = by.as_deref().or(claim.account().map(|(_, number)| number)).unwrap_or_default();
+        feature_codes::find_pickup(view, tenant, by, code).map(drop)
+    };
+    *request.method() == Method::Invite
+        && view.calls.of_tenant(tenant).next().is_some()
+        && (replaced_leg(view, request).is_some() || by_code().is_some())
 }
 
 /// The tenant that an out-of-dialog request is for, found in the order in which [`crate::requests`] looks.
@@ -307,7 +323,7 @@ impl Endpoint {
             || teams::is_emergency_invite(view, flow, request))
             && !self.relay.takes_emergency_call(ctx, departure, flow)
             && !has_wrong_credentials(&Claim::of(view, request));
-        (!stays).then(|| departure.to_owned())
+        (!stays && !takes_call_here(view, tenant, flow, request)).then(|| departure.to_owned())
     }
 
     fn send_on(

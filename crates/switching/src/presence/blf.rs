@@ -72,6 +72,7 @@ impl BusyExtensions {
             .chain(changed_reachability(&before, now))
             .chain(feature_keys::changed(&before, now))
             .chain(changed_parking_slots(&before, now))
+            .chain(of_moved_tenants(&before, now))
             .collect()
     }
 
@@ -226,6 +227,15 @@ fn changed_code_tables(before: &State, now: &State) -> Vec<(TenantId, String)> {
     affected.collect()
 }
 
+/// The subscriptions of the tenants that another cluster has just taken over.
+fn of_moved_tenants(before: &State, now: &State) -> Vec<(TenantId, String)> {
+    let changed = before.config().tenants.diff(&now.config().tenants).map(|item| key_of(item).0);
+    let moved = changed.filter(|tenant| now.has_moved(*tenant) && !before.has_moved(*tenant));
+    moved
+        .flat_map(|tenant| now.all_of::<Subscription>(tenant).map(move |one| (tenant, one.id.clone())))
+        .collect()
+}
+
 /// The subscriptions to parking slots that have become occupied or free.
 fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)> {
     fn slot(call: &Call) -> Option<(TenantId, &str)> {
@@ -316,6 +326,8 @@ pub fn build_notify(
     let domain = &view.tenant(tenant)?.domain;
     let left_s = expires.since_ms(now) / 1_000;
     let state = match left_s {
+        // The phone subscribes again at once (RFC 6665 section 4.1.3), which is forwarded to the new cluster.
+        _ if view.has_moved(tenant) => "terminated;reason=deactivated".to_owned(),
         0 => "terminated;reason=timeout".to_owned(),
         left_s => format!("active;expires={left_s}"),
     };

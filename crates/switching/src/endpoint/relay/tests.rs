@@ -130,6 +130,21 @@ fn other_tenants_calls_in_progress_and_unsigned_routes_stay_here() {
 }
 
 #[test]
+fn a_caller_who_was_parked_before_the_move_is_retrieved_here() {
+    let mut old = Old::new();
+    fixture::add_call(&mut old.state, CallId(1), LegId((1 << 64) | 0xb0), NodeId(1), CallEpoch(1));
+    let mut parked = old.state.calls.active().get(&CallId(1)).unwrap().clone();
+    let step = tandem_state::ProgramStep {
+        id: "*51/102".into(),
+        kind: tandem_state::StepKind::Named(tandem_callflow::StepState::Hold(())),
+    };
+    (parked.program.flow, parked.program.path) = (tandem_state::calls::PARKED_FLOW.into(), vec![step]);
+    old.state.calls.edit().active.insert(CallId(1), parked);
+    assert_eq!(old.pass(&phone(), &request("INVITE", "*51", "acme.example", "")), None);
+    assert!(old.pass(&phone(), &request("INVITE", "*52", "acme.example", "")).is_some());
+}
+
+#[test]
 fn a_request_that_returns_or_has_no_hops_left_is_refused() {
     let mut old = Old::new();
     let (new, invite) = old.pass(&phone(), &request("INVITE", "102", "acme.example", "")).unwrap();
