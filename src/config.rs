@@ -273,12 +273,14 @@ impl Config {
             (Transport::Tcp, &self.sip_tcp),
             (Transport::Tls, &self.sip_tls),
         ];
-        let (transport, sip_port) = listeners
+        let mut ports = listeners
             .into_iter()
-            .find_map(|(transport, addresses)| Some((transport, addresses.first()?.port())))?;
+            .filter_map(|(transport, addresses)| Some((transport, addresses.first()?.port())));
+        let (transport, sip_port) = ports.next()?;
         Some(PhoneAccess {
             transport,
             sip_port,
+            other_ports: ports.collect(),
             provisioning_url: self.provisioning_url.clone(),
             second_sip_address: self.second_sip_address,
             rtp_addresses: self.rtp_addresses(),

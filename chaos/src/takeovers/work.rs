@@ -114,6 +114,7 @@ impl Work for Calls {
             main_number: None,
             default_location: None,
             hold_music: None,
+            phone_transport: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

@@ -55,6 +55,7 @@ fn put_tenant(name: &str) -> ConfigChange {
         main_number: None,
         default_location: None,
         hold_music: None,
+        phone_transport: None,
         feature_codes: None,
         blocklist: None,
         caller_ids: None,

@@ -369,6 +369,7 @@ pub(crate) fn tenant(name: &str) -> Command {
             main_number: None,
             default_location: None,
             hold_music: None,
+            phone_transport: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

@@ -174,7 +174,7 @@ async fn only_the_export_shows_a_device_secret_and_a_device_keeps_its_extension_
     let path = "/v1/tenants/acme/devices/001565aabbcc";
     let phone = json!({"vendor": "yealink", "model": "t54w", "extension": "101"});
     let shown = json!({"mac": "001565aabbcc", "vendor": "yealink", "model": "t54w", "extension": "101",
-        "surplus_keys": 0});
+        "managed_security": true, "surplus_keys": 0});
     let created = node.request("PUT", path, &operator, Some(&phone), &[]).await;
     assert_eq!((created.status, &created.body), (200, &shown));
     assert_eq!(node.get("/v1/tenants/acme/devices").await.body["items"], json!([shown]));

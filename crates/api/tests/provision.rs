@@ -42,6 +42,42 @@ fn value<'a>(settings: &'a str, name: &str) -> &'a str {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_phone_gets_its_own_transport_or_its_tenants_and_a_new_one_its_security() {
+    const DEVICE: &str = "/v1/tenants/acme/devices/001565aabbcc";
+    let node = with_phone("yealink").await;
+    let fetched =
+        async || file(&node, &format!("/provision/{}/{MAC}.cfg", one_time_token(&node).await)).await.1;
+    let mut shown = Vec::new();
+    for (tenants, own) in
+        [("auto", "auto"), ("tls", "auto"), ("tls", "udp"), ("tcp", "auto"), ("auto", "auto")]
+    {
+        node.apply(json!({"tenants": [{"name": "acme", "phone_transport": tenants}]})).await;
+        put(&node, json!({"vendor": "yealink", "model": "t54w", "extension": "101", "transport": own})).await;
+        let text = fetched().await;
+        let of = |name: &str| value(&text, &format!("account.1.{name}")).to_owned();
+        shown.push(format!("{} {}", of("sip_server.1.transport_type"), of("outbound_proxy.1.port")));
+    }
+    assert_eq!(shown, ["0 5070", "2 5071", "0 5070", "0 5070", "0 5070"], "no node listens on TCP");
+
+    let password = node.get(&format!("{DEVICE}/admin-password")).await.field("password");
+    assert_eq!(value(&fetched().await, "static.security.user_password"), format!("admin:{password}"));
+    assert!(!node.get(&format!("{DEVICE}/configuration")).await.text.contains(&password[2..]));
+    for (srtp, mode) in [(true, "2"), (false, "0")] {
+        node.apply(json!({"tenants": [{"name": "acme", "extensions": [{"number": "101", "srtp": srtp}]}]}))
+            .await;
+        assert_eq!(value(&fetched().await, "account.1.srtp_encryption"), mode);
+    }
+
+    put(&node, json!({"vendor": "yealink", "model": "t54w", "extension": "101", "managed_security": false}))
+        .await;
+    put(&node, json!({"vendor": "yealink", "model": "t54w", "extension": "101"})).await;
+    let text = fetched().await;
+    assert!(!text.contains("user_password") && !text.contains("srtp"), "{text}");
+    assert_eq!(node.get(&format!("{DEVICE}/admin-password")).await.status, 404);
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_yealink_is_provisioned_by_a_one_time_url_and_then_by_its_permanent_url() {
     let node = with_phone("yealink").await;
     let link = format!("/provision/{}/{MAC}.cfg", one_time_token(&node).await);

@@ -41,6 +41,7 @@ pub(crate) fn tenant(name: &str) -> Tenant {
         main_number: None,
         default_location: None,
         hold_music: None,
+        phone_transport: None,
         feature_codes: None,
         blocklist: None,
         caller_ids: None,

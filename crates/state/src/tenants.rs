@@ -13,6 +13,7 @@ pub mod legacy;
 pub(crate) mod outbound_rules;
 pub(crate) mod password;
 pub(crate) mod pbx;
+pub(crate) mod phone_transport;
 pub(crate) mod pin;
 pub(crate) mod pin_failures;
 pub(crate) mod tenant;

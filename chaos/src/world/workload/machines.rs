@@ -69,6 +69,7 @@ impl Workload for Machines {
             main_number: None,
             default_location: None,
             hold_music: None,
+            phone_transport: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

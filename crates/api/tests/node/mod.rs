@@ -96,6 +96,7 @@ impl Node {
         let phone_access = Some(PhoneAccess {
             transport: Transport::Udp,
             sip_port: 5070,
+            other_ports: [(Transport::Tls, 5071)].into(),
             provisioning_url,
             second_sip_address: None,
             rtp_addresses: Vec::new(),

@@ -163,13 +163,11 @@ fn change_one(state: &mut State, step: &mut ApplyStep<'_>, change: &ConfigChange
             if let AnyResource::Trunk(trunk) = resource {
                 state.trunks.reset_trunk_health(&state.common, step, trunk);
             }
-            if let AnyResource::Tenant(wanted) = resource
-                && !state.common.is_being_restored(&wanted.name)
-                && let Some(completed) = crate::billing::strict_classes::completed(&state.common, wanted)
-            {
-                return put_one(state, step, tenant, &completed);
-            }
-            put_one(state, step, tenant, resource.erased())
+            let submitted = resource.erased();
+            let owner = if submitted.kind() == Kind::Tenant { submitted.key() } else { tenant };
+            let completed =
+                submitted.with_stored_defaults(state).filter(|_| !state.common.is_being_restored(owner));
+            put_one(state, step, tenant, completed.as_deref().unwrap_or(submitted))
         }
         ConfigChange::Remove { tenant, kind, key } => remove_one(state, step, tenant, *kind, key),
     }

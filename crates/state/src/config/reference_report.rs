@@ -17,6 +17,7 @@ use crate::logins::collisions::{Claims, joined};
 use crate::outcome::Refusal;
 use crate::tables::State;
 use crate::tenants::feature_codes;
+use crate::tenants::phone_transport::PhoneTransport;
 
 /// How the stored refusals begin that name only some of the references to a resource.
 const INCOMPLETE: [&str; 3] = ["is referred to by ", "is the reseller of ", "is that of reseller "];
@@ -73,6 +74,10 @@ impl<'a> ReferenceReport<'a> {
             match change {
                 ConfigChange::Put { resource: AnyResource::Tenant(tenant), .. } => {
                     renumbered.insert(tenant.name.clone());
+                    let unserved = PhoneTransport::warning(tenant.phone_transport, self.state);
+                    warnings.extend(
+                        unserved.map(|text| format!("tenant {} phone_transport: {text}", tenant.name)),
+                    );
                 }
                 ConfigChange::Put { tenant, resource } => {
                     warnings.extend(self.of_put(before, tenant, resource));
@@ -132,6 +137,7 @@ impl<'a> ReferenceReport<'a> {
         }
         let own = match resource {
             AnyResource::RingGroup(group) => group.warnings(self.state, tenant),
+            AnyResource::Device(device) => device.warnings(self.state),
             _ => Vec::new(),
         };
         let written = mentions::of_resource(resource).into_iter();

@@ -90,6 +90,7 @@ pub use crate::tenants::forwarding::{Forward, VOICEMAIL};
 pub use crate::tenants::key_layout::KeyLayout;
 pub use crate::tenants::outbound_rules::{LocalDialing, OutboundRule};
 pub use crate::tenants::pbx::Pbx;
+pub use crate::tenants::phone_transport::PhoneTransport;
 pub use crate::tenants::tenant::{DialRules, Limits, Tenant};
 pub use crate::tenants::token::Token;
 pub use crate::tenants::user::{RECOVERY_CODES, User, UserRole, is_password_hash};

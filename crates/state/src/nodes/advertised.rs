@@ -64,6 +64,7 @@ mod tests {
         let access = PhoneAccess {
             transport: Transport::Udp,
             sip_port: 5060,
+            other_ports: Default::default(),
             provisioning_url: None,
             second_sip_address: second.parse().ok(),
             rtp_addresses: Vec::new(),

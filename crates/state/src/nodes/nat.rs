@@ -84,6 +84,7 @@ mod tests {
         let access = PhoneAccess {
             transport: Transport::Udp,
             sip_port: 5060,
+            other_ports: Default::default(),
             provisioning_url: None,
             second_sip_address: None,
             rtp_addresses: Vec::new(),

@@ -79,9 +79,22 @@ pub struct PhoneAccess {
     /// Set if the node is behind 1:1 NAT.
     #[n(320, since = 5)]
     pub nat: Option<Nat>,
+    /// The port of the first address of each further transport.
+    #[n(330, since = 6)]
+    pub other_ports: std::collections::BTreeMap<Transport, u16>,
 }
 
 impl NodeRecord {
+    /// The port at which the node has announced this transport.
+    pub fn sip_port(&self, transport: Transport) -> Option<u16> {
+        let access = self.phone_access.as_ref()?;
+        if access.transport == transport {
+            Some(access.sip_port)
+        } else {
+            access.other_ports.get(&transport).copied()
+        }
+    }
+
     /// The base URL that the operator has published for provisioning, if any.
     pub fn public_provisioning_url(&self) -> Option<&str> {
         self.phone_access.as_ref()?.provisioning_url.as_deref()

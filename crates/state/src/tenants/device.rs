@@ -18,6 +18,7 @@ use crate::phones::keys::{KeyProfile, KeyType, MODULES_MAX, PhoneKey, PlacedKeys
 use crate::tables::State;
 use crate::tenants::key_layout::{module_keys, modules_of};
 use crate::tenants::legacy;
+use crate::tenants::phone_transport::PhoneTransport;
 
 /// A desk phone that fetches its configuration from Tandem (auto-provisioning). It is assigned to an extension, or is
 /// in stock.
@@ -94,6 +95,16 @@ pub struct Device {
     #[n(133, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expansion_modules: Option<Vec<String>>,
+    /// Transport. `udp`, `tcp`, `tls`, or `auto` for the tenant's `phone_transport`. If omitted, an existing device
+    /// keeps it. Example: `"tcp"`.
+    #[n(140, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub transport: Option<PhoneTransport>,
+    /// Managed security. The phone's file sets its admin password, and SRTP as each line's extension has it. If
+    /// omitted, an existing device keeps the setting, and a new one has it.
+    #[n(141, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub managed_security: Option<bool>,
 }
 
 /// How long the previous SIP password stays valid for a phone that has not fetched the new one.
@@ -184,6 +195,9 @@ impl Resource for Device {
     ) -> Result<(), ValidationError> {
         complete_name(&mut self.location, former.and_then(|former| former.location.as_ref()));
         self.complete_lines_and_keys(former)?;
+        self.transport =
+            PhoneTransport::completed(self.transport, former.and_then(|former| former.transport));
+        self.managed_security = self.managed_security.or_else(|| former?.managed_security);
         // Not in `check`: a stored secret must stay valid.
         if self.secret.0.chars().any(char::is_control)
             && former.is_none_or(|former| former.secret != self.secret)
@@ -204,6 +218,14 @@ impl Resource for Device {
             false => (known.phone.clone(), Some(edge.now().plus_ms(PREVIOUS_PASSWORD_MS)), known.fetched),
         };
         Ok(())
+    }
+
+    fn with_stored_defaults(&self, state: &State) -> Option<Device> {
+        // A device that returns from the trash has been fetched.
+        let is_new =
+            self.fetched.is_none() && !state.index().claims.contains_key(&(Kind::Device, self.mac.clone()));
+        (is_new && self.managed_security.is_none() && !legacy::predates_phone_security(state))
+            .then(|| Device { managed_security: Some(true), ..self.clone() })
     }
 
     fn redact(&mut self) {
@@ -282,6 +304,15 @@ impl Device {
     /// The keys that the phone's model has.
     pub fn key_layout(&self) -> KeyLayout {
         KeyLayout::of(&self.vendor, &self.model)
+    }
+
+    /// The warnings about settings that the phone will not get.
+    pub(crate) fn warnings(&self, state: &State) -> Vec<String> {
+        let unlisted = "its model is not listed, so it gets the vendor's usual file, which may not fit";
+        let found = PhoneTransport::warning(self.transport, state);
+        let found =
+            found.into_iter().chain(KeyLayout::is_guessed(&self.vendor, &self.model).then_some(unlisted));
+        found.map(|text| format!("device {}: {text}", self.mac)).collect()
     }
 
     /// Whether the device is the mobile app, whose MAC address is made up.

@@ -15,12 +15,14 @@ pub struct KeyLayout {
 
 /// Parts of model names, with their line keys, side keys and lines. The first row with a part that the model contains
 /// applies, so the empty part stands for all other models.
-type Models = &'static [(&'static [&'static str], usize, usize, usize)];
+type Models = &'static [Row];
+type Row = (&'static [&'static str], usize, usize, usize);
 
 /// The single-cell bases, also by the names of their bundles with a handset, and the managers of multi-cell systems.
 const YEALINK_DECT: Models = &[
     (&["w52p", "w56p"], 0, 0, 5),
     (&["w53p", "w60"], 0, 0, 8),
+    (&["w75dm", "w75b"], 0, 0, 20),
     (&["w7"], 0, 0, 10),
     (&["w80"], 0, 0, 100),
     (&["w90"], 0, 0, 250),
@@ -92,6 +94,7 @@ const FANVIL: Models = &[
     (&["v63", "v64"], 21, 0, 12),
     (&["v65"], 45, 0, 16),
     (&["v66", "v67"], 116, 0, 16),
+    (&["x2p", "x3sp", "x3g", "x4", "h5", "i30"], 0, 0, 2),
     (&[""], 0, 0, 2),
 ];
 
@@ -118,26 +121,36 @@ const MODULES: [(&str, &str, usize, usize); 16] = [
 /// A Poly phone monitors at most this many numbers, with its modules.
 const POLY_KEYS_MAX: usize = 50;
 
+fn row_in(models: Models, model: &str) -> Option<&'static Row> {
+    let model = model.replace('-', "");
+    models.iter().find(|(parts, ..)| parts.iter().any(|part| model.contains(*part)))
+}
+
+fn row_of(vendor: &str, model: &str) -> Option<&'static Row> {
+    let models: Models = match vendor {
+        "yealink" => return row_in(YEALINK_DECT, model).or_else(|| row_in(YEALINK, model)),
+        "grandstream" => GRANDSTREAM,
+        "snom" => SNOM,
+        "poly" => POLY,
+        "cisco" => CISCO,
+        "fanvil" => FANVIL,
+        _ => &[],
+    };
+    row_in(models, model)
+}
+
 impl KeyLayout {
     /// The layout of a model, such as `t54w`, `sip-t54w` or `vvx-450`. A vendor without a template has no keys.
     pub fn of(vendor: &str, model: &str) -> KeyLayout {
-        let model = model.replace('-', "");
-        let row_in =
-            |models: Models| models.iter().find(|(parts, ..)| parts.iter().any(|part| model.contains(*part)));
-        let is_dect = vendor == "yealink" && row_in(YEALINK_DECT).is_some();
-        let models: Models = match vendor {
-            "yealink" if is_dect => YEALINK_DECT,
-            "yealink" => YEALINK,
-            "grandstream" => GRANDSTREAM,
-            "snom" => SNOM,
-            "poly" => POLY,
-            "cisco" => CISCO,
-            "fanvil" => FANVIL,
-            _ => &[],
-        };
-        let (line_keys, side_keys, lines) = row_in(models)
+        let is_dect = vendor == "yealink" && row_in(YEALINK_DECT, model).is_some();
+        let (line_keys, side_keys, lines) = row_of(vendor, model)
             .map_or((0, 0, 1), |&(_, line_keys, side_keys, lines)| (line_keys, side_keys, lines));
         KeyLayout { line_keys, side_keys, lines, is_dect }
+    }
+
+    /// Whether the vendor has a template, but the model is none of its listed ones.
+    pub(crate) fn is_guessed(vendor: &str, model: &str) -> bool {
+        row_of(vendor, model).is_some_and(|(parts, ..)| *parts == [""])
     }
 
     /// The number of keys that are free on a phone with this many lines.

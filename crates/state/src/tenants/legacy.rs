@@ -15,3 +15,8 @@ crate::before_version! { 5:
     /// A token does not store its creator.
     pub fn omits_token_creator;
 }
+
+crate::before_version! { 6:
+    /// Tenants and devices have no transport, and devices no managed security.
+    pub(super) fn predates_phone_security;
+}

@@ -21,6 +21,7 @@ use crate::config::{
 };
 use crate::emergency::location::complete_name;
 use crate::tables::State;
+use crate::tenants::phone_transport::PhoneTransport;
 
 /// A tenant: one customer, with its own SIP domain and numbering plan. Only an operator or the tenant's reseller can
 /// change these settings.
@@ -164,6 +165,12 @@ pub struct Tenant {
     #[n(150, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hold_music: Option<String>,
+    /// Phone transport. The SIP transport of the tenant's provisioned phones: `udp`, `tcp`, `tls`, or `auto` for the
+    /// nodes' first one. If omitted, an existing tenant keeps it, and a new one gets `tls` if all nodes have a
+    /// certificate by ACME. Example: `"tls"`.
+    #[n(260, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub phone_transport: Option<PhoneTransport>,
     /// Shares. The most that the tenant may hold of the cluster's shared tables, by the name of the share, in place of
     /// the defaults. Only an operator can change them. If omitted, an existing tenant keeps its shares; an empty object
     /// restores the defaults. Example: `{"voicemail":80000}`.
@@ -290,6 +297,7 @@ impl Default for Tenant {
             main_number: None,
             default_location: None,
             hold_music: None,
+            phone_transport: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,
@@ -400,6 +408,8 @@ impl Resource for Tenant {
         complete_name(&mut self.main_number, former.and_then(|former| former.main_number.as_ref()));
         complete_name(&mut self.default_location, former.and_then(|former| former.default_location.as_ref()));
         complete_name(&mut self.hold_music, former.and_then(|former| former.hold_music.as_ref()));
+        self.phone_transport =
+            PhoneTransport::completed(self.phone_transport, former.and_then(|former| former.phone_transport));
         self.shares =
             self.shares.take().or_else(|| former?.shares.clone()).filter(|shares| !shares.is_empty());
         let codes = self.feature_codes.take().or_else(|| former?.feature_codes.clone());
@@ -441,7 +451,12 @@ impl Resource for Tenant {
     }
 
     fn with_stored_defaults(&self, state: &crate::State) -> Option<Tenant> {
-        crate::billing::strict_classes::completed(state, self)
+        let completed = crate::billing::strict_classes::completed(state, self);
+        let is_open = self.phone_transport.is_none() && state.tenant_by_name(&self.name).is_none();
+        match PhoneTransport::of_new_tenant(state).filter(|_| is_open) {
+            None => completed,
+            phone_transport => Some(Tenant { phone_transport, ..completed.unwrap_or_else(|| self.clone()) }),
+        }
     }
 
     fn keep_runtime_fields(&mut self, former: &Tenant) {

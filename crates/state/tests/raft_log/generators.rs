@@ -142,6 +142,7 @@ pub(super) fn config_change() -> impl Strategy<Value = ConfigChange> {
             main_number: None,
             default_location: None,
             hold_music: None,
+            phone_transport: None,
             feature_codes: None,
             blocklist: None,
             caller_ids: None,

@@ -89,12 +89,15 @@ impl PhoneSettings {
     fn changes<'a>(&'a self, now: &'a PhoneSettings) -> BTreeMap<TenantId, Changes<'a>> {
         let mut all = BTreeMap::<TenantId, Changes<'a>>::new();
         let tenants = updated(&self.tenants, &now.tenants, |old, new| {
-            (&old.timezone, &old.feature_codes) == (&new.timezone, &new.feature_codes)
+            (&old.timezone, &old.feature_codes, old.phone_transport)
+                == (&new.timezone, &new.feature_codes, new.phone_transport)
         });
         for (tenant, _) in tenants {
             all.entry(tenant).or_default().affect_all = true;
         }
-        for (tenant, one) in updated(&self.extensions, &now.extensions, |old, new| old.name == new.name) {
+        for (tenant, one) in updated(&self.extensions, &now.extensions, |old, new| {
+            (&old.name, old.srtp) == (&new.name, new.srtp)
+        }) {
             all.entry(tenant).or_default().extensions.insert(&one.number);
         }
         for (tenant, one) in updated(&self.key_profiles, &now.key_profiles, |old, new| old.keys == new.keys) {
@@ -161,6 +164,7 @@ fn is_same_device(old: &Device, new: &Device) -> bool {
         == (&new.secret, &new.phone, &new.extension, &new.keys, &new.model)
         && (&old.lines, &old.function_keys, &old.key_profile, &old.expansion_modules)
             == (&new.lines, &new.function_keys, &new.key_profile, &new.expansion_modules)
+        && (old.transport, old.managed_security) == (new.transport, new.managed_security)
 }
 
 impl OutdatedPhone {

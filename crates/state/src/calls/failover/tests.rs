@@ -362,6 +362,7 @@ fn a_call_leaves_its_site_for_a_node_that_has_its_address_family() {
         let access = PhoneAccess {
             transport: Transport::Udp,
             sip_port: 5060,
+            other_ports: Default::default(),
             provisioning_url: None,
             second_sip_address: None,
             rtp_addresses: addresses.split(' ').map(|address| address.parse().unwrap()).collect(),

@@ -35,6 +35,9 @@ pub(super) struct DeviceVariables<'a> {
     /// The SIP authentication name.
     user: &'a str,
     pub(super) password: String,
+    /// The file sets the admin password and SRTP.
+    secures: bool,
+    pub(super) admin_password: String,
     transport: Transport,
     /// The SIP servers that have this transport. The first ones are in different sites.
     servers: Vec<Server>,
@@ -79,6 +82,7 @@ struct Line<'a> {
     position: usize,
     number: &'a str,
     name: &'a str,
+    srtp: bool,
 }
 
 impl<'a> DeviceVariables<'a> {
@@ -91,10 +95,12 @@ impl<'a> DeviceVariables<'a> {
     ) -> Option<DeviceVariables<'a>> {
         let (tenant, extension) = (view.tenant(owner)?, view.extension(owner, device.extension.as_deref()?)?);
         let nodes = nodes_for(view, &device.mac);
-        let first = *nodes.first()?;
-        let (transport, _) = listener(first);
+        let is_served = |transport: &Transport| nodes.iter().any(|node| port_of(node, *transport).is_some());
+        let transport =
+            device.chosen_transport(tenant).filter(is_served).unwrap_or(listener(nodes.first()?).0);
         let mut servers: Vec<&NodeRecord> =
-            nodes.iter().copied().filter(|node| listener(node).0 == transport).collect();
+            nodes.iter().copied().filter(|node| port_of(node, transport).is_some()).collect();
+        let first = *servers.first()?;
         // The sites alternate only among all nodes, and some may have another transport.
         if let Some(backup) = servers.iter().position(|node| node.site != first.site) {
             servers.swap(1, backup);
@@ -103,7 +109,12 @@ impl<'a> DeviceVariables<'a> {
         let extensions: Vec<&Extension> =
             device.all_lines().filter_map(|number| view.extension(owner, number)).collect();
         let lines = extensions.iter().enumerate();
-        let lines = lines.map(|(at, &one)| Line { position: at + 1, number: &one.number, name: &one.name });
+        let lines = lines.map(|(at, &one)| Line {
+            position: at + 1,
+            number: &one.number,
+            name: &one.name,
+            srtp: one.srtp,
+        });
         let (layout, owns_accounts) = (device.key_layout(), device.lines.is_some());
         let code = |feature: Feature| CodeTable::of(view, owner).code(feature).unwrap_or_default();
         Some(DeviceVariables {
@@ -114,9 +125,11 @@ impl<'a> DeviceVariables<'a> {
             domain: &tenant.domain,
             user: &device.mac,
             password: HostEnv.derive_secret(&device.secret.0),
+            secures: device.managed_security == Some(true),
+            admin_password: admin_password(device).unwrap_or_default(),
             transport,
             two_sites: has_third_site(view) && servers.get(1).is_some_and(|backup| backup.site != first.site),
-            servers: servers.into_iter().map(|node| server(node, client)).collect(),
+            servers: servers.into_iter().map(|node| server(node, transport, client)).collect(),
             node_count: nodes.len(),
             url: permanent_url(view, device, client)?,
             keeps_account: false,
@@ -138,6 +151,8 @@ impl<'a> DeviceVariables<'a> {
         DeviceVariables {
             keeps_account: true,
             password: String::new(),
+            secures: false,
+            admin_password: String::new(),
             url: String::new(),
             owns_accounts: false,
             spare_lines: Vec::new(),
@@ -179,16 +194,28 @@ pub(crate) fn listener(node: &NodeRecord) -> (Transport, u16) {
     node.phone_access.as_ref().map_or(DEFAULT_LISTENER, |access| (access.transport, access.sip_port))
 }
 
-fn server(node: &NodeRecord, client: ClientNetwork) -> Server {
+fn port_of(node: &NodeRecord, transport: Transport) -> Option<u16> {
+    let (first, port) = listener(node);
+    node.sip_port(transport).or((first == transport).then_some(port))
+}
+
+/// The password of a phone's own menus. It has only two letters, so that a keypad can enter it.
+pub(super) fn admin_password(device: &Device) -> Option<String> {
+    let derived = HostEnv.derive_secret(&format!("the menus of {}", device.secret.0));
+    let digits = u128::from_str_radix(&derived, 16).ok()? % 10_u128.pow(14);
+    (device.managed_security == Some(true)).then(|| format!("Ad{digits:014}"))
+}
+
+fn server(node: &NodeRecord, transport: Transport, client: ClientNetwork) -> Server {
     let host = address_for(node, client).map_or_else(|| node.sip_advertise.clone(), |own| own.to_string());
-    let (_, port) = listener(node);
+    let port = port_of(node, transport).unwrap_or_default();
     let address = if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") };
     Server { host, port, address }
 }
 
 /// The host and port at which phones reach a node.
 pub(crate) fn sip_address(node: &NodeRecord) -> String {
-    server(node, ClientNetwork(None)).address
+    server(node, listener(node).0, ClientNetwork(None)).address
 }
 
 /// A phone's nodes. The MAC address rotates the list, which spreads phones over the nodes.
@@ -239,6 +266,7 @@ mod tests {
             phone_access: Some(PhoneAccess {
                 transport: Transport::Udp,
                 sip_port: 5060,
+                other_ports: Default::default(),
                 provisioning_url: None,
                 second_sip_address: second.parse().ok(),
                 rtp_addresses: Vec::new(),
@@ -246,7 +274,7 @@ mod tests {
             }),
         };
         let client = ClientNetwork(client.parse().ok());
-        format!("{} {}", server(&node, client).address, provisioning_url(&node, "s", client))
+        format!("{} {}", server(&node, Transport::Udp, client).address, provisioning_url(&node, "s", client))
     }
 
     #[test]

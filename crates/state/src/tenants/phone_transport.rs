@@ -1,0 +1,73 @@
+//! The SIP transport that provisioning gives to phones.
+
+use serde::{Deserialize, Serialize};
+use tandem_encoding::Record;
+use utoipa::ToSchema;
+
+use super::legacy;
+use crate::config::{Device, Tenant};
+use crate::ids::TenantId;
+use crate::nodes::{NodeRecord, Role};
+use crate::registrations::Transport;
+use crate::tables::State;
+
+/// The SIP transport of provisioned phones. `auto` removes an earlier choice.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum PhoneTransport {
+    #[n(1)]
+    Auto,
+    #[n(2)]
+    Udp,
+    #[n(3)]
+    Tcp,
+    #[n(4)]
+    Tls,
+}
+
+impl PhoneTransport {
+    /// The setting as it is stored: an omitted one stays as it was.
+    pub(crate) fn completed(given: Option<Self>, former: Option<Self>) -> Option<Self> {
+        given.or(former).filter(|one| *one != PhoneTransport::Auto)
+    }
+
+    fn transport(self) -> Option<Transport> {
+        match self {
+            PhoneTransport::Auto => None,
+            PhoneTransport::Udp => Some(Transport::Udp),
+            PhoneTransport::Tcp => Some(Transport::Tcp),
+            PhoneTransport::Tls => Some(Transport::Tls),
+        }
+    }
+
+    /// The transport of a new tenant: TLS, if phones can verify every node.
+    pub(crate) fn of_new_tenant(state: &State) -> Option<PhoneTransport> {
+        let is_trusted = |node: &NodeRecord| {
+            let name = (TenantId::PROVIDER, crate::certificates::normalize_name(&node.sip_advertise));
+            let certificate = state.certificates.by_name().get(&name);
+            node.sip_port(Transport::Tls).is_some()
+                && certificate.is_some_and(|one| one.valid(state.time).is_some())
+        };
+        let mut nodes = full_nodes(state).peekable();
+        let is_possible = !legacy::predates_phone_security(state) && nodes.peek().is_some();
+        (is_possible && nodes.all(is_trusted)).then_some(PhoneTransport::Tls)
+    }
+
+    /// The warning about a choice that no node can serve.
+    pub(crate) fn warning(choice: Option<Self>, state: &State) -> Option<&'static str> {
+        let transport = choice?.transport()?;
+        let is_served = full_nodes(state).any(|node| node.sip_port(transport).is_some());
+        (!is_served).then_some("no node listens on this transport, so phones get the nodes' first one")
+    }
+}
+
+fn full_nodes(state: &State) -> impl Iterator<Item = &NodeRecord> {
+    state.nodes.records().values().filter(|node| node.role == Role::Full)
+}
+
+impl Device {
+    /// The transport that the device or its tenant has chosen.
+    pub fn chosen_transport(&self, tenant: &Tenant) -> Option<Transport> {
+        self.transport.or(tenant.phone_transport)?.transport()
+    }
+}
