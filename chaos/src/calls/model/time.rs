@@ -165,12 +165,6 @@ impl Model {
             self.change(id, |model, call| {
                 call.features.add(fault.keyword());
                 model.prolong(call);
-                // Another node knows the step to which a failed transfer returns, but not how the caller came there.
-                let origin = call.transfer.as_mut().and_then(|transfer| transfer.origin.as_deref_mut());
-                if let Some((_, diversions)) = origin.filter(|(_, known)| !known.0.is_empty() && model.may())
-                {
-                    diversions.0.clear();
-                }
                 model.move_prompt(call);
                 model.move_round(call);
                 if matches!(fault, Fault::Kill { .. }) && !call.rings.is_empty() && model.may() {

@@ -18,6 +18,9 @@ pub struct Trail {
     /// The step from which call control has transferred the caller, who returns there if the target does not answer.
     #[n(2)]
     pub origin: Option<Program>,
+    /// The history with which the caller came to `origin`.
+    #[n(3, since = 6)]
+    pub origin_diversions: Vec<Diversion>,
 }
 
 /// One entry of a diversion history (RFC 5806): an extension that forwarded the call, a DID through which the call

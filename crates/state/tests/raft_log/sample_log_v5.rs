@@ -170,7 +170,8 @@ fn timelines() -> Vec<Command> {
         reason: tandem_state::calls::DiversionReason::Busy,
         is_private: true,
     };
-    let trail = Some(Box::new(tandem_state::calls::Trail { diversions: vec![forwarder], origin: None }));
+    let trail =
+        Some(Box::new(tandem_state::calls::Trail { diversions: vec![forwarder], ..Default::default() }));
     let (audio, xr) = (Some(tandem_state::StreamQuality { mos_x100: 439, loss_ppm: 1, jitter_us: 2 }), None);
     let media = vec![tandem_state::phones::PartyMedia { party: 811, audio, xr, has_fault: true }];
     let change = CallChange { timeline: timeline.for_change(), trail, media, ..CallChange::default() };

@@ -165,8 +165,10 @@ fn supervisors_target(
 
 /// The call's position in the current version of its call flow.
 pub(crate) fn flow_position(ctx: &NodeContext<'_>, record: &state::Call) -> Option<FlowPosition> {
-    let origin = record.trail.as_ref().and_then(|trail| trail.origin.as_ref());
-    let origin = origin.and_then(|origin| Some(step(ctx, record, origin)?.paid_by(origin.payer.as_deref())));
+    let origin = record.trail.as_deref().and_then(|trail| {
+        let origin = trail.origin.as_ref()?;
+        Some(step(ctx, record, origin)?.paid_by(origin.payer.as_deref()).following(&trail.origin_diversions))
+    });
     let position = step(ctx, record, &record.program)?.paid_by(record.program.payer.as_deref());
     Some(position.following(diversions(record)).returning_to(origin))
 }

@@ -32,10 +32,11 @@ pub(super) fn program(program: &Program) -> Result<(), Refusal> {
 }
 
 pub(super) fn trail(trail: &Trail) -> Result<(), Refusal> {
-    if trail.diversions.len() > DIVERSIONS_MAX {
+    if trail.diversions.len().max(trail.origin_diversions.len()) > DIVERSIONS_MAX {
         return Err(invalid("change.trail", reason!(BadList, "has more than {DIVERSIONS_MAX} diversions")));
     }
-    let mut numbers = trail.diversions.iter().flat_map(|one| [&one.extension, &one.number]);
+    let mut numbers =
+        trail.diversions.iter().chain(&trail.origin_diversions).flat_map(|one| [&one.extension, &one.number]);
     numbers.try_for_each(|number| check_len("change.trail", number, PARTY_NUMBER_MAX))?;
     trail.origin.iter().try_for_each(program)
 }

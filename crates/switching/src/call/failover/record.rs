@@ -134,9 +134,10 @@ impl CallRecord<'_> {
             (None, None) => self.legs.callees.first().map(Leg::diversions).unwrap_or_default(),
         };
         let origin = self.transfers.origin().filter(|_| self.legs.winner().is_none());
+        let origin_diversions = origin.map(|origin| origin.diversions.clone()).unwrap_or_default();
         let origin = origin.map(|origin| origin.to_program(origin.recordings_done));
         (!diversions.is_empty() || origin.is_some())
-            .then(|| Box::new(Trail { diversions: diversions.to_vec(), origin }))
+            .then(|| Box::new(Trail { diversions: diversions.to_vec(), origin, origin_diversions }))
     }
 
     fn bridge(&self) -> Option<BTreeMap<LegId, BridgeRole>> {
