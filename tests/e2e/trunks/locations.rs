@@ -132,6 +132,15 @@ fn an_emergency_call_has_its_location_is_reported_and_can_be_called_back() {
     leeds.answer(&mut ringing, 486, "Busy Here");
     office.psap.expect(&mut back, 486);
 
+    let mut back = office.psap.call_as("+44999", &format!("sip:{LEEDS}@{}", office.demo.sip(3)));
+    let ringing = leeds.ring_incoming();
+    leeds.redirect(&ringing, "<sip:+447700900124@acme.example>");
+    assert!(!office.other.receives("INVITE", SOON / 10), "a phone's 302 must not take the callback");
+    let mut again = leeds.ring_incoming();
+    leeds.answer(&mut again, 200, "OK");
+    office.psap.expect(&mut back, 200);
+    office.psap.hang_up(&mut back);
+
     let explained =
         office.demo.cli(1, &["explain", "call", "--tenant", "acme", "--from", "102", "--to", "999"]).1;
     assert!(explained.contains(LEEDS) && explained.contains("4 Park Row"), "{explained}");

@@ -50,7 +50,9 @@ impl FlowRunner {
             return false;
         }
         if let Some(position) = self.position() {
-            return position.redirect_forwarding() != Forwarding::Ignored;
+            // As with a forward, a mobile's voicemail could take an emergency service's callback.
+            return position.redirect_forwarding() != Forwarding::Ignored
+                && !position.is_emergency_callback();
         }
         let Stage::Invited { invite, .. } = &legs.caller.stage else { return false };
         let domain =
