@@ -17,6 +17,9 @@
   <Register_{{ n }}_>Yes</Register_{{ n }}_>
   <Register_Expires_{{ n }}_>300</Register_Expires_{{ n }}_>
   <Dial_Plan_{{ n }}_>(x.|+x.|*x.|**x.|*x.*x.)</Dial_Plan_{{ n }}_>
+  {% if secures %}
+  <Secure_Call_Option_{{ n }}_>{{ "Required" if line.srtp else "Optional" }}</Secure_Call_Option_{{ n }}_>
+  {% endif %}
   {% if syncs_keys %}
   <Feature_Key_Sync_{{ n }}_>Yes</Feature_Key_Sync_{{ n }}_>
   {% endif %}
@@ -24,6 +27,13 @@
   {% for n in spare_lines %}
   <Line_Enable_{{ n }}_>No</Line_Enable_{{ n }}_>
   {% endfor %}
+  {% if secures %}
+  {# An "Optional" line follows the phone's Secure_Call_Setting, so that is on only if no such line exists. #}
+  <Secure_Call_Serv>Yes</Secure_Call_Serv>
+  <Secure_Call_Setting>{{ "No" if lines | rejectattr("srtp") | list else "Yes" }}</Secure_Call_Setting>
+  <Admin_Password>{{ admin_password }}</Admin_Password>
+  <Primary_NTP_Server>pool.ntp.org</Primary_NTP_Server>
+  {% endif %}
   <Station_Display_Name>{{ name or number }}</Station_Display_Name>
   <Voice_Mail_Number>{{ voicemail_code }}</Voice_Mail_Number>
   {# Star codes go to the switch: the dial plans are open, and the phone has no codes but the BLF pickup prefix. #}

@@ -51,6 +51,17 @@
     {% for position in spare_lines %}
     <P{{ 201 + 100 * position }}>0</P{{ 201 + 100 * position }}>
     {% endfor %}
+    {% if secures %}
+    {# The admin password. For each account, SRTP is forced (2) or off, and TLS uses sip: URIs in place of sips:. #}
+    <P2>{{ admin_password }}</P2>
+    {% for line in lines %}
+    {% set srtp = 183 if line.position == 1 else 243 + 100 * line.position %}
+    <P{{ srtp }}>{{ 2 if line.srtp else 0 }}</P{{ srtp }}>
+    {% if transport == "tls" %}
+    <P{{ 2229 + 100 * line.position }}>0</P{{ 2229 + 100 * line.position }}>
+    {% endif %}
+    {% endfor %}
+    {% endif %}
     {# Feature key synchronisation. #}
     {% for line in lines if syncs_keys %}
     <P{{ 2225 + 100 * line.position }}>1</P{{ 2225 + 100 * line.position }}>

@@ -20,6 +20,10 @@
   </section>
   <section name="sip">
     <entry name="default_proxy" overwrite="true">0</entry>
+    {% if secures %}
+    <entry name="media_encryption" overwrite="true">{{ "srtp" if lines[0].srtp else "none" }}</entry>
+    <entry name="media_encryption_mandatory" overwrite="true">{{ 1 if lines[0].srtp else 0 }}</entry>
+    {% endif %}
   </section>
   {# The link works once. The app fetches this permanent URL whenever it starts. #}
   <section name="misc">
