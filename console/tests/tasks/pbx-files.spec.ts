@@ -57,6 +57,13 @@ test("provisions a Yealink with its keys", async ({ page, request, makeTenant, l
     "linekey.3.value = *52",
     "linekey.4.value = 02079460000",
   ]);
+
+  await click(page, "Show admin password");
+  const password = page.getByRole("textbox", { name: "Admin password" });
+  expect(file).toContain(`static.security.user_password = admin:${await password.inputValue()}\n`);
+  await page.getByRole("switch", { name: "Managed security" }).click({ force: true });
+  await click(page, "Save");
+  await expect(password).toBeHidden();
 });
 
 test("gives a phone a key profile, a second line and a module", async ({ page, api, makeTenant, logIn }) => {

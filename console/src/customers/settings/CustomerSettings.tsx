@@ -6,6 +6,7 @@ import { t } from "../../i18n";
 import { FieldRow, Form, type FormErrors, Loaded, Page, PickerField, Section, TextField } from "../../kit";
 import { useField, useForm } from "../../kit";
 import { labelOf } from "../../kit/names";
+import { TransportField } from "../../pbx/phones/TransportField";
 import { RenameButton } from "../../pbx/RenameButton";
 import { type Customer, amountError, useManages } from "../account";
 import { dialRuleErrors } from "../fields/DialRuleFields";
@@ -69,6 +70,11 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
           <PickerField name="timezone" kind="timeZone" label={t("Time zone")} required />
           <PickerField name="currency" kind="currency" label={t("Currency")} disabled={!isOperator} required />
         </FieldRow>
+        <TransportField
+          name="phone_transport"
+          label={t("Transport of provisioned phones")}
+          description={t("“Automatic” is the server's first transport. A phone's own setting takes precedence.")}
+        />
       </Section>
       <DialRulesSection {...{ form, saved, readOnly }} />
       <OutboundSection />

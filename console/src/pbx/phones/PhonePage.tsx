@@ -2,7 +2,7 @@ import { Alert } from "@mantine/core";
 import { type Schemas, api, useGet, useMay, useTenant } from "../../api";
 import { PhoneLocationField, locationOf } from "../../emergency/fields";
 import { t } from "../../i18n";
-import { Form, Loaded, MultiPickerField, Page, PickerField, Section } from "../../kit";
+import { Form, Loaded, MultiPickerField, Page, PickerField, Section, SwitchField } from "../../kit";
 import { formatMac, tenantPath, useForm, useParam } from "../../kit";
 import { DeleteButton } from "../DeleteButton";
 import { Registrations } from "../extensions/Registrations";
@@ -11,6 +11,7 @@ import { APP_VENDOR, DEVICE, isDect, keyCounts, modelKey, modelLabel } from "./m
 import { CONFIGURATION, Preview } from "./overrides/Preview";
 import { KeyProfileField, ModuleFields, PhoneKeys } from "./PhoneKeys";
 import { Provisioning } from "./Provisioning";
+import { TransportField } from "./TransportField";
 
 type Device = Schemas["Device"];
 
@@ -58,6 +59,20 @@ function PhoneForm({ phone }: { phone: Device }) {
           />
         )}
         <PhoneLocationField />
+        <TransportField
+          name="transport"
+          label={t("Transport")}
+          description={t("“Automatic” follows the account settings.")}
+        />
+        <SwitchField
+          name="managed_security"
+          label={t("Managed security")}
+          description={
+            isApp
+              ? t("The app encrypts audio if its extension has SRTP.")
+              : t("The phone gets its own admin password, and encrypts audio on each line whose extension has SRTP.")
+          }
+        />
         {hasKeys && <KeyProfileField />}
         {(hasKeys || Boolean(values.expansion_modules?.length)) && <ModuleFields vendor={values.vendor} />}
       </Section>

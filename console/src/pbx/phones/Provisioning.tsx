@@ -3,6 +3,7 @@ import { type Schemas, api, randomHex, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { ConfirmButton, Section, formatRelative } from "../../kit";
 import { LinkCreator } from "../LinkCreator";
+import { AdminPassword } from "./AdminPassword";
 import { AppCode } from "./MobileApp";
 import { APP_VENDOR, DEVICE, VENDORS } from "./models";
 
@@ -54,6 +55,7 @@ export function Provisioning({ phone }: { phone: Schemas["Device"] }) {
           })}
         />
       )}
+      {vendor && phone.managed_security && <AdminPassword key={path.key} mac={path.key} />}
     </Section>
   );
 }
