@@ -31,6 +31,7 @@ export const VENDORS: Record<string, Vendor> = {
       t57w: 28,
       w60b: 0,
       w70b: 0,
+      w75dm: 0,
       w80dm: 0,
       w90dm: 0,
     },
@@ -63,7 +64,10 @@ export const VENDORS: Record<string, Vendor> = {
   },
   fanvil: {
     label: "Fanvil",
-    models: { x4u: 32, x5u: 33, x6u: 64, x210: 105, v62: 14, v63: 20, v64: 20, v65: 44, v66: 115, v67: 115 },
+    models: {
+      ...{ x4u: 32, x5u: 33, x6u: 64, x210: 105, v62: 14, v63: 20, v64: 20, v65: 44, v66: 115, v67: 115 },
+      ...{ x2p: 0, x3g: 0, x3sp: 0, x4: 0, x4g: 0, h5: 0, i30: 0 },
+    },
     modules: { em20: 20, em50: 60 },
     setting: verbatim("System › Auto Provision › Static Provisioning Server"),
   },
