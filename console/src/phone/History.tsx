@@ -26,6 +26,7 @@ function outcomeOf(call: Interaction, extension: string): string {
   const talk = formatDuration(call.talk_s);
   if (call.outcome_detail === "blocked") return t("Caller blocked");
   if (call.outcome_detail === "mailbox_login") return t("Mailbox login");
+  if (call.outcome_detail === "fax") return t("Fax");
   if (call.outcome_detail === "setting" && outcome === "answered") return t("Setting");
   if (call.from === extension) {
     return (
@@ -34,7 +35,8 @@ function outcomeOf(call: Interaction, extension: string): string {
     );
   }
   if (outcome !== "answered") {
-    return `${outcome === "voicemail" ? t("Voicemail") : t("Missed")}${call.called_back ? t(", called back") : ""}`;
+    const later = call.callback?.by_caller ? t(", called again") : t(", called back");
+    return `${outcome === "voicemail" ? t("Voicemail") : t("Missed")}${call.called_back ? later : ""}`;
   }
   if (!answeredBy || answeredBy === extension) return t("Incoming, {talk}", { talk });
   const other = call.answered_by_name || answeredBy;

@@ -18,6 +18,7 @@ const TONES: Record<Interaction["outcome"], Tone> = {
 export function OutcomeBadge({ call }: { call: Interaction }) {
   if (call.outcome_detail === "blocked") return <StatusBadge>{t("Caller blocked")}</StatusBadge>;
   if (call.outcome_detail === "mailbox_login") return <StatusBadge>{t("Mailbox login")}</StatusBadge>;
+  if (call.outcome_detail === "fax") return <StatusBadge tone="info">{t("Fax")}</StatusBadge>;
   if (call.outcome_detail === "setting" && call.outcome === "answered") {
     return <StatusBadge>{t("Setting")}</StatusBadge>;
   }
@@ -29,9 +30,9 @@ export function OutcomeBadge({ call }: { call: Interaction }) {
 
 export function callbackText({ called_back: isCalledBack, callback }: Interaction): string | undefined {
   if (!callback) return isCalledBack === false ? t("Not called back") : undefined;
-  return callback.answered
-    ? t("Called back by {by}", { by: partyText(callback.by, callback.by_name) })
-    : t("Called back by {by}, no answer", { by: partyText(callback.by, callback.by_name) });
+  const by = partyText(callback.by, callback.by_name);
+  if (callback.by_caller) return by ? t("Called again, answered by {by}", { by }) : t("Called again");
+  return callback.answered ? t("Called back by {by}", { by }) : t("Called back by {by}, no answer", { by });
 }
 
 /** The outcome, above the party that answered or the callback. */

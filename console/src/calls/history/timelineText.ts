@@ -85,7 +85,10 @@ export function describe(
     mailbox: [
       result === "login" ? t("Logged in to the mailbox of {who}", { who }) : t("Reached the mailbox of {who}", { who }),
     ],
-    message: [t("Left a message for {who}", { who }), "info"],
+    message: [
+      result === "fax" ? t("Received a fax for {who}", { who }) : t("Left a message for {who}", { who }),
+      "info",
+    ],
     ended: [t("The call ended")],
   };
   const unknown: Wording = [humanize(entry.kind)];
