@@ -1,15 +1,17 @@
 // Shows how a call would be routed and rated, without placing it.
 
-import { Button, Text, Timeline } from "@mantine/core";
+import { Button, Group, Stack, Text, Timeline } from "@mantine/core";
 import { Route } from "lucide-react";
 import { type Schemas, refresh, useGet, useTenant } from "../api";
 import { t, verbatim } from "../i18n";
 import { apiWord } from "../i18n/apiWords";
 import { EmptyState, FieldRow, Form, Loaded, Page, PickerField, Section, StatusBadge, TextField } from "../kit";
-import { humanize, setUrlParams, useForm, useUrlState } from "../kit";
-import { formatPhone } from "../kit";
+import { SelectField, type Tone, humanize, setUrlParams, useForm, useUrlState } from "../kit";
+import { formatPhone, toE164 } from "../kit";
 import { useNames, withNames } from "../kit/names";
+import { useExtensionLabel } from "../pbx/useExtensionLabel";
 import { causeOf } from "./causes";
+import { ANONYMOUS, type Member, findingText, reasonText } from "./findings";
 import { sipStatus } from "./sipCodes";
 
 const STEPS: Record<string, string> = {
@@ -25,7 +27,10 @@ const STEPS: Record<string, string> = {
   forward: t("Call forwarding"),
   free: t("Free minutes"),
   guest: t("Hot desking"),
+  limit: t("Concurrent call limit"),
   location: t("Emergency location"),
+  pickup: t("Call pickup"),
+  target: t("Destination"),
 };
 
 const TARGETS: Record<string, string> = { flow: t("call flow") };
@@ -37,17 +42,46 @@ const inWords = (text: string) =>
     .replaceAll("`", "")
     .replace(/\b[a-z]+(_[a-z]+)+\b/g, (name) => name.replaceAll("_", " "));
 
-type Explained = Pick<Schemas["ExplainedView"], "steps" | "decision">;
+const RESULTS: Record<string, [label: string, tone: Tone]> = {
+  rings: [t("Rings"), "good"],
+  available: [t("Available"), "info"],
+  skipped: [t("Skipped"), "warning"],
+};
 
-export function RouteResult({ steps, decision: { outcome, target, cause, sip } }: Explained) {
-  const names = useNames();
+function Members({ members, name }: { members: Member[]; name: (number: string) => string }) {
+  return (
+    <Stack component="ul" aria-label={t("Who rings")} gap={6} m={0} p={0}>
+      {members.map(({ number, result, reason, forwarded_by: by }, index) => {
+        const [label, tone] = RESULTS[result] ?? [humanize(result), undefined];
+        const notes = [reason && reasonText(reason), by && t("forwarded by {by}", { by: name(by) })];
+        return (
+          <Group component="li" key={index} gap="xs">
+            <StatusBadge tone={tone}>{label}</StatusBadge>
+            <Text size="sm">{name(number)}</Text>
+            <Text size="sm" c="dimmed">
+              {notes.filter(Boolean).join(", ")}
+            </Text>
+          </Group>
+        );
+      })}
+    </Stack>
+  );
+}
+
+type Explained = Pick<Schemas["ExplainedView"], "steps" | "decision" | "members">;
+
+export function RouteResult({ steps, decision: { outcome, target, cause, sip }, members = [] }: Explained) {
+  const [names, extensionLabel] = [useNames(), useExtensionLabel()];
+  const name = (number: string) => (number.startsWith("+") ? formatPhone(number) : extensionLabel(number));
   const refusal = outcome === "refused" ? causeOf(cause ?? outcome) : undefined;
   const title = refusal
     ? t("The call would be refused")
-    : t("The call would go to {outcome} {target}", {
-        outcome: TARGETS[outcome] ?? apiWord(outcome),
-        target: names(outcome, target ?? ""),
-      });
+    : outcome === "call"
+      ? t("The caller would take over a call")
+      : t("The call would go to {outcome} {target}", {
+          outcome: TARGETS[outcome] ?? apiWord(outcome),
+          target: names(outcome, target ?? ""),
+        });
   return (
     <Section
       title={title.trim()}
@@ -62,14 +96,37 @@ export function RouteResult({ steps, decision: { outcome, target, cause, sip } }
             <Text size="sm" c="dimmed">
               {step === "location"
                 ? found.replace(/^[\w.-]+/, (key) => names("location", key))
-                : formatPhone(withNames(inWords(found), names))}
+                : (findingText(found, name) ?? formatPhone(withNames(inWords(found), names)))}
             </Text>
           </Timeline.Item>
         ))}
       </Timeline>
+      {members.length > 0 && <Members members={members} name={name} />}
     </Section>
   );
 }
+
+const CALLERS = [
+  { value: "extension", label: t("Extension") },
+  { value: "number", label: t("External number") },
+  { value: ANONYMOUS, label: t("Withheld") },
+];
+
+interface Values {
+  caller?: string;
+  extension?: string;
+  number?: string;
+  to: string;
+}
+
+/** The URL has only the API's `from`, so the form of the number tells an outside caller from an extension. */
+function callerOf(from: string): Omit<Values, "to"> {
+  if (from === ANONYMOUS) return { caller: ANONYMOUS };
+  return /^\+|^\d{8,}$/.test(from) ? { caller: "number", number: from } : { caller: "extension", extension: from };
+}
+
+const fromOf = ({ caller, extension, number = "" }: Values) =>
+  caller === ANONYMOUS ? ANONYMOUS : caller === "number" ? toE164(number) : extension;
 
 export default function RouteTester() {
   const tenant = useTenant();
@@ -81,13 +138,14 @@ export default function RouteTester() {
     enabled,
     live: false,
   });
-  const form = useForm({
-    initial: { from, to },
+  const form = useForm<Values>({
+    initial: { ...callerOf(from), to },
     onSubmit: async (values) => {
-      setUrlParams(values);
+      setUrlParams({ from: fromOf(values), to: values.to });
       await refresh();
     },
   });
+  const { caller } = form.values;
   return (
     <Page
       title={t("Route tester")}
@@ -96,8 +154,18 @@ export default function RouteTester() {
     >
       <Section>
         <Form form={form} submitLabel={false} worksWhenFrozen>
+          <SelectField
+            name="caller"
+            label={t("Caller")}
+            description={t("An outside caller can dial only your DIDs.")}
+            options={CALLERS}
+            required
+          />
           <FieldRow>
-            <PickerField name="from" kind="extension" label={t("Calling extension")} required />
+            {caller === "extension" && (
+              <PickerField name="extension" kind="extension" label={t("Calling extension")} required />
+            )}
+            {caller === "number" && <TextField name="number" type="tel" label={t("Caller's number")} required />}
             <TextField name="to" label={t("Dialled number")} placeholder={t("As the caller dials it")} required />
           </FieldRow>
           <Button type="submit" loading={form.isSubmitting} ml="auto">
@@ -111,7 +179,7 @@ export default function RouteTester() {
         <Section>
           <EmptyState
             icon={Route}
-            title={t("Choose an extension and a number")}
+            title={t("Choose a caller and a number")}
             description={t("The test shows each check in order. It places no call and costs nothing.")}
           />
         </Section>

@@ -79,7 +79,10 @@ test("a number's page draws where its calls go, and why", async ({ page, api, ma
   const [route, mailbox] = [region(page, "Where calls go"), "The caller can leave a message for Ann (101)."];
 
   // Ann has no phone, so a call reaches her mailbox at any time.
-  await expect(route).toContainText("At this moment");
+  await expect(route).toContainText(`At this moment, for a call from ${phoneText("+12025550100")}.`);
+  await expect(route).toContainText(mailbox);
+  await route.getByRole("textbox", { name: "Caller" }).fill("+44 7700 900123");
+  await expect(route).toContainText(`for a call from ${phoneText("+447700900123")}.`);
   await expect(route).toContainText(mailbox);
 
   await route.getByLabel("At another time").fill("2027-01-04T10:00");
@@ -91,4 +94,18 @@ test("a number's page draws where its calls go, and why", async ({ page, api, ma
   await route.getByLabel("At another time").fill("2027-01-03T10:00");
   await expect(route).toContainText("Closed");
   await expect(route).not.toContainText("Rings");
+});
+
+test("the route tester takes an outside caller, and says who is skipped", async ({ page, api, makeTenant, logIn }) => {
+  const [tenant, did] = [await makeTenant(), uniqueDid()];
+  const steps = { desk: { dial: { to: ["101", "102"] } } };
+  await api.put(`/v1/tenants/${tenant}/flows/main`, { start: "desk", steps });
+  await api.put(`/v1/tenants/${tenant}/numbers/${did}`, { to: { flow: "main" } });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/route-tester` });
+  await choose(page, "Caller", "External number");
+  await page.getByRole("textbox", { name: "Caller's number" }).fill("+44 7700 900123");
+  await page.getByRole("textbox", { name: "Dialled number" }).fill(did);
+  await page.getByRole("button", { name: "Test route" }).click();
+  const members = page.getByRole("list", { name: "Who rings" }).getByRole("listitem");
+  await expect(members).toContainText([/Skipped.*Ann.*no registered phone/, /Skipped.*Ben.*no registered phone/]);
 });

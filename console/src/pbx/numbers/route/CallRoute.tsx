@@ -1,16 +1,18 @@
 // Draws where a number's calls go, from the server's routing decision.
 
 import { Group, Stack, Switch, Text, TextInput, Timeline } from "@mantine/core";
+import { useDebouncedValue } from "@mantine/hooks";
 import { useQuery } from "@tanstack/react-query";
-import { Phone, PhoneIncoming, PhoneOff } from "lucide-react";
+import { Phone, PhoneIncoming, PhoneOff, Users } from "lucide-react";
 import { type ReactNode, useState } from "react";
 import { type Schemas, apiUrl, useAll, useGet, useMay, useTenant } from "../../../api";
 import { send } from "../../../api/transport";
 import { causeOf } from "../../../calls/causes";
+import { ANONYMOUS, memberText } from "../../../calls/findings";
 import { t } from "../../../i18n";
-import { Loaded, Section, StatusBadge, formatPhone } from "../../../kit";
+import { Loaded, Section, StatusBadge, formatPhone, toE164 } from "../../../kit";
 import { useNames } from "../../../kit/names";
-import { type Flow, split } from "../../routing/destination";
+import { type Flow, isDid, split } from "../../routing/destination";
 import { useNumbers } from "../../routing/numbers";
 import { useExtensionNames } from "../../useExtensionLabel";
 import { DestinationLink } from "../fields";
@@ -19,6 +21,9 @@ import { type Stop, namingOf, stopsOf, stopsOfFlow } from "./stops";
 const SIMULATION = "/v1/tenants/{tenant}/flows/{key}/rehearsal";
 /** Numbers can lead to each other in a circle. */
 const NUMBERS_MAX = 4;
+/** The default caller of a DID. North America reserves the number for fiction, so no tenant has a rule for it. */
+const OUTSIDE_CALLER = "+12025550100";
+const TYPING_MS = 400;
 
 type Script = Pick<Schemas["RehearsalBody"], "at" | "unanswered">;
 
@@ -54,15 +59,16 @@ function Drawing({ number, stops, children }: { number: string; stops: Stop[]; c
 interface PresentProps {
   number: string;
   from: string;
+  isInbound: boolean;
   /** The numbers that the call has passed. */
   passed?: string[];
 }
 
 /** The route at this moment, with forwards and with the phones that are offline. */
-function Present({ number, from, passed = [] }: PresentProps): ReactNode {
+function Present({ number, from, isInbound, passed = [] }: PresentProps): ReactNode {
   const query = useGet("/v1/tenants/{tenant}/explain", { path: { tenant: useTenant() }, query: { from, to: number } });
   const [{ flow }, name] = [useDestination(number), namingOf(useExtensionNames(), useNames())];
-  const draw = ({ steps, decision: { outcome, target, cause } }: Schemas["ExplainedView"]) => {
+  const draw = ({ steps, decision: { outcome, target, cause }, members = [] }: Schemas["ExplainedView"]) => {
     const stops = stopsOf(steps, flow?.steps, name);
     const next = stops.at(-1)?.continuesAt;
     if (outcome === "extension") {
@@ -73,11 +79,21 @@ function Present({ number, from, passed = [] }: PresentProps): ReactNode {
       stops.push({ label, icon: PhoneOff, lines: [meaning] });
     }
     const goesOn = next && !passed.includes(next) && passed.length < NUMBERS_MAX;
+    // An outside caller cannot dial an internal number, so the server explains only who rings behind it.
+    const isExplained = goesOn && (!isInbound || isDid(next));
+    const words = new Set(steps.flatMap(({ step, found }) => (step === "caller" ? [] : found.split(/[\s,;]+/))));
+    const further = outcome === "flow" && !isExplained ? members.filter((one) => !words.has(one.number)) : [];
+    const texts = further.map((one) => memberText(one, name));
+    const ringing = texts.length > 0 ? [{ label: t("Who rings"), icon: Users, lines: texts }] : [];
     return (
-      <Drawing number={number} stops={stops}>
+      <Drawing number={number} stops={goesOn ? stops : [...stops, ...ringing]}>
         {goesOn && (
           <Stack mt="md">
-            <Present number={next} from={from} passed={[...passed, number]} />
+            {isExplained ? (
+              <Present number={next} from={from} isInbound={isInbound} passed={[...passed, number]} />
+            ) : (
+              <Drawing number={next} stops={ringing} />
+            )}
           </Stack>
         )}
       </Drawing>
@@ -101,25 +117,42 @@ function Simulated({ number, flow, script }: { number: string; flow: Flow; scrip
   );
 }
 
+const describeCall = (from: string, isInbound: boolean): string =>
+  isInbound
+    ? t("At this moment, for a call from {from}. The caller presses no key.", { from: formatPhone(from) })
+    : t("At this moment, for a call from extension {from}. The caller presses no key.", { from });
+
 export default function CallRoute({ number }: { number: string }): ReactNode {
   const [script, setScript] = useState<Script>({});
   const { to, flow } = useDestination(number);
   const canSimulate = useMay()(`POST ${SIMULATION}`) && flow !== undefined;
-  // The server explains only calls from an extension.
   const extensions = [...(useExtensionNames()?.keys() ?? [])];
-  const from = extensions.filter((extension) => extension !== split(to)[1]).at(-1) ?? extensions[0];
+  const colleague = extensions.filter((extension) => extension !== split(to)[1]).at(-1) ?? extensions[0];
+  const [typed, setTyped] = useState("");
+  const [isInbound, [settled]] = [isDid(number), useDebouncedValue(typed, TYPING_MS)];
+  const from = isInbound ? toE164(settled).toLowerCase() || OUTSIDE_CALLER : colleague;
   const isSimulated = canSimulate && Boolean(script.at || script.unanswered);
   const description = isSimulated
     ? t("A simulation of the call flow, without the forwards of extensions. The caller presses no key.")
-    : from && t("At this moment, for a call from extension {from}. The caller presses no key.", { from });
+    : from && describeCall(from, isInbound);
   return (
     <Section title={t("Where calls go")} description={description}>
       {isSimulated ? (
         <Simulated number={number} flow={flow} script={script} />
       ) : from ? (
-        <Present number={number} from={from} />
+        <Present number={number} from={from} isInbound={isInbound} />
       ) : (
         <Drawing number={number} stops={[]} />
+      )}
+      {isInbound && !isSimulated && (
+        <TextInput
+          label={t("Caller")}
+          description={t("A phone number, or “{anonymous}” for a withheld one.", { anonymous: ANONYMOUS })}
+          placeholder={formatPhone(OUTSIDE_CALLER)}
+          autoComplete="off"
+          value={typed}
+          onChange={(event) => setTyped(event.currentTarget.value)}
+        />
       )}
       {canSimulate && (
         <Group align="flex-end">

@@ -3,6 +3,7 @@
 
 import { CircleAlert, type LucideIcon, Phone, PhoneForwarded, Server, Workflow } from "lucide-react";
 import type { Schemas } from "../../../api";
+import { FINDINGS } from "../../../calls/findings";
 import { KINDS, kindOf, summaryOf } from "../../../flows/model/catalogue";
 import { type Step, own } from "../../../flows/model/flow";
 import { outcomeLabel } from "../../../flows/model/outcomes";
@@ -48,6 +49,8 @@ const FORWARD = { label: t("Call forwarding"), icon: PhoneForwarded };
 const PBX = { label: "PBX", icon: Server };
 
 const WORDINGS: Wording[] = [
+  ...FINDINGS,
+  [/^nobody rings$/, () => t("No phone rings."), KINDS.dial],
   [
     /^(\S+(?:, \S+)*) rings?(?:, and the call is answered)?$/,
     ([numbers = ""], name) => t("Rings {phones}.", { phones: numbers.split(", ").map(name).join(", ") }),
@@ -109,6 +112,7 @@ const WORDINGS: Wording[] = [
 /** The findings outside a call flow that say where a call goes. The others are about the caller, or about prices. */
 const OTHER_STOPS: Record<string, Look> = {
   forward: FORWARD,
+  limit: { label: t("Concurrent call limit"), icon: CircleAlert },
   pbx: PBX,
   target: { label: t("Destination"), icon: CircleAlert },
 };
