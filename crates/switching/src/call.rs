@@ -366,6 +366,7 @@ impl Machine for Call {
             self.on_control(now, order, None);
             self.follow_up(now);
         }
+        self.offers.release_held_ack(&mut self.legs);
         self.flow.follow_hold(&self.legs, now);
         self.update_handover(now);
         self.update_connected_lines(now);

@@ -270,6 +270,9 @@ impl Endpoint {
             Input::Request { message, flow, .. } if self.waits_for_lease(ctx, &message) => {
                 self.unsent_byes.push((flow, message))
             }
+            Input::Request { message, flow, .. } if *message.method() == Method::Ack => {
+                self.emit(Output::Send { flow, bytes: message.bytes().clone() })
+            }
             Input::Request { message, flow, .. } => self.send_request(now_ms, message, flow),
             Input::Adopt { dialog, invite, flow, .. } => self.adopt(ctx, dialog, invite, flow),
             Input::Forward { key, message, flow } => {

@@ -83,6 +83,8 @@ pub struct Target {
     pub takes_tones: bool,
     /// The target has a channel limit, so the INVITE waits until a channel is reserved through the Raft log.
     pub has_channel_limit: bool,
+    /// A customer's PBX, which is offered a session timer as a carrier is.
+    pub is_pbx: bool,
     /// Ask the phone to auto-answer.
     pub is_intercom: bool,
     /// Set if a push notification can wake the phone.
@@ -107,6 +109,7 @@ impl Target {
             srtp: false,
             takes_tones: false,
             has_channel_limit: false,
+            is_pbx: false,
             is_intercom: false,
             push: None,
             teams: None,

@@ -359,7 +359,7 @@ impl Attempts {
     /// Records the post-dial delay and the carrier's rate. A response about the callee shows that the carrier accepted
     /// the call.
     pub(super) fn record_post_dial_delay(&mut self, legs: &mut Legs, now: Now, id: LegId) {
-        let invited_at_ms = legs.leg_mut(id).map_or(0, |leg| leg.invited_at_ms);
+        let invited_at_ms = legs.leg_mut(id).map_or(0, |leg| leg.invite.sent_at_ms());
         let waited = u32::try_from(now.steady_ms.saturating_sub(invited_at_ms)).unwrap_or(u32::MAX);
         let line = legs.leg_mut(id).and_then(|leg| leg.trunk_line.clone());
         if let Some(carried) = self.response_of(legs, id) {

@@ -10,9 +10,8 @@ use tandem_state::{Attempt, CallChange, Cause, Charge, ClusterTime, LegId, Refus
 pub(super) use self::credit::Credit;
 use self::credit::{CreditAction, Outcome, lacks_credit};
 use super::attempts::Attempts;
-use super::leg::{Leg, Stage};
+use super::leg::Leg;
 use super::legs::Legs;
-use super::signalling::dial::RESPONSE_TIMEOUT_MS;
 use super::{Call, Creation, Output, Proposal};
 use crate::machine::Now;
 use crate::refusal;
@@ -54,7 +53,7 @@ impl Attempts {
         if !self.needs_reservation(legs, id) {
             return legs.emit(request);
         }
-        legs.leg_mut(id).into_iter().for_each(|leg| leg.response_deadline_ms = u64::MAX);
+        legs.leg_mut(id).into_iter().for_each(|leg| leg.invite.suspend_timer());
         self.credit.hold(id, request);
     }
 
@@ -167,7 +166,7 @@ impl Call {
                     self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, cause)
                 }
                 None => {
-                    self.legs.leg_mut(id).into_iter().for_each(|leg| leg.start_invite_timer(now));
+                    self.legs.leg_mut(id).into_iter().for_each(|leg| leg.invite.start_timer(now));
                     self.legs.emit(request);
                 }
             }
@@ -201,15 +200,6 @@ impl Call {
                 self.finish(now, cause);
             }
             None => {}
-        }
-    }
-}
-
-impl Leg {
-    pub(super) fn start_invite_timer(&mut self, now: Now) {
-        if let Stage::Inviting { .. } = self.stage {
-            self.response_deadline_ms = now.steady_ms.saturating_add(RESPONSE_TIMEOUT_MS);
-            self.invited_at_ms = now.steady_ms;
         }
     }
 }

@@ -31,7 +31,6 @@ use tandem_state::bounds::truncate_party;
 use tandem_state::config::{StoredAudio, VoicemailMessage as VoiceMessage};
 use tandem_state::{CallId, Cause, LegId, LegRecord, NodeId, Party};
 
-use super::failover::retarget::TargetRefresh;
 use super::features::confirmation::name_recording_id;
 use super::features::monitoring::monitoring_conference;
 use super::leg::SignallingPath;

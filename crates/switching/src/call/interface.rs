@@ -178,7 +178,7 @@ pub enum Output {
     },
     /// Offer the emergency call to the other nodes, before the caller gets its failure.
     Offer(Box<crate::endpoint::FailedCall>),
-    /// Start a client transaction.
+    /// Start a client transaction. An ACK has none, but leaves after the responses before it, unlike [`Effect::Send`].
     Request {
         /// The request. Its Via branch identifies the leg.
         message: Message,

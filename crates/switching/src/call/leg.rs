@@ -1,6 +1,9 @@
 //! A call leg: one SIP dialog with a phone or a trunk, and its media state.
 
+mod acks;
+mod invite;
 mod path;
+mod refresh;
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,19 +16,20 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, LegDirection, LegId, Party};
 
 use super::copy_on_write::CopyOnWrite;
-use super::failover::retarget::TargetRefresh;
 use super::features::confirmation::AnswerConfirmation;
 use super::media::SdpText;
 use super::media::timeout::MediaPing;
 use super::signalling::abandoned_invite::AbandonedInvite;
 use super::signalling::challenge::Challenge;
 use super::signalling::messages::name_addr;
-use super::signalling::session_timer::SessionTimer;
+use super::signalling::session_timer::SessionTimers;
 use crate::routing::Target;
 use crate::routing::trunks::TrunkLine;
 
+pub(super) use acks::{AckTimer, Origin};
 pub(super) use path::PeerPath;
 pub use path::SignallingPath;
+pub(super) use refresh::{RETRY_MS, Refresh};
 
 /// One leg of a call.
 #[derive(Debug, Clone)]
@@ -51,45 +55,22 @@ pub struct Leg {
     pub(super) teams: Option<Arc<crate::routing::teams::TeamsLine>>,
     /// Set if a push notification can wake the phone.
     pub(super) push: Option<super::signalling::push::PushWait>,
-    /// Our INVITE got a provisional response above 100 Trying.
-    pub(super) is_ringing: bool,
     /// Our earlier INVITEs that were abandoned for another target.
     pub(super) abandoned_invites: Vec<AbandonedInvite>,
     /// The cause in our BYE to a carrier, kept until the final response in case the BYE is challenged.
     pub(super) pending_bye: Option<Cause>,
-    pub(super) refresh: TargetRefresh,
-    /// When a target that has not responded to our INVITE counts as unreachable.
-    pub(super) response_deadline_ms: u64,
-    /// When our INVITE was sent.
-    pub(super) invited_at_ms: u64,
-    /// If the peer rejects the pending re-INVITE, the call continues.
-    pub(super) reinvite_is_optional: bool,
-    /// How far the leg's media has moved to this node after a takeover.
-    pub(super) media_move: super::failover::retarget::MediaMove,
+    pub(super) invite: invite::OwnInvite,
+    pub(super) refresh: Refresh,
     /// Set if the next re-INVITE switches between audio and T.38.
     pub(super) switchover: Option<Box<super::flow::fax::Switchover>>,
-    pub(super) unanswered: super::failover::retarget::Unanswered,
-    /// Since when the phone may have been sending its requests to a lost node. A target refresh ends that.
-    pub(super) cut_off_at_ms: Option<u64>,
     pub(super) dialog: CopyOnWrite<Dialog>,
     pub(super) stage: Stage,
-    /// Our initial INVITE, kept for a 2xx that crosses our CANCEL.
-    pub(super) initial_invite: Option<Message>,
-    /// The To tags of other forks that also answered and were sent BYE.
-    pub(super) forks: Vec<String>,
-    pub(super) initial_cseq: u32,
     pub(super) media: LegMedia,
     pub(super) hold: Hold,
     /// The effects of call control and of a handover.
     pub(super) control: tandem_state::calls::LegControl,
     pub(super) answered: Option<ClusterTime>,
-    /// Our 2xx that is waiting for its ACK.
-    pub(super) unacknowledged: Option<Unacknowledged>,
-    /// Our ACK for the peer's last 2xx, resent if the 2xx is retransmitted (RFC 3261 section 13.2.2.4).
-    pub(super) ack: Option<(u32, Message)>,
-    /// The CSeq of a 2xx whose ACK is still to be sent. If the 2xx has an offer, the ACK waits for the other leg's
-    /// answer.
-    pub(super) ack_due: Option<u32>,
+    pub(super) acks: acks::Acks,
     /// The cause with which our INVITE failed.
     pub(super) failed: Option<Cause>,
     /// The `Replaces` value: the dialog at the phone that this leg replaces.
@@ -116,11 +97,7 @@ pub struct Leg {
     pub(super) reliable_provisionals: Option<super::signalling::prack::ReliableProvisionals>,
     /// The peer has asked for 100rel with a 421, so our INVITE requires it.
     pub(super) wants_100rel: bool,
-    /// The last `RSeq` for which we sent a PRACK, by the To tag of each fork.
-    pub(super) last_rseqs: Vec<(String, u32)>,
-    pub(super) session_timer: Option<SessionTimer>,
-    /// The peer's `Min-SE`, in seconds.
-    pub(super) min_se: Option<u32>,
+    pub(super) session: SessionTimers,
     /// The pending in-dialog OPTIONS ping.
     pub(super) pending_ping: Option<MediaPing>,
 }
@@ -182,40 +159,20 @@ pub(super) struct LegMedia {
     pub(super) webrtc: Option<Box<super::media::webrtc::WebRtcState>>,
 }
 
-/// A 2xx to INVITE, which is retransmitted until its ACK arrives (RFC 3261 section 13.3.1.4).
-#[derive(Debug, Clone)]
-pub(super) struct Unacknowledged {
-    pub(super) key: ServerKey,
-    pub(super) response: Message,
-    pub(super) cseq: u32,
-    pub(super) next_ms: u64,
-    pub(super) wait_ms: u64,
-    pub(super) until_ms: u64,
-    /// The call ends if no ACK arrives. False if a previous owner may already have sent this 2xx and received the ACK.
-    pub(super) is_first: bool,
-    /// A previous owner ran long enough to send this 2xx twice, so the peer very probably has it.
-    pub(super) is_old: bool,
-}
-
-/// T1, the round-trip estimate.
-const T1_MS: u64 = 500;
-/// T2, the maximum retransmission interval.
-const T2_MS: u64 = 4_000;
-
 impl Leg {
     pub(super) fn poll_timeout(&self) -> Option<u64> {
-        let unacknowledged = self.unacknowledged.as_ref().map(|wait| wait.next_ms.min(wait.until_ms));
-        let silent = self.awaits_response().then_some(self.response_deadline_ms);
-        let others = [
+        let silent = self.awaits_response().then_some(self.invite.deadline_ms());
+        let timers = [
             silent,
-            self.refresh_at(),
+            self.acks.poll_timeout(),
+            self.refresh.due_at_ms(),
             self.confirmation_deadline_ms(),
             self.forward_at_ms(),
             self.dtmf.poll_timeout(),
             self.session_timer_ms(),
             self.provisional_timer_ms(),
         ];
-        unacknowledged.into_iter().chain(others.into_iter().flatten()).min()
+        timers.into_iter().flatten().min()
     }
 
     pub(super) fn is_over(&self) -> bool {
@@ -258,6 +215,7 @@ impl Leg {
         self.dialog.local = name_addr(&line.caller_id.caller.name, &line.caller_id.caller.uri, Some(self.id));
         self.dialog.remote = name_addr("", &line.called, None);
         self.trunk_line = Some(line);
+        self.session.offer();
     }
 
     /// Whether the leg can still win the call: it is ringing or waits for answer confirmation.
@@ -272,7 +230,8 @@ impl Leg {
     /// Whether the response deadline applies: our INVITE has had no response, a carrier has sent only 100 Trying and
     /// another route is available, or a phone rings instead of replacing its dialog.
     pub(super) fn awaits_response(&self) -> bool {
-        let has_other_route = self.trunk_line.is_some() && !self.fallbacks.is_empty() && !self.is_ringing;
+        let has_other_route =
+            self.trunk_line.is_some() && !self.fallbacks.is_empty() && !self.invite.is_ringing();
         matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. })
             || ((has_other_route || self.is_replacing_at_phone()) && self.may_answer())
     }
@@ -280,32 +239,5 @@ impl Leg {
     /// Whether our INVITE asks a phone to replace a dialog, with a linked call as the fallback.
     pub(super) fn is_replacing_at_phone(&self) -> bool {
         self.replaces.is_some() && !self.fallbacks.is_empty()
-    }
-
-    /// Starts to retransmit our 2xx until its ACK arrives.
-    pub(super) fn await_ack(&mut self, now_ms: u64, key: ServerKey, response: Message, cseq: u32) {
-        self.unacknowledged = Some(Unacknowledged {
-            key,
-            response,
-            cseq,
-            next_ms: now_ms + T1_MS,
-            wait_ms: T1_MS,
-            until_ms: now_ms + 64 * T1_MS,
-            is_first: true,
-            is_old: false,
-        });
-    }
-
-    /// Whether a 2xx of ours is pending that ends the call if it gets no ACK.
-    pub(super) fn awaits_ack(&self) -> bool {
-        self.unacknowledged.as_ref().is_some_and(|wait| wait.is_first)
-    }
-}
-
-impl Unacknowledged {
-    /// Schedules the next retransmission.
-    pub(super) fn back_off(&mut self, now_ms: u64) {
-        self.wait_ms = (self.wait_ms * 2).min(T2_MS);
-        self.next_ms = now_ms + self.wait_ms;
     }
 }

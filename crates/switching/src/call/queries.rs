@@ -50,7 +50,9 @@ impl Call {
 
     /// Whether a phone may have sent its BYE to a lost node.
     pub fn is_cut_off(&self) -> bool {
-        std::iter::once(&self.legs.caller).chain(&self.legs.callees).any(|leg| leg.cut_off_at_ms.is_some())
+        std::iter::once(&self.legs.caller)
+            .chain(&self.legs.callees)
+            .any(|leg| leg.refresh.cut_off_at_ms().is_some())
     }
 
     /// The signing for this request, if it is the first INVITE of a leg on a signing trunk.

@@ -6,7 +6,6 @@ use tandem_state::{CallDirection, Cause, LegId, NodeEpoch};
 
 use super::attempts::Attempts;
 use super::legs::Legs;
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Stage;
 use crate::call::{Effect, Output, Phase};
 use crate::endpoint::{FailedCall, Request};
@@ -61,9 +60,9 @@ impl Legs {
                 leg.stage = Stage::Inviting { invite, provisional: false, cancel: Some(cause) };
             }
             Stage::Inviting { .. } => self.send_cancel(id, cause),
-            Stage::Confirmed if leg.awaits_ack() => leg.stage = Stage::ByeAfterAck { cause },
+            Stage::Confirmed if leg.acks.is_required() => leg.stage = Stage::ByeAfterAck { cause },
             Stage::Confirmed => {
-                if leg.ack_due.is_some() {
+                if leg.acks.owed().is_some() {
                     self.send_ack(id, None);
                 }
                 self.send_bye(id, cause);
@@ -118,8 +117,8 @@ impl Legs {
             return;
         }
         leg.stage = Stage::Over;
-        leg.unacknowledged = None;
-        leg.refresh = TargetRefresh::Done;
+        leg.acks.stop_waiting();
+        leg.refresh.cancel();
     }
 
     /// Terminates all legs without signalling. Their transactions ended with the lease, so no response will arrive.

@@ -195,7 +195,7 @@ impl Call {
             // An originated call has no caller yet, so it makes no extension busy.
             caller.party.number.clear();
         }
-        caller.update_session_from_request(now, &setup.invite);
+        caller.session.on_request(now, &setup.invite);
         let mut caller_identity = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
         if setup.originate_to.is_some() {
             // The synthetic INVITE has the destination's display name, and `from` only its key.
@@ -354,6 +354,9 @@ pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, t
     (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
         (fallbacks.into(), replaces, srtp, has_channel_limit);
     leg.is_intercom = is_intercom;
+    if target.target.is_pbx {
+        leg.session.offer();
+    }
     leg.set_takes_tones(target.target.takes_tones);
     leg.forwards.clone_from(&target.target.forwards);
     leg.push = target.target.push.clone().map(super::signalling::push::PushWait::new);
@@ -395,28 +398,17 @@ pub(super) fn leg(
         shown_verification: None,
         teams: None,
         push: None,
-        is_ringing: false,
         abandoned_invites: Vec::new(),
         pending_bye: None,
         refresh: Default::default(),
-        response_deadline_ms: 0,
-        invited_at_ms: 0,
-        reinvite_is_optional: false,
-        media_move: Default::default(),
         switchover: None,
-        unanswered: Default::default(),
-        cut_off_at_ms: None,
         dialog: dialog.into(),
         stage: Stage::Over,
-        initial_invite: None,
-        forks: Vec::new(),
-        initial_cseq: 0,
         media,
         hold: Hold::Active,
         answered: None,
-        unacknowledged: None,
-        ack: None,
-        ack_due: None,
+        acks: Default::default(),
+        invite: Default::default(),
         failed: None,
         replaces: None,
         confirmation: Default::default(),
@@ -429,9 +421,7 @@ pub(super) fn leg(
         reliable_provisionals: None,
         wants_100rel: false,
         first_offer: None,
-        last_rseqs: Vec::new(),
-        session_timer: None,
-        min_se: None,
+        session: Default::default(),
         pending_ping: None,
         control: Default::default(),
         generated_dtmf: Default::default(),

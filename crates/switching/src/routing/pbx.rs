@@ -151,7 +151,7 @@ pub(crate) fn targets(
         }
     };
     for target in &mut targets {
-        target.has_channel_limit = pbx.channels.is_some();
+        (target.has_channel_limit, target.is_pbx) = (pbx.channels.is_some(), true);
         target.fallbacks.iter_mut().for_each(|next| next.has_channel_limit = pbx.channels.is_some());
         let others = target.fallbacks.iter_mut().map(|next| &mut next.contact);
         std::iter::once(&mut target.contact)

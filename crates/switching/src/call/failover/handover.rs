@@ -138,10 +138,7 @@ impl Call {
     pub(in crate::call) fn hand_over(&mut self, now: Now, to: NodeId) {
         let is_bridged = matches!(self.legs.phase, Phase::Bridged { .. } | Phase::InFlow { .. });
         let settled = |leg: &crate::call::Leg| {
-            leg.unacknowledged.is_none()
-                && leg.ack_due.is_none()
-                && !leg.is_over()
-                && leg.dtmf.poll_timeout().is_none()
+            leg.acks.are_settled() && !leg.is_over() && leg.dtmf.poll_timeout().is_none()
         };
         let settled = settled(&self.legs.caller) && self.legs.winner().is_none_or(settled);
         if !is_bridged

@@ -137,11 +137,11 @@ impl Legs {
                 let queued = outputs.iter().position(|output| sends_invite(output, leg));
                 let queued = queued.and_then(|at| outputs.remove(at)).map(|output| (leg.id, output));
                 if let Some(invite) = queued.or(waiting) {
-                    leg.response_deadline_ms = u64::MAX;
+                    leg.invite.suspend_timer();
                     invites.held.push(invite);
                 }
             } else if let Some((_, invite)) = waiting {
-                leg.start_invite_timer(now);
+                leg.invite.start_timer(now);
                 outputs.push_back(invite);
             }
         }

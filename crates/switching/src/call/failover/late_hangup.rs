@@ -87,7 +87,7 @@ fn hangup_ago_ms(leg: &Leg, now: Now, ends: &[EndCounters], outage: Option<Outag
     let silent_ms = end.and_then(|end| end.silent_ms);
     // RTCP shows that the party is still there, but may go on while its BYE is unanswered.
     let idle_ms = end.and_then(|end| end.idle_ms).unwrap_or(u64::MAX).max(RETRANSMISSION_MS);
-    let cut_off_ms = leg.cut_off_at_ms.map_or(0, |at_ms| now.steady_ms.saturating_sub(at_ms));
+    let cut_off_ms = leg.refresh.cut_off_at_ms().map_or(0, |at_ms| now.steady_ms.saturating_sub(at_ms));
     let delay_ms = outage.zip(silent_ms).map_or(0, |(outage, ms)| outage.longest_delay_ms(now, ms));
     cut_off_ms.max(delay_ms).min(silent_ms.unwrap_or(u64::MAX)).min(idle_ms)
 }

@@ -226,7 +226,7 @@ impl CallRecord<'_> {
         let dialog = &leg.dialog;
         // A successor's CANCEL needs the CSeq of the INVITE, not that of a PRACK.
         let is_inviting = matches!(leg.stage, Stage::Inviting { .. });
-        let local_cseq = if is_inviting { leg.first_cseq() } else { dialog.local_cseq };
+        let local_cseq = if is_inviting { leg.invite.cseq() } else { dialog.local_cseq };
         LegRecord {
             id: leg.id,
             call: self.legs.info.id,

@@ -11,7 +11,7 @@ use tandem_sip::method::Method;
 use tandem_sip::sdp::{Direction, Media, Sdp, relay};
 use tandem_state::{Cause, LegDirection, LegId};
 
-use crate::call::leg::{Leg, SignallingPath, Stage};
+use crate::call::leg::{Leg, Origin, RETRY_MS, SignallingPath, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::signalling::reinvite::OfferAnswer;
@@ -19,62 +19,6 @@ use crate::call::{Call, Effect};
 use crate::machine::Now;
 use crate::routing::Phone;
 
-/// The state of a leg's target refresh: the re-INVITE that updates its Contact and SDP.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::call) enum TargetRefresh {
-    /// No re-INVITE is needed.
-    #[default]
-    Done,
-    /// The re-INVITE follows the other leg's.
-    Waiting,
-    /// The re-INVITE is sent at `at_ms`.
-    Due { at_ms: u64, tries: u32 },
-    /// The re-INVITE with this CSeq number awaits its final response.
-    Sent { cseq: u32, tries: u32 },
-}
-
-/// The stages in which a leg's media moves to the call's new owner.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(in crate::call) enum MediaMove {
-    /// The leg began at this node.
-    #[default]
-    None,
-    /// The phone has not accepted this node's media address yet. The previous owner may still be relaying.
-    Offered,
-    /// The phone has accepted the address. From here on the relay sends it keep-alives.
-    Accepted,
-    /// The phone sent no RTP, and a re-INVITE with a new port is pending. That one is not retried if it fails.
-    OfferedAgain,
-}
-
-/// A leg's re-INVITEs in a row that got no response.
-#[derive(Debug, Clone, Copy, Default)]
-pub(in crate::call) struct Unanswered {
-    timeouts: u32,
-    /// When the first of them was sent.
-    since_ms: Option<u64>,
-}
-
-impl Unanswered {
-    fn is_unresponsive(self) -> bool {
-        self.timeouts >= REINVITE_TIMEOUTS_MAX
-    }
-
-    /// A re-INVITE for a phone without a connection fails at once. That phone gets as long to register again as another
-    /// gets to respond.
-    fn is_gone(self, now: Now) -> bool {
-        let waited_ms = self.since_ms.map_or(0, |since_ms| now.steady_ms.saturating_sub(since_ms));
-        self.is_unresponsive() && waited_ms >= u64::from(REINVITE_TIMEOUTS_MAX) * REINVITE_TIMEOUT_MS
-    }
-}
-
-/// The first and the longest delay before a re-INVITE is retried.
-const RETRY_MS: u64 = 1_000;
-const RETRY_MAX_MS: u64 = 30_000;
-/// A phone on hold counts as gone after this many consecutive re-INVITEs have timed out.
-const REINVITE_TIMEOUTS_MAX: u32 = 3;
-/// Timer B (RFC 3261 section 17.1.1.2).
-const REINVITE_TIMEOUT_MS: u64 = 32_000;
 /// How long the re-INVITE is deferred while another offer/answer exchange or an ACK is pending.
 const BUSY_DELAY_MS: u64 = 250;
 /// How long the re-INVITE is deferred after a 200 that the phone may not have received before.
@@ -88,21 +32,23 @@ impl OfferAnswer {
     pub(in crate::call) fn begin_refresh(&mut self, legs: &mut Legs, now: Now, exit_confirmed: bool) {
         let hard = |leg: &Leg| leg.path.is_guess() || leg.path.flow().is_connection();
         let callee_first = legs.callees.first().is_some_and(hard) && !hard(&legs.caller);
-        let due = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-        let later = if exit_confirmed { due } else { TargetRefresh::Waiting };
-        legs.caller.refresh = match (callee_first, exit_confirmed) {
-            (true, false) => TargetRefresh::Waiting,
-            (true, true) | (false, _) => legs.schedule_caller_refresh(now),
-        };
-        let callees = if callee_first { due } else { later };
-        legs.callees.iter_mut().for_each(|callee| callee.refresh = callees);
+        match callee_first && !exit_confirmed {
+            true => legs.caller.refresh.wait_for_peer(),
+            false => legs.schedule_caller_refresh(now),
+        }
+        for callee in &mut legs.callees {
+            match callee_first || exit_confirmed {
+                true => callee.refresh.schedule(now.steady_ms),
+                false => callee.refresh.wait_for_peer(),
+            }
+        }
         self.send_due_refreshes(legs, now);
     }
 
     /// Starts with the caller's re-INVITE, because the callee's ACK needs the caller's SDP answer.
     pub(in crate::call) fn begin_refresh_with_caller(&mut self, legs: &mut Legs, now: Now) {
-        legs.caller.refresh = legs.schedule_caller_refresh(now);
-        legs.callees.iter_mut().for_each(|callee| callee.refresh = TargetRefresh::Waiting);
+        legs.schedule_caller_refresh(now);
+        legs.callees.iter_mut().for_each(|callee| callee.refresh.wait_for_peer());
         self.send_due_refreshes(legs, now);
     }
 
@@ -112,20 +58,20 @@ impl OfferAnswer {
         for id in ids {
             let busy = self.is_busy(legs, id);
             let Some(leg) = legs.leg_mut(id) else { continue };
-            let TargetRefresh::Due { at_ms, tries } = leg.refresh else { continue };
-            if at_ms > now.steady_ms {
+            if leg.refresh.due_at_ms().is_none_or(|at_ms| at_ms > now.steady_ms) {
                 continue;
             }
             if busy {
-                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms + BUSY_DELAY_MS, tries };
+                leg.refresh.defer(now.steady_ms + BUSY_DELAY_MS);
                 continue;
             }
-            leg.unanswered.since_ms.get_or_insert(now.steady_ms);
             let offer = leg.switchover_offer().or_else(|| leg.renewed_offer());
             let body = offer.as_deref().map(|offer| ("application/sdp", offer));
-            match legs.send_request(id, &Method::Invite, body) {
-                Some(cseq) => legs.set_refresh(id, TargetRefresh::Sent { cseq, tries }),
-                None => legs.schedule_refresh_retry(now, id, tries, None),
+            let cseq = legs.send_request(id, &Method::Invite, body);
+            let Some(leg) = legs.leg_mut(id) else { continue };
+            leg.refresh.on_sent(now, cseq);
+            if cseq.is_none() {
+                leg.retry_refresh(now, None);
             }
         }
     }
@@ -143,8 +89,7 @@ impl OfferAnswer {
         let Some(leg) = legs.moved_leg_at(end).and_then(|id| legs.leg_mut(id)) else { return };
         leg.media.local_address = address.unwrap_or(leg.media.local_address);
         leg.media.version += 1;
-        (leg.media_move, leg.refresh) =
-            (MediaMove::OfferedAgain, TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 });
+        leg.refresh.offer_again(now);
         if leg.media.webrtc.is_some() {
             leg.restore_webrtc(&settings);
             legs.request(Due::Media);
@@ -155,18 +100,16 @@ impl OfferAnswer {
     fn is_busy(&mut self, legs: &mut Legs, id: LegId) -> bool {
         self.is_exchanging()
             || self.has_deferred_from(id)
-            || legs.leg_mut(id).is_none_or(|leg| leg.awaits_ack())
+            || legs.leg_mut(id).is_none_or(|leg| leg.acks.is_required())
     }
 
     /// Handles a re-INVITE that got no final response: it is retried, over the next path if there is one.
     pub(in crate::call) fn on_refresh_timeout(&mut self, legs: &mut Legs, now: Now, id: LegId) {
-        let Some(TargetRefresh::Sent { tries, .. }) = legs.leg_mut(id).map(|leg| leg.refresh) else { return };
-        if let Some(leg) = legs.leg_mut(id) {
-            leg.path.rotate();
-            leg.use_teams_name();
-            leg.unanswered.timeouts = leg.unanswered.timeouts.saturating_add(1);
-        }
-        legs.schedule_refresh_retry(now, id, tries, None);
+        let Some(leg) = legs.leg_mut(id).filter(|leg| leg.refresh.is_sent()) else { return };
+        leg.path.rotate();
+        leg.use_teams_name();
+        leg.refresh.on_timeout();
+        leg.retry_refresh(now, None);
         self.end_if_all_unresponsive(legs, now);
     }
 
@@ -174,14 +117,15 @@ impl OfferAnswer {
     /// the call would last until the maximum duration. If only one phone is gone, the leg that was waiting for it gets
     /// its re-INVITE, since there is no conversation to disturb.
     fn end_if_all_unresponsive(&mut self, legs: &mut Legs, now: Now) {
-        let is_unresponsive = |leg: &Leg| leg.unanswered.is_unresponsive();
-        let is_gone = |leg: &Leg| leg.refresh != TargetRefresh::Done && leg.unanswered.is_gone(now);
+        let is_unresponsive = |leg: &Leg| leg.refresh.is_unresponsive();
+        let is_gone = |leg: &Leg| leg.refresh.is_phone_gone(now);
         if !(legs.is_held() || legs.is_in_flow()) || !legs.legs_awaiting_refresh().any(is_unresponsive) {
             return;
         }
         let mut all = std::iter::once(&legs.caller).chain(&legs.callees);
         if all.all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
-            let since_ms = legs.legs_awaiting_refresh().filter_map(|leg| leg.unanswered.since_ms).min();
+            let since_ms =
+                legs.legs_awaiting_refresh().filter_map(|leg| leg.refresh.unanswered_since_ms()).min();
             let ago_ms = since_ms.map_or(0, |since_ms| now.steady_ms.saturating_sub(since_ms));
             return legs.request(Due::End { cause: Cause::Unreachable, ago_ms });
         }
@@ -198,39 +142,29 @@ impl OfferAnswer {
     ) {
         let Some(leg) = legs.leg_mut(id) else { return };
         // Teams does not register, so the new path is that of another phone of its extension.
-        if leg.is_teams() || matches!(leg.refresh, TargetRefresh::Done | TargetRefresh::Waiting) {
+        if leg.is_teams() || !leg.refresh.needs_path() || !leg.path.add(path) {
             return;
         }
-        if !leg.path.add(path) {
-            return;
-        }
-        leg.unanswered = Unanswered::default();
-        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        leg.refresh.on_new_path(now);
         self.send_due_refreshes(legs, now);
     }
 
     /// Sends the re-INVITEs that were waiting for the other leg's.
     pub(in crate::call) fn schedule_waiting_refreshes(&mut self, legs: &mut Legs, now: Now) {
-        for leg in std::iter::once(&mut legs.caller).chain(&mut legs.callees) {
-            if leg.refresh == TargetRefresh::Waiting {
-                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
-            }
-        }
+        std::iter::once(&mut legs.caller).chain(&mut legs.callees).for_each(|leg| leg.refresh.end_wait(now));
         self.send_due_refreshes(legs, now);
     }
 }
 
 impl Legs {
     /// Schedules the caller's re-INVITE, slightly later if it may only just have got its 200.
-    fn schedule_caller_refresh(&self, now: Now) -> TargetRefresh {
-        TargetRefresh::Due { at_ms: now.steady_ms + self.caller.delay_after_answer_ms(), tries: 0 }
+    fn schedule_caller_refresh(&mut self, now: Now) {
+        self.caller.refresh.schedule(now.steady_ms + self.caller.delay_after_answer_ms());
     }
 
     /// The leg at this end, if it has accepted this node's media address and has no re-INVITE pending.
     fn moved_leg_at(&self, end: EndId) -> Option<LegId> {
-        let is_settled =
-            |leg: &Leg| leg.media_move == MediaMove::Accepted && leg.refresh == TargetRefresh::Done;
-        let leg = self.confirmed_legs().find(|leg| leg.media.end == end && is_settled(leg));
+        let leg = self.confirmed_legs().find(|leg| leg.media.end == end && leg.refresh.has_settled());
         leg.filter(|_| self.is_answered()).map(|leg| leg.id)
     }
 
@@ -253,38 +187,16 @@ impl Legs {
         legs.filter(|leg| leg.media.remote_sdp().is_some_and(sends_audio)).map(|leg| leg.media.end).collect()
     }
 
-    fn set_refresh(&mut self, id: LegId, refresh: TargetRefresh) {
-        if let Some(leg) = self.leg_mut(id) {
-            leg.refresh = refresh;
-        }
-    }
-
     /// Whether this CSeq number is that of the leg's pending target refresh.
-    pub(in crate::call) fn is_pending_refresh(&mut self, id: LegId, number: u32) -> bool {
-        self.leg_mut(id)
-            .is_some_and(|leg| matches!(leg.refresh, TargetRefresh::Sent { cseq, .. } if cseq == number))
-    }
-
-    fn schedule_refresh_retry(&mut self, now: Now, id: LegId, tries: u32, after_s: Option<u64>) {
-        self.leg_mut(id).map(|leg| leg.settle_switchover(None));
-        if let Some(leg) = self.leg_mut(id).filter(|leg| leg.media_move == MediaMove::OfferedAgain) {
-            // The media timeout detects whether the phone is gone.
-            (leg.media_move, leg.refresh) = (MediaMove::Accepted, TargetRefresh::Done);
-            return;
-        }
-        let backoff_ms = RETRY_MS.saturating_mul(1 << tries.min(8)).min(RETRY_MAX_MS);
-        let wait_ms = after_s.map_or(backoff_ms, |s| s.saturating_mul(1_000).clamp(RETRY_MS, RETRY_MAX_MS));
-        self.set_refresh(
-            id,
-            TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries.saturating_add(1) },
-        );
+    pub(in crate::call) fn is_pending_refresh(&self, id: LegId, cseq: u32) -> bool {
+        self.find_leg(id).is_some_and(|leg| leg.refresh.is_sent_as(cseq))
     }
 
     /// The legs whose target refresh has not succeeded yet.
     pub(in crate::call) fn legs_awaiting_refresh(&self) -> impl Iterator<Item = &Leg> {
         let talking = self.is_answered();
         let legs = std::iter::once(&self.caller).chain(&self.callees).filter(move |_| talking);
-        legs.filter(|leg| leg.refresh != TargetRefresh::Done)
+        legs.filter(|leg| !leg.refresh.is_done())
     }
 
     pub(in crate::call) fn is_moving(&self) -> bool {
@@ -295,45 +207,35 @@ impl Legs {
 impl Call {
     /// Handles a response to a target refresh.
     pub(in crate::call) fn on_refresh_response(&mut self, now: Now, id: LegId, message: &Message) {
-        let Some(leg) = self.legs.leg_mut(id) else { return };
-        let TargetRefresh::Sent { tries, .. } = leg.refresh else { return };
-        if leg.path.is_guess() && message.status() == Some(481) {
+        let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.refresh.is_sent()) else { return };
+        let (status, tries) = (message.status().unwrap_or(500), leg.refresh.tries());
+        if leg.path.is_guess() && status == 481 {
             return self.offers.on_refresh_timeout(&mut self.legs, now, id);
         }
-        leg.unanswered = Unanswered::default();
-        let is_optional = leg.reinvite_is_optional;
-        // After a challenge or glare, the same offer is sent again.
-        leg.reinvite_is_optional &= matches!(message.status(), Some(..200 | 401 | 407 | 491));
-        match message.status().unwrap_or(500) {
+        let is_optional = leg.refresh.on_response(status);
+        if leg.meets_demand(message) {
+            leg.refresh.defer(now.steady_ms);
+            return self.offers.send_due_refreshes(&mut self.legs, now);
+        }
+        let (lacks_ack, delay_ms) = (leg.acks.awaited().is_some(), leg.delay_after_answer_ms());
+        match status {
             0..=199 => {}
             200..=299 => self.on_refresh_accepted(now, id, message),
             // The phone may not have received the 200 yet. It is retransmitted before the next re-INVITE.
-            481 if tries == 0 && self.legs.leg_mut(id).is_some_and(|leg| leg.unacknowledged.is_some()) => {
-                self.legs.schedule_refresh_retry(now, id, tries, None);
-            }
+            481 if tries == 0 && lacks_ack => leg.retry_refresh(now, None),
             481 if self.transfers.is_transferor(id) => {
                 self.transfers.on_transferor_hangup(&mut self.legs, &mut self.attempts, now, id);
             }
             // The phone hung up during the outage.
             481 => {
-                if let Some(leg) =
-                    self.legs.leg_mut(id).filter(|leg| tries > 0 && leg.unacknowledged.is_some())
-                {
+                if lacks_ack {
                     // The time spent on retrying after the first 481 is not billed.
-                    self.attempts.outage_ms += leg.delay_after_answer_ms() + RETRY_MS;
+                    self.attempts.outage_ms += delay_ms + RETRY_MS;
                 }
                 self.legs.terminate_leg(id);
                 self.finish(now, Cause::NormalClearing);
             }
-            401 | 407 if self.legs.leg_mut(id).is_some_and(|leg| leg.accept_challenge(message)) => {
-                self.legs.set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms, tries });
-                self.offers.send_due_refreshes(&mut self.legs, now);
-            }
-            491 => {
-                let wait_ms = self.legs.leg_mut(id).map_or(0, |leg| leg.glare_ms(tries));
-                self.legs
-                    .set_refresh(id, TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: tries + 1 });
-            }
+            491 => leg.refresh.retry_at(now.steady_ms + leg.glare_ms(tries)),
             // The phone refuses every codec in which it could hear its new peer.
             _ if is_optional && self.legs.has_no_usable_codec(id) && !self.control.is_changing_codec() => {
                 self.finish(now, Cause::MediaNotAcceptable)
@@ -342,8 +244,9 @@ impl Call {
             _ if is_optional => {
                 if let Some(leg) = self.legs.leg_mut(id) {
                     leg.settle_switchover(None);
-                    (leg.refresh, leg.reinvite_is_optional) = (TargetRefresh::Done, false);
-                    leg.cut_off_at_ms = None;
+                    leg.refresh.withdraw_optional();
+                    leg.refresh.cancel();
+                    leg.refresh.on_retargeted();
                 }
                 self.offers.keep_agreed_media(&mut self.legs, now, id);
                 if self.flow.is_faxing() {
@@ -353,7 +256,7 @@ impl Call {
             }
             _ => {
                 let after_s = message.header(Header::RetryAfter).and_then(|text| text.trim().parse().ok());
-                self.legs.schedule_refresh_retry(now, id, tries, after_s);
+                self.legs.leg_mut(id).into_iter().for_each(|leg| leg.retry_refresh(now, after_s));
             }
         }
     }
@@ -374,14 +277,9 @@ impl Call {
             return;
         }
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
-        leg.cut_off_at_ms.get_or_insert(now.steady_ms.saturating_sub(ago_ms));
         leg.path.replace(paths);
         leg.use_teams_name();
-        (leg.refresh, leg.reinvite_is_optional) =
-            (TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 }, false);
-        if leg.media_move == MediaMove::OfferedAgain {
-            leg.media_move = MediaMove::Accepted;
-        }
+        leg.refresh.on_flow_lost(now, ago_ms);
         self.fail_pending_requests(now, id);
         self.offers.send_due_refreshes(&mut self.legs, now);
     }
@@ -409,32 +307,29 @@ impl Call {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         leg.refresh_target(message);
         leg.path.confirm();
-        leg.cut_off_at_ms = None;
+        leg.refresh.on_retargeted();
         if let Stage::ByeAfterAck { cause } = leg.stage {
             // The peer has the dialog, so the BYE need not wait for its ACK.
             self.legs.send_ack(id, None);
             self.legs.send_bye(id, cause);
             return self.legs.complete_if_done();
         }
-        leg.update_session_from_2xx(now, message);
+        leg.session.on_2xx(now, message);
         if !leg.settle_switchover(answer.as_deref()) {
             // The phone declined the only media stream: offer it the previous SDP again.
-            leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+            leg.refresh.schedule(now.steady_ms);
             return self.legs.send_ack(id, None);
         }
         leg.media.remote = answer.clone().or(leg.media.remote.take());
         leg.media.before_offer = None;
         leg.store_negotiated_codec();
-        leg.refresh = TargetRefresh::Done;
-        leg.unacknowledged = None;
-        if leg.media_move != MediaMove::None {
-            leg.media_move = MediaMove::Accepted;
-        }
+        leg.refresh.complete();
+        leg.acks.stop_waiting();
         self.legs.send_ack(id, None);
         let held = self
             .legs
             .peer_of(id)
-            .filter(|peer| self.legs.leg_mut(*peer).is_some_and(|leg| leg.ack_due.is_some()));
+            .filter(|peer| self.legs.leg_mut(*peer).is_some_and(|leg| leg.acks.owes_answer()));
         match held {
             Some(peer) => self.legs.relay_answer_in_ack(id, peer, answer),
             None if self.legs.is_in_flow() => {
@@ -459,7 +354,11 @@ impl Call {
 impl Leg {
     /// How long the first re-INVITE of a takeover waits behind a resent 200.
     fn delay_after_answer_ms(&self) -> u64 {
-        if self.unacknowledged.as_ref().is_some_and(|wait| !wait.is_old) { AFTER_ANSWER_DELAY_MS } else { 0 }
+        if self.acks.awaited().is_some_and(|origin| origin != Origin::PreviousOwner) {
+            AFTER_ANSWER_DELAY_MS
+        } else {
+            0
+        }
     }
 
     /// The remote party's number, Contact, flow and trunk.
@@ -472,16 +371,12 @@ impl Leg {
 
     /// The payload type of the RTP keep-alives that this leg is sent, if it gets any.
     pub(in crate::call) fn keepalive(&self) -> Option<PayloadType> {
-        let has_moved = matches!(self.media_move, MediaMove::Accepted | MediaMove::OfferedAgain);
-        has_moved.then(|| self.negotiated_payload().map(crate::call::media::payload)).flatten()
+        self.refresh.has_moved().then(|| self.negotiated_payload().map(crate::call::media::payload)).flatten()
     }
 
-    /// When this leg's next target refresh is due.
-    pub(in crate::call) fn refresh_at(&self) -> Option<u64> {
-        match self.refresh {
-            TargetRefresh::Due { at_ms, .. } => Some(at_ms),
-            TargetRefresh::Done | TargetRefresh::Waiting | TargetRefresh::Sent { .. } => None,
-        }
+    fn retry_refresh(&mut self, now: Now, after_s: Option<u64>) {
+        self.settle_switchover(None);
+        self.refresh.retry(now, after_s);
     }
 
     /// The delay after 491 glare (RFC 3261 section 14.1): 2.1 to 4 s for the owner of the Call-ID, up to 2 s for the
@@ -535,8 +430,7 @@ impl OfferAnswer {
         if !leg.end_hold_in_local_sdp() {
             return;
         }
-        leg.reinvite_is_optional = true;
-        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        leg.refresh.schedule_optional(now.steady_ms);
         self.send_due_refreshes(legs, now);
     }
 }

@@ -17,11 +17,10 @@ use tandem_sip::uri::Uri;
 use tandem_state as state;
 use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, NodeEpoch, NodeId, State};
 
-use super::retarget::MediaMove;
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Hold, Leg, LegMedia, SignallingPath, Stage};
+use crate::call::leg::{Hold, Leg, LegMedia, Origin, Refresh, SignallingPath, Stage};
 use crate::call::legs::{CallInfo, Legs};
 use crate::call::media::dtmf::GeneratedDtmf;
 use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
@@ -95,7 +94,7 @@ impl Legs {
         else {
             return false;
         };
-        callee.ack_due = Some(cseq);
+        callee.acks.owe(cseq);
         true
     }
 
@@ -112,17 +111,14 @@ impl Legs {
 
     /// Resends an inbound leg's 200, which may be missing, with this node's Contact. It is retransmitted until the
     /// phone sends an ACK or accepts the re-INVITE.
-    pub(in crate::call) fn resend_answer(&mut self, now: Now, id: LegId, invite: Message) {
+    pub(in crate::call) fn resend_answer(&mut self, now: Now, id: LegId, invite: Message, origin: Origin) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let (sdp, flow) = (leg.renewed_offer(), leg.path.flow().clone());
         let response = leg.response(&invite, 200, None, sdp.as_deref(), &product);
         let Some(response) = response else { return };
-        let (key, cseq) = (ServerKey::of(&invite), invite.cseq().number);
-        leg.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
-        if let Some(wait) = &mut leg.unacknowledged {
-            wait.is_first = false;
-        }
+        let key = ServerKey::of(&invite);
+        leg.acks.wait(now.steady_ms, key.clone(), response.clone(), origin);
         self.emit(Output::Adopt { invite, flow });
         self.emit(Output::Respond { key, message: response });
     }
@@ -266,7 +262,7 @@ impl Call {
             call.legs.emit(Output::RegisterLeg(id));
             let settings = call.legs.settings.clone();
             if let Some(leg) = call.legs.leg_mut(id) {
-                leg.cut_off_at_ms = lost_at_ms;
+                leg.refresh = Refresh::after_takeover(lost_at_ms);
                 leg.use_families(&settings);
                 leg.restore_srtp_key();
                 leg.restore_webrtc(&settings);
@@ -288,8 +284,8 @@ impl Call {
             // After a transfer, the INVITE may belong to the transferor, who has left.
             let is_callers = |invite: &Message| invite.call_id() == call.legs.caller.dialog.call_id;
             if let Some(invite) = invite.filter(is_callers) {
-                call.legs.resend_answer(now, call.legs.caller.id, invite);
-                call.legs.caller.unacknowledged.iter_mut().for_each(|wait| wait.is_old = is_answer_old);
+                let origin = if is_answer_old { Origin::PreviousOwner } else { Origin::Perhaps };
+                call.legs.resend_answer(now, call.legs.caller.id, invite, origin);
             }
         }
         match is_unanswered {
@@ -443,8 +439,6 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         teams,
         trunk_line,
         stage: Stage::Confirmed,
-        initial_cseq: block,
-        media_move: MediaMove::Offered,
         hold: if record.held { Hold::Held } else { Hold::Active },
         answered: record.answered,
         control: record.control.map(|control| *control).unwrap_or_default(),
@@ -452,6 +446,7 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         generated_dtmf: GeneratedDtmf::new(takes_tones),
         ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
     };
+    leg.invite.number(block);
     leg.path.replace(paths);
     leg.use_teams_name();
     leg

@@ -133,7 +133,7 @@ impl Attempts {
 
     /// Reports an emergency call that ends without an answer. Its CDR shows that too, but needs a quorum.
     pub(in crate::call) fn report_emergency_failure(&mut self, legs: &mut Legs, now: Now, cause: Cause) {
-        let has_rung = legs.callees.iter().any(|leg| leg.is_ringing);
+        let has_rung = legs.callees.iter().any(|leg| leg.invite.is_ringing());
         let has_given_up = !has_rung && now.cluster.since_ms(self.current.start) >= SILENCE_MAX_MS;
         let failure = EmergencyCall::failure_of(cause)
             .or(has_given_up.then_some(Cause::Unreachable))

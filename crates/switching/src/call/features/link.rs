@@ -9,8 +9,8 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::{LegDirection, LegId};
 
 use crate::call::Output;
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::Leg;
+use crate::call::leg::Origin;
 use crate::call::legs::{Due, Legs};
 use crate::call::media::extra_streams::extra_streams_of;
 use crate::call::signalling::reinvite::OfferAnswer;
@@ -73,7 +73,7 @@ impl Leg {
     fn answer_before_resume(&self) -> Option<String> {
         let (offer, mut answer) = (self.media.remote_sdp()?, self.media.local_sdp()?.clone());
         let offered = offer.direction(offer.audio()?);
-        if self.refresh == TargetRefresh::Done
+        if self.refresh.is_done()
             || answer.direction(answer.audio()?) != Direction::SendRecv
             || !matches!(offered, Direction::RecvOnly | Direction::Inactive)
         {
@@ -103,7 +103,7 @@ impl OfferAnswer {
     ) {
         let product = legs.settings.product.clone();
         let Some(leg) = legs.leg_mut(id) else { return };
-        if leg.awaits_ack() {
+        if leg.acks.is_required() {
             return legs.respond_without_body(id, key, offer, 491, None);
         }
         let own = leg.media.local.clone().unwrap_or_default();
@@ -122,12 +122,13 @@ impl OfferAnswer {
         // The offer may have dropped the codec that our party sends, which then needs a transcoder.
         leg.store_negotiated_codec();
         if *offer.method() == Method::Invite {
-            leg.await_ack(now.steady_ms, key.clone(), message.clone(), offer.cseq().number);
+            leg.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
         }
         // This answer also gives the other call the current target. Both calls may retarget at once, since neither
         // offer changes the negotiated session.
-        if !is_resuming && !matches!(leg.refresh, TargetRefresh::Sent { .. }) {
-            (leg.refresh, leg.cut_off_at_ms) = (TargetRefresh::Done, None);
+        if !is_resuming && !leg.refresh.is_sent() {
+            leg.refresh.cancel();
+            leg.refresh.on_retargeted();
         }
         legs.emit(Output::Respond { key, message });
         legs.request(Due::Media);

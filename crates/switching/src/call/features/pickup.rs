@@ -12,9 +12,8 @@ use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::{Attempt, Cause, Flow, LegDirection, LegId, Party};
 
 use crate::call::attempts::Attempts;
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::flow::FlowRunner;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Leg, Origin, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::setup::{CSEQ_BLOCK, leg, leg_media};
 use crate::call::signalling::dial::Dialling;
@@ -97,7 +96,7 @@ impl Legs {
         };
         leg.stage = Stage::Confirmed;
         leg.answered = Some(now.cluster);
-        leg.await_ack(now.steady_ms, key.clone(), message.clone(), invite.cseq().number);
+        leg.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
         self.emit(Output::Respond { key, message });
     }
 }
@@ -232,7 +231,7 @@ impl Call {
             (self.legs.caller.control.is_on_hold, self.legs.caller.control.playback) = (false, None);
         }
         self.legs.phase = Phase::Answering { winner: id };
-        self.legs.leg_mut(former).into_iter().for_each(|leg| leg.refresh = TargetRefresh::Done);
+        self.legs.leg_mut(former).into_iter().for_each(|leg| leg.refresh.cancel());
         self.transfers.release_callees(
             &mut self.legs,
             &mut self.attempts,

@@ -1,6 +1,7 @@
 //! Answers the caller for a call flow, handles its offers, and plans its media.
 
 use super::*;
+use crate::call::leg::Origin;
 use crate::call::legs::Due;
 use crate::call::media::SdpText;
 use crate::call::media::plan::MediaPlanner;
@@ -130,7 +131,7 @@ impl Call {
         let (accepts_t38, is_faxing) = (self.flow.accepts_t38(), self.flow.is_faxing());
         let Some(leg) = self.legs.leg_mut(id) else { return };
         let preference = if is_faxing { Preference::Narrowband } else { leg.band() };
-        if leg.awaits_ack() || matches!(leg.refresh, TargetRefresh::Sent { .. }) {
+        if leg.acks.is_required() || leg.refresh.is_sent() {
             return self.legs.respond_without_body(id, key, request, 491, None);
         }
         let Some(local) = leg.own_sdp_for_reoffer(
@@ -146,7 +147,7 @@ impl Call {
             return self.legs.respond_without_body(id, key, request, 500, None);
         };
         if is_invite {
-            leg.await_ack(now.steady_ms, key.clone(), message.clone(), request.cseq().number);
+            leg.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
         }
         leg.store_negotiated_codec();
         self.legs.emit(Output::Respond { key, message });

@@ -11,7 +11,6 @@ use tandem_sip::sdp::relay::StreamId;
 use tandem_sip::sdp::t38::T38Params;
 use tandem_sip::sdp::{Media, Sdp, own, relay};
 
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::flow::FlowRunner;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::Legs;
@@ -48,7 +47,7 @@ impl FlowRunner {
     pub(in crate::call) fn offer_switchover(&mut self, legs: &mut Legs, now: Now) {
         let leg = &mut legs.caller;
         let Some(running) = self.running.as_mut().filter(|running| running.has_media) else { return };
-        if leg.stage != Stage::Confirmed || leg.refresh != TargetRefresh::Done {
+        if leg.stage != Stage::Confirmed || !leg.refresh.is_done() {
             return;
         }
         let (port, is_t38) = (leg.media.local_address.port(), leg.t38().is_some());
@@ -66,8 +65,7 @@ impl FlowRunner {
             Some(_) | None => return,
         };
         leg.switchover = Some(Box::new(Switchover { line, extra_lines: Vec::new(), offer: None }));
-        leg.reinvite_is_optional = true;
-        leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms + wait_ms, tries: 0 };
+        leg.refresh.schedule_optional(now.steady_ms + wait_ms);
     }
 
     /// The fax terminals have negotiated a modem over audio. A later switch to T.38 would break the fax.
@@ -152,8 +150,7 @@ impl Leg {
     /// Schedules a re-INVITE with this main line, which the peer may reject.
     pub(in crate::call) fn offer_main_line(&mut self, now: Now, line: Media) {
         self.switchover = Some(Box::new(Switchover { line, extra_lines: Vec::new(), offer: None }));
-        self.reinvite_is_optional = true;
-        self.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        self.refresh.schedule_optional(now.steady_ms);
     }
 
     /// Schedules a re-INVITE with the negotiated audio and these streams, which the peer may reject.
@@ -189,11 +186,8 @@ impl Leg {
 
     /// Drops a switchover whose re-INVITE has not been sent yet.
     fn withdraw_switchover(&mut self) {
-        if matches!(self.refresh, TargetRefresh::Due { .. }) && self.switchover.take().is_some() {
-            // A mandatory re-INVITE is still needed for the target refresh.
-            if std::mem::take(&mut self.reinvite_is_optional) {
-                self.refresh = TargetRefresh::Done;
-            }
+        if self.refresh.due_at_ms().is_some() && self.switchover.take().is_some() {
+            self.refresh.withdraw_optional();
         }
     }
 }

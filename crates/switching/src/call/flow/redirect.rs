@@ -34,7 +34,7 @@ impl Leg {
     /// When this member of a group forwards the call on no answer.
     pub(in crate::call) fn forward_at_ms(&self) -> Option<u64> {
         let (_, after_ms) = self.forwards.as_ref()?.no_answer.as_ref().filter(|_| self.is_open_attempt())?;
-        Some(self.invited_at_ms.saturating_add(*after_ms))
+        Some(self.invite.sent_at_ms().saturating_add(*after_ms))
     }
 
     fn late_forward(&self, reason: DiversionReason, to: String) -> LateForward {

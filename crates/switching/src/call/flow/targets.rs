@@ -437,7 +437,9 @@ impl Call {
         }
         if let Some(running) = self.flow.running.as_mut().filter(|one| one.position.is_emergency_callback()) {
             let has_rejected = |leg: &&Leg| {
-                leg.failed.is_some_and(|why| leg.is_ringing || matches!(why, Cause::Busy | Cause::Declined))
+                leg.failed.is_some_and(|why| {
+                    leg.invite.is_ringing() || matches!(why, Cause::Busy | Cause::Declined)
+                })
             };
             running
                 .rejected_by
@@ -473,7 +475,7 @@ impl Call {
     /// Bridges an already answered caller to the leg that took the call. If their codecs differ, the caller gets a
     /// re-INVITE.
     pub(in crate::call) fn bridge_answered_caller(&mut self, now: Now, winner: LegId) {
-        self.legs.send_ack_if_due(winner);
+        self.offers.acknowledge_answer(&mut self.legs, winner);
         self.legs.phase =
             Phase::Bridged { winner, until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
         if self.legs.winner().is_some_and(Leg::is_over) {

@@ -4,7 +4,6 @@
 use tandem_state::{Cause, LegId};
 
 use super::SdpText;
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Hold, Leg};
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
@@ -16,8 +15,7 @@ impl Leg {
         let agreed = self.media.local.clone();
         self.relay_sdp(far);
         self.media.before_offer = agreed;
-        self.reinvite_is_optional = true;
-        self.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+        self.refresh.schedule_optional(now.steady_ms);
     }
 }
 

@@ -6,7 +6,7 @@ use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply
 
 use crate::call::attempts::Attempts;
 use crate::call::features::confirmation::AnswerConfirmation;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{AckTimer, Leg, Origin, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::{Call, CheckpointState, Creation, Effect, Output, Phase, Proposal};
@@ -34,7 +34,7 @@ impl Legs {
         if let Some(leg) = self.leg_mut(id) {
             leg.confirm(message);
             leg.answered = Some(now.cluster);
-            leg.ack_due = Some(leg.first_cseq());
+            leg.acks.owe(leg.invite.cseq());
         }
         self.send_ack(id, None);
         self.send_bye(id, cause);
@@ -47,10 +47,10 @@ impl Legs {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let cseq = message.cseq().number;
-        if leg.ack_due == Some(cseq) {
+        if leg.acks.owed() == Some(cseq) {
             return;
         }
-        let sent = leg.ack.clone().filter(|(acked, _)| *acked == cseq).map(|(_, ack)| ack);
+        let sent = leg.acks.sent_for(cseq);
         let Some(message) = sent.or_else(|| leg.ack(cseq, None, &product)) else { return };
         let flow = leg.path.flow().clone();
         self.emit(Effect::Send { message, flow });
@@ -58,7 +58,7 @@ impl Legs {
 
     /// Sends the ACK unless it was already sent, as it is for answer confirmation.
     pub(in crate::call) fn send_ack_if_due(&mut self, id: LegId) {
-        if self.leg_mut(id).is_some_and(|leg| leg.ack_due.is_some()) {
+        if self.leg_mut(id).is_some_and(|leg| leg.acks.owed().is_some()) {
             self.send_ack(id, None);
         }
     }
@@ -67,11 +67,16 @@ impl Legs {
     pub(in crate::call) fn send_ack(&mut self, id: LegId, sdp: Option<&str>) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
-        let cseq = leg.ack_due.take().unwrap_or(leg.dialog.local_cseq);
-        let Some(message) = leg.ack(cseq, sdp, &product) else { return };
-        leg.ack = Some((cseq, message.clone()));
+        let (cseq, was_held) = (leg.acks.owed().unwrap_or(leg.dialog.local_cseq), leg.acks.is_held());
+        let message = leg.ack(cseq, sdp, &product);
+        leg.acks.note_sent(cseq, message.clone());
+        let Some(message) = message else { return };
         let flow = leg.path.flow().clone();
-        self.emit(Effect::Send { message, flow });
+        self.emit(if was_held {
+            Output::Request { message, flow }
+        } else {
+            Effect::Send { message, flow }.into()
+        });
     }
 
     /// Relays the SDP answer of `id` in the deferred ACK to `peer`, whose 2xx carried the offer. The result is
@@ -131,25 +136,16 @@ impl Legs {
     pub(in crate::call) fn retransmit_2xx(&mut self, attempts: &mut Attempts, now: Now) {
         let ids: Vec<LegId> = self.leg_ids().collect();
         for id in ids {
-            let Some(leg) = self.leg_mut(id) else { continue };
-            let Some(wait) = &mut leg.unacknowledged else { continue };
-            if now.steady_ms >= wait.until_ms {
-                self.on_ack_timeout(attempts, now, id);
-            } else if now.steady_ms >= wait.next_ms {
-                wait.back_off(now.steady_ms);
-                let (key, message) = (wait.key.clone(), wait.response.clone());
-                self.emit(Output::Respond { key, message });
+            match self.leg_mut(id).and_then(|leg| leg.acks.on_timer(now.steady_ms)) {
+                Some(AckTimer::Retransmit(key, message)) => self.emit(Output::Respond { key, message }),
+                Some(AckTimer::Expired { was_required: true }) => self.on_ack_timeout(attempts, now, id),
+                Some(AckTimer::Expired { was_required: false }) | None => {}
             }
         }
     }
 
     fn on_ack_timeout(&mut self, attempts: &mut Attempts, now: Now, id: LegId) {
         let Some(leg) = self.leg_mut(id) else { return };
-        let is_first = leg.awaits_ack();
-        leg.unacknowledged = None;
-        if !is_first {
-            return;
-        }
         if let Stage::ByeAfterAck { cause } = leg.stage {
             self.send_bye(id, cause);
             return self.complete_if_done();
@@ -205,13 +201,13 @@ impl Call {
             Stage::Invited { .. } => return,
         }
         leg.confirm(message);
-        leg.update_session_from_2xx(now, message);
+        leg.session.on_2xx(now, message);
         leg.read_answering_party(message);
         leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
         let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = sdp;
-        leg.ack_due = Some(leg.first_cseq());
+        leg.acks.owe(leg.invite.cseq());
         let is_offer = leg.media.local.is_none();
         if is_offer && leg.media.key.is_none() {
             leg.enable_srtp_if_offered(&settings.secret);
@@ -316,7 +312,7 @@ impl Call {
             return;
         }
         if let Some(winner) = winner.filter(|_| self.legs.caller.media.remote.is_some()) {
-            self.legs.send_ack_if_due(winner);
+            self.offers.acknowledge_answer(&mut self.legs, winner);
         }
         let sdp = self.legs.caller.media.local.clone();
         let response =
@@ -324,8 +320,7 @@ impl Call {
         let Some(response) = response else { return self.finish(now, Cause::Internal) };
         self.legs.caller.stage = Stage::Confirmed;
         self.legs.caller.answered = Some(now.cluster);
-        let cseq = invite.cseq().number;
-        self.legs.caller.await_ack(now.steady_ms, key.clone(), response.clone(), cseq);
+        self.legs.caller.acks.wait(now.steady_ms, key.clone(), response.clone(), Origin::ThisOwner);
         let until_ms = now.steady_ms + self.legs.settings.duration_max_ms;
         self.legs.phase = match winner {
             Some(winner) => Phase::Bridged { winner, until_ms },
@@ -345,10 +340,9 @@ impl Call {
     pub(in crate::call) fn on_ack(&mut self, now: Now, id: LegId, message: &Message) {
         let peer = self.legs.peer_of(id);
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.matches_dialog(message)) else { return };
-        let (cseq, is_first) = (message.cseq().number, leg.awaits_ack());
-        match &leg.unacknowledged {
-            Some(wait) if wait.cseq == cseq => leg.unacknowledged = None,
-            Some(_) | None => return,
+        let is_first = leg.acks.is_required();
+        if !leg.acks.receive(message) {
+            return;
         }
         if let Stage::ByeAfterAck { cause } = leg.stage {
             self.legs.send_bye(id, cause);
@@ -364,7 +358,7 @@ impl Call {
             return self.legs.take_answer_to_own_offer(id, message);
         }
         let Some(peer) = peer else { return };
-        if self.legs.leg_mut(peer).is_none_or(|leg| leg.ack_due.is_none()) {
+        if self.legs.leg_mut(peer).is_none_or(|leg| !leg.acks.owes_answer()) {
             return self.legs.take_answer_to_own_offer(id, message);
         }
         let answer = super::messages::sdp_body(message);

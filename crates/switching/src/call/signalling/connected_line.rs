@@ -13,7 +13,6 @@ use tandem_state::{CallDirection, LegId, Party};
 
 use super::messages::name_addr;
 use crate::call::attempts::Attempts;
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
@@ -135,8 +134,7 @@ impl Leg {
 
     /// Whether a request on this leg would cross no pending INVITE transaction.
     pub(in crate::call) fn is_idle(&self) -> bool {
-        let is_acknowledged = self.unacknowledged.is_none() && self.ack_due.is_none();
-        self.stage == Stage::Confirmed && is_acknowledged && self.refresh == TargetRefresh::Done
+        self.stage == Stage::Confirmed && self.acks.are_settled() && self.refresh.is_done()
     }
 }
 
@@ -150,8 +148,7 @@ impl OfferAnswer {
         match leg.connected.allows_update.or(leg.is_link().then_some(true)) {
             Some(true) => drop(legs.send_request(id, &Method::Update, None)),
             Some(false) => {
-                leg.reinvite_is_optional = true;
-                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+                leg.refresh.schedule_optional(now.steady_ms);
                 self.send_due_refreshes(legs, now);
             }
             None => {}

@@ -19,8 +19,6 @@ use crate::machine::Now;
 use crate::refusal;
 use crate::routing::on_net::HOPS_MAX;
 
-/// The timeout for any response to an INVITE, even 100 Trying. It allows four transmissions over UDP.
-pub(in crate::call) const RESPONSE_TIMEOUT_MS: u64 = 5_000;
 /// The timeout for a carrier that has sent only 100 Trying, if another route exists. Post-dial delay to distant mobile
 /// networks is about 12 s.
 const TRYING_TIMEOUT_MS: u64 = 20_000;
@@ -215,12 +213,8 @@ impl Dialling {
         }
         let invite = leg.invite(body.as_deref(), expires_s, &legs.settings.product, hops);
         let Some(invite) = invite else { return false };
-        leg.response_deadline_ms = now.steady_ms.saturating_add(RESPONSE_TIMEOUT_MS);
-        leg.invited_at_ms = now.steady_ms;
-        leg.is_ringing = false;
-        leg.last_rseqs.clear();
         leg.superseded_answer = None;
-        let is_first = leg.initial_invite.replace(invite.clone()).is_none();
+        let is_first = leg.invite.begin(now, invite.clone());
         leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.path.flow().clone());
         if legs.notify_phone(now, id) {
@@ -299,7 +293,7 @@ impl Dialling {
         now: Now,
     ) {
         let is_due =
-            |leg: &&crate::call::Leg| leg.awaits_response() && leg.response_deadline_ms <= now.steady_ms;
+            |leg: &&crate::call::Leg| leg.awaits_response() && leg.invite.deadline_ms() <= now.steady_ms;
         let silent: Vec<LegId> = legs.callees.iter().filter(is_due).map(|leg| leg.id).collect();
         for id in silent {
             legs.avoid_address(id);
@@ -335,14 +329,14 @@ impl Dialling {
         let Some(leg) = legs.callees.iter_mut().find(|leg| leg.id == id) else { return };
         let timeout_ms = if leg.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
         let deadline_ms = match leg.trunk_line.as_ref().is_some_and(|line| line.emergency.is_some()) {
-            true => leg.invited_at_ms.saturating_add(EMERGENCY_TRYING_TIMEOUT_MS),
+            true => leg.invite.sent_at_ms().saturating_add(EMERGENCY_TRYING_TIMEOUT_MS),
             false => now.steady_ms.saturating_add(timeout_ms),
         };
         let Stage::Inviting { provisional, cancel, .. } = &mut leg.stage else { return };
         if !std::mem::replace(provisional, true) {
-            leg.response_deadline_ms = deadline_ms;
+            leg.invite.wait_until(deadline_ms);
         }
-        leg.is_ringing |= message.status() > Some(100);
+        leg.invite.note_provisional(message);
         if let Some(cause) = *cancel {
             return legs.send_cancel(id, cause);
         }

@@ -6,7 +6,7 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::{Attempt, Cause, Flow, LegId};
 
 use crate::call::Call;
-use crate::call::failover::retarget::TargetRefresh;
+use crate::call::leg::Origin;
 use crate::call::leg::Stage;
 use crate::call::signalling::carrier_rejection::CarrierRejection;
 use crate::call::signalling::session_timer;
@@ -32,23 +32,11 @@ impl Call {
             200..=299 => self.on_invite_2xx(now, id, &message),
             FLOW_FAILED if self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
             503 if self.dialling.dial_next_teams_host(&mut self.legs, &mut self.attempts, now, id) => {}
-            401 | 407
-                if self.dialling.retry_with_credentials(
-                    &mut self.legs,
-                    &mut self.attempts,
-                    now,
-                    id,
-                    &message,
-                ) => {}
             421 if self.dialling.retry_with_100rel(&mut self.legs, &mut self.attempts, now, id, &message) => {
             }
-            422 if self.dialling.retry_with_longer_session(
-                &mut self.legs,
-                &mut self.attempts,
-                now,
-                id,
-                &message,
-            ) => {}
+            401 | 407 | 421 | 422
+                if self.dialling.retry_as_demanded(&mut self.legs, &mut self.attempts, now, id, &message) => {
+            }
             488 | 606 if self.dialling.retry_with_ipv4(&mut self.legs, &mut self.attempts, now, id) => {}
             400..=699
                 if self.dialling.retry_without_location(&mut self.legs, &mut self.attempts, now, id) => {}
@@ -63,7 +51,11 @@ impl Call {
                 if (self.legs.info.is_emergency || self.legs.is_emergency_leg(id))
                     && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
             // A 408 from a carrier after ringing means no answer, not a route failure.
-            408 if self.legs.leg_mut(id).is_some_and(|leg| leg.is_ringing && leg.trunk_line.is_some()) => {
+            408 if self
+                .legs
+                .leg_mut(id)
+                .is_some_and(|leg| leg.invite.is_ringing() && leg.trunk_line.is_some()) =>
+            {
                 self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, Cause::NoAnswer);
             }
             status
@@ -118,7 +110,7 @@ impl Call {
     ) {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         // The timeout of an abandoned INVITE says nothing about the current one.
-        let former = *method == Method::Invite && cseq != leg.first_cseq();
+        let former = *method == Method::Invite && cseq != leg.invite.cseq();
         let first = !former && matches!(leg.stage, Stage::Inviting { .. } | Stage::Cancelling { .. });
         if first && *method == Method::Invite {
             self.legs.avoid_address(id);
@@ -151,7 +143,7 @@ impl Call {
     pub(in crate::call) fn on_response(&mut self, now: Now, id: LegId, message: Message) {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         let cseq = message.cseq().number;
-        let first = leg.initial_invite.is_some() && cseq == leg.first_cseq();
+        let first = leg.invite.message().is_some() && cseq == leg.invite.cseq();
         match message.method() {
             Method::Invite if !first && self.legs.handle_abandoned_response(id, &message) => {}
             Method::Invite if first => self.on_invite_response(now, id, message),
@@ -186,8 +178,8 @@ impl Call {
         }
         if *message.method() == Method::Invite && message.to().tag().is_none() {
             // The 200 for a pickup was lost with the previous owner.
-            if leg.refresh != TargetRefresh::Done {
-                self.legs.resend_answer(now, id, message);
+            if !leg.refresh.is_done() {
+                self.legs.resend_answer(now, id, message, Origin::Perhaps);
             }
             return;
         }
@@ -207,7 +199,7 @@ impl Call {
             if session_timer::is_session_interval_too_small(&message) {
                 return self.legs.respond_without_body(id, key, &message, 422, None);
             }
-            leg.update_session_from_request(now, &message);
+            leg.session.on_request(now, &message);
         }
         match message.method() {
             Method::Bye => self.on_bye(now, id, key, &message),
@@ -249,9 +241,7 @@ impl Call {
         }
         self.follow_up(now);
         // The two calls of a link may retarget at once. A 491 would keep one of them from other work for up to 4 s.
-        let is_crossing = |leg: &crate::call::Leg| {
-            matches!(leg.refresh, TargetRefresh::Sent { .. }) && leg.is_link_retarget(&message)
-        };
+        let is_crossing = |leg: &crate::call::Leg| leg.refresh.is_sent() && leg.is_link_retarget(&message);
         if self.legs.find_leg(id).is_some_and(is_crossing) {
             return self.offers.on_link_retarget(&mut self.legs, now, id, key, &message);
         }
@@ -273,8 +263,7 @@ impl Call {
     pub(in crate::call) fn resume_deferred_offer(&mut self, now: Now) {
         let Some((id, key, message)) = self.offers.take_deferred() else { return };
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
-        let has_failed =
-            peer.is_some_and(|peer| matches!(peer.refresh, TargetRefresh::Due { tries: 1.., .. }));
+        let has_failed = peer.is_some_and(|peer| peer.refresh.is_retrying());
         match self.legs.leg_mut(id).is_some_and(|leg| !leg.is_over()) {
             true if has_failed => self.legs.respond_without_body(id, key, &message, 491, None),
             true => self.on_offer(now, id, key, message),

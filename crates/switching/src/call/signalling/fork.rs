@@ -7,9 +7,6 @@ use tandem_state::{Cause, LegId};
 use crate::call::legs::Legs;
 use crate::call::{Effect, Output};
 
-/// The maximum number of forks that get ACK and BYE. Further ones are left to time out.
-const FORKS_MAX: usize = 8;
-
 impl Legs {
     /// Handles another 2xx to an answered INVITE: a retransmission or a fork.
     pub(in crate::call) fn on_repeated_2xx(&mut self, id: LegId, message: &Message) {
@@ -18,21 +15,15 @@ impl Legs {
         if tag == leg.dialog.remote_tag() {
             return self.repeat_ack(id, message);
         }
-        let index = leg.forks.iter().position(|fork| fork == tag);
-        if index.is_none() && leg.forks.len() >= FORKS_MAX {
-            return;
+        if let Some((nth, is_new)) = leg.invite.note_fork(tag) {
+            self.release_fork(id, message, nth, is_new);
         }
-        let nth = index.unwrap_or(leg.forks.len());
-        if index.is_none() {
-            leg.forks.push(tag.to_owned());
-        }
-        self.release_fork(id, message, nth, index.is_none());
     }
 
     fn release_fork(&mut self, id: LegId, message: &Message, nth: usize, first_time: bool) {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
-        let (Some(invite), sent_by) = (leg.initial_invite.clone(), leg.path.sent_by().to_owned()) else {
+        let (Some(invite), sent_by) = (leg.invite.message().cloned(), leg.path.sent_by().to_owned()) else {
             return;
         };
         let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::AnsweredElsewhere, &product);

@@ -82,11 +82,6 @@ impl Leg {
         DialogId::from(self.id).branch(cseq, suffix)
     }
 
-    /// The CSeq of the leg's initial INVITE.
-    pub(in crate::call) fn first_cseq(&self) -> u32 {
-        self.initial_cseq
-    }
-
     /// Starts an in-dialog request, with credentials if the peer has sent a challenge.
     fn authorized_request(&mut self, method: Method) -> RequestBuilder {
         let authorization = self.authorization(&method);
@@ -106,19 +101,19 @@ impl Leg {
         max_forwards: u8,
     ) -> Option<Message> {
         let request = self.authorized_request(Method::Invite);
-        self.initial_cseq = self.dialog.local_cseq;
+        self.invite.number(self.dialog.local_cseq);
         let request = request
             .via(
                 to_sip(self.path.flow().transport).name(),
                 self.path.sent_by(),
-                &self.branch(self.initial_cseq, ""),
+                &self.branch(self.invite.cseq(), ""),
             )
             .max_forwards(max_forwards)
             .header(Header::Contact, &self.contact())
             .header(Header::Allow, self.allowed_methods())
             .header(Header::Expires, &expires_s.to_string())
             .header(Header::UserAgent, product);
-        let session = self.session_offer();
+        let (session, min_se) = self.session.headers(true);
         // Some carriers reject an INVITE that does not support 100rel.
         let supported = match (&self.trunk_line, &session) {
             (Some(_), _) => "timer, 100rel",
@@ -132,8 +127,7 @@ impl Leg {
             .optional_header(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
             .optional_header(Header::Require, self.wants_100rel.then_some(RELIABLE))
             .optional_header(Header::SessionExpires, session.as_deref())
-            // An INVITE after a 422 must repeat the peer's minimum (RFC 4028 section 7.4).
-            .optional_header(Header::MinSe, self.min_se.map(|seconds| seconds.to_string()).as_deref())
+            .optional_header(Header::MinSe, min_se.as_deref())
             .header(Header::Supported, supported);
         // Each phone vendor honours one of these two headers.
         let (alert, info) =
@@ -185,7 +179,7 @@ impl Leg {
         let contact = target_refresh.then(|| self.contact());
         let connected = target_refresh.then(|| self.connected_identity()).flatten();
         connected.iter().for_each(|_| self.connected.mark_sent());
-        let session = self.session_offer().filter(|_| target_refresh && self.session_timer.is_some());
+        let (session, min_se) = if target_refresh { self.session.headers(false) } else { (None, None) };
         let request = request
             .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch)
             .optional_header(Header::Contact, contact.as_deref())
@@ -193,6 +187,7 @@ impl Leg {
             .optional_header(Header::PAssertedIdentity, connected.as_deref())
             .optional_header(Header::Reason, reason)
             .optional_header(Header::SessionExpires, session.as_deref())
+            .optional_header(Header::MinSe, min_se.as_deref())
             .optional_header(Header::Supported, session.as_ref().map(|_| "timer"))
             .header(Header::UserAgent, product);
         let request = match body {
@@ -318,7 +313,7 @@ impl Leg {
     pub(in crate::call) fn confirm(&mut self, message: &Message) {
         let invite = match &self.stage {
             Stage::Inviting { invite, .. } => Some(invite.clone()),
-            _ => self.initial_invite.clone(),
+            _ => self.invite.message().cloned(),
         };
         if let Some(dialog) = invite.and_then(|invite| Dialog::uac(&invite, message).ok()) {
             *self.dialog =

@@ -42,8 +42,6 @@ struct PendingProvisional {
 
 /// T1, the round-trip estimate.
 const T1_MS: u64 = 500;
-/// The maximum number of forks per INVITE whose `RSeq` is tracked.
-const FORKS_MAX: usize = 8;
 
 impl Leg {
     fn requires_100rel(&self) -> bool {
@@ -76,12 +74,8 @@ impl Leg {
         let Stage::Inviting { invite, .. } = &self.stage else { return None };
         let number: u32 = message.header(Header::RSeq)?.trim().parse().ok()?;
         let early = Dialog::uac(invite, message).ok()?;
-        let tag = early.remote_tag().to_owned();
-        let has_room = self.last_rseqs.len() < FORKS_MAX;
-        match self.last_rseqs.iter_mut().find(|(known_tag, _)| *known_tag == tag) {
-            Some((_, last)) if last.checked_add(1) == Some(number) => *last = number,
-            None if has_room => self.last_rseqs.push((tag, number)),
-            Some(_) | None => return None,
+        if !self.invite.accept_rseq(early.remote_tag(), number) {
+            return None;
         }
         let acknowledges = format!("{number} {} INVITE", message.cseq().number);
         self.in_early_dialog(early, |leg| leg.prack(&acknowledges, product))

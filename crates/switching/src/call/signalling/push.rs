@@ -6,7 +6,6 @@ use std::sync::Arc;
 use tandem_sip::name_addr::NameAddr;
 use tandem_state::{Cause, LegId, Party, Revision};
 
-use super::dial::RESPONSE_TIMEOUT_MS;
 use crate::call::Effect;
 use crate::call::attempts::Attempts;
 use crate::call::leg::{Leg, PeerPath, Stage};
@@ -70,7 +69,8 @@ impl Leg {
         else {
             return false;
         };
-        (wait.is_asleep, *provisional, self.response_deadline_ms) = (true, false, until_ms);
+        (wait.is_asleep, *provisional) = (true, false);
+        self.invite.wait_until(until_ms);
         true
     }
 
@@ -101,8 +101,8 @@ impl Dialling {
         if leg.is_asleep() {
             return self.on_target_failed(legs, attempts, now, id, Cause::Unreachable);
         }
-        if leg.push.take().and_then(|wait| wait.until_ms) == Some(leg.response_deadline_ms) {
-            leg.response_deadline_ms = leg.invited_at_ms.saturating_add(RESPONSE_TIMEOUT_MS);
+        if leg.push.take().and_then(|wait| wait.until_ms) == Some(leg.invite.deadline_ms()) {
+            leg.invite.reset_deadline();
         }
     }
 
@@ -136,10 +136,10 @@ impl Dialling {
     /// At their response deadlines, gives silent phones the rest of their wait, and gives up on sleeping ones.
     pub(in crate::call) fn expire_push_waits(&mut self, legs: &mut Legs, attempts: &mut Attempts, now: Now) {
         let mut expired = Vec::new();
-        let is_due = |leg: &&mut Leg| leg.push_wait().is_some() && leg.response_deadline_ms <= now.steady_ms;
+        let is_due = |leg: &&mut Leg| leg.push_wait().is_some() && leg.invite.deadline_ms() <= now.steady_ms;
         for leg in legs.callees.iter_mut().filter(is_due) {
             match leg.push_deadline_ms(now) {
-                Some(until_ms) if leg.fallbacks.is_empty() => leg.response_deadline_ms = until_ms,
+                Some(until_ms) if leg.fallbacks.is_empty() => leg.invite.wait_until(until_ms),
                 None if leg.is_asleep() => expired.push(leg.id),
                 _ => {}
             }
@@ -162,7 +162,7 @@ impl Legs {
             (wait.until_ms.is_none(), wait.is_asleep, Arc::clone(&wait.target));
         let until_ms = *wait.until_ms.get_or_insert(now.steady_ms.saturating_add(target.wait_ms));
         if is_asleep {
-            leg.response_deadline_ms = until_ms;
+            leg.invite.wait_until(until_ms);
         }
         if is_first {
             let request = PushRequest {

@@ -6,8 +6,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, LegId};
 
-use crate::call::failover::retarget::TargetRefresh;
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Leg, Origin, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::call::media::stream_renewal::StreamRenewal;
@@ -134,6 +133,26 @@ impl OfferAnswer {
             Some(Exchange { from, to, key, request, method, cseq, previous_sdp, previous_remotes, stage });
     }
 
+    /// Acknowledges the winner's answer, unless that is done. If its UPDATE is waiting, the response to that goes first:
+    /// Asterisk hangs up at an ACK that comes while its own offer is open.
+    pub(in crate::call) fn acknowledge_answer(&self, legs: &mut Legs, winner: LegId) {
+        let is_update = |(from, _, request): &(LegId, ServerKey, Message)| {
+            *from == winner && *request.method() == Method::Update
+        };
+        match legs.leg_mut(winner).filter(|_| self.deferred.as_ref().is_some_and(is_update)) {
+            Some(leg) => leg.acks.hold(),
+            None => legs.send_ack_if_due(winner),
+        }
+    }
+
+    /// Sends the ACK that has waited for the response to an UPDATE.
+    pub(in crate::call) fn release_held_ack(&self, legs: &mut Legs) {
+        let is_open =
+            |id| self.has_deferred_from(id) || self.exchange.as_ref().is_some_and(|one| one.from == id);
+        let held = legs.callees.iter().find(|leg| leg.acks.is_held() && !leg.is_over() && !is_open(leg.id));
+        held.map(|leg| leg.id).into_iter().for_each(|id| legs.send_ack(id, None));
+    }
+
     /// Whether only the ACK for our 2xx keeps an offer from being relayed. Carriers and PBXs send a re-INVITE right
     /// after their own ACK, while the other party's is still on its way, and not all of them retry after a 491.
     fn lacks_only_an_ack(&self, legs: &Legs) -> bool {
@@ -141,17 +160,17 @@ impl OfferAnswer {
         let legs = [&legs.caller, winner];
         let is_awaited = match &self.exchange {
             Some(exchange) => exchange.stage == ExchangeStage::Answered,
-            None => legs.iter().any(|leg| leg.awaits_ack()),
+            None => legs.iter().any(|leg| leg.acks.is_required()),
         };
-        is_awaited
-            && legs.iter().all(|leg| leg.stage == Stage::Confirmed && leg.refresh == TargetRefresh::Done)
+        is_awaited && legs.iter().all(|leg| leg.stage == Stage::Confirmed && leg.refresh.is_done())
     }
 
     /// Whether only our own re-INVITE on the other leg keeps a re-INVITE from being relayed. The sender's dialog has no
     /// glare then, and JsSIP hangs up after a second 491. An UPDATE must be answered at once (RFC 3311 section 5.2).
     fn follows_refresh(&self, legs: &Legs, id: LegId, request: &Message) -> bool {
-        let is_refreshing = |leg: &Leg| matches!(leg.refresh, TargetRefresh::Sent { .. });
-        let is_free = |leg: &Leg| leg.stage == Stage::Confirmed && !leg.awaits_ack() && !is_refreshing(leg);
+        let is_refreshing = |leg: &Leg| leg.refresh.is_sent();
+        let is_free =
+            |leg: &Leg| leg.stage == Stage::Confirmed && !leg.acks.is_required() && !is_refreshing(leg);
         *request.method() == Method::Invite
             && self.exchange.is_none()
             && legs.find_leg(id).is_some_and(is_free)
@@ -170,8 +189,8 @@ impl OfferAnswer {
             return Some(if busy.from == id { OWN_REQUEST_PENDING } else { OTHER_REQUEST_PENDING });
         }
         let waits = |leg: &Leg| {
-            let is_refreshing = matches!(leg.refresh, TargetRefresh::Sent { .. });
-            is_refreshing || leg.awaits_ack() || leg.stage != Stage::Confirmed
+            let is_refreshing = leg.refresh.is_sent();
+            is_refreshing || leg.acks.is_required() || leg.stage != Stage::Confirmed
         };
         let winner = legs.winner().is_none_or(waits);
         (winner || waits(&legs.caller)).then_some(OTHER_REQUEST_PENDING)
@@ -197,22 +216,20 @@ impl OfferAnswer {
             }
             // An UPDATE with the connected line also refreshes the session, or turns its timer off (RFC 4028).
             if let Some(leg) = legs.leg_mut(id).filter(|_| agreed && *message.method() == Method::Update) {
-                leg.update_session_from_2xx(now, message);
+                leg.session.on_2xx(now, message);
             }
             return;
         };
         match message.status().unwrap_or(500) {
             0..=199 => {}
             200..=299 => self.on_accepted(legs, now, exchange, message),
-            401 | 407 if legs.leg_mut(id).is_some_and(|leg| leg.accept_challenge(message)) => {
-                self.resend_with_credentials(legs, exchange);
-            }
+            _ if legs.leg_mut(id).is_some_and(|leg| leg.meets_demand(message)) => self.resend(legs, exchange),
             status => self.on_rejected(legs, exchange, status),
         }
     }
 
-    /// Resends the relayed request with credentials after a carrier's challenge.
-    fn resend_with_credentials(&mut self, legs: &mut Legs, exchange: Exchange) {
+    /// Resends the relayed request with what its receiver has asked for.
+    fn resend(&mut self, legs: &mut Legs, exchange: Exchange) {
         let is_offer = super::messages::sdp_body(&exchange.request).is_some();
         let local_sdp =
             legs.leg_mut(exchange.to).and_then(|leg| leg.media.local.clone()).filter(|_| is_offer);
@@ -229,8 +246,11 @@ impl OfferAnswer {
         let answer = super::messages::sdp_body(message);
         if let Some(leg) = legs.leg_mut(exchange.to) {
             leg.refresh_target(message);
+            leg.session.on_2xx(now, message);
             leg.media.remote = answer.clone().or(leg.media.remote.take());
-            leg.ack_due = (exchange.method == Method::Invite).then_some(exchange.cseq);
+            if exchange.method == Method::Invite {
+                leg.acks.owe(exchange.cseq);
+            }
         }
         if answer.is_none() {
             if exchange.method == Method::Invite {
@@ -278,10 +298,9 @@ impl OfferAnswer {
         if exchange.method != Method::Invite {
             return;
         }
-        let cseq = exchange.request.cseq().number;
         let key = exchange.key.clone();
         if let Some(leg) = legs.leg_mut(exchange.from) {
-            leg.await_ack(now.steady_ms, key, response, cseq);
+            leg.acks.wait(now.steady_ms, key, response, Origin::ThisOwner);
         }
         self.exchange = Some(Exchange { stage: ExchangeStage::Answered, ..exchange });
     }
@@ -315,7 +334,7 @@ impl OfferAnswer {
         let leg = self.exchange.take_if(is_complete).and_then(|_| legs.leg_mut(id));
         // A released leg gets its BYE when the wait ends.
         if let Some(leg) = leg.filter(|leg| leg.stage == Stage::Confirmed) {
-            leg.unacknowledged = None;
+            leg.acks.stop_waiting();
         }
     }
 

@@ -1,11 +1,10 @@
-//! Session timers (RFC 4028), offered to every carrier and used with any peer that asks for them. A session that is not
-//! refreshed ends the call, even when no media is expected.
+//! Session timers (RFC 4028), offered to every carrier and PBX, and used with any peer that asks for them. A session
+//! that is not refreshed ends the call, even when no media is expected.
 
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::Legs;
 use crate::call::signalling::reinvite::OfferAnswer;
@@ -13,15 +12,27 @@ use crate::machine::Now;
 
 /// Our `Min-SE`, in seconds.
 pub(crate) const MIN_SE_S: u32 = 90;
-/// The `Session-Expires` offered to carriers, in seconds.
+/// The `Session-Expires` offered to carriers and PBXs, in seconds.
 const SESSION_EXPIRES_S: u32 = 1_800;
 /// A call ends this long before its session expires, or a third of the interval if that is less (section 10).
 const BEFORE_END_MS: u64 = 32_000;
 
+/// A leg's session timer, and what its peer demands of one.
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct SessionTimers {
+    running: Option<SessionTimer>,
+    /// The largest `Min-SE` of the peer, in seconds.
+    min_se: Option<u32>,
+    /// The peer has refused a request without a timer.
+    is_required: bool,
+    /// The initial INVITE offers one.
+    is_offered: bool,
+}
+
 /// A negotiated session timer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(in crate::call) struct SessionTimer {
-    pub(in crate::call) seconds: u32,
+struct SessionTimer {
+    seconds: u32,
     /// When the call ends unless the session is refreshed, on the monotonic clock.
     until_ms: u64,
     /// When Tandem sends the refresh, if it is the refresher.
@@ -63,45 +74,78 @@ fn is_uac_refresher(request: &Message, session_expires: &SessionExpires<'_>) -> 
     supports_timer(request) && session_expires.refresher != Some("uas")
 }
 
-impl Leg {
-    /// The `Session-Expires` value for our request. Carriers always get one; other peers do when Tandem is the
-    /// refresher.
-    pub(in crate::call) fn session_offer(&self) -> Option<String> {
-        let ours =
-            self.session_timer.filter(|session| session.refresh_ms.is_some()).map(|session| session.seconds);
-        let offered = ours.or(self.min_se).or(self.trunk_line.as_ref().map(|_| SESSION_EXPIRES_S))?;
-        let refresher = if ours.is_some() { ";refresher=uac" } else { "" };
-        Some(format!("{offered}{refresher}"))
+fn min_se(message: &Message) -> Option<u32> {
+    message.header(Header::MinSe)?.split(';').next()?.trim().parse().ok()
+}
+
+impl SessionTimers {
+    /// Makes the initial INVITE offer a timer.
+    pub(in crate::call) fn offer(&mut self) {
+        self.is_offered = true;
     }
 
-    /// Starts or refreshes the session timer from the peer's request.
-    pub(in crate::call) fn update_session_from_request(&mut self, now: Now, request: &Message) {
-        let session_expires = session_expires(request);
-        self.session_timer = session_expires.map(|session_expires| {
+    /// The `Session-Expires` and `Min-SE` of our INVITE or UPDATE. Within a dialog they keep the interval and the
+    /// refresher, and repeat the peer's minimum (section 7.4).
+    pub(in crate::call) fn headers(&self, is_initial: bool) -> (Option<String>, Option<String>) {
+        let is_wanted = self.is_required || self.min_se.is_some() || (is_initial && self.is_offered);
+        let expires = match self.running {
+            Some(timer) => {
+                let refresher = if timer.refresh_ms.is_some() { "uac" } else { "uas" };
+                Some(format!("{};refresher={refresher}", self.seconds()))
+            }
+            None => is_wanted.then(|| self.seconds().to_string()),
+        };
+        (expires, self.min_se.map(|seconds| seconds.to_string()))
+    }
+
+    fn seconds(&self) -> u32 {
+        self.running.map_or(SESSION_EXPIRES_S, |timer| timer.seconds).max(self.min_se.unwrap_or(0))
+    }
+
+    /// Starts or refreshes the timer from the peer's request.
+    pub(in crate::call) fn on_request(&mut self, now: Now, request: &Message) {
+        self.running = session_expires(request).map(|session_expires| {
             SessionTimer::new(now, session_expires.seconds, !is_uac_refresher(request, &session_expires))
         });
     }
 
-    /// Starts or refreshes the session timer from the peer's 2xx.
-    pub(in crate::call) fn update_session_from_2xx(&mut self, now: Now, answer: &Message) {
-        let session_expires = session_expires(answer);
-        self.session_timer = session_expires.map(|session_expires| {
+    /// Starts or refreshes the timer from the peer's 2xx.
+    pub(in crate::call) fn on_2xx(&mut self, now: Now, answer: &Message) {
+        self.running = session_expires(answer).map(|session_expires| {
             SessionTimer::new(now, session_expires.seconds, session_expires.refresher != Some("uas"))
         });
     }
 
+    /// Adopts the `Min-SE` of a 422, or the demand of a 421. Returns whether the request would now be another.
+    pub(in crate::call) fn on_refusal(&mut self, response: &Message) -> bool {
+        match response.status() {
+            Some(421) if response.has_token(Header::Require, "timer") => {
+                !std::mem::replace(&mut self.is_required, true)
+            }
+            Some(422) => {
+                let wanted = min_se(response).filter(|wanted| *wanted > self.seconds());
+                self.min_se = wanted.or(self.min_se);
+                wanted.is_some()
+            }
+            _ => false,
+        }
+    }
+}
+
+impl Leg {
     /// When the session is next refreshed or expires.
     pub(in crate::call) fn session_timer_ms(&self) -> Option<u64> {
-        let session = self.session_timer.filter(|_| self.stage == Stage::Confirmed)?;
-        Some(session.refresh_ms.unwrap_or(session.until_ms).min(session.until_ms))
+        let timer = self.session.running.filter(|_| self.stage == Stage::Confirmed)?;
+        Some(timer.refresh_ms.unwrap_or(timer.until_ms).min(timer.until_ms))
     }
 
-    /// Adopts the `Min-SE` of a 422. Returns true if it exceeds our last offer, so that a retry makes sense.
-    pub(in crate::call) fn adopt_min_se(&mut self, message: &Message) -> bool {
-        let wanted = message.header(Header::MinSe).and_then(|min| min.split(';').next()?.trim().parse().ok());
-        let is_new = wanted.is_some_and(|wanted: u32| wanted > self.min_se.unwrap_or(SESSION_EXPIRES_S));
-        self.min_se = wanted.filter(|_| is_new).or(self.min_se);
-        is_new
+    /// Whether this response asks for something that the same request can bring if it is sent again: credentials, or
+    /// another session timer.
+    pub(in crate::call) fn meets_demand(&mut self, response: &Message) -> bool {
+        match response.status() {
+            Some(401 | 407) => self.accept_challenge(response),
+            _ => self.session.on_refusal(response),
+        }
     }
 }
 
@@ -119,18 +163,18 @@ impl OfferAnswer {
         let all = std::iter::once(&legs.caller).chain(&legs.callees);
         let due = all.filter(|leg| leg.session_timer_ms().is_some_and(|at| at <= now.steady_ms));
         let due: Vec<(LegId, bool)> = due
-            .map(|leg| (leg.id, leg.session_timer.is_some_and(|session| session.until_ms <= now.steady_ms)))
+            .map(|leg| (leg.id, leg.session.running.is_some_and(|session| session.until_ms <= now.steady_ms)))
             .collect();
         for (id, is_over) in due {
             if is_over {
                 return legs.request_end(Cause::Unreachable);
             }
             let Some(leg) = legs.leg_mut(id) else { continue };
-            if let Some(session) = &mut leg.session_timer {
+            if let Some(session) = &mut leg.session.running {
                 session.refresh_ms = Some(session.until_ms);
             }
-            if leg.refresh == TargetRefresh::Done {
-                leg.refresh = TargetRefresh::Due { at_ms: now.steady_ms, tries: 0 };
+            if leg.refresh.is_done() {
+                leg.refresh.schedule(now.steady_ms);
             }
         }
         self.send_due_refreshes(legs, now);

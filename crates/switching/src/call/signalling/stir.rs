@@ -42,8 +42,7 @@ pub(crate) fn stir_reason(result: VerificationResult) -> Option<String> {
 impl Legs {
     /// The signing for this request, if it is the first INVITE of a leg on a signing trunk.
     pub(in crate::call) fn signing_order(&self, invite: &Message) -> Option<SigningOrder> {
-        let is_sender =
-            |leg: &&Leg| leg.initial_invite.as_ref().is_some_and(|own| own.bytes() == invite.bytes());
+        let is_sender = |leg: &&Leg| leg.invite.message().is_some_and(|own| own.bytes() == invite.bytes());
         self.signing_order_of(self.callees.iter().find(is_sender)?)
     }
 

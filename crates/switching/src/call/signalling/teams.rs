@@ -55,7 +55,7 @@ impl Leg {
 
     /// Teams refuses an INVITE without SDP, so it gets Tandem's offer. The ACK of that INVITE then has no SDP.
     pub(in crate::call) fn got_offer_in_place_of_none(&self) -> bool {
-        self.is_teams() && self.offers_own_codecs && self.ack_due == Some(self.first_cseq())
+        self.is_teams() && self.offers_own_codecs && self.acks.owed() == Some(self.invite.cseq())
     }
 }
 

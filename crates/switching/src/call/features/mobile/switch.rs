@@ -5,7 +5,6 @@ use tandem_state::{Attempt, AttemptEnd, Cause, LegId, LegRecord};
 
 use super::HandoverStage;
 use crate::call::attempts::Attempts;
-use crate::call::failover::retarget::TargetRefresh;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::mobile::Mobility;
 use crate::call::leg::SignallingPath;
@@ -26,7 +25,8 @@ impl Legs {
     /// Gives the leg `id` the extension's identity and controls.
     fn take_over_party(&mut self, id: LegId, former: LegId, is_to_mobile: bool) {
         let Some(former) = self.leg_mut(former) else { return };
-        (former.refresh, former.pending_ping) = (TargetRefresh::Done, None);
+        former.refresh.cancel();
+        former.pending_ping = None;
         let (party, is_private, control) = (former.party.clone(), former.is_private, former.control.clone());
         let Some(leg) = self.leg_mut(id) else { return };
         let dialled = std::mem::replace(&mut leg.party, party).number;

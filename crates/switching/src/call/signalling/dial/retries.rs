@@ -29,8 +29,8 @@ impl Legs {
 }
 
 impl Dialling {
-    /// Resends the INVITE with credentials after a carrier's challenge.
-    pub(in crate::call) fn retry_with_credentials(
+    /// Resends the INVITE with the credentials or the session timer that the target has asked for.
+    pub(in crate::call) fn retry_as_demanded(
         &mut self,
         legs: &mut Legs,
         attempts: &mut Attempts,
@@ -40,7 +40,7 @@ impl Dialling {
     ) -> bool {
         let index = legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
         let Some(index) = index else { return false };
-        legs.callees.get_mut(index).is_some_and(|leg| leg.accept_challenge(message))
+        legs.callees.get_mut(index).is_some_and(|leg| leg.meets_demand(message))
             && self.send_invite(legs, attempts, now, index)
     }
 
@@ -90,21 +90,6 @@ impl Dialling {
         let Some(index) = legs.callees.iter().position(may_need_srtp) else { return false };
         legs.callees.get_mut(index).into_iter().for_each(|leg| leg.wants_srtp = true);
         self.send_invite(legs, attempts, now, index)
-    }
-
-    /// Resends the INVITE with a longer session interval after a 422 (RFC 4028).
-    pub(in crate::call) fn retry_with_longer_session(
-        &mut self,
-        legs: &mut Legs,
-        attempts: &mut Attempts,
-        now: Now,
-        id: LegId,
-        message: &Message,
-    ) -> bool {
-        let index = legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt());
-        let Some(index) = index else { return false };
-        legs.callees.get_mut(index).is_some_and(|leg| leg.adopt_min_se(message))
-            && self.send_invite(legs, attempts, now, index)
     }
 
     /// Resends the INVITE with 100rel after a 421 that asks for it (RFC 3261 section 21.4.16).
