@@ -37,6 +37,8 @@ subject_tables! {
             11 failing_hosts: OrdMap<IpAddr, FailingHost> => Owner::Provider,
             /// For a lost node: the tenant and extension from which on its bindings have yet to be shortened.
             77 unshortened: OrdMap<NodeId, (TenantId, String)> => Owner::Provider,
+            /// The binding that a PBX has lost with a node, until the PBX registers again.
+            94 lost_pbxs: OrdMap<(TenantId, String), NewBinding> => Owner::Key(|tenant| (tenant, String::new())),
         }
         derived {
             /// Bindings by coarse expiry, for `Tick`.
@@ -52,7 +54,12 @@ subject_tables! {
 }
 
 impl Subject for Registrations {
-    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        // The change may be a new password.
+        if change.kind == Kind::Extension {
+            self.lost_pbxs.remove(&(change.owner, change.key.to_owned()));
+        }
+    }
 
     fn removal_blocker(&self, _: &State, _: TenantId, _: Kind, _: &str) -> Option<String> {
         None
@@ -62,6 +69,7 @@ impl Subject for Registrations {
 
     fn shift_times(&mut self, _: &Common, by_ms: i64) {
         self.bindings.0.shift_times(by_ms);
+        self.lost_pbxs.shift_times(by_ms);
         self.failures.shift_times(by_ms);
         self.failing_hosts.shift_times(by_ms);
     }

@@ -40,6 +40,7 @@ use tandem_state::numbers::dial_plan::is_short;
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
 use crate::call::FlowPosition;
+use crate::context::NodeContext;
 use crate::features::linked_calls;
 use dial_plan::own_number;
 use feature_codes::FeatureCode;
@@ -96,6 +97,11 @@ pub struct Target {
 }
 
 impl Target {
+    /// Opens the connections that the target lacks. Returns `None` if it can have none.
+    pub(crate) fn connect(self, ctx: &NodeContext<'_>) -> Option<Target> {
+        pbx::connect(ctx, teams::connect(ctx, self)?)
+    }
+
     /// A target with no optional properties.
     pub fn new(flow: Flow, sent_by: String, contact: String) -> Target {
         Target {

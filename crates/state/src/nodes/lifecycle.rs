@@ -13,7 +13,7 @@ use crate::ids::*;
 use crate::nodes::NodeRecord;
 use crate::nodes::lease::commands::on_node_restarted;
 use crate::outcome::{Outcome, Refusal, Reply};
-use crate::registrations::{BindingRow, UnbindReason};
+use crate::registrations::BindingRow;
 use crate::tables::State;
 
 impl State {
@@ -82,9 +82,7 @@ pub(crate) fn on_node_lost(
     state.nodes.fail_over_addresses(step, node);
     state.registrations.move_legs_to_other_flows(&state.common, &mut state.calls, &state.nodes, node, lost);
     state.fail_over_calls(step, node, at, exit_confirmed);
-    for row in lost {
-        state.registrations.drop_binding(step, row, UnbindReason::ConnectionLost);
-    }
+    state.registrations.drop_lost(&state.common, step, lost);
 }
 
 fn check_node(node: &NodeRecord) -> Result<(), Refusal> {

@@ -47,6 +47,7 @@ impl State {
         };
         let since = former.as_ref().map_or(step.now, |former| former.since);
         let binding = Binding { spec, revision: Revision(step.position), since };
+        self.registrations.forget_lost_pbx(row.0, &row.1);
         self.registrations.put_binding(row, binding.clone());
         self.distribute_calls(step, requested.tenant);
         match former {

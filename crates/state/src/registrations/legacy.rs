@@ -28,4 +28,6 @@ crate::before_version! { 6:
     pub fn treats_subscriptions_as_config;
     /// The end of a lease removes all bindings on the node's connections, and walks the table to its slice.
     pub(super) fn handles_all_bindings_at_failover;
+    /// Nothing is kept of a PBX's binding that is lost with a node.
+    pub(super) fn forgets_lost_pbxs;
 }

@@ -1,4 +1,4 @@
-//! The bindings whose connection was lost with its node. Nothing is routed to them while that node is down.
+//! The bindings whose connection was lost with its node. Nothing is routed over them while that node is down.
 //!
 //! The entry that ends a lease also moves the node's calls, which are silent until it is applied. It therefore removes
 //! only the bindings of those calls and a few others. Ticks remove the rest, and at the latest the node's next lease.
@@ -10,7 +10,7 @@ use super::{BindingKey, BindingRow, NewBinding, Registrations, UnbindReason, leg
 use crate::apply::ApplyStep;
 use crate::calls::Calls;
 use crate::config::Common;
-use crate::ids::{NodeId, TenantId};
+use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::nodes::Nodes;
 use crate::tables::slices::{FAILOVER_SLICE, SLICE};
 
@@ -36,14 +36,15 @@ impl Registrations {
             return;
         }
         let down = nodes.records().keys().filter(|node| nodes.is_down(**node));
-        let rows = down.flat_map(|node| self.rows_on(*node, ALL)).take(SLICE).cloned().collect();
-        self.drop_lost(step, rows);
+        let rows: Vec<_> = down.flat_map(|node| self.rows_on(*node, ALL)).take(SLICE).cloned().collect();
+        self.drop_lost(common, step, &rows);
     }
 
     /// Removes the bindings that are left when their node returns, because they would then count as reachable.
     pub(crate) fn drop_lost_at(&mut self, common: &Common, step: &mut ApplyStep<'_>, node: NodeId) {
         if !legacy::handles_all_bindings_at_failover(common) {
-            self.drop_lost(step, self.rows_on(node, ALL).cloned().collect());
+            let rows = Vec::from_iter(self.rows_on(node, ALL).cloned());
+            self.drop_lost(common, step, &rows);
         }
     }
 
@@ -61,11 +62,40 @@ impl Registrations {
         let others =
             self.bindings_of(new.tenant, &new.number).map(|one| &one.spec).filter(|one| one.key != new.key);
         let lost = others.filter(|one| one.flow.is_connection() && nodes.is_down(one.flow.node));
-        self.drop_lost(step, lost.map(|one| (one.tenant, one.number.clone(), one.key.clone())).collect());
+        let rows = Vec::from_iter(lost.map(|one| (one.tenant, one.number.clone(), one.key.clone())));
+        self.drop_lost(common, step, &rows);
     }
 
-    fn drop_lost(&mut self, step: &mut ApplyStep<'_>, rows: Vec<BindingRow>) {
-        rows.iter().for_each(|row| self.drop_binding(step, row, UnbindReason::ConnectionLost));
+    pub(crate) fn drop_lost(&mut self, common: &Common, step: &mut ApplyStep<'_>, rows: &[BindingRow]) {
+        for row in rows {
+            let is_pbx = common.extension(row.0, &row.1).is_some_and(|extension| extension.pbx.is_some());
+            if let Some(lost) =
+                self.bindings.get(row).filter(|_| is_pbx && !legacy::forgets_lost_pbxs(common))
+            {
+                self.lost_pbxs.insert((row.0, row.1.clone()), lost.spec.clone());
+            }
+            self.drop_binding(step, row, UnbindReason::ConnectionLost);
+        }
+    }
+
+    /// The binding that a PBX has lost with a node, while it would have lasted. A PBX may not notice the loss before
+    /// its next refresh, but it listens at its Contact.
+    pub fn lost_pbx(
+        &self,
+        nodes: &Nodes,
+        tenant: TenantId,
+        number: &str,
+        now: ClusterTime,
+    ) -> Option<&NewBinding> {
+        let mut bound = self.bindings_of(tenant, number).map(|binding| &binding.spec);
+        let lost = bound.find(|one| one.flow.is_connection() && nodes.is_down(one.flow.node));
+        lost.or_else(|| self.lost_pbxs.get(&(tenant, number.to_owned())).filter(|one| one.expires > now))
+    }
+
+    pub(super) fn forget_lost_pbx(&mut self, tenant: TenantId, number: &str) {
+        if !self.lost_pbxs.is_empty() {
+            self.lost_pbxs.remove(&(tenant, number.to_owned()));
+        }
     }
 
     /// The rows of the bindings on these connections of a node.

@@ -96,7 +96,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         61 => Bound::Share(Share::ErasuresPerDay),
         4 => Bound::Share(Share::Calls),
         5 | 34 | 39 => Bound::Follows(Share::Calls),
-        3 | 16 | 41 | 42 | 46 | 59 | 100 => Bound::Follows(Share::Extensions),
+        3 | 16 | 41 | 42 | 46 | 59 | 94 | 100 => Bound::Follows(Share::Extensions),
         17 => Bound::Follows(Share::Queues),
         57 | 58 => Bound::Follows(Share::RingGroups),
         19 | 21 | 22 | 81 | 84 => Bound::Follows(Share::Numbers),

@@ -49,7 +49,7 @@ const OUTLIVING: [(&[u64], &str); 4] = [
 
 /// The tables whose rows go with a tenant, and that are not in `KEPT_TABLES`.
 const NOT_RESTORED: [(&[u64], &str); 5] = [
-    (&[3, 10, 46], "phones register again"),
+    (&[3, 10, 46, 94], "phones register again"),
     (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
     (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
     (&[42, 59, 80, 85, 100], "the rows count for a short time"),
@@ -99,7 +99,9 @@ fn fill_phones(state: &mut State) {
     commit(state, register);
     let (row, last) = state.registrations.bindings().iter().next().unwrap();
     let address = PushAddress { service: "apns".into(), token: "a".into(), keys: String::new() };
+    let lost = last.spec.clone();
     state.push.edit().bindings.insert(row.clone(), PushBinding { last: last.clone(), address });
+    state.registrations.edit().lost_pbxs.insert((ID, "101".into()), lost);
     let from = IpAddr::from([192, 0, 2, 1]);
     let (user, why, user_agent) = ("101".to_owned(), AuthFailureReason::WrongPassword, String::new());
     let report = AuthFailureReport { from, user: user.clone(), tenant: Some(ID), why, user_agent, count: 1 };

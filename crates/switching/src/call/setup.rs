@@ -126,7 +126,7 @@ impl SetupTarget {
         media: &[SocketAddr],
     ) -> (Vec<SetupTarget>, Vec<(EndId, SocketAddr)>) {
         let mut ends = (1..).map(EndId).zip(media.iter().copied());
-        let targets = targets.into_iter().filter_map(|target| crate::routing::teams::connect(ctx, target));
+        let targets = targets.into_iter().filter_map(|target| target.connect(ctx));
         let allocated = targets.zip(ends.by_ref());
         let allocated = allocated.map(|(target, (end, media))| (ctx.generate_leg_id(), end, media, target));
         let allocated = allocated.map(|(leg, end, media, target)| SetupTarget { leg, end, media, target });

@@ -8,8 +8,9 @@ use tandem_state::calls::Diversion;
 use tandem_state::config::{Extension, Kind, Number, NumberTarget, Pbx, Trunk};
 use tandem_state::{Call, Flow, Party, State, TenantId, Transport};
 
+use crate::context::NodeContext;
 use crate::requests::authentication::{Claim, User};
-use crate::routing::{self, Target, ThisNode, diversion};
+use crate::routing::{self, Target, ThisNode, diversion, reconnect};
 
 /// Authenticates a PBX by its UDP source address and port, or by its networks.
 pub(crate) fn caller(view: &State, flow: &Flow, invite: &Message) -> Option<User> {
@@ -132,6 +133,7 @@ pub(crate) fn targets(
     }
     let called = if routes_to(view, tenant, called, &extension.number) { called } else { &extension.number };
     let mut targets = match pbx.static_address() {
+        None if registered.is_empty() => Vec::from_iter(lost_target(view, here, tenant, extension)),
         None => registered,
         Some(remote) => {
             let local = here.udp.iter().find(|local| local.is_ipv4() == remote.is_ipv4());
@@ -159,6 +161,24 @@ pub(crate) fn targets(
             .for_each(|contact| *contact = with_user(contact, called));
     }
     targets
+}
+
+/// The target for a PBX whose connection was lost with a node. It has no connection until [`connect`] gives it one.
+fn lost_target(view: &State, here: &ThisNode, tenant: TenantId, extension: &Extension) -> Option<Target> {
+    let lost = view.registrations.lost_pbx(&view.nodes, tenant, &extension.number, view.time)?;
+    let remote = reconnect::listener_at(&Uri::parse(&lost.contact).ok()?, &lost.flow)
+        .filter(|_| lost.path.is_empty())?;
+    let flow = Flow { node: here.node, remote, connection: 0, ..lost.flow.clone() };
+    Some(Target { srtp: extension.srtp, ..Target::new(flow, String::new(), lost.contact.clone()) })
+}
+
+/// Opens the connection of a target that has none. Any other target stays as it is.
+pub(super) fn connect(ctx: &NodeContext<'_>, target: Target) -> Option<Target> {
+    if !(target.is_pbx && target.sent_by.is_empty()) {
+        return Some(target);
+    }
+    let flow = reconnect::connect_to_host(ctx, target.flow.remote, target.flow.transport)?;
+    Some(Target { sent_by: routing::sent_by(ctx.view, &flow), flow, ..target })
 }
 
 /// Replaces the user part of a contact URI.
@@ -253,6 +273,33 @@ mod tests {
         call.attempts
             .insert(1, Attempt { number: 1, to, start, answer, end, quality, trunk, by, charge, carriers });
         assert_eq!(forwarded_call(&state, ACME, "102", &invite).original.unwrap().number, "+4930123");
+    }
+
+    #[test]
+    fn a_pbx_whose_connection_is_lost_with_its_node_is_called_at_its_contact() {
+        use tandem_state::{Incarnation, NewBinding, NodeEpoch, NodeId};
+        for (contact, expected) in
+            [("sip:s@192.0.2.1:5070", Some("192.0.2.1:5070")), ("sip:s@10.0.0.1", None)]
+        {
+            let mut state = state(Pbx::default());
+            let flow = Flow { transport: Transport::Tls, ..fixture::flow(1) };
+            let binding =
+                NewBinding { number: "102".into(), contact: contact.into(), flow, ..fixture::binding() };
+            fixture::apply(
+                &mut state,
+                2_000,
+                Command::Bind { node_epoch: NodeEpoch(1), binding, replaces: None },
+            );
+            let (node, epoch, incarnation) = (NodeId(1), NodeEpoch(1), Incarnation(1));
+            fixture::apply(&mut state, 2_100, Command::EndLease { node, epoch, incarnation });
+            assert_eq!(state.registrations.bindings().len(), 0);
+            let node = fixture::Node { can_connect: true, ..fixture::Node::default() };
+            let targets =
+                route(&state, &node.here, ACME, "", "102").map(|route| route.targets).unwrap_or_default();
+            let target = targets.into_iter().find_map(|target| target.connect(&node.context(&state, 0)));
+            let found = target.map(|target| (target.flow.transport, target.flow.remote.to_string()));
+            assert_eq!(found, expected.map(|address| (Transport::Tls, address.to_owned())));
+        }
     }
 
     #[test]

@@ -42,9 +42,9 @@ pub fn signalling_paths(ctx: &NodeContext<'_>, tenant: TenantId, phone: &Phone<'
     let lasts = (flow.node != ctx.here.node || flow.is_connection() || moves) && is_up(view, flow);
     let connect = || match phone.trunk {
         _ if lasts => None,
-        "" => teams::reconnect(ctx, tenant, flow).or_else(|| connect_to_phone(ctx, phone)),
+        "" => teams::reconnect(ctx, tenant, flow).or_else(|| connect_to_phone(ctx, Some(tenant), phone)),
         name => trunks::reconnect(ctx, |trunk| trunk.name == name, flow, listener(phone))
-            .or_else(|| connect_to_phone(ctx, phone)),
+            .or_else(|| connect_to_phone(ctx, None, phone)),
     };
     let own = lasts.then(|| path_over(view, flow));
     let others = other_paths(ctx, Some(tenant), phone, connect).filter(|path| !(lasts && path.is_guess));
@@ -66,9 +66,9 @@ pub fn path_of_binding(view: &State, phone: &Phone<'_>, binding: &Binding) -> Si
 /// Another connection for a request whose own has closed. Returns `None` for a request outside a dialog, whose sender
 /// has other targets to try.
 pub fn other_flow(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<Flow> {
-    other_flow_or(ctx, closed, request, |phone| {
+    other_flow_or(ctx, closed, request, |tenant, phone| {
         trunks::reconnect(ctx, |trunk| trunks::has_peer(ctx, trunk, closed), closed, listener(phone))
-            .or_else(|| connect_to_phone(ctx, phone))
+            .or_else(|| connect_to_phone(ctx, tenant, phone))
     })
 }
 
@@ -76,13 +76,13 @@ fn other_flow_or(
     ctx: &NodeContext<'_>,
     closed: &Flow,
     request: &Message,
-    connect: impl FnOnce(&Phone<'_>) -> Option<Flow>,
+    connect: impl FnOnce(Option<TenantId>, &Phone<'_>) -> Option<Flow>,
 ) -> Option<Flow> {
     request.to().tag().filter(|_| request.is_request())?;
     let (tenant, number) = addressee(ctx, closed, request).unzip();
     let (number, route) = (number.unwrap_or_default(), request.values(Header::Route).next());
     let phone = Phone { number: &number, contact: request.request_uri(), route, flow: closed, trunk: "" };
-    let mut flows = other_paths(ctx, tenant, &phone, || connect(&phone)).map(|path| path.flow);
+    let mut flows = other_paths(ctx, tenant, &phone, || connect(tenant, &phone)).map(|path| path.flow);
     // The request's Via names the transport.
     flows.find(|flow| flow.transport == closed.transport && flow != closed)
 }
@@ -164,9 +164,20 @@ pub fn path_over(view: &State, flow: &Flow) -> SignallingPath {
     SignallingPath { sent_by: sent_by(view, flow), flow: flow.clone(), is_guess: false }
 }
 
-/// A phone on TLS has no certificate that Tandem could check, so only one on TCP gets a connection.
-fn connect_to_phone(ctx: &NodeContext<'_>, phone: &Phone<'_>) -> Option<Flow> {
-    ctx.local.connect(listener(phone).filter(|_| phone.flow.transport == Transport::Tcp)?, None)
+/// A phone on TLS has no certificate that Tandem could check, but a PBX may have one.
+fn connect_to_phone(ctx: &NodeContext<'_>, tenant: Option<TenantId>, phone: &Phone<'_>) -> Option<Flow> {
+    let extension = tenant.and_then(|tenant| ctx.view.extension(tenant, phone.number));
+    let can_listen = phone.flow.transport == Transport::Tcp || extension.is_some_and(|one| one.pbx.is_some());
+    connect_to_host(ctx, listener(phone).filter(|_| can_listen)?, phone.flow.transport)
+}
+
+/// A connection to a peer that has no name. With TLS, its certificate must name its address.
+pub(super) fn connect_to_host(ctx: &NodeContext<'_>, to: SocketAddr, transport: Transport) -> Option<Flow> {
+    match transport {
+        Transport::Tcp => ctx.local.connect(to, None),
+        Transport::Tls => ctx.local.connect(to, Some(&to.ip().to_string())),
+        _ => None,
+    }
 }
 
 /// The tenant and the extension in a request's `To`.
@@ -177,9 +188,13 @@ fn addressee(ctx: &NodeContext<'_>, closed: &Flow, request: &Message) -> Option<
 /// The address of the first route, or else of the Contact, if it is on the host that the dialog came from.
 fn listener(phone: &Phone<'_>) -> Option<SocketAddr> {
     let route = phone.route.and_then(|route| NameAddr::parse(route).ok()?.parse_uri().ok());
-    let hop = route.or_else(|| Uri::parse(phone.contact).ok())?;
-    let usual = if phone.flow.transport == Transport::Tls { trunks::SECURE_PORT } else { DEFAULT_PORT };
-    let ip = hop.ip().filter(|ip| *ip == phone.flow.remote.ip())?;
+    listener_at(&route.or_else(|| Uri::parse(phone.contact).ok())?, phone.flow)
+}
+
+/// The address of a URI, if it is on the host that the flow came from.
+pub(super) fn listener_at(hop: &Uri<'_>, flow: &Flow) -> Option<SocketAddr> {
+    let usual = if flow.transport == Transport::Tls { trunks::SECURE_PORT } else { DEFAULT_PORT };
+    let ip = hop.ip().filter(|ip| *ip == flow.remote.ip())?;
     Some(SocketAddr::new(ip, hop.port.unwrap_or(usual)))
 }
 

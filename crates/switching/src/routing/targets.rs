@@ -66,7 +66,7 @@ pub fn resolve_targets(
     let mut reserved = destinations.iter().filter(|one| is_group && !one.targets.is_empty()).count();
     let allocate = |Destination { resolved, targets }| {
         reserved = reserved.saturating_sub(usize::from(!targets.is_empty()));
-        let targets = targets.into_iter().filter_map(|target| super::teams::connect(ctx, target));
+        let targets = targets.into_iter().filter_map(|target| target.connect(ctx));
         let allocated = targets.take(left.saturating_sub(reserved).max(1).min(left)).map_while(|target| {
             let (end, media) = open()?;
             Some(SetupTarget { leg: ctx.generate_leg_id(), end, media, target })

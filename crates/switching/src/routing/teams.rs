@@ -168,7 +168,7 @@ pub(super) fn target(
 
 /// Gives a Teams target its connections: one for each of Microsoft's addresses, in order. Returns `None` if no address
 /// is known. Any other target stays as it is.
-pub(crate) fn connect(ctx: &NodeContext<'_>, target: Target) -> Option<Target> {
+pub(super) fn connect(ctx: &NodeContext<'_>, target: Target) -> Option<Target> {
     let Some(line) = &target.teams else { return Some(target) };
     let connected = |(proxy, hop): (Proxy<'_>, Hop)| {
         let flow = trunks::flow(ctx, hop, proxy.host)?;

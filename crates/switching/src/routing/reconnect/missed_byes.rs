@@ -72,7 +72,7 @@ impl MissedByes {
 }
 
 fn present_flow(ctx: &NodeContext<'_>, closed: &Flow, bye: &Message) -> Option<Flow> {
-    other_flow_or(ctx, closed, bye, |_| None)
+    other_flow_or(ctx, closed, bye, |_, _| None)
 }
 
 #[cfg(test)]
