@@ -11,7 +11,7 @@ use crate::call::Effect;
 use crate::features::Request;
 
 /// Headers that a transcript shows, in this order.
-const SHOWN: [Header<'static>; 18] = [
+const SHOWN: [Header<'static>; 20] = [
     Header::Via,
     Header::Route,
     Header::From,
@@ -25,6 +25,8 @@ const SHOWN: [Header<'static>; 18] = [
     Header::Contact,
     Header::MaxForwards,
     Header::Expires,
+    Header::SessionExpires,
+    Header::MinSe,
     Header::Reason,
     Header::RetryAfter,
     Header::Unsupported,
@@ -44,6 +46,7 @@ pub(super) fn message(message: &Message, whole: bool) -> Vec<String> {
                 | Header::Reason
                 | Header::RetryAfter
                 | Header::Unsupported
+                | Header::MinSe
         );
         let is_irrelevant = matches!(header, Header::Allow | Header::ContentType | Header::MaxForwards);
         for value in message.headers(header).filter(|_| always || (whole && !is_irrelevant)) {
