@@ -46,7 +46,8 @@ pub use phones::phone_model::{DeviceImportView, ImportedDeviceView, PhoneConfigu
 pub use phones::registration::RegistrationView;
 pub(crate) use phones::registration::bound_or_asleep;
 pub use reporting::interaction::{
-    CallbackView, InteractionDetailView, InteractionOutcome, InteractionView, MissedCallsView,
+    CallOutcomesView, CallbackView, InteractionDetailView, InteractionOutcome, InteractionView,
+    MissedCallsView,
 };
 pub use reporting::quality_report::{PhoneReportView, QualityRowView, RegisteredPhoneView};
 pub use reporting::reconciliation::{CallDifferenceView, ReconciledSumsView, ReconciliationView};

@@ -336,6 +336,26 @@ async fn the_report_counts_each_unanswered_inbound_call_once_by_number_and_local
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_report_of_outcomes_counts_the_rows_of_the_history() {
+    let node = with_calls().await;
+    let since = MONTH_START.rfc3339();
+    let history = node.get(&format!("{HISTORY}?since={since}")).await.body["items"].clone();
+    let report =
+        node.get(&format!("/v1/tenants/acme/reports/outcomes?since={since}")).await.body["items"].clone();
+    let (history, report) = (history.as_array().unwrap(), report.as_array().unwrap());
+    assert_eq!(report.iter().map(|row| row["calls"].as_u64().unwrap()).sum::<u64>(), history.len() as u64);
+    assert!(report.len() > 1, "{report:?}");
+    for (row, outcome) in
+        report.iter().flat_map(|row| ["answered", "missed", "voicemail", "failed"].map(|one| (row, one)))
+    {
+        let listed =
+            history.iter().filter(|call| call["direction"] == row["direction"] && call["outcome"] == outcome);
+        assert_eq!(row[outcome], listed.count(), "{outcome} in {row}");
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_cdr_of_a_free_inbound_call_has_the_dialled_did() {
     let node = Node::with_tenants().await;
     node.archive(Call::inbound(&node, 1).answers("101", 0, 5, 60).timeline(Vec::new()).cdrs.into_iter())

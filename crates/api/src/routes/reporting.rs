@@ -1,8 +1,8 @@
 //! CDRs, the call history, and the reports on traffic, quality and missed calls.
 
+pub(crate) mod call_counts;
 pub(crate) mod cdrs;
 pub(crate) mod interactions;
-pub(crate) mod missed_calls;
 pub(crate) mod quality_reports;
 pub(crate) mod reconciliation;
 pub(crate) mod reports;
@@ -12,7 +12,7 @@ use crate::route_table::RouteTable;
 pub(super) fn add_to(table: &mut RouteTable) {
     cdrs::add_to(table);
     interactions::add_to(table);
-    missed_calls::add_to(table);
+    call_counts::add_to(table);
     quality_reports::add_to(table);
     reconciliation::add_to(table);
     reports::add_to(table);

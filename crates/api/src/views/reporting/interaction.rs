@@ -131,6 +131,23 @@ pub struct MissedCallsView {
     pub voicemail: u64,
 }
 
+/// The calls in one direction, by their outcome in the call history.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct CallOutcomesView {
+    /// Direction. `inbound`, `outbound` or `internal`. Example: `"inbound"`.
+    pub direction: String,
+    /// Calls. The sum of the four outcomes. Example: `120`.
+    pub calls: u64,
+    /// Answered. Example: `100`.
+    pub answered: u64,
+    /// Missed. Example: `12`.
+    pub missed: u64,
+    /// Voicemail. Example: `5`.
+    pub voicemail: u64,
+    /// Failed. Example: `3`.
+    pub failed: u64,
+}
+
 /// An interaction as one role may see it.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Visible<'a> {

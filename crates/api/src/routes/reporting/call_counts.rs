@@ -1,0 +1,219 @@
+//! The reports that count the calls of the call history: the missed ones, and all by their outcome.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::time::Duration;
+
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use serde::Deserialize;
+use tandem_cluster::archive::{Archive, CallOutcome, Candidates, History, HistoryQuery, Interaction};
+use tandem_state::bounds::DAY_MS;
+use tandem_state::{CallDirection, ClusterTime, State, TenantId};
+use utoipa::{IntoParams, ToSchema};
+
+use super::cdrs::parse_time;
+use super::reports::time_zone;
+use crate::freshness::ReadConsistency;
+use crate::lists::{Listed, Listing};
+use crate::page::List;
+use crate::problem::Problem;
+use crate::query::{Path, Query};
+use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
+use crate::routes::{Shared, blocking};
+use crate::session::Session;
+use crate::views::{CallOutcomesView, MissedCallsView, variant_name};
+
+/// The length of a period without `since`.
+const PERIOD_MS: u64 = 30 * DAY_MS;
+/// The most calls that one report reads.
+const CALLS_MAX: usize = 50_000;
+
+pub(super) fn add_to(table: &mut RouteTable) {
+    table.route(handler!(missed_calls), Access::SUPERVISOR, BodyLimit::None, ListKind::Whole);
+    table.route(handler!(outcomes), Access::SUPERVISOR, BodyLimit::None, ListKind::Whole);
+}
+
+/// The grouping of a report's rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum MissedBy {
+    #[default]
+    NumberAndHour,
+    Number,
+    Hour,
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct MissedQuery {
+    /// The grouping of the rows. The default is `number_and_hour`.
+    #[param(inline)]
+    by: Option<MissedBy>,
+    /// Only calls that started at or after this time (RFC 3339). The default is 30 days before `until`.
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// Only calls that started before this time (RFC 3339). The default is now.
+    #[param(format = DateTime)]
+    until: Option<String>,
+    /// The IANA time zone of the hours. The default is the tenant's.
+    timezone: Option<String>,
+}
+
+/// Get a report of missed calls
+///
+/// Counts the inbound calls that nobody answered, by dialled number and hour of the day. Each call counts once, however
+/// many phones it rang. Numbers and hours without such calls have no row.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/reports/missed-calls", tag = "reports",
+    params(("tenant" = String, Path), MissedQuery, ReadConsistency),
+    responses((status = 200, body = List<MissedCallsView>)))]
+pub(crate) async fn missed_calls(
+    api: Shared,
+    session: Session,
+    list: Listing,
+    Path(tenant): Path<String>,
+    Query(query): Query<MissedQuery>,
+) -> Listed {
+    let (tenant, config) = session.tenant(&tenant)?;
+    let zone = match query.timezone.as_deref() {
+        Some(name) => time_zone(Some(name))?,
+        None => TimeZone::get(&config.timezone).unwrap_or(TimeZone::UTC),
+    };
+    let calls = Calls::of(&session, tenant, query.since.as_deref(), query.until.as_deref())?;
+    let (archive, view, by) = (api.cluster.archive(), session.view.clone(), query.by.unwrap_or_default());
+    list.whole(blocking(move || calls.missed(&archive, &view, by, &zone)).await??).await
+}
+
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct OutcomesQuery {
+    /// Only calls that started at or after this time (RFC 3339). The default is 30 days before `until`.
+    #[param(format = DateTime)]
+    since: Option<String>,
+    /// Only calls that started before this time (RFC 3339). The default is now.
+    #[param(format = DateTime)]
+    until: Option<String>,
+}
+
+/// Get a report of calls by outcome
+///
+/// Counts the calls of the call history by direction and outcome. Each call counts once, however many phones it rang.
+/// A direction without calls has no row.
+#[utoipa::path(get, path = "/v1/tenants/{tenant}/reports/outcomes", tag = "reports",
+    params(("tenant" = String, Path), OutcomesQuery, ReadConsistency),
+    responses((status = 200, body = List<CallOutcomesView>)))]
+pub(crate) async fn outcomes(
+    api: Shared,
+    session: Session,
+    list: Listing,
+    Path(tenant): Path<String>,
+    Query(query): Query<OutcomesQuery>,
+) -> Listed {
+    let (tenant, _) = session.tenant(&tenant)?;
+    let calls = Calls::of(&session, tenant, query.since.as_deref(), query.until.as_deref())?;
+    let (archive, view) = (api.cluster.archive(), session.view.clone());
+    list.whole(blocking(move || calls.outcomes(&archive, &view)).await??).await
+}
+
+/// A tenant's calls that started in a period.
+struct Calls {
+    tenant: TenantId,
+    period: Range<ClusterTime>,
+}
+
+impl Calls {
+    fn of(
+        session: &Session,
+        tenant: TenantId,
+        since: Option<&str>,
+        until: Option<&str>,
+    ) -> Result<Calls, Problem> {
+        let until = parse_time("until", until)?;
+        let earliest = ClusterTime(until.unwrap_or(session.view.time).0.saturating_sub(PERIOD_MS));
+        let period = parse_time("since", since)?.unwrap_or(earliest)..until.unwrap_or(ClusterTime(u64::MAX));
+        if period.end < period.start {
+            return Err(Problem::bad_parameter("until", "until must not be before since"));
+        }
+        Ok(Calls { tenant, period })
+    }
+
+    /// Returns whether it has visited all candidates.
+    fn visit(
+        &self,
+        (archive, view): (&Archive, &State),
+        candidates: Candidates<'_>,
+        mut count: impl FnMut(Interaction),
+    ) -> Result<bool, Problem> {
+        let (tenant, period) = (self.tenant, self.period.clone());
+        let query = HistoryQuery {
+            tenant,
+            period,
+            candidates,
+            cursor: None,
+            reads_min: CALLS_MAX,
+            budget: Duration::ZERO,
+        };
+        let (history, reader) = (History::new(view, tenant), archive.history()?);
+        if !reader.has_all_since(self.period.start) {
+            return Err(crate::lists::not_indexed());
+        }
+        let rest = reader.walk(&query, &mut |cdrs| {
+            history
+                .interaction(cdrs)
+                .into_iter()
+                .filter(|call| self.period.contains(&call.start))
+                .for_each(&mut count);
+            Ok(true)
+        })?;
+        Ok(rest.is_none())
+    }
+
+    fn missed(
+        &self,
+        archive: &Archive,
+        view: &State,
+        by: MissedBy,
+        zone: &TimeZone,
+    ) -> Result<Vec<MissedCallsView>, Problem> {
+        let mut counts = BTreeMap::<(Option<String>, Option<u8>), (u64, u64)>::new();
+        let is_whole = self.visit((archive, view), Candidates::UnansweredInbound, |call| {
+            let is_missed = matches!(call.outcome, CallOutcome::Missed | CallOutcome::Voicemail);
+            if is_missed && call.direction == CallDirection::Inbound {
+                let number = (by != MissedBy::Hour).then_some(call.dialled.number);
+                let hour = hour_of(zone, call.start).filter(|_| by != MissedBy::Number);
+                let (missed, voicemail) = counts.entry((number, hour)).or_default();
+                *if call.outcome == CallOutcome::Missed { missed } else { voicemail } += 1;
+            }
+        })?;
+        let row = |((number, hour), (missed, voicemail))| MissedCallsView { number, hour, missed, voicemail };
+        is_whole.then(|| counts.into_iter().map(row).collect()).ok_or_else(|| too_many("were not answered"))
+    }
+
+    fn outcomes(&self, archive: &Archive, view: &State) -> Result<Vec<CallOutcomesView>, Problem> {
+        let mut rows = BTreeMap::<String, CallOutcomesView>::new();
+        let is_whole = self.visit((archive, view), Candidates::All, |call| {
+            let row = rows.entry(variant_name(call.direction)).or_default();
+            row.calls += 1;
+            *match call.outcome {
+                CallOutcome::Answered => &mut row.answered,
+                CallOutcome::Missed => &mut row.missed,
+                CallOutcome::Voicemail => &mut row.voicemail,
+                CallOutcome::Failed => &mut row.failed,
+            } += 1;
+        })?;
+        let rows = rows.into_iter().map(|(direction, row)| CallOutcomesView { direction, ..row });
+        is_whole.then(|| rows.collect()).ok_or_else(|| too_many("started"))
+    }
+}
+
+fn too_many(what: &str) -> Problem {
+    Problem::bad_parameter(
+        "since",
+        format!("more than {CALLS_MAX} calls {what} in this period; choose a shorter one"),
+    )
+}
+
+fn hour_of(zone: &TimeZone, time: ClusterTime) -> Option<u8> {
+    let stamp = Timestamp::from_millisecond(time.0.try_into().ok()?).ok()?;
+    zone.to_datetime(stamp).hour().try_into().ok()
+}
