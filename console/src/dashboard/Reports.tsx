@@ -1,6 +1,6 @@
 import { Group, Select, SimpleGrid, Text } from "@mantine/core";
 import { ChartColumn } from "lucide-react";
-import { useMay } from "../api";
+import { useAll, useMay } from "../api";
 import { t, uncapitalize } from "../i18n";
 import { Loaded, Page, Picker, UrlTable, setUrlParams, useParam, useUrlState } from "../kit";
 import { CallsChart, MoneyChart } from "./charts";
@@ -24,6 +24,13 @@ export default function Reports() {
   const period = usePeriod();
   const scope = isUsage ? { tenant } : { customer, trunk, direction };
   const traffic = useTraffic(period.step, period, scope);
+  // The server refuses to count a period with very many calls.
+  const outcomes = useAll("/v1/tenants/{tenant}/reports/outcomes", {
+    path: { tenant },
+    query: { since: period.since.toISOString(), until: period.until.toISOString() },
+    live: false,
+    enabled: isUsage,
+  });
   const description = isUsage
     ? t("Calls, minutes and charges. Days are in your browser's time zone.")
     : t("Traffic, revenue and margin, with one row for each currency. Days are in your browser's time zone.");
@@ -76,7 +83,7 @@ export default function Reports() {
         {(rows) =>
           rows.length > 0 && (
             <>
-              <TrafficStats rows={rows} isUsage={isUsage} />
+              <TrafficStats rows={rows} isUsage={isUsage} outcomes={outcomes.data} />
               <SimpleGrid cols={{ base: 1, lg: 2 }} spacing="lg">
                 <CallsChart rows={rows} period={period} />
                 <MoneyChart rows={rows} period={period} isUsage={isUsage} />

@@ -1,4 +1,4 @@
-import { useMay } from "../api";
+import { type RowOf, useMay } from "../api";
 import { t } from "../i18n";
 import { Stat, StatGrid, TextLink, formatDuration, formatNumber, formatPercent } from "../kit";
 import { Amounts } from "./Amounts";
@@ -25,20 +25,23 @@ interface Props {
   /** Without them, the revenue is only that of calls. */
   sales?: SalesRow[];
   isUsage?: boolean;
+  /** The calls as the call history counts them. Without them, the attempts are shown. */
+  outcomes?: RowOf<"/v1/tenants/{tenant}/reports/outcomes">[];
 }
 
 /** The totals of a report. With `isUsage`, the amounts are what a tenant was charged. */
-export function TrafficStats({ rows, sales, isUsage }: Props) {
+export function TrafficStats({ rows, sales, isUsage, outcomes }: Props) {
   const total = sum(rows);
+  const counted = (field: "calls" | "answered") => outcomes?.reduce((count, row) => count + row[field], 0);
   const revenueLabel = sales ? t("Revenue") : t("Call revenue");
   return (
     <StatGrid>
       <Stat
-        label={t("Calls")}
-        value={formatNumber(total.attempts)}
-        hint={t("{answered} answered", { answered: formatNumber(total.answered) })}
+        label={outcomes ? t("Calls") : t("Attempts")}
+        value={formatNumber(counted("calls") ?? total.attempts)}
+        hint={t("{answered} answered", { answered: formatNumber(counted("answered") ?? total.answered) })}
       />
-      <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />
+      {!outcomes && <Stat label="ASR" value={formatPercent(total.asr)} hint={t("Answer-seizure ratio")} />}
       <Stat label={t("Minutes")} value={formatNumber(total.minutes, 0)} hint={`ACD ${formatDuration(total.acd)}`} />
       <Stat
         label={isUsage ? t("Charges") : revenueLabel}

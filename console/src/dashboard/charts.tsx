@@ -29,7 +29,7 @@ function timeline({ rows, period }: Props) {
 export function CallsChart(props: Props) {
   const { times, values } = timeline(props);
   const series: ChartSeries[] = [
-    { label: t("All calls"), kind: "bars", color: MUTED, values: values((total) => total.attempts) },
+    { label: t("Attempts"), kind: "bars", color: MUTED, values: values((total) => total.attempts) },
     { label: t("Answered"), kind: "bars", color: "brand", values: values((total) => total.answered) },
   ];
   const wholeNumber = (value: number) => (Number.isInteger(value) ? formatNumber(value) : "");

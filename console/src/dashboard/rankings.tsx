@@ -42,7 +42,7 @@ export function Carriers({ period }: { period: Period }) {
             rowHref={({ key }) => trunkPath(key)}
             columns={[
               { header: "Trunk", cell: ({ key }) => key },
-              { header: "Calls", align: "right", cell: ({ attempts }) => formatNumber(attempts) },
+              { header: "Attempts", align: "right", cell: ({ attempts }) => formatNumber(attempts) },
               { header: "ASR", align: "right", cell: ({ asr }) => formatPercent(asr) },
               { header: "ACD", align: "right", cell: ({ acd }) => formatDuration(acd) },
               { header: "PDD", align: "right", secondary: true, cell: ({ pdd }) => formatPdd(pdd) },

@@ -23,7 +23,7 @@ const figure = (header: string, sort: string, cell: Column<TrafficRow>["cell"], 
 /** With `isUsage`, the columns are those of a tenant's own report, which has no cost or margin. */
 export const reportColumns = (by: Dimension, isUsage: boolean): (Column<TrafficRow> | false)[] => [
   { header: DIMENSIONS[by].label, sort: "key", cell: ({ key }) => DIMENSIONS[by].name(key) },
-  figure(t("Calls"), "attempts", (row) => formatNumber(row.attempts)),
+  figure(t("Attempts"), "attempts", (row) => formatNumber(row.attempts)),
   figure("ASR", "asr_percent", (row) => formatPercent(row.asr_percent)),
   figure("ACD", "acd_s", (row) => formatDuration(row.acd_s), true),
   !isUsage && figure("PDD", "pdd_ms", (row) => formatPdd(row.pdd_ms), true),
