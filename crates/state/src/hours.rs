@@ -2,6 +2,7 @@
 
 mod date_rule;
 pub(crate) mod holiday_list;
+mod legacy;
 pub(crate) mod night_mode;
 pub mod public_holidays;
 

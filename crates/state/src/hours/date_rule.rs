@@ -42,6 +42,9 @@ pub(super) enum DateRule {
     },
 }
 
+/// As the end of a range, it is the last day of February in every year.
+const LEAP_DAY: DateRule = DateRule::Yearly { month: 2, day: 29 };
+
 impl DateRule {
     pub(super) fn parse(text: &str) -> Option<DateRule> {
         if text.starts_with(|c: char| c.is_ascii_digit()) {
@@ -96,6 +99,7 @@ impl DateRule {
             (DateRule::Once(first), DateRule::Once(last)) => {
                 first <= last && last < first.saturating_add(1.year())
             }
+            (first, LEAP_DAY) => first.period() == Some(12),
             (first, last) => first.period().is_some() && first.period() == last.period(),
         }
     }
@@ -103,9 +107,7 @@ impl DateRule {
     /// The months after which the rule always gives another date.
     fn period(self) -> Option<u8> {
         match self {
-            DateRule::Once(_) | DateRule::Yearly { month: 2, day: 29 } | DateRule::Weekday { nth: 5, .. } => {
-                None
-            }
+            DateRule::Once(_) | LEAP_DAY | DateRule::Weekday { nth: 5, .. } => None,
             DateRule::Weekday { month: None, .. } => Some(1),
             DateRule::Yearly { .. } | DateRule::Weekday { .. } | DateRule::Easter { .. } => Some(12),
         }
@@ -114,7 +116,11 @@ impl DateRule {
     /// The last day of the range that starts at `first`, if this rule gives its end.
     pub(super) fn end_of_range(self, first: Date) -> Option<Date> {
         let years = first.year() - 1..=first.year() + 1;
-        let last = years.flat_map(|year| self.dates_of(year)).find(|last| *last >= first)?;
+        let in_year = |year| match self {
+            LEAP_DAY => Vec::from_iter(Date::new(year, 2, 1).ok().map(Date::last_of_month)),
+            rule => rule.dates_of(year),
+        };
+        let last = years.flat_map(in_year).find(|last| *last >= first)?;
         // Two rules can swap their order in some years, as Easter and 1 April do. That range is empty, not nearly a year.
         let longest: i32 = if self.period() == Some(1) { 21 } else { 300 };
         (matches!(self, DateRule::Once(_)) || last <= first.saturating_add(longest.days())).then_some(last)

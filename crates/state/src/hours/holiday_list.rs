@@ -116,6 +116,10 @@ impl ClosedDays {
         if first.reaches(last) && is_ever {
             return Ok(());
         }
+        Err(self.not_a_range())
+    }
+
+    fn not_a_range(&self) -> ValidationError {
         let why = reason!(
             OutOfRange,
             "{} to {} is not a range: both ends must recur alike, with the last day after the first, and at most a year \
@@ -123,7 +127,7 @@ impl ClosedDays {
             self.date,
             self.until
         );
-        Err(ValidationError::new("days", why))
+        ValidationError::new("days", why)
     }
 
     /// The occurrences that the rule gives for a year.
@@ -258,6 +262,14 @@ impl Resource for HolidayList {
             ));
         }
         self.days.iter().try_for_each(ClosedDays::check)
+    }
+
+    fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
+        self.check()?;
+        let is_refused = |days: &ClosedDays| {
+            super::legacy::refuses_ranges_to_leap_day(apply_version) && days.until == "02-29"
+        };
+        self.days.iter().find(|days| is_refused(days)).map_or(Ok(()), |days| Err(days.not_a_range()))
     }
 
     fn complete(
