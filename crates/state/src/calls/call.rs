@@ -299,6 +299,9 @@ pub struct Call {
     /// The rate of the carrier that has brought an inbound call.
     #[n(84, since = 5)]
     pub inbound_rate: Option<Box<crate::CarrierRate>>,
+    /// The interaction that an inbound call had before a transfer joined it to an older call. Its CDRs keep that one.
+    #[n(85, since = 6)]
+    pub own_interaction: Option<InteractionId>,
 }
 
 /// The call flow name of a call that Tandem originates, until it is answered. Its step's ID is the scheduled call's ID.

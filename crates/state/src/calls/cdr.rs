@@ -237,7 +237,7 @@ fn cdr_of(call: &Call, attempt: &Attempt, currency: &str, now: ClusterTime) -> C
     let is_pstn = direction != CallDirection::Inbound && attempt.to.number.starts_with('+');
     Cdr {
         id: format!("{}-{}", call.id, attempt.number),
-        interaction: call.interaction,
+        interaction: call.own_interaction.unwrap_or(call.interaction),
         call: call.id,
         attempt: attempt.number,
         tenant: call.tenant,

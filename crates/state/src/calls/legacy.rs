@@ -67,6 +67,8 @@ crate::before_version! { 5:
 crate::before_version! { 6:
     /// The code that blocks a caller takes the last one for whom the extension has rung.
     pub(super) fn blocks_last_ringer;
+    /// The CDRs of an inbound call take the interaction of an older call that a transfer joins it to.
+    pub(super) fn merges_inbound_calls;
 }
 
 /// The most legs and attempts of one call in this state machine version.

@@ -77,6 +77,7 @@ impl State {
             trail: None,
             is_left_by_caller: false,
             inbound_rate: None,
+            own_interaction: None,
             verification: None,
         };
         let change = validate_change(self, &call, &new_call.change, step.now);

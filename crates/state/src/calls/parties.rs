@@ -1,7 +1,7 @@
 //! The present parties of a call, after any transfer, pickup or forwarding, and the interaction that joins a
 //! conversation's calls. BLF and the list of active calls both follow from this.
 
-use super::{Call, LegDirection, LegRecord, Party};
+use super::{Call, CallDirection, LegDirection, LegRecord, Party, legacy};
 use crate::calls::Calls;
 use crate::ids::{CallId, LegId};
 use crate::outcome::{Outcome, Refusal, Reply};
@@ -16,8 +16,16 @@ impl State {
         let (older, younger) = if one.start <= other.start { (one, other) } else { (other, one) };
         let (interaction, former) = (older.interaction, younger.interaction);
         let joined = self.calls.active.values().filter(|call| call.interaction == former);
-        for call in joined.cloned().collect::<Vec<Call>>() {
-            self.put_call(Call { interaction, ..call });
+        let joined: Vec<Call> = joined.cloned().collect();
+        // A call from outside stays a call of its own in the history.
+        let is_inbound =
+            |call: &Call| call.direction == CallDirection::Inbound && call.own_interaction.is_none();
+        let is_own = former != interaction
+            && joined.iter().any(is_inbound)
+            && !legacy::merges_inbound_calls(&self.common);
+        for call in joined {
+            let own_interaction = call.own_interaction.or(is_own.then_some(former));
+            self.put_call(Call { interaction, own_interaction, ..call });
         }
         crate::recordings::conversation::inherit(self, call, consultation);
         Ok(Reply::Done)

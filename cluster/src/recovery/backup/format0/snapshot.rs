@@ -134,6 +134,7 @@ impl Decode for Call {
             trail: None,
             is_left_by_caller: false,
             inbound_rate: None,
+            own_interaction: None,
             verification: None,
         })
     }

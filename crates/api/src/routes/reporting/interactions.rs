@@ -186,7 +186,8 @@ fn read(
     }
     // A consultation ends before the call that it belongs to.
     let own_calls = session.view.calls.of_tenant(tenant);
-    let active: BTreeSet<InteractionId> = own_calls.map(|call| call.interaction).collect();
+    let active: BTreeSet<InteractionId> =
+        own_calls.map(|call| call.own_interaction.unwrap_or(call.interaction)).collect();
     let mut items: Vec<InteractionView> = Vec::new();
     let next_cursor = reader.walk(&query, &mut |cdrs| {
         let Some(call) = history.interaction(cdrs) else { return Ok(true) };
