@@ -54,7 +54,14 @@ impl Model {
         if self.follow_forward(call, number, &Condition::Always) {
             return;
         }
-        self.ring_phones(call, number, &Branch::of(call));
+        // "DND and disabled call waiting follow only `busy`."
+        if self.is_busy(call, number) {
+            if !self.follow_forward(call, number, &Condition::Busy) {
+                self.give_up(call, Failure::Busy);
+            }
+            return;
+        }
+        self.ring_free_phones(call, number, &Branch::of(call));
         let has_forward =
             self.setup.forward(number, &Condition::NoAnswer).is_some() && !call.rings.is_empty();
         let is_short =
@@ -104,23 +111,20 @@ impl Model {
         true
     }
 
-    /// Without a forward for this very failure, that for no answer may apply.
+    /// Without a forward for this very failure, that for no answer applies.
     fn forward_after(&mut self, call: &mut Call, of: Number, why: Failure) -> bool {
         let when = condition_of(why);
-        let has_fallback =
-            when != Condition::NoAnswer && self.setup.forward(of, &Condition::NoAnswer).is_some();
         self.follow_forward(call, of, &when)
-            || (has_fallback && self.may() && self.follow_forward(call, of, &Condition::NoAnswer))
+            || (when != Condition::NoAnswer && self.follow_forward(call, of, &Condition::NoAnswer))
     }
 
     /// DND, or a call without call waiting.
     fn is_busy(&mut self, call: &mut Call, of: Number) -> bool {
         call.features
             .add_any(&self.setup, &[Setting::Dnd { of }, Setting::OneCall { of }, Setting::Offline { of }]);
-        // The manual does not say whether an extension is busy for itself.
-        let has = |setting| self.setup.has(&setting);
-        let (is_dnd, is_single) = (has(Setting::Dnd { of }), has(Setting::OneCall { of }));
-        if !(is_dnd || is_single) || (call.caller.extension() == Some(of) && self.may()) {
+        // "DND does not apply to the extension's own calls."
+        let is_dnd = self.setup.has(&Setting::Dnd { of }) && call.caller.extension() != Some(of);
+        if !(is_dnd || self.setup.has(&Setting::OneCall { of })) {
             return false;
         }
         let is_own = |leg: &Leg| leg.extension() == Some(of);
@@ -312,13 +316,14 @@ impl Model {
 
     /// Whenever others can take the call, an outside party that it was forwarded to must press 1.
     fn decide_confirmations(&mut self, call: &mut Call) {
-        let is_shared = matches!(call.stage, Stage::Queue { .. } | Stage::Group { .. });
+        let is_shared =
+            matches!(call.stage, Stage::Queue { .. } | Stage::Group { .. } | Stage::Parked { .. });
         if call.rings.iter().all(|ring| ring.confirmation != Confirmation::Undecided) {
             return;
         }
         // An extension's other phone is nobody else.
         let has_others = call.rings.len() > 1 && !matches!(call.stage, Stage::Extension(_));
-        let is_required = is_shared || has_others || self.may();
+        let is_required = is_shared || has_others;
         for ring in call.rings.iter_mut().filter(|ring| ring.confirmation == Confirmation::Undecided) {
             ring.confirmation = if is_required { Confirmation::Required } else { Confirmation::None };
         }
@@ -412,22 +417,23 @@ impl Model {
         let Some(Ring { leg, history, payer, .. }) = call.take_ring(leg) else { return };
         let Some(by) = leg.extension() else { return };
         self.notes.released.push(by);
-        let is_back = call.caller.numbers.contains(&to)
-            || to.within(call.tenant) == Some(by)
-            || history.is_guessed()
-            || history.forwarders().contains(&by)
-            || history.has_passed(to);
+        // "An extension diverts a call only once", but a carrier may have dropped the history.
+        let has_diverted =
+            [Hop::Forward(by), Hop::Redirect(by)].iter().any(|hop| history.certain().contains(hop));
+        let may_have_diverted = history.is_guessed() || history.forwarders().contains(&by);
         if self.ignores_forwarding(call) {
             return self.on_ring_failed(call, Failure::Unreachable);
         }
-        if history.count(Hop::Redirect(by)) > 1 || (is_back && self.may()) {
+        if has_diverted || history.count(Hop::Redirect(by)) > 1 || (may_have_diverted && self.may()) {
             call.features.add("loop");
             return self.on_ring_failed(call, Failure::Loop);
         }
         let branch = Branch { history, payer, agent: leg.agent }.diverted(by, Hop::Redirect(by));
         let is_direct = matches!(call.stage, Stage::Extension(_));
-        // The extension's other phone rings on, or the whole call follows.
-        if is_direct && (call.rings.is_empty() || self.may()) {
+        // "The extension's other phones ring on, unless it leads to voicemail or a call flow."
+        let is_phone =
+            to.within(call.tenant).map_or(matches!(to, Target::Outside(_) | Target::Did(_)), is_extension);
+        if is_direct && (call.rings.is_empty() || !is_phone) {
             call.redirectors.push(by);
             let has_ring_time = |of: &Number| self.setup.forward(*of, &Condition::NoAnswer).is_some();
             let timer = call.timer.filter(|_| call.redirectors.iter().any(has_ring_time));
