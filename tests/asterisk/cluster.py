@@ -1,0 +1,123 @@
+"""A demo cluster of three nodes, and the faults of its node n1."""
+
+import asyncio
+import json
+import os
+import signal
+import subprocess
+import urllib.request
+from contextlib import contextmanager, suppress
+from pathlib import Path
+
+import process
+from checks import Failure, expect, until
+from network import CLUSTER_NAME, NODES
+
+SUBNET = "127.0.10"
+# The demo keeps a configuration file that exists. This one adds a public address, a host name and a certificate.
+CONFIG = """
+[node]
+name = "{name}"
+site = "east"
+data = "data"
+[cluster]
+listen = "{loopback}:7400"
+[api]
+listen = "{loopback}:8080"
+[sip]
+udp = ["{address}:5060"]
+tcp = ["{address}:5060"]
+tls = ["{address}:5061"]
+advertise = "{host}"
+[rtp]
+listen = "{address}"
+ports = "20000-29999"
+[tls]
+certificate = "cert.pem"
+key = "key.pem"
+"""
+# n2 outlives every fault.
+API = f"http://{SUBNET}.2:8080"
+
+
+class Cluster:
+    def __init__(self, program, folder, authority):
+        self.program, self.folder, self.authority = program, folder, authority
+        self.demo = self.token = None
+
+    async def start(self, apply_file):
+        for number, (name, address) in enumerate(NODES.items(), 1):
+            host = f"{name}.{CLUSTER_NAME}"
+            self.authority.issue(self.folder / name, f"DNS:{host}", f"DNS:{CLUSTER_NAME}")
+            config = CONFIG.format(name=name, loopback=f"{SUBNET}.{number}", address=address, host=host)
+            (self.folder / name / "tandem.toml").write_text(config)
+        file, screen = self.folder / "apply.json", self.folder / "screen"
+        file.write_text(json.dumps(apply_file, indent=2))
+        command = [self.program, "demo", "--dir", self.folder, "--subnet", SUBNET, "--file", file]
+        environment = os.environ | {"SSL_CERT_FILE": str(self.authority.certificate)}
+        self.demo = process.start(command, screen, environment)
+        await until(lambda: "\nready" in screen.read_text() or self.demo.poll() is not None, "no cluster", 100)
+        expect(self.demo.poll() is None, f"the demo has ended: {screen.read_text()}")
+        self.token = json.loads((self.folder / "credentials.json").read_text())["admin_token"]
+
+    def stop(self):
+        if self.demo:
+            for name in NODES:
+                self.signal(self.processes(name), signal.SIGKILL)
+            self.demo.terminate()
+            self.demo.wait()
+
+    def items(self, resource):
+        request = urllib.request.Request(f"{API}/v1/{resource}", headers={"Authorization": f"Bearer {self.token}"})
+        try:
+            with urllib.request.urlopen(request, timeout=10) as response:
+                return json.load(response)["items"]
+        except OSError as error:
+            raise Failure(f"GET /v1/{resource}: {error}") from error
+
+    def nodes_with_calls(self):
+        return {call["node"] for call in self.items("calls")}
+
+    async def await_registration(self, number):
+        await until(lambda: any(each["number"] == number for each in self.items("registrations")), "no registration")
+
+    async def kill(self):
+        """Kills the worker. Its watchdog notifies the other nodes."""
+        self.signal([int((self.folder / "n1/tandem.pid").read_text())], signal.SIGKILL)
+
+    async def freeze(self):
+        """The node's connections stay open, and the others wait for its lease to expire."""
+        self.signal(self.processes("n1"), signal.SIGSTOP)
+
+    async def drain_and_stop(self):
+        command = [self.program, "node", "drain", "n1", "--api", API, "--wait", "30"]
+        environment = os.environ | {"TANDEM_TOKEN": self.token}
+        drain = await asyncio.to_thread(subprocess.run, command, env=environment, capture_output=True, text=True)
+        expect(drain.returncode == 0, f"the drain has failed: {drain.stderr}")
+        self.signal([int((self.folder / "n1/tandem.pid").read_text())], signal.SIGTERM)
+        await until(lambda: not self.processes("n1"), "n1 has not stopped")
+
+    @contextmanager
+    def without_commits(self):
+        """Pauses n2 and n3, which must be for less than a lease."""
+        processes = self.processes("n2") + self.processes("n3")
+        self.signal(processes, signal.SIGSTOP)
+        try:
+            yield
+        finally:
+            self.signal(processes, signal.SIGCONT)
+
+    def processes(self, name):
+        """The node's watchdog and worker. /proc has only the test's own processes."""
+        config, found = bytes(self.folder / name / "tandem.toml"), []
+        for file in Path("/proc").glob("[0-9]*/cmdline"):
+            with suppress(OSError):
+                if config in file.read_bytes():
+                    found.append(int(file.parent.name))
+        return found
+
+    @staticmethod
+    def signal(processes, number):
+        for pid in processes:
+            with suppress(ProcessLookupError):
+                os.kill(pid, number)

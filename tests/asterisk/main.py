@@ -1,0 +1,56 @@
+"""Runs the scenarios one after the other, each in a new lab. `run` starts this in new namespaces."""
+
+import asyncio
+import os
+import shutil
+import sys
+import tempfile
+import time
+from functools import partial
+from pathlib import Path
+
+import failover
+import network
+import old_system
+import options
+from checks import Report
+from cluster import Cluster
+from lab import Lab
+
+SCENARIOS = {
+    "kill": partial(failover.run, Cluster.kill, "callee"),
+    "freeze": partial(failover.run, Cluster.freeze, "caller"),
+    "drain": partial(failover.run, Cluster.drain_and_stop, "callee"),
+    "options": options.run,
+    "old-pjsip": partial(old_system.run, "PJSIP"),
+    "old-chan_sip": partial(old_system.run, "chan_sip"),
+}
+
+
+async def run(asterisk, tandem, names, folder):
+    report = Report()
+    network.create(folder)
+    for index, name in enumerate(names):
+        scenario, _, wanted = name.partition(":")
+        report.scenario = scenario
+        async with Lab(asterisk, tandem, folder / f"{index + 1}-{scenario}", report, wanted) as lab:
+            with report.guard("the set-up"):
+                await SCENARIOS[scenario](lab)
+    return report
+
+
+def main(asterisk, tandem, *names):
+    for name in names:
+        if name.partition(":")[0] not in SCENARIOS:
+            sys.exit(f"there is no scenario {name}; the scenarios are: {' '.join(SCENARIOS)}")
+    began = time.monotonic()
+    folder = Path(tempfile.mkdtemp(prefix="asterisk-", dir=os.environ.get("TANDEM_TEST_DIR")))
+    report = asyncio.run(run(Path(asterisk), Path(tandem).resolve(), names or SCENARIOS, folder))
+    print(f"asterisk: {report.passed} passed, {report.failed} failed, in {time.monotonic() - began:.0f} s")
+    if report.failed:
+        sys.exit(f"the nodes' logs, and each Asterisk's configuration and SIP trace, are in {folder}")
+    shutil.rmtree(folder)
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])
