@@ -90,6 +90,15 @@ suite_interop() {
     our_tests "real peers" "$interop_tests"
     ! is_ours || check "Firefox" console/tests/firefox.sh "$debug/tandem"
     ! is_ours || check "OpenAPI" tests/openapi/run "$debug/tandem"
+    ! is_ours || try_asterisk
+}
+
+try_asterisk() {
+    if [ "$(id -u)" = 0 ]; then
+        check "Asterisk's installation" install_tools asterisk && check "Asterisk" tests/asterisk/run "$debug/tandem"
+    else
+        echo "skipped: Asterisk, because its namespaces need root"
+    fi
 }
 
 suite_upgrade() {
