@@ -29,6 +29,9 @@ class Peer:
         role = manual.replace(self.configuration(), f"sip:{CLUSTER_NAME}", uri)
         parts = [role, files("peer"), {"pjsip.conf": f"[tandem](+type=endpoint)\n{self.endpoint}"}]
         parts += map(manual.configuration, {"udp": (), "tcp": ("TCP",), "tls": self.tls_headings}[self.transport])
+        if "inband" in self.endpoint:
+            # That bridge would pass the tones on unheard, to a phone that expects INFO.
+            parts.append({"modules.conf": "noload = bridge_native_rtp.so"})
         if self.nat == FORWARDED_PORTS:
             nat = manual.replace(manual.configuration("NAT"), "203.0.113.7", self.machine.public_address)
             parts.append(manual.replace(nat, "[udp]", f"[{self.transport}]"))
