@@ -5,8 +5,9 @@ from dataclasses import dataclass
 import peers
 from calls import Call
 from checks import expect, together, until
+from cluster import Cluster
 from network import CLUSTER_NAME, NODES
-from peers import FORWARDED_PORTS, TRANSPORTS, Carrier, Pbx
+from peers import FORWARDED_PORTS, SYMMETRIC_NAT, TRANSPORTS, Carrier, Pbx
 
 ENDINGS = {"Asterisk": Call.hang_up_at_asterisk, "the extension": Call.hang_up_at_extension}
 
@@ -18,16 +19,21 @@ class Trial:
     ended_by: str
 
 
-def all_peers(lab):
+def all_peers(lab, fault):
+    # No node can reach this PBX, so its calls wait for its next registration. That follows at once only if its
+    # connection closes, and over TLS Asterisk 16 does not always make one.
+    unreachable = [] if fault is Cluster.freeze else [Pbx(lab, "tcp", SYMMETRIC_NAT)]
     return [
         *(role(lab, transport) for role in (Carrier, Pbx) for transport in TRANSPORTS),
         Pbx(lab, "tls", server=f"{CLUSTER_NAME}:5061", label="without SRV"),
         *(Pbx(lab, transport, FORWARDED_PORTS) for transport in TRANSPORTS),
+        Carrier(lab, "udp", FORWARDED_PORTS),
+        *unreachable,
     ]
 
 
 async def run(fault, hangs_up, lab):
-    selected = lab.select(all_peers(lab))
+    selected = lab.select(all_peers(lab, fault))
     await peers.configure(lab, selected)
     await together(peer.start() for peer in selected)
     trials = [trial for own in await together(set_up(lab.report, peer, hangs_up) for peer in selected) for trial in own]
