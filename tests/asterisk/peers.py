@@ -91,7 +91,8 @@ class Pbx(Peer):
         return f"9{self.host}"
 
     def configuration(self):
-        return manual.replace(manual.configuration("Asterisk as a customer's PBX"), "900", self.account)
+        blocks = manual.replace(manual.configuration("Asterisk as a customer's PBX"), "900", self.account)
+        return manual.replace(blocks, "type = registration", "type = registration\nmax_random_initial_delay = 1")
 
     async def start(self):
         await super().start()
