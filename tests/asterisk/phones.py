@@ -52,6 +52,7 @@ class Phones:
         return callee
 
     async def phone(self, event, name):
+        expect(not of(self.manager.events["Hangup"], event["Uniqueid"]), f"{name} is hung up at once")
         call_id = await self.manager.act("Getvar", Channel=event["Channel"], Variable="CHANNEL(pjsip,call-id)")
         phone = Phone(self, event, name, Dialog(self.asterisk.sip, call_id["Value"]))
         await phone.set("PITCH", phone.pitch)
