@@ -5,9 +5,10 @@ from dataclasses import dataclass
 import peers
 from calls import Call
 from checks import expect, together, until
-from cluster import Cluster
 from network import CLUSTER_NAME, NODES
 from peers import FORWARDED_PORTS, SYMMETRIC_NAT, TRANSPORTS, Carrier, Pbx
+
+from demo import Cluster
 
 ENDINGS = {"Asterisk": Call.hang_up_at_asterisk, "the extension": Call.hang_up_at_extension}
 

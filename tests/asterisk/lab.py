@@ -6,9 +6,10 @@ import re
 from asterisk import Asterisk
 from certificates import Authority
 from checks import expect
-from cluster import Cluster
 from network import NODES, PHONE_MACHINE
 from phones import Phones
+
+from demo import Cluster
 
 PASSWORD = "choose-a-long-one"
 # The phone that is registered at Tandem.

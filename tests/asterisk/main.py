@@ -14,8 +14,9 @@ import network
 import old_system
 import options
 from checks import Report
-from cluster import Cluster
 from lab import Lab
+
+from demo import Cluster
 
 SCENARIOS = {
     "kill": partial(failover.run, Cluster.kill, "callee"),
