@@ -20,21 +20,21 @@ class Trial:
     ended_by: str
 
 
-def all_peers(lab, fault):
+def public_peers(lab, _fault):
+    without_srv = Pbx(lab, "tls", server=f"{CLUSTER_NAME}:5061", label="without SRV")
+    return [*(role(lab, transport) for role in (Carrier, Pbx) for transport in TRANSPORTS), without_srv]
+
+
+def peers_behind_nat(lab, fault):
     # No node can reach this PBX, so its calls wait for its next registration. That follows at once only if its
     # connection closes, and over TLS Asterisk 16 does not always make one.
     unreachable = [] if fault is Cluster.freeze else [Pbx(lab, "tcp", SYMMETRIC_NAT)]
-    return [
-        *(role(lab, transport) for role in (Carrier, Pbx) for transport in TRANSPORTS),
-        Pbx(lab, "tls", server=f"{CLUSTER_NAME}:5061", label="without SRV"),
-        *(Pbx(lab, transport, FORWARDED_PORTS) for transport in TRANSPORTS),
-        Carrier(lab, "udp", FORWARDED_PORTS),
-        *unreachable,
-    ]
+    reachable = [Pbx(lab, transport, FORWARDED_PORTS) for transport in TRANSPORTS]
+    return [Carrier(lab, "udp", FORWARDED_PORTS), *reachable, *unreachable]
 
 
-async def run(fault, hangs_up, lab):
-    selected = lab.select(all_peers(lab, fault))
+async def run(fault, hangs_up, make_peers, lab):
+    selected = lab.select(make_peers(lab, fault))
     await peers.configure(lab, selected)
     await together(peer.start() for peer in selected)
     trials = [trial for own in await together(set_up(lab.report, peer, hangs_up) for peer in selected) for trial in own]

@@ -18,10 +18,16 @@ from lab import Lab
 
 from demo import Cluster
 
+# Each fault, and the party that hangs up after it.
+FAULTS = {
+    "kill": (Cluster.kill, "callee"),
+    "freeze": (Cluster.freeze, "caller"),
+    "drain": (Cluster.drain_and_stop, "callee"),
+}
 SCENARIOS = {
-    "kill": partial(failover.run, Cluster.kill, "callee"),
-    "freeze": partial(failover.run, Cluster.freeze, "caller"),
-    "drain": partial(failover.run, Cluster.drain_and_stop, "callee"),
+    # The calls of both groups at once would starve the nodes on two busy cores.
+    **{name: partial(failover.run, *fault, failover.public_peers) for name, fault in FAULTS.items()},
+    **{f"nat-{name}": partial(failover.run, *fault, failover.peers_behind_nat) for name, fault in FAULTS.items()},
     "options": options.run,
     "old-pjsip": partial(old_system.run, "PJSIP"),
     "old-chan_sip": partial(old_system.run, "chan_sip"),
