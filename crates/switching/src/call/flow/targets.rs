@@ -312,7 +312,7 @@ impl Call {
             && !running.position.rings_members()
         {
             // If a tenant's flow is ringing other targets too, they keep ringing.
-            let is_alone = running.position.only_dials();
+            let is_alone = running.position.only_dials() || running.position.is_paid_by_callee();
             if is_alone || !self.legs.callees.iter().any(Leg::is_open_attempt) {
                 return self.jump_to_flow(now, to.clone(), position.clone(), forwarded_by.clone());
             }
