@@ -178,7 +178,7 @@ impl Devices {
         device.tidy();
     }
 
-    /// What this party dials for a target.
+    /// The digits that this party dials for a target.
     pub fn digits_for(&self, party: Party, to: Target) -> Option<String> {
         Some(self.devices.get(&party)?.digits_for(to))
     }

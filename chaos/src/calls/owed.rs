@@ -69,7 +69,7 @@ struct Office {
     simulation: Simulation,
     seen: Observation,
     transcript: String,
-    /// Somebody answers a phone that rings.
+    /// A user answers a phone that rings.
     answers: bool,
 }
 

@@ -82,7 +82,7 @@ pub struct Simulation {
     cdrs: Vec<Cdr>,
     calls_begun: usize,
     errors: Vec<String>,
-    /// What `explain` has said about the call of the present step.
+    /// The answer of `explain` for the call of the present step.
     prediction: Option<explain::Prediction>,
     asks_explain: bool,
     witness: Witness,

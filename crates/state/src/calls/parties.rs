@@ -17,7 +17,7 @@ impl State {
         let (interaction, former) = (older.interaction, younger.interaction);
         let joined = self.calls.active.values().filter(|call| call.interaction == former);
         let joined: Vec<Call> = joined.cloned().collect();
-        // A call from outside stays a call of its own in the history.
+        // An inbound call stays a call of its own in the history.
         let is_inbound =
             |call: &Call| call.direction == CallDirection::Inbound && call.own_interaction.is_none();
         let is_own = former != interaction

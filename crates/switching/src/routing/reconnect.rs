@@ -1,5 +1,5 @@
-//! Finds the path of a dialog whose flow is lost: at a takeover, at the loss of the flow's node, when a phone registers,
-//! and when a connection has closed under a request. All of them use [`other_paths`].
+//! Finds the path of a dialog whose flow is lost: at a takeover, at the loss of the flow's node, when a phone
+//! registers, and when a connection has closed under a request. All of them use [`other_paths`].
 
 mod missed_byes;
 
@@ -121,7 +121,7 @@ fn other_paths<'a>(
     paths.into_iter().chain(connected.map(move |flow| path_over(view, &flow)))
 }
 
-/// What a binding has in common with a dialog's peer. From `Contact` on, they are the same phone.
+/// The likeness of a binding and a dialog's peer. From `Contact` on, they are the same phone.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Likeness {
     None,

@@ -31,7 +31,7 @@ struct Awaited {
     origin: Origin,
 }
 
-/// Who has sent a 2xx first.
+/// The owner that has sent a 2xx first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(in crate::call) enum Origin {
     /// The call ends if no ACK arrives.
@@ -42,7 +42,7 @@ pub(in crate::call) enum Origin {
     PreviousOwner,
 }
 
-/// What the timer of an awaited ACK asks for.
+/// The action that is due for an awaited ACK.
 pub(in crate::call) enum AckTimer {
     Retransmit(ServerKey, Message),
     /// No ACK came. It was required, unless a previous owner may have got it.
@@ -58,7 +58,7 @@ impl Acks {
         self.awaited = Some(Awaited { key, response, next_ms, wait_ms: T1_MS, until_ms, origin });
     }
 
-    /// Who has sent the 2xx that waits for its ACK.
+    /// The sender of the 2xx that waits for its ACK.
     pub(in crate::call) fn awaited(&self) -> Option<Origin> {
         self.awaited.as_ref().map(|wait| wait.origin)
     }

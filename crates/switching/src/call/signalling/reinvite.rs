@@ -133,8 +133,8 @@ impl OfferAnswer {
             Some(Exchange { from, to, key, request, method, cseq, previous_sdp, previous_remotes, stage });
     }
 
-    /// Acknowledges the winner's answer, unless that is done. If its UPDATE is waiting, the response to that goes first:
-    /// Asterisk hangs up at an ACK that comes while its own offer is open.
+    /// Acknowledges the winner's answer, unless that is done. If its UPDATE is waiting, the response to that goes
+    /// first: Asterisk hangs up at an ACK that comes while its own offer is open.
     pub(in crate::call) fn acknowledge_answer(&self, legs: &mut Legs, winner: LegId) {
         let is_update = |(from, _, request): &(LegId, ServerKey, Message)| {
             *from == winner && *request.method() == Method::Update

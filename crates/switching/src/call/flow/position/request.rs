@@ -1,4 +1,4 @@
-//! What a position says about the numbers that it dials. A call and `explain` both ask with this.
+//! A position's terms for the numbers that it dials. A call and `explain` both ask with this.
 
 use tandem_callflow::Progress;
 use tandem_state::{Cause, Party};
@@ -48,7 +48,7 @@ impl FlowPosition {
         FlowPosition { progress: progress.clone(), ..self.clone() }
     }
 
-    /// Who pays in this flow if a step has dialled it as `to`, on behalf of `payer`.
+    /// The payer in this flow if a step has dialled it as `to`, on behalf of `payer`.
     pub(crate) fn payer_after_jump(&self, to: &Party, payer: Option<Party>) -> Option<Party> {
         if self.is_paid_by_callee() { Some(to.clone()) } else { payer }
     }
