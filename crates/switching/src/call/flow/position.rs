@@ -211,6 +211,11 @@ impl FlowPosition {
         self.flow.name == EMERGENCY_CALLBACK
     }
 
+    /// Whether an emergency callback has yet to follow the DID's normal route.
+    pub(in crate::call) fn rings_emergency_callers(&self) -> bool {
+        self.is_emergency_callback() && self.progress.step() == self.flow.start
+    }
+
     /// The DID of the emergency callback that the call is in.
     pub(crate) fn called_back_did(program: &state::Program) -> Option<&str> {
         let step = program.path.last().filter(|_| program.flow == EMERGENCY_CALLBACK)?;

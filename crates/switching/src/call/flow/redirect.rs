@@ -52,7 +52,7 @@ impl FlowRunner {
         if let Some(position) = self.position() {
             // As with a forward, a mobile's voicemail could take an emergency service's callback.
             return position.redirect_forwarding() != Forwarding::Ignored
-                && !position.is_emergency_callback();
+                && !position.rings_emergency_callers();
         }
         let Stage::Invited { invite, .. } = &legs.caller.stage else { return false };
         let domain =

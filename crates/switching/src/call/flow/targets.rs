@@ -438,7 +438,9 @@ impl Call {
         if let Some(running) = self.flow.running.as_mut().filter(|one| one.position.is_emergency_callback()) {
             let has_rejected = |leg: &&Leg| {
                 leg.failed.is_some_and(|why| {
-                    leg.invite.is_ringing() || matches!(why, Cause::Busy | Cause::Declined)
+                    // A redirect is no rejection.
+                    (leg.invite.is_ringing() && why != Cause::Unreachable)
+                        || matches!(why, Cause::Busy | Cause::Declined)
                 })
             };
             running
