@@ -131,7 +131,7 @@ fn the_blocking_code_takes_the_caller_of_the_call_that_has_just_ended() {
         ("dial p1 +102, answer 102, dial p3 +102, hangup p1, hangup p3", Some(CALLER)),
         ("dial p1 +102, answer 102, blind-transfer 102 103, answer 103", Some(CALLER)),
         ("dial 103 102, answer 102, hangup 103", None),
-        ("dial 102 p1, answer p1, hangup p1", None),
+        ("dial 102 p1, answer p1, hangup p1", Some(Party::Pstn(2))),
         ("dial-withheld 201 +103, pickup 102 103, hangup 102", None),
     ] {
         let mut office = Office::with("");

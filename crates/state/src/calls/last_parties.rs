@@ -1,7 +1,7 @@
 //! The PSTN caller of each extension's latest call, for blocking it.
 //!
 //! A call counts when the extension is connected in it, and again when they part. One that only rings counts unless the
-//! extension is in another call.
+//! extension is in another call. One that the extension has placed does not count.
 
 use super::last_callers::shown_number;
 use super::{Call, Calls, LegDirection, LegRecord, legacy};
@@ -9,7 +9,7 @@ use crate::config::Common;
 use crate::ids::{CallId, TenantId};
 
 impl Calls {
-    /// `None` if the latest call was with a colleague or a withheld number, or was the extension's own.
+    /// `None` if the latest call was from a colleague or a withheld number.
     pub fn caller_to_block(&self, common: &Common, tenant: TenantId, extension: &str) -> Option<&str> {
         let number = match legacy::blocks_last_ringer(common) {
             true => self.last_caller(tenant, extension),
@@ -30,6 +30,7 @@ impl Calls {
         let pairs = [(one, other), (other, one)].into_iter().filter(is_phone);
         pairs
             .map(|(own, peer)| ((call.tenant, own.party.number.clone()), caller_of(call, own, peer)))
+            .filter(|((_, own), caller)| caller.is_some() || *own != call.from.number)
             .collect()
     }
 
