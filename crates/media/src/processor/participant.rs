@@ -82,12 +82,17 @@ impl Participant {
             .iter()
             .for_each(|audio| conference.add_audio(audio, self.says == SpeakMode::Whisper));
         self.name.take().into_iter().for_each(|name| conference.announce(name));
-        self.is_due = self.hears != ListenMode::Nothing;
+        self.is_due = true;
     }
 
-    /// Returns the next frame number if the current mix has not been sent to the participant yet, and marks it as sent.
-    pub(crate) fn take_due_frame(&mut self) -> Option<u32> {
-        std::mem::take(&mut self.is_due).then(|| {
+    /// Returns true once for each mix.
+    pub(crate) fn take_due_mix(&mut self) -> bool {
+        std::mem::take(&mut self.is_due)
+    }
+
+    /// The number of the next frame for the participant. `None` if it does not hear the conference.
+    pub(crate) fn next_frame(&mut self) -> Option<u32> {
+        (self.hears != ListenMode::Nothing).then(|| {
             self.frames = self.frames.wrapping_add(1);
             self.frames
         })

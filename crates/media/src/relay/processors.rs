@@ -93,15 +93,15 @@ impl Relay {
     ) -> Option<(Forward, usize)> {
         for at in 0..self.processors.len() {
             let participant = self.processors.get_mut(at).and_then(|processor| processor.as_participant());
-            let Some((participant, number)) = participant
-                .and_then(|participant| participant.take_due_frame().map(|number| (participant, number)))
-            else {
+            let Some(participant) = participant.and_then(|one| one.take_due_mix().then_some(one)) else {
                 continue;
             };
             let Some(mixer) = mixers.get_mut(&participant.conference) else { continue };
             let own_mix = participant.individual_mix(mixer);
-            let (id, band) = (participant.end, participant.band());
+            let (id, band, number) = (participant.end, participant.band(), participant.next_frame());
+            // The recording goes on while this participant hears music or a prompt.
             self.record_conference_mix(id, own_mix.as_ref(), mixer, band);
+            let Some(number) = number else { continue };
             self.show_frame(id, || own_mix.unwrap_or_else(|| mixer.full_mix(band, false)));
             let end = usize::try_from(id.0).ok().and_then(|at| self.ends.get_mut(at));
             let Some(end) = end else { continue };

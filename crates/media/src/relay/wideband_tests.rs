@@ -211,6 +211,19 @@ fn a_wideband_conference_is_recorded_at_the_right_pitch() {
 }
 
 #[test]
+fn a_conference_is_recorded_while_its_first_participant_does_not_hear_it() {
+    let mut plans = participants(2);
+    if let ProcessorPlan::Participant { hears, .. } = &mut plans[0] {
+        *hears = ListenMode::Nothing;
+    }
+    plans.push(ProcessorPlan::CallRecorder { of: [A, EndId::CONFERENCE], recording: 1 });
+    let mut parties = [700.0, 1_100.0].map(|hertz| Party::new("PCMA", hertz));
+    let Audio { band, samples } = run(&mut parties, plans).to_audio();
+    let others: Vec<i16> = samples.iter().skip(1).step_by(2).copied().collect();
+    assert!(level(&others, band, 1_100.0) > 0.9);
+}
+
+#[test]
 fn a_recording_of_a_barge_has_one_party_and_all_that_it_hears() {
     for (of, mixed) in [([A, B], 1), ([EndId::CONFERENCE, A], 0)] {
         let recorder = ProcessorPlan::CallRecorder { of, recording: 1 };
