@@ -118,6 +118,9 @@ impl Job for Reports {
         orphans.filter(|_| self.cluster.is_leader()).for_each(|call| outbox.report(call.clone()));
         let mut tasks = Vec::new();
         let pending = outbox.pending(|call| {
+            if has_expired(call, view.emergency.calls().get(call.tenant, call.id)) {
+                return false;
+            }
             let before = tasks.len();
             tasks.extend(self.tasks_of(&view, call));
             // Until the cluster can store a failure, this node keeps it for its alert.
@@ -153,6 +156,12 @@ impl Job for Reports {
             tracing::warn!(call = %task.call, why = failure.error, "cannot report an emergency call; will retry");
         }
     }
+}
+
+/// Whether the cluster has stored this call and dropped it since. Another report would bring it back as a new one.
+fn has_expired(call: &mut EmergencyCall, stored: Option<&EmergencyCall>) -> bool {
+    call.began = stored.map_or(call.began, |stored| stored.began);
+    stored.is_none() && call.began.is_some()
 }
 
 /// The location's contacts, or else the tenant's administrators.
@@ -240,6 +249,16 @@ mod tests {
     use tandem_state::commerce::Probation;
 
     use super::*;
+
+    #[test]
+    fn a_report_that_outlasts_its_stored_call_is_not_made_again() {
+        let mut call = EmergencyCall::default();
+        let stored = EmergencyCall { began: Some(ClusterTime(1)), ..call.clone() };
+        assert_eq!(
+            [None, Some(&stored), None].map(|stored| has_expired(&mut call, stored)),
+            [false, false, true]
+        );
+    }
 
     #[test]
     fn an_unconfirmed_contact_is_notified_without_the_tenants_text() {

@@ -234,6 +234,12 @@ fn a_flood_of_failing_emergency_calls_raises_two_alerts_that_end() {
     }
     await_raised(&demo, 2, AlertKind::EmergencyCallFlood);
     assert_eq!(await_raised(&demo, 2, AlertKind::EmergencyCallFailed)["subject"], "101");
+    // The hour of a call begins when its report arrives.
+    eventually(SOON, "all reports have arrived", || {
+        let (_, body) = demo.get(1, "/v1/tenants/acme/emergency").ok()?;
+        let all = serde_json::from_str::<Value>(&body).ok()?;
+        (all["calls"].as_array()?.iter().filter(|call| call["notified"] == true).count() == 10).then_some(())
+    });
     demo.set_clocks_ahead(&[1, 2, 3], std::time::Duration::from_secs(3_700));
     await_cleared(&demo, 2, AlertKind::EmergencyCallFlood);
     await_cleared(&demo, 2, AlertKind::EmergencyCallFailed);
