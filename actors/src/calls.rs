@@ -10,6 +10,7 @@ mod older_voicemail;
 pub(crate) mod ports;
 mod quality;
 pub(crate) mod scheduled;
+mod shell;
 pub(crate) mod takeover;
 mod takeover_metrics;
 pub(crate) mod webhooks;

@@ -7,18 +7,18 @@ use tandem_callflow::{Event, WebhookRequest};
 use tandem_media::plan::{EndId, MediaPlan};
 use tandem_state::calls::legacy;
 use tandem_state::config::StoredAudio;
-use tandem_state::{CallId, Cause, Command, NodeEpoch, NodeId, TenantId};
-use tandem_switching::call::{self, Effect, ResolveRequest};
+use tandem_state::{CallId, Cause, NodeEpoch, NodeId, TenantId};
+use tandem_switching::call::{self, Awaited, Effect, Shell};
 use tandem_switching::failover::takeover;
-use tandem_switching::features::linked_calls;
-use tandem_switching::{Call, Now, features, routing};
+use tandem_switching::{Call, Now, features};
 use tandem_transport::rtp::{PlanRejected, Session, SessionCounters};
 
 use crate::calls::hangup::hang_up_on_owner;
 use crate::calls::quality::{party_media, quality_stats};
+use crate::calls::shell::CallShell;
 use crate::calls::{Calls, node_share, older_voicemail, webhooks};
 use crate::media::plan_order::PlanOrder;
-use crate::media::{fax, open_end, prompts};
+use crate::media::{fax, prompts};
 use crate::sip::connections;
 use crate::supervision::machine_actor::Ports;
 use crate::supervision::registry::Member;
@@ -122,32 +122,28 @@ impl CallPorts {
     }
 
     fn run_effect(&self, slot: &Arc<Slot<Call>>, effect: Effect) {
+        let shell = CallShell { calls: &self.calls, media: &self.media, slot };
         match effect {
             Effect::Send { ref message, .. } if !self.calls.node.may_send(self.epoch, message) => {}
             Effect::Send { message, flow } => {
                 // If an ACK is lost, the peer retransmits its 2xx, which triggers another ACK.
                 let _ = connections::send(&self.calls.client, &flow, message.bytes().clone());
             }
-            Effect::Propose { kind, command } => self.propose(slot, kind, command),
-            Effect::OpenEnds(count) => {
-                let ends = (0..count)
-                    .take_while(|_| node_share::admits_port(&self.calls, slot, &self.media, &[]))
-                    .map_while(|_| open_end(&self.media))
-                    .collect();
-                slot.answer(call::Input::EndsOpened(ends));
-            }
+            Effect::Propose { kind, command } => shell.propose(command, Awaited::Outcome(kind)),
+            Effect::OpenEnds(count) => shell.open_ends(count),
             Effect::OpenPort(end) => {
                 let is_admitted = node_share::admits_port(&self.calls, slot, &self.media, &[]);
                 let address = is_admitted.then(|| self.media.add_port(end).ok()).flatten();
                 slot.answer(call::Input::PortOpened { end, address });
             }
-            Effect::ResolveTargets(target_request) if target_request.replaces_leg.is_some() => {
-                self.resolve_after_catch_up(slot, *target_request)
+            Effect::ResolveTargets(request) if request.replaces_leg.is_some() => {
+                shell.resolve_after_catch_up(*request)
             }
-            Effect::ResolveTargets(target_request) => {
-                resolve_targets(&self.calls, &self.media, slot, &target_request)
+            Effect::ResolveTargets(request) => shell.resolve_targets(&request),
+            Effect::Feature(request) if self.needs_older_voicemail(&request) => {
+                self.fetch_voicemail(slot, request)
             }
-            Effect::Feature(request) => self.feature(slot, request),
+            Effect::Feature(request) => shell.run_feature(request),
             Effect::SetMedia(plan) => self.set_media(slot, plan),
             // Only voicemail is checked here. The Raft log has already checked the quota of a call recording.
             Effect::Record { metadata, .. }
@@ -181,32 +177,16 @@ impl CallPorts {
         }
     }
 
-    fn feature(&self, slot: &Arc<Slot<Call>>, request: features::Request) {
-        if older_voicemail::Wanted::by(&self.calls.node.cluster.view(), self.tenant, &request).is_some() {
-            let (calls, slot, tenant) = (Arc::clone(&self.calls), Arc::clone(slot), self.tenant);
-            tokio::spawn(async move {
-                let input = older_voicemail::answer(&calls, &slot, tenant, request).await;
-                input.into_iter().for_each(|input| slot.answer(input));
-            });
-            return;
-        }
-        let response = self.calls.env.decide(|ctx| slot.with(|call| features::handle(ctx, call, request)));
-        if let Some(features::Commit { command, on_success, on_failure }) = response.commit {
-            let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
-            tokio::spawn(async move {
-                let is_correct_pin = crate::mailbox::is_correct_pin(&command);
-                let outcome = calls.node.propose(command).await;
-                if let Some((is_correct, outcome)) = is_correct_pin.zip(outcome.as_ref()) {
-                    crate::mailbox::count_login(is_correct, outcome.is_err());
-                }
-                if let Some(Err(refusal)) = &outcome {
-                    tracing::warn!(%call, %refusal, "a feature request was refused");
-                }
-                let input = if matches!(outcome, Some(Ok(_))) { on_success } else { on_failure };
-                input.into_iter().for_each(|input| slot.answer(input));
-            });
-        }
-        response.input.into_iter().for_each(|input| slot.answer_at_once(input));
+    fn needs_older_voicemail(&self, request: &features::Request) -> bool {
+        older_voicemail::Wanted::by(&self.calls.node.cluster.view(), self.tenant, request).is_some()
+    }
+
+    fn fetch_voicemail(&self, slot: &Arc<Slot<Call>>, request: features::Request) {
+        let (calls, slot, tenant) = (Arc::clone(&self.calls), Arc::clone(slot), self.tenant);
+        tokio::spawn(async move {
+            let input = older_voicemail::answer(&calls, &slot, tenant, request).await;
+            input.into_iter().for_each(|input| slot.answer(input));
+        });
     }
 
     fn call_webhook(&self, slot: &Arc<Slot<Call>>, number: u32, webhook: WebhookRequest) {
@@ -250,48 +230,6 @@ impl CallPorts {
             speech.fill_plan(&mut plan);
             plans.if_latest(number, || apply(call, &media, plan));
         });
-    }
-
-    /// Catches up with the Raft log first: the consultation call of an attended transfer may be on another node, and
-    /// newer than this node's view.
-    fn resolve_after_catch_up(&self, slot: &Arc<Slot<Call>>, target_request: ResolveRequest) {
-        let (calls, media, slot) = (Arc::clone(&self.calls), self.media.clone(), Arc::clone(slot));
-        tokio::spawn(async move {
-            // A consultation rings before its creation is committed, so catching up alone may not find it.
-            let is_known = |leg| calls.node.cluster.view().calls.call_of(leg).is_some();
-            let until = tokio::time::Instant::now() + CREATION_WAIT;
-            while target_request.replaces_leg.is_some_and(|(_, leg)| !is_known(leg))
-                && tokio::time::Instant::now() < until
-            {
-                calls.node.cluster.wait_applied(calls.node.cluster.applied() + 1, CREATION_WAIT / 10).await;
-            }
-            if let Some(command) = linked_calls::join_interaction(&calls.node.cluster.view(), &target_request)
-            {
-                // A refusal means that the consultation call has ended, which the resolution finds too.
-                calls.node.propose(command).await;
-            }
-            if let Ok(position) = calls.node.cluster.read_index().await {
-                calls.node.cluster.wait_applied(position, APPLIED_WAIT).await;
-            }
-            resolve_targets(&calls, &media, &slot, &target_request);
-        });
-    }
-
-    fn propose(&self, slot: &Arc<Slot<Call>>, kind: call::Proposal, command: Box<Command>) {
-        let (calls, slot, call) = (Arc::clone(&self.calls), Arc::clone(slot), self.call);
-        // The future is large, and spawning would move it several times.
-        tokio::spawn(Box::pin(async move {
-            let faults = super::media_faults::codes(&command);
-            let proposal = std::pin::pin!(calls.node.propose(*command));
-            let outcome = calls.env.backlog.during(proposal).await;
-            if matches!(outcome, Some(Ok(_))) {
-                faults.into_iter().for_each(super::media_faults::count);
-            }
-            if let Some(Err(refusal)) = &outcome {
-                tracing::info!(%call, ?kind, %refusal, "a call's proposal was refused");
-            }
-            slot.answer(call::Input::Proposed { kind, outcome });
-        }));
     }
 
     /// Ends another call, at any node.
@@ -382,21 +320,6 @@ impl CallPorts {
     }
 }
 
-/// Resolves the targets of a call. Registers each new leg's dialog before a response can arrive for it.
-fn resolve_targets(calls: &Calls, media: &Session, slot: &Arc<Slot<Call>>, target_request: &ResolveRequest) {
-    let (call, tenant) = slot.with(|call| (call.id(), call.tenant()));
-    let mut free = target_request.ends.iter().copied();
-    let add =
-        || node_share::admits_port(calls, slot, media, &target_request.to).then(|| open_end(media)).flatten();
-    let open = || free.next().or_else(add);
-    let resolved = calls.env.decide(|ctx| routing::resolve_targets(ctx, tenant, target_request, open));
-    let dialogs = || resolved.iter().flat_map(|resolved| &resolved.phones).map(|phone| phone.leg.into());
-    calls.sockets.trace.link_legs(call, dialogs().collect());
-    calls.sockets.hep.link_legs(slot, dialogs());
-    calls.env.dialogs.insert(dialogs().collect(), slot);
-    slot.answer(call::Input::TargetsResolved(resolved));
-}
-
 fn apply(call: CallId, media: &Session, plan: MediaPlan) {
     // A hang-up can close the session first. A session that fails raises its own alert.
     if let Err(error @ PlanRejected::Busy) = media.apply(plan) {
@@ -409,9 +332,5 @@ pub(crate) const LINGER: std::time::Duration = std::time::Duration::from_secs(2)
 const LINGER_POLL: std::time::Duration = std::time::Duration::from_millis(20);
 /// Allows for RTP that the phones sent before the new owner's ACK reached them.
 const IN_FLIGHT: std::time::Duration = std::time::Duration::from_millis(60);
-/// The time that a transfer waits for this node to catch up with the Raft log.
-const APPLIED_WAIT: std::time::Duration = std::time::Duration::from_secs(2);
-/// The time that a transfer waits for an unknown consultation call. After that, the call counts as ended.
-const CREATION_WAIT: std::time::Duration = std::time::Duration::from_millis(500);
 /// The time that an ending call waits for its media statistics.
 const COUNTERS_WAIT: std::time::Duration = std::time::Duration::from_secs(1);

@@ -22,6 +22,7 @@ mod media;
 mod queries;
 mod release;
 mod setup;
+mod shell;
 mod signalling;
 mod timeline;
 
@@ -43,6 +44,7 @@ pub use media::extra_streams::{count_extra_streams, extra_streams_of};
 pub use media::webrtc::Handshake;
 pub use media::{has_unreadable_body, is_relayable, offers_other_family};
 pub use setup::{InterruptedCall, Setup, SetupTarget};
+pub use shell::{Awaited, Shell};
 pub use signalling::messages::epoch_of_cseq;
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
 pub use signalling::push::PushRequest;
