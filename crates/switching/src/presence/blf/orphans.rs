@@ -6,7 +6,7 @@
 use tandem_state::config::Subscription;
 use tandem_state::{NodeId, State, TenantId};
 
-use super::binding_of;
+use super::notify::binding_of;
 
 /// The subscriptions that one slice visits.
 const SLICE: usize = 100;
