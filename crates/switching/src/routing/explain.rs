@@ -1,20 +1,17 @@
 //! `tandem explain`: a dry run of routing and rating. It makes the real decision without placing the call, and lists
 //! the facts that the decision is based on.
 
+mod outbound;
 mod walk;
 
 use tandem_sip::uri::Uri;
-use tandem_state::billing::money::Money;
-use tandem_state::billing::origin::CallOrigin;
 use tandem_state::commerce::Standing;
-use tandem_state::config::{
-    CallOptions, CodeTable, Number, NumberTarget, Rate, Tenant, Trunk, blocking_entry,
-};
+use tandem_state::config::{CallOptions, CodeTable, Number, NumberTarget, blocking_entry};
 use tandem_state::emergency::{CallingPhone, LocatedBy, Whereabouts};
-use tandem_state::numbers::dial_plan::{ExternalNumber, is_short};
+use tandem_state::numbers::dial_plan::is_short;
 use tandem_state::numbers::service::{self, ServiceCost};
 use tandem_state::trunks::is_pbx_full;
-use tandem_state::{CallDirection, Cause, Party, TenantId, WHOLE_TENANT};
+use tandem_state::{CallDirection, Cause, Party, TenantId};
 
 use super::dial_plan;
 use crate::context::NodeContext;
@@ -24,9 +21,9 @@ use crate::routing::fallback::Fallback;
 use crate::routing::feature_codes::FeatureCode;
 use crate::routing::handling::Approach;
 use crate::routing::rating::RatedCall;
-use crate::routing::trunks::{self, SkipReason, TrunkCandidate};
-use crate::routing::{self, Route, feature_codes, rating};
+use crate::routing::{self, Route, feature_codes, trunks};
 
+use outbound::{explain_outbound, explain_trunks, rated_call};
 use walk::Walk;
 pub use walk::{Member, Ring};
 
@@ -271,25 +268,6 @@ fn explain_pickup(
     Some(outcome)
 }
 
-/// The rule, price and trunks of a call that `payer` makes with the caller ID of `shown`.
-fn explain_outbound(
-    ctx: &NodeContext<'_>,
-    steps: &mut Steps,
-    (tenant, payer): (TenantId, &str),
-    shown: &str,
-    external: &ExternalNumber<'_>,
-) {
-    steps.extend(external.rule.map(|rule| {
-        let trunks =
-            if rule.trunks.is_empty() { "least-cost routing".to_owned() } else { rule.trunks.join(", ") };
-        ("rule", format!("the outbound rule {} applies, and uses {trunks}", rule.pattern))
-    }));
-    let classed = rating::classed_number(ctx.view, tenant, external);
-    let call = rated_call(ctx, tenant, shown, &classed);
-    explain_rating(ctx, steps, tenant, payer, call);
-    explain_trunks(ctx, steps, (tenant, payer), call, external);
-}
-
 /// The caller ID and the account code of an outbound call.
 fn explain_options(
     ctx: &NodeContext<'_>,
@@ -440,169 +418,4 @@ fn key_of<'a>(ctx: &NodeContext<'a>, tenant: TenantId, to: &'a Party) -> &'a str
         Some(NumberTarget::Flow(name) | NumberTarget::Queue(name) | NumberTarget::Room(name)) => name,
         _ => &to.name,
     }
-}
-
-/// A call with the caller ID of `from`, which is an extension or a chosen DID.
-fn rated_call<'a>(ctx: &NodeContext<'a>, tenant: TenantId, from: &str, to: &'a str) -> RatedCall<'a> {
-    RatedCall {
-        from: tandem_state::numbers::caller_id::presented(ctx.view, tenant, from).unwrap_or_default(),
-        to,
-    }
-}
-
-/// A rate's prefix, with its name and conditions.
-fn describe(rate: &Rate) -> String {
-    let parts = [format!("prefix {}", rate.prefix), rate.name.clone(), rate.conditions()];
-    parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ")
-}
-
-fn explain_rating(
-    ctx: &NodeContext<'_>,
-    steps: &mut Steps,
-    tenant: TenantId,
-    from: &str,
-    call: RatedCall<'_>,
-) {
-    let number = call.to;
-    if number.starts_with("+1") {
-        steps.push((
-            "jurisdiction",
-            CallOrigin::of(&ctx.view.common, call.from, number).jurisdiction.to_string(),
-        ));
-    }
-    if !rating::may_call(ctx, tenant, from, call) {
-        steps
-            .push(("extension", format!("the `allow` setting of {from} does not include this number class")));
-    }
-    let Some((config, terms)) = ctx.view.tenant(tenant).and_then(|own| Some((own, own.account.as_deref()?)))
-    else {
-        return steps.push(("price", "the tenant has no account, so its calls are not charged".to_owned()));
-    };
-    if let Some(block) = ctx.view.billing.fraud_block(tenant, from) {
-        let why = block.why.as_text();
-        steps.push(("block", format!("outbound calls from {from} are blocked for suspected fraud: {why}")));
-    }
-    let price = rating::current_price(ctx, config, &terms.rate_deck, call).ok().flatten();
-    let class = rating::class(config, price.as_ref(), number);
-    let allowed = match terms.allow.contains(&class) {
-        true if ctx.view.commerce.probation_bars(&ctx.view.common, tenant, class, number) => {
-            "not allowed during the account's probation"
-        }
-        true => "allowed",
-        false => "not allowed",
-    };
-    steps.push(("class", format!("{class}: {allowed}")));
-    steps.push((
-        "price",
-        match price {
-            Some(price) if price.rate.barred => {
-                format!("rate deck {} bars this number ({})", terms.rate_deck, describe(&price.rate))
-            }
-            Some(price) => {
-                let rate = &price.rate;
-                format!(
-                    "{} {} per minute, connection fee {}, minimum charge {}, increments {} (rate deck {}, {})",
-                    price.currency,
-                    rate.per_minute,
-                    rate.connect,
-                    rate.minimum,
-                    rate.increments,
-                    terms.rate_deck,
-                    describe(rate)
-                )
-            }
-            None => format!("rate deck {} has no rate for this number", terms.rate_deck),
-        },
-    ));
-    let free_s = ctx.view.billing.free_seconds_left(&ctx.view.common, tenant, class);
-    if free_s > 0 {
-        steps.push(("free", format!("{free_s} s of the plan's free minutes remain and are used first")));
-    }
-    if let Some(by) = ctx.view.reseller(tenant) {
-        steps.push((
-            "reseller",
-            format!(
-                "reseller {} is also charged, and has {} available",
-                config.reseller,
-                ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, by, WHOLE_TENANT)
-            ),
-        ));
-    }
-    let left = ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, from);
-    steps.push(match ctx.view.billing.spend_cap_left(&ctx.view.common, tenant) {
-        Some(cap) if cap <= left => ("cap", format!("{left} available, limited by the provider's spend cap")),
-        _ => ("credit", format!("{left} available, based on balance, credit and spend limits")),
-    });
-}
-
-fn explain_trunks(
-    ctx: &NodeContext<'_>,
-    steps: &mut Steps,
-    (tenant, from): (TenantId, &str),
-    call: RatedCall<'_>,
-    external: &ExternalNumber<'_>,
-) {
-    let number = external.number.as_str();
-    if let Some((owner, _)) = ctx.view.numbers.find_hosted_did(&ctx.view.common, number) {
-        let name = ctx.view.tenant(owner).map_or("", |owner| owner.name.as_str());
-        return steps.push(("carrier", format!("none: this is an on-net call to a DID of tenant {name}")));
-    }
-    let charge = rating::charge(ctx, tenant, from, call).ok().flatten();
-    let presented = Party { number: call.from.to_owned(), name: String::new() };
-    let caller = Caller { own: Some(&presented), ..Caller::default() };
-    let Some(config) = ctx.view.tenant(tenant) else { return };
-    let mut offers = trunks::candidates(ctx, tenant, external, caller, charge.as_ref());
-    offers.sort_by_key(|offer| trunks::unavailable_reason(ctx, offer.trunk).is_some());
-    for TrunkCandidate { trunk, cost, skip_reason, .. } in offers {
-        let cost = match cost {
-            Some(cost) => explain_cost(ctx, config, trunk, call, cost),
-            None if trunk.tenant.is_some() => {
-                "is the tenant's own trunk, so a call on it is not charged".to_owned()
-            }
-            None => "has no known cost".to_owned(),
-        };
-        let demotion = ctx.view.trunks.demotion_of(&trunk.name, ctx.now.cluster).map(|demotion| demotion.why);
-        let why = match skip_reason {
-            Some(SkipReason::Full) => "; skipped: all channels are in use",
-            Some(SkipReason::Closed) => "; skipped: outside its opening hours",
-            Some(SkipReason::Barred) => "; skipped: its rate deck bars this number",
-            Some(SkipReason::NoPrice) => "; skipped: its rate deck has no rate for this number",
-            Some(SkipReason::BelowCost) => {
-                "; skipped: it costs more than the tenant pays for a call of 1, 3 or 60 minutes"
-            }
-            None => match (demotion, trunks::unavailable_reason(ctx, trunk)) {
-                (Some(why), _) => &format!("; demoted because it {}", why.as_text()),
-                (None, Some(trouble)) => &format!("; this node prefers other trunks because it {trouble}"),
-                (None, None) => &ctx
-                    .view
-                    .trunks
-                    .registration_failure(&ctx.view.common, &trunk.name)
-                    .map_or_else(String::new, |status| {
-                        format!("; tried last because its registration failed with {status}")
-                    }),
-            },
-        };
-        steps.push(("carrier", format!("{} {cost}{why}", trunk.name)));
-    }
-}
-
-/// A carrier's cost, also in the tenant's currency, and the rate if it depends on the caller.
-fn explain_cost(
-    ctx: &NodeContext<'_>,
-    tenant: &Tenant,
-    trunk: &Trunk,
-    call: RatedCall<'_>,
-    (currency, cost): (&str, Money),
-) -> String {
-    let own = tenant.currency.as_str();
-    let converted = match ctx.view.convert(cost, currency, own) {
-        _ if currency == own => String::new(),
-        Some(converted) => format!(" ({own} {converted})"),
-        None => format!(" (no exchange rate to {own})"),
-    };
-    let price = rating::current_price(ctx, tenant, &trunk.rate_deck, call).ok().flatten();
-    let rate = price
-        .filter(|price| price.rate.has_conditions())
-        .map(|price| format!(" ({})", describe(&price.rate)));
-    format!("costs {currency} {cost} for three minutes{converted}{}", rate.unwrap_or_default())
 }
