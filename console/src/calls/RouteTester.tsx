@@ -74,6 +74,8 @@ export function RouteResult({ steps, decision: { outcome, target, cause, sip }, 
   const [names, extensionLabel] = [useNames(), useExtensionLabel()];
   const name = (number: string) => (number.startsWith("+") ? formatPhone(number) : extensionLabel(number));
   const refusal = outcome === "refused" ? causeOf(cause ?? outcome) : undefined;
+  // The list of members below says the same.
+  const shown = steps.filter(({ found }) => !/^\S+ is skipped: |^the agent \S+ is available$/.test(found));
   const title = refusal
     ? t("The call would be refused")
     : outcome === "call"
@@ -90,8 +92,8 @@ export function RouteResult({ steps, decision: { outcome, target, cause, sip }, 
       }
       actions={<StatusBadge tone={refusal ? "bad" : "good"}>{refusal?.label ?? t("Routable")}</StatusBadge>}
     >
-      <Timeline bulletSize={12} lineWidth={2} active={steps.length}>
-        {steps.map(({ step, found }, index) => (
+      <Timeline bulletSize={12} lineWidth={2} active={shown.length}>
+        {shown.map(({ step, found }, index) => (
           <Timeline.Item key={index} title={STEPS[step] ?? humanize(step)} fz="sm">
             <Text size="sm" c="dimmed">
               {step === "location"

@@ -58,6 +58,9 @@ enum Next {
     End,
 }
 
+/// The end of the text about a queue in which the caller is served.
+pub const AGENT_ANSWERS: &str = ", and an agent answers";
+
 /// Bounds the simulation, because a call flow can loop until the caller hangs up.
 const EVENTS_MAX: usize = 200;
 
@@ -209,7 +212,7 @@ fn simulate_action(
                 Some(event) => {
                     (Some(format!("{what} until the maximum wait time is reached")), Some(Next::Event(event)))
                 }
-                None => (Some(format!("{what}, and an agent answers")), Some(Next::End)),
+                None => (Some(format!("{what}{AGENT_ANSWERS}")), Some(Next::End)),
             }
         }
         Action::RequestAdmission { conference, .. } => {

@@ -1,7 +1,7 @@
 //! Takes an explained call through its call flows. Each number is resolved by the code that resolves it for a real
 //! call, and the first party that rings answers.
 
-use tandem_callflow::simulation::ringing_text;
+use tandem_callflow::simulation::{AGENT_ANSWERS, ringing_text};
 use tandem_callflow::{Progress, TurnRequest};
 use tandem_state::calls::{Decision, DecisionKind};
 use tandem_state::config::Queue;
@@ -92,7 +92,13 @@ impl<'a> Walk<'a> {
             steps.append(&mut details);
             queue = position.current_queue().is_some().then_some(position).or(queue);
         }
-        queue.iter().for_each(|position| self.offer(position, payer, steps));
+        let Some(position) = queue else { return };
+        let (told, known) = (steps.len(), self.members.len());
+        self.offer(&position, payer, steps);
+        if self.members.iter().skip(known).all(|one| one.ring != Ring::Available) {
+            let texts = steps.iter_mut().take(told).map(|(_, text)| text);
+            texts.for_each(|text| *text = text.replace(AGENT_ANSWERS, ", but no agent is available now"));
+        }
     }
 
     fn resolve(&self, position: &FlowPosition, payer: &Party, to: &[String]) -> Vec<Destination> {
