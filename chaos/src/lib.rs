@@ -2,7 +2,7 @@
 //!
 //! - [`world`] simulates the replicated state with node crashes, lost replies and clock jumps.
 //! - [`leases`] simulates node leases with drifting clocks.
-//! - [`takeovers`] adds calls to that: the real call machine and SIP transactions, with simulated phones.
+//! - [`takeovers`] adds calls to that. It has the same simulated node and phone as [`calls`].
 //! - [`oracle`] checks histories of operations for linearizability.
 //! - [`queues`] fills call queues and checks how calls are offered to agents.
 //! - [`calls`] generates calls in which features meet, and compares them with a model.
@@ -16,6 +16,7 @@ pub mod books;
 pub mod calls;
 pub mod leases;
 pub mod model_leader;
+mod node;
 pub mod oracle;
 pub mod queues;
 pub mod scheduler;

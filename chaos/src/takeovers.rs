@@ -4,9 +4,8 @@
 //! out-of-dialog requests, the registrar, routing, and calls with their takeover, handover and teardown.
 //!
 //! Nodes, the log and clocks come from [`crate::leases`], with more faults: nodes are drained, or partitioned from the
-//! log but not from their phones, and their messages are delayed, duplicated or lost. [`shell`], [`log`] and [`wire`]
-//! model the I/O shell of the crate `actors`. Simulated phones register, retransmit, reject out-of-order requests,
-//! hold, hang up and follow target refreshes.
+//! log but not from their phones, and their messages are delayed, duplicated or lost. [`log`] and [`wire`] carry out what
+//! a [node](crate::node) puts out. The phones are those of [`crate::calls`], with users who act at random.
 //!
 //! Not modelled: connections (all flows are UDP, so every node reaches every phone), forking, media, and crashes of
 //! single actors.
@@ -15,13 +14,11 @@
 
 mod callers;
 mod checks;
-mod decide;
 mod log;
 mod mutant;
 mod observer;
 mod phone;
 mod process;
-mod shell;
 mod wire;
 mod work;
 

@@ -20,7 +20,7 @@ use self::device::Device;
 use self::line::Intent;
 use self::wire::Content;
 use super::scenario::*;
-use super::system::LineState::{Calling, Connected, Holding, Ringing};
+use super::system::LineState::{self, Calling, Connected, Holding, Ringing};
 use super::system::Observation;
 
 /// The SIP addresses of the nodes, and the /24 in which the devices have the hosts from 100 upwards.
@@ -61,6 +61,18 @@ pub struct LineStream<'a> {
     pub relays_to: Option<Option<&'a Stream>>,
 }
 
+/// A dialog that has not ended.
+#[derive(Debug, Clone, Copy)]
+pub struct SeenDialog<'a> {
+    pub call_id: &'a str,
+    pub remote_tag: Option<&'a str>,
+    pub state: LineState,
+    /// It is answered, and the answer is acknowledged.
+    pub is_confirmed: bool,
+    /// Where the device sends its RTP.
+    pub media: Option<SocketAddr>,
+}
+
 /// DTMF that a device sends in its RTP.
 #[derive(Debug, Clone)]
 pub struct Digits {
@@ -82,13 +94,24 @@ fn user_of(text: &str) -> Option<String> {
 
 impl Devices {
     pub fn new(setup: &Setup, network: &Network) -> Devices {
-        let present = Party::all().into_iter().zip(0..).filter(|(party, _)| !setup.is_offline(*party));
+        Devices::of(Party::all(), setup, network)
+    }
+
+    pub fn of(parties: impl IntoIterator<Item = Party>, setup: &Setup, network: &Network) -> Devices {
+        let present = parties.into_iter().zip(0..).filter(|(party, _)| !setup.is_offline(*party));
         let devices = present.map(|(party, nth)| (party, Device::new(party, nth, setup, network)));
         Devices { devices: devices.collect(), digits: Vec::new() }
     }
 
+    pub fn is_registered(&self) -> bool {
+        self.devices.values().all(|device| !device.must_register())
+    }
+
+    /// Registers the phones that are not registered, and wait for no response.
     pub fn register(&mut self, now_ms: u64) {
-        for device in self.devices.values_mut().filter(|device| !device.party.is_pbx()) {
+        for device in
+            self.devices.values_mut().filter(|device| device.must_register() && !device.wire.is_waiting())
+        {
             let Some(own) = device.party.extension() else { continue };
             let mut dialog = device.new_dialog(&own.to_string(), &own.to_string());
             (dialog.target, device.wire.now_ms) = (format!("sip:{}", domain_of(tenant_of(own))), now_ms);
@@ -237,6 +260,19 @@ impl Devices {
             device.handle_timeout();
             self.digits.extend(device.send_entry());
         }
+    }
+
+    pub fn dialogs(&self) -> impl Iterator<Item = SeenDialog<'_>> {
+        self.devices.values().flat_map(|device| &device.lines).filter_map(|line| {
+            Some(SeenDialog {
+                call_id: &line.dialog.call_id,
+                remote_tag: line.dialog.remote.split_once(";tag=").map(|(_, tag)| tag),
+                state: line.state()?,
+                is_confirmed: line.state() >= Some(Connected)
+                    && (line.is_acknowledged || line.answered_ms.is_none()),
+                media: line.session.stream.as_ref().map(|stream| stream.remote.address),
+            })
+        })
     }
 
     pub fn streams(&self) -> Vec<LineStream<'_>> {

@@ -1,5 +1,4 @@
-//! A simulated cluster of three nodes. It stands in for the crates `actors`, `cluster` and `transport`: it carries out
-//! what the production machines decide, and decides nothing.
+//! A simulated cluster of three [nodes](crate::node), with the log and the network between them and the devices.
 //!
 //! All nodes read one replica, and no message is lost while its node runs. [`crate::takeovers`] covers lagging replicas,
 //! partitions and leases. A scenario's transcript therefore determines its run.
@@ -10,26 +9,24 @@ mod log;
 mod media;
 mod mutant;
 mod node;
-mod process;
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_sip::message::Message;
-use tandem_state::{CallId, Cause, Cdr, ClusterTime, Command, Flow, NodeId, State, Transport};
+use tandem_state::{CallId, Cause, Cdr, ClusterTime, Command, Flow, NodeId, State};
 use tandem_switching::Now;
 use tandem_switching::call::Input;
 use tandem_switching::presence::blf::BusyExtensions;
 
 pub use mutant::Mutant;
 
-use self::log::Requester;
-use self::process::Process;
+use self::node::Process;
 use super::devices::{Datagram, Devices, Network};
 use super::scenario::{Action, Fault, Setup, Step};
 use super::system::{Observation, Remains, System};
 use super::witness::Witness;
+use crate::node::{Event as NodeEvent, Requester, address_of, node_at, udp_flow};
 use crate::scheduler::Scheduler;
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -56,8 +53,10 @@ enum Event {
     /// A message that another node relays over this node's flow.
     Relay(NodeId, Flow, Message),
     /// For one process of a node.
-    Process(NodeId, u64, Box<node::Event>),
+    Process(NodeId, u64, Box<NodeEvent>),
     Commit(NodeId, u64, Box<Command>, Requester),
+    /// A clip would end, unless the call plays another by then.
+    ClipEnds(NodeId, CallId, u32),
     Fault(Fault),
     DeathNotice(NodeId),
     Start(NodeId),
@@ -88,18 +87,6 @@ pub struct Simulation {
     witness: Witness,
     /// Each SIP message, commit and media plan, if it is kept.
     trace: Option<Vec<String>>,
-}
-
-fn address_of(node: NodeId) -> SocketAddr {
-    ([192, 0, 2, u8::try_from(node.0).unwrap_or(0)], 5060).into()
-}
-
-fn node_at(address: SocketAddr) -> Option<NodeId> {
-    NODES.into_iter().find(|node| address_of(*node).ip() == address.ip())
-}
-
-fn flow(node: NodeId, remote: SocketAddr) -> Flow {
-    Flow { node, transport: Transport::Udp, local: address_of(node), remote, connection: 0 }
 }
 
 impl Simulation {
@@ -181,7 +168,7 @@ impl Simulation {
             Some(node) => {
                 let delay_ms = if node_at(datagram.from).is_some() { PEER_MS } else { ACCESS_MS };
                 self.scheduler
-                    .schedule(delay_ms, Event::ToNode(node, flow(node, datagram.from), datagram.message));
+                    .schedule(delay_ms, Event::ToNode(node, udp_flow(node, datagram.from), datagram.message));
             }
             None => self.scheduler.schedule(ACCESS_MS, Event::ToDevice(datagram)),
         }
@@ -193,7 +180,7 @@ impl Simulation {
     }
 
     fn next_timeout_ms(&self) -> u64 {
-        let nodes = self.processes.values().filter_map(|process| process.due_ms);
+        let nodes = self.processes.values().filter_map(|process| process.node.due_ms());
         nodes
             .chain(self.devices.poll_timeout())
             .fold(self.next_tick_ms, u64::min)
@@ -218,7 +205,7 @@ impl Simulation {
 
     fn has_timeout_soon(&self) -> bool {
         let soon_ms = self.scheduler.now_ms() + QUIET_MS;
-        self.processes.values().any(|process| process.call_timeout_ms().is_some_and(|at| at <= soon_ms))
+        self.processes.values().any(|process| process.node.call_timeout_ms().is_some_and(|at| at <= soon_ms))
     }
 
     fn fire_timers(&mut self, now_ms: u64) {
@@ -229,8 +216,13 @@ impl Simulation {
         self.devices.handle_timeout(now_ms);
         self.flush_devices();
         for node in NODES {
-            if self.processes.get(&node).and_then(|process| process.due_ms).is_some_and(|at| at <= now_ms) {
-                self.on_node_event(node, node::Event::Timer);
+            if self
+                .processes
+                .get(&node)
+                .and_then(|process| process.node.due_ms())
+                .is_some_and(|at| at <= now_ms)
+            {
+                self.on_node_event(node, NodeEvent::Timer);
             }
         }
     }
@@ -242,7 +234,7 @@ impl Simulation {
                 self.flush_devices();
             }
             Event::ToNode(node, flow, message) => {
-                self.on_node_event(node, node::Event::Received(flow, message))
+                self.on_node_event(node, NodeEvent::Received(flow, message))
             }
             Event::Relay(node, flow, message) if self.processes.contains_key(&node) => {
                 self.send(node, &flow, message)
@@ -253,6 +245,11 @@ impl Simulation {
             Event::Relay(..) | Event::Process(..) => {}
             Event::Commit(node, incarnation, command, requester) => {
                 self.commit(node, incarnation, *command, requester)
+            }
+            Event::ClipEnds(node, call, clip) => {
+                if self.call(node, call).is_some_and(|owned| owned.media.plays(clip)) {
+                    self.on_node_event(node, NodeEvent::Input(call, None, Box::new(Input::Played(clip))));
+                }
             }
             Event::Fault(fault) => self.strike(&fault),
             Event::DeathNotice(node) => self.end_lease(node),
@@ -265,7 +262,7 @@ impl Simulation {
         self.note(|| format!("{fault:?}"));
         let drained = NODES
             .into_iter()
-            .filter(|node| self.processes.get(node).is_some_and(|process| process.is_draining));
+            .filter(|node| self.state.nodes.records().get(node).is_some_and(|record| record.draining));
         for node in drained.collect::<Vec<NodeId>>() {
             self.commit_now(Command::Drain { node, on: false, reason: String::new(), is_repeat: false });
         }
@@ -293,7 +290,7 @@ impl Simulation {
     }
 
     /// Schedules an event for the node's present process.
-    fn later(&mut self, delay_ms: u64, node: NodeId, event: node::Event) {
+    fn later(&mut self, delay_ms: u64, node: NodeId, event: NodeEvent) {
         if let Some(incarnation) = self.incarnation(node) {
             self.scheduler.schedule(delay_ms, Event::Process(node, incarnation, Box::new(event)));
         }
@@ -302,7 +299,7 @@ impl Simulation {
     /// Sends an input to a call's owner.
     fn send_to_owner(&mut self, call: CallId, input: Input) {
         if let Some(owner) = self.state.calls.active().get(&call).map(|call| call.owner) {
-            self.later(PEER_MS, owner, node::Event::Input(call, None, Box::new(input)));
+            self.later(PEER_MS, owner, NodeEvent::Input(call, None, Box::new(input)));
         }
     }
 }

@@ -3,22 +3,26 @@
 use tandem_sip::message::Message;
 use tandem_state::{CallEpoch, CallId, NodeId, State};
 use tandem_switching::call::Input;
+use tandem_switching::context::DecisionContext;
 
-use super::phone::{Dialog, Phone, Sent, Stage};
+use super::phone::{NUMBERS, Phone};
 use super::work::{CallEvent, NodeEvent, Sim};
-
-/// The most phones in a run. A phone's index is the last octet of its address.
-pub(super) const PHONES_MAX: usize = 200;
+use crate::calls::devices::SeenDialog;
+use crate::node::{Event, node_at};
+use crate::world::Random;
 
 impl Sim {
     pub(super) fn dial(&mut self) {
-        if self.faults_have_stopped() || self.work.phones.len() + 2 > PHONES_MAX {
+        if self.faults_have_stopped() || self.work.phones.len() + 2 > NUMBERS.len() {
             return;
         }
         self.happens(300, 3_000, CallEvent::Dial);
         let now_ms = self.scheduler.now_ms();
         let serves = |id: &NodeId| {
-            self.work.processes.get(id).is_some_and(|process| process.is_serving && !process.draining)
+            self.work
+                .processes
+                .get(id)
+                .is_some_and(|process| process.is_serving && !process.node.is_draining())
         };
         let available: Vec<NodeId> = self
             .nodes
@@ -32,26 +36,24 @@ impl Sim {
         else {
             return;
         };
-        let (caller, nth) =
-            (self.work.phones.len(), u8::try_from(self.work.phones.len()).unwrap_or(u8::MAX) + 1);
-        for (nth, home, is_caller) in [(nth, home, true), (nth + 1, other, false)] {
-            let talk_ms = self.random.between(1_000, 20_000);
-            self.work.phones.push(Phone::new(nth, home, is_caller, talk_ms));
-        }
-        for phone in [caller, caller + 1] {
-            self.phone(phone, |phone, now_ms, _| phone.register(now_ms));
-        }
-        self.happens(60, 250, CallEvent::Call(caller));
+        let caller = self.work.phones.len();
+        let phones = NUMBERS.skip(caller).zip([home, other]).map(|(number, home)| Phone::new(number, home));
+        self.work.phones.extend(phones);
+        self.call(caller);
     }
 
     /// Makes a phone call the next phone, once both are registered.
     pub(super) fn call(&mut self, caller: usize) {
         let pair = self.work.phones.get(caller..caller + 2).unwrap_or_default();
-        let Some(callee) = pair.last().map(|phone| phone.number.clone()) else { return };
-        match pair.iter().all(Phone::is_registered) {
+        match pair.iter().all(|phone| phone.device.is_registered()) {
             _ if self.faults_have_stopped() => {}
-            true => self.phone(caller, |phone, now_ms, random| phone.call(now_ms, &callee, random)),
-            false => self.happens(60, 250, CallEvent::Call(caller)),
+            true => self.phone(caller, |phone, now_ms, _| phone.call(now_ms)),
+            false => {
+                for nth in [caller, caller + 1] {
+                    self.phone(nth, |phone, now_ms, _| phone.device.register(now_ms));
+                }
+                self.happens(200, 600, CallEvent::Call(caller));
+            }
         }
     }
 
@@ -69,13 +71,14 @@ impl Sim {
         message: &Message,
     ) -> Result<(), String> {
         let connected = |sim: &Sim| {
-            let dialog = sim.work.phones.get(nth)?.dialog(message.call_id())?;
+            let dialog =
+                sim.work.phones.get(nth)?.device.dialogs().find(|one| one.call_id == message.call_id())?;
             let leg = dialog.leg().filter(|leg| sim.work.observer.bridged_legs.contains(leg))?;
             let call = sim.newest().calls.active().get(&sim.work.observer.call_of(leg)?)?.id;
-            (dialog.stage == Stage::Confirmed && sim.both_connected(call)).then_some(call)
+            (dialog.is_confirmed && sim.both_connected(call)).then_some(call)
         };
         let talked = connected(self);
-        self.phone(nth, |phone, now_ms, random| phone.on_message(now_ms, from, message, random));
+        self.phone(nth, |phone, now_ms, _| phone.receive(now_ms, from, message.clone()));
         if let Some(call) = talked.or_else(|| connected(self)) {
             self.work.observer.connected_calls.insert(call);
         }
@@ -83,7 +86,7 @@ impl Sim {
             Some(call) if connected(self).is_none() => Err(format!(
                 "at {} ms call {call} ends for {} by {} {} of n{from} while both parties are connected",
                 self.scheduler.now_ms(),
-                self.work.phones.get(nth).map_or("", |phone| &phone.number),
+                self.work.phones.get(nth).map_or(0, |phone| phone.number),
                 message.status().unwrap_or_default(),
                 message.method().as_str(),
             )),
@@ -91,18 +94,14 @@ impl Sim {
         }
     }
 
-    fn phone(
-        &mut self,
-        nth: usize,
-        act: impl FnOnce(&mut Phone, u64, &mut crate::world::Random) -> Vec<Sent>,
-    ) {
+    fn phone(&mut self, nth: usize, act: impl FnOnce(&mut Phone, u64, &mut Random)) {
         let now_ms = self.scheduler.now_ms();
         let Some(phone) = self.work.phones.get_mut(nth) else { return };
-        let sent = act(phone, now_ms, &mut self.random);
+        act(phone, now_ms, &mut self.random);
         phone.timer_generation += 1;
-        let (generation, due_ms) = (phone.timer_generation, phone.poll_timeout());
-        for (to, message) in sent {
-            self.send_from_phone(nth, to, message);
+        let (generation, due_ms) = (phone.timer_generation, phone.plan(now_ms, &mut self.random));
+        for sent in phone.device.take_datagrams() {
+            self.send_from_phone(nth, node_at(sent.to).expect("a phone sends to a node"), sent.message);
         }
         if let Some(due_ms) = due_ms {
             let wait_ms = due_ms.saturating_sub(now_ms);
@@ -116,9 +115,9 @@ impl Sim {
         newest.expect("the simulation has no nodes")
     }
 
-    fn dialogs_of(&self, call: CallId) -> impl Iterator<Item = (bool, &Dialog)> {
+    fn dialogs_of(&self, call: CallId) -> impl Iterator<Item = (bool, SeenDialog<'_>)> {
         let all = self.work.phones.iter();
-        let all = all.flat_map(|phone| phone.dialogs().map(|dialog| (phone.is_caller, dialog)));
+        let all = all.flat_map(|phone| phone.device.dialogs().map(|dialog| (phone.is_caller(), dialog)));
         all.filter(move |(_, dialog)| {
             dialog.leg().and_then(|leg| self.work.observer.call_of(leg)) == Some(call)
         })
@@ -127,8 +126,7 @@ impl Sim {
     /// Whether neither phone of a call has hung up.
     pub(super) fn both_connected(&self, call: CallId) -> bool {
         let connected = |caller: bool| {
-            self.dialogs_of(call)
-                .any(|(is_caller, dialog)| is_caller == caller && dialog.stage == Stage::Confirmed)
+            self.dialogs_of(call).any(|(is_caller, dialog)| is_caller == caller && dialog.is_confirmed)
         };
         connected(true) && connected(false)
     }
@@ -142,9 +140,10 @@ impl Sim {
         for (id, process) in &self.work.processes {
             let stale =
                 |call: &CallId| newest.calls.active().get(call).is_some_and(|record| record.owner != *id);
-            let receives_media =
-                |call: &CallId| self.dialogs_of(*call).any(|(_, dialog)| dialog.media == Some(*id));
-            let calls = process.calls.iter().filter(|(call, _)| stale(call) && !receives_media(call));
+            let receives_media = |call: &CallId| {
+                self.dialogs_of(*call).any(|(_, dialog)| dialog.media.and_then(node_at) == Some(*id))
+            };
+            let calls = process.node.owned().iter().filter(|(call, _)| stale(call) && !receives_media(call));
             silent.extend(calls.map(|(call, held)| (*id, *call, held.epoch)));
         }
         for (id, call, epoch) in silent {
@@ -153,7 +152,11 @@ impl Sim {
                     0,
                     0,
                     id,
-                    NodeEvent::Input(call, epoch, Input::MediaTimeout { since_ms: 0 }),
+                    NodeEvent::Own(Event::Input(
+                        call,
+                        Some(epoch),
+                        Box::new(Input::MediaTimeout { since_ms: 0 }),
+                    )),
                 );
             }
         }
@@ -166,12 +169,8 @@ impl Sim {
         }
         self.work.is_settling = true;
         let now_ms = self.scheduler.now_ms();
-        for nth in 0..self.work.phones.len() {
-            let wait_ms = self.random.between(0, 6_000);
-            if let Some(phone) = self.work.phones.get_mut(nth) {
-                phone.hang_up_by(now_ms + wait_ms);
-            }
-            self.phone(nth, |_, _, _| Vec::new());
+        for phone in &mut self.work.phones {
+            phone.leaves_ms = Some(now_ms + self.random.between(0, 6_000));
         }
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         for id in ids {

@@ -56,7 +56,7 @@ impl Sim {
             if let Some(call) = node.state.calls.active().values().next() {
                 return Err(format!("after the fault-free period n{id} has a call in the log: {call:?}"));
             }
-            let held = self.work.processes.get(id).and_then(|process| process.calls.values().next());
+            let held = self.work.processes.get(id).and_then(|process| process.node.owned().values().next());
             if let Some(held) = held {
                 return Err(format!("after the fault-free period n{id} still has {:?}", held.machine));
             }

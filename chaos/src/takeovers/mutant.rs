@@ -1,6 +1,9 @@
 //! Planted bugs in call failover, which the simulation must detect.
 
 use tandem_state::{Batch, CallEpoch, Command, State};
+use tandem_switching::call::Effect;
+
+use crate::node::Plant;
 
 /// A planted bug.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -43,23 +46,30 @@ impl Mutant {
         }
         batch
     }
+}
 
-    /// The epoch from which a new owner derives its CSeq range.
-    pub(super) fn cseq_epoch(self, epoch: CallEpoch) -> CallEpoch {
-        if self == Mutant::CseqReused { CallEpoch(1) } else { epoch }
-    }
-
-    /// Restores the true epoch in a proposal, because the call machine only knows the one from [`Mutant::cseq_epoch`].
-    pub(super) fn restore_epoch(self, true_epoch: CallEpoch, mut command: Command) -> Command {
-        if self != Mutant::CseqReused {
-            return command;
-        }
-        if let Command::Checkpoint { epoch, .. }
-        | Command::EndCall { epoch, .. }
-        | Command::MoveCall { epoch, .. } = &mut command
+impl Plant for Mutant {
+    /// Restores the true epoch in a proposal, because the call's machine may have been told another.
+    fn passes_effect(&self, true_epoch: CallEpoch, effect: &mut Effect) -> bool {
+        if let (Mutant::CseqReused, Effect::Propose { command, .. }) = (self, effect)
+            && let Command::Checkpoint { epoch, .. }
+            | Command::EndCall { epoch, .. }
+            | Command::MoveCall { epoch, .. } = &mut **command
         {
             *epoch = true_epoch;
         }
-        command
+        true
+    }
+
+    fn told_epoch(&self, epoch: CallEpoch) -> CallEpoch {
+        if *self == Mutant::CseqReused { CallEpoch(1) } else { epoch }
+    }
+
+    fn skips_freeze(&self) -> bool {
+        *self == Mutant::FreezeSkipped
+    }
+
+    fn skips_fencing(&self) -> bool {
+        *self == Mutant::FencingSkipped
     }
 }

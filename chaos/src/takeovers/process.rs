@@ -1,137 +1,133 @@
-//! The in-memory state of a node's process, apart from its replica: decision machines, calls and pending proposals.
+//! A node's process: its machines, its pending proposals and its queues.
 
-use std::cell::RefCell;
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
-use tandem_sip::digest::NonceKey;
-use tandem_state::{CallEpoch, CallId, ClusterTime, LegId, NodeId};
-use tandem_switching::call::{self, Settings};
-use tandem_switching::endpoint::Endpoint;
-use tandem_switching::endpoint::dialog::DialogId;
-use tandem_switching::requests::task::{self, RequestTask};
-use tandem_switching::requests::{HandlerConfig, RequestHandler};
-use tandem_switching::{Call, Machine};
+use tandem_state::nodes::lease::LeaseValidity;
+use tandem_state::{CallEpoch, CallId, LegId, NodeEpoch, NodeId};
+use tandem_switching::call::Settings;
+use tandem_switching::context::Lease;
 
-use crate::world::Random;
+use super::Mutant;
+use super::wire::PeerMessage;
+use super::work::{NodeEvent, Sim};
+use crate::node::{Event, Node, Output, Requester, Surroundings, Wait};
 use crate::world::client::Client;
 
-/// A call that this node owns.
-pub(super) struct OwnedCall {
-    pub(super) machine: Call,
-    /// The epoch under which the node owns the call. It differs from the machine's epoch only with a mutant.
-    pub(super) epoch: CallEpoch,
-}
-
-/// The recipient of a proposal's outcome.
-#[derive(Debug, Clone)]
-pub(super) enum OutcomeRecipient {
-    /// A call machine under one epoch.
-    Call(CallId, CallEpoch, call::Proposal),
-    /// A call's feature request, with the inputs for success and for failure.
-    Feature(CallId, CallEpoch, Box<(Option<call::Input>, Option<call::Input>)>),
-    /// A request task.
-    Task(u64),
-    /// The outcome is discarded.
-    Discard,
-}
-
-/// A node's process.
 pub(super) struct Process {
-    /// The process's random number generator.
-    pub(super) random: RefCell<Random>,
-    pub(super) endpoint: Endpoint,
-    pub(super) request_handler: RequestHandler,
-    pub(super) tasks: BTreeMap<u64, Box<dyn RequestTask>>,
-    /// The number of tasks started so far.
-    pub(super) tasks_started: u64,
+    pub(super) node: Node,
     pub(super) client: Client,
-    pub(super) recipients: BTreeMap<u64, OutcomeRecipient>,
-    pub(super) calls: BTreeMap<CallId, OwnedCall>,
-    pub(super) dialogs: BTreeMap<DialogId, CallId>,
+    pub(super) requesters: BTreeMap<u64, Requester>,
     /// The call and epoch under which each leg was last owned here. Used only by the observer.
     pub(super) leg_owners: BTreeMap<LegId, (CallId, CallEpoch)>,
     /// The latest epoch of each call that has moved. An entry outlives the call's record.
     pub(super) moved: BTreeMap<CallId, CallEpoch>,
     /// The node has applied its own `NodeStarted`, and handles SIP.
     pub(super) is_serving: bool,
-    pub(super) draining: bool,
     pub(super) timer_generation: u64,
     /// The delivery time of the latest events, which keeps deliveries in order.
     pub(super) last_events_ms: u64,
     /// The send time of the latest message to each address, which keeps messages in order.
-    pub(super) last_send_ms: BTreeMap<std::net::SocketAddr, u64>,
+    pub(super) last_send_ms: BTreeMap<SocketAddr, u64>,
     pub(super) last_peer_send_ms: BTreeMap<NodeId, u64>,
 }
 
-pub(super) fn settings() -> Settings {
-    Settings { ring_ms: 20_000, ..Settings::default() }
-}
-
-fn terms() -> HandlerConfig {
-    HandlerConfig {
-        nonces: NonceKey::new([7; 32]),
-        settings: settings(),
-        registrar_limits: Default::default(),
-        pacer_limits: Default::default(),
-        calls_max: 1_000,
-    }
-}
-
-impl Process {
-    pub(super) fn new(seed: u64, now: ClusterTime) -> Process {
-        Process {
-            random: RefCell::new(Random::new(seed)),
-            endpoint: Endpoint::new(settings().product, seed, 1),
-            request_handler: RequestHandler::new(terms(), now),
-            tasks: BTreeMap::new(),
-            tasks_started: 0,
+impl Sim {
+    pub(super) fn start_process(&mut self, id: NodeId) {
+        let settings = Settings { ring_ms: 20_000, ..Settings::default() };
+        let process = Process {
+            node: Node::new(
+                id,
+                self.random.number(),
+                self.now(id).cluster,
+                settings,
+                Box::new(self.work.mutant),
+            ),
             client: Client::default(),
-            recipients: BTreeMap::new(),
-            calls: BTreeMap::new(),
-            dialogs: BTreeMap::new(),
+            requesters: BTreeMap::new(),
             leg_owners: BTreeMap::new(),
             moved: BTreeMap::new(),
             is_serving: false,
-            draining: false,
             timer_generation: 0,
             last_events_ms: 0,
             last_send_ms: BTreeMap::new(),
             last_peer_send_ms: BTreeMap::new(),
+        };
+        self.work.processes.insert(id, process);
+    }
+
+    pub(super) fn lease_epoch(&self, id: NodeId) -> Option<NodeEpoch> {
+        match self.nodes.get(&id)?.belief() {
+            LeaseValidity::None => None,
+            LeaseValidity::Until { epoch, .. } => Some(epoch),
         }
     }
 
-    pub(super) fn own(&mut self, call: OwnedCall) {
-        let id = call.machine.id();
-        for leg in call.machine.leg_ids() {
-            self.dialogs.insert(leg.into(), id);
-            self.leg_owners.insert(leg, (id, call.epoch));
+    /// A node's own view of its lease.
+    pub(super) fn lease(&self, id: NodeId) -> Lease {
+        let is_valid = self.holds(id) || self.work.mutant == Mutant::FencingSkipped;
+        Lease { epoch: self.lease_epoch(id), is_valid }
+    }
+
+    /// Carries out all that follows from an event, and then sets the timer.
+    pub(super) fn handle(&mut self, id: NodeId, event: Event) {
+        let (now, lease) = (self.now(id), self.lease(id));
+        let mut event = Some(event);
+        while let Some((process, node)) = self.work.processes.get_mut(&id).zip(self.nodes.get(&id)) {
+            let at = Surroundings { view: &node.state, now, lease };
+            event.take().into_iter().for_each(|event| process.node.handle(at, event));
+            if let Some(output) = process.node.poll(at) {
+                self.on_output(id, output);
+                continue;
+            }
+            process.timer_generation += 1;
+            let timer = NodeEvent::Timer(process.timer_generation);
+            if let Some(wait_ms) =
+                process.node.due_ms().map(|due_ms| node.real_span(due_ms.saturating_sub(now.steady_ms)))
+            {
+                self.schedule_for_node(wait_ms, wait_ms + 2, id, timer);
+            }
+            return;
         }
-        self.calls.insert(id, call);
     }
 
-    /// The next output of any call.
-    pub(super) fn next_call_output(&mut self) -> Option<(CallId, call::Output)> {
-        self.calls.iter_mut().find_map(|(id, call)| Some((*id, call.machine.poll_output()?)))
-    }
-
-    /// The next output of any task.
-    pub(super) fn next_task_output(&mut self) -> Option<(u64, task::Output)> {
-        self.tasks.iter_mut().find_map(|(nth, task)| Some((*nth, task.poll_output()?)))
-    }
-
-    pub(super) fn forget_finished(&mut self) {
-        self.tasks.retain(|_, task| !task.is_finished());
-        let finished = self.calls.iter().filter(|(_, call)| call.machine.is_finished());
-        let finished: Vec<CallId> = finished.map(|(id, _)| *id).collect();
-        for id in finished {
-            self.calls.remove(&id);
-            self.dialogs.retain(|_, call| *call != id);
+    fn on_output(&mut self, id: NodeId, output: Output) {
+        match output {
+            Output::Send(flow, message) => self.send(id, flow, message),
+            Output::Forward(owner, flow, message) => {
+                self.send_to_peer(id, owner, PeerMessage::Received(flow, message))
+            }
+            Output::HangUp(call, cause) => {
+                let owner = self.state(id).calls.active().get(&call).map(|call| call.owner);
+                if let Some(owner) = owner.filter(|owner| *owner != id) {
+                    self.send_to_peer(id, owner, PeerMessage::HangUp(call, cause));
+                }
+            }
+            Output::Propose(command, requester) => self.propose(id, *command, requester),
+            Output::Later(wait, event) => {
+                let (low, high) = match wait {
+                    Wait::Nothing => (0, 0),
+                    Wait::MediaWorker => (1, 30),
+                    Wait::CatchUp | Wait::CommitAndCatchUp => (1, 40),
+                    Wait::NextHandover => (500, 500),
+                };
+                self.schedule_for_node(low, high, id, NodeEvent::Own(event));
+            }
+            Output::Owns(call) => self.note_owner(id, call),
+            // The phones neither subscribe nor send RTP.
+            Output::Notify(..) | Output::Plan(..) | Output::Effect(..) => {}
         }
     }
 
-    pub(super) fn poll_timeout(&self, now_ms: u64) -> Option<u64> {
-        let calls = self.calls.values().filter_map(|call| call.machine.poll_timeout());
-        let tasks = self.tasks.values().filter_map(|task| task.poll_timeout());
-        calls.chain(tasks).chain(self.endpoint.poll_timeout(now_ms)).min()
+    fn note_owner(&mut self, id: NodeId, call: CallId) {
+        let (now_ms, work) = (self.scheduler.now_ms(), &mut self.work);
+        let Some(Process { node, leg_owners, .. }) = work.processes.get_mut(&id) else { return };
+        let Some(owned) = node.owned().get(&call) else { return };
+        match owned.epoch {
+            CallEpoch(1) => work.observer.record_take(call, id, owned.epoch, now_ms, None),
+            _ => work.report.taken_over += 1,
+        }
+        work.observer.register_legs(&owned.machine);
+        leg_owners.extend(owned.machine.leg_ids().map(|leg| (leg, (call, owned.epoch))));
     }
 }

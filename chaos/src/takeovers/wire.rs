@@ -10,7 +10,8 @@ use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::failover::authority;
 
 use super::Mutant;
-use super::work::{CallEvent, NodeEvent, Sim, flow};
+use super::work::{CallEvent, NodeEvent, Sim};
+use crate::node::{Event, udp_flow};
 
 /// An outgoing message.
 #[derive(Debug, Clone)]
@@ -81,7 +82,7 @@ impl Sim {
                 process.and_then(|process| process.moved.get(&call)).is_none_or(|latest| *latest <= epoch)
             }
         };
-        let held = process.and_then(|process| process.calls.get(&call));
+        let held = process.and_then(|process| process.node.owned().get(&call));
         self.holds(id)
             && self.lease_epoch(id) == packet.lease_epoch
             && is_own
@@ -105,7 +106,7 @@ impl Sim {
         };
         let process = self.process(id);
         // A 481 for an unknown dialog comes from the node itself, not from a call's owner.
-        let own = message.status() != Some(481) || process.dialogs.contains_key(&dialog);
+        let own = message.status() != Some(481) || process.node.owner_of(dialog).is_some();
         process.leg_owners.get(&dialog.into()).copied().filter(|_| own)
     }
 
@@ -174,7 +175,9 @@ impl Sim {
                 self.queue(id, Packet { allowed, ..packet });
             }
             PeerMessage::Received(flow, message) => self.incoming(id, flow, message),
-            PeerMessage::HangUp(call, cause) => self.input(id, call, call::Input::HangUp(cause)),
+            PeerMessage::HangUp(call, cause) => {
+                self.handle(id, Event::Input(call, None, Box::new(call::Input::HangUp(cause))))
+            }
         }
     }
 
@@ -182,7 +185,7 @@ impl Sim {
     fn may_send_request(&self, id: NodeId, message: &Message) -> bool {
         let Some(request) = authority::request_origin(message.bytes()) else { return true };
         let process = self.work.processes.get(&id);
-        let held = process.and_then(|process| process.calls.get(process.dialogs.get(&request.leg.into())?));
+        let held = process.and_then(|process| process.node.owner_of(request.leg.into()));
         let is_held_back =
             held.is_some_and(|held| authority::is_blocked_by_handover(&held.machine, &request));
         !authority::is_outdated(self.state(id), &request) && !is_held_back
@@ -194,7 +197,7 @@ impl Sim {
             return;
         }
         let Some(phone) = self.work.phones.get(nth) else { return };
-        let datagram = NodeEvent::Datagram(flow(to, phone.address), message);
+        let datagram = NodeEvent::Datagram(udp_flow(to, phone.address), message);
         self.happens(1, 40, CallEvent::Node(to, None, Box::new(datagram)));
     }
 }

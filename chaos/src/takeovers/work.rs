@@ -1,24 +1,19 @@
 //! The call workload for the lease simulation, and its events.
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 
 use tandem_sip::message::Message;
-use tandem_state::config::{ConfigChange, Limits, Tenant};
-use tandem_state::{
-    Applied, Batch, CallEpoch, CallId, Command, Event, Flow, Incarnation, NodeId, Outcome, State, Transport,
-};
+use tandem_state::config::{ConfigChange, Tenant};
+use tandem_state::{Applied, Batch, Command, Flow, Incarnation, NodeId, Outcome, State};
 use tandem_switching::Now;
-use tandem_switching::call::Input;
-use tandem_switching::requests::task;
 
-use super::callers::PHONES_MAX;
 use super::observer::Observer;
-use super::phone::{Phone, extension};
+use super::phone::{NUMBERS, Phone, extension};
 use super::process::Process;
 use super::wire::{Packet, PeerMessage};
 use super::{Mutant, Report};
 use crate::leases::{SimEvent, Work, World};
+use crate::node::Event;
 
 /// The workload's state: node processes, phones and the observer.
 pub(crate) struct Calls {
@@ -67,14 +62,7 @@ pub(crate) enum NodeEvent {
     GiveUp(u64),
     /// A proposal's outcome arrives.
     Outcome(u64, Outcome),
-    /// Applied events arrive.
-    Follow(Vec<Event>),
-    /// An input arrives for a call that the node owned under this epoch.
-    Input(CallId, CallEpoch, Input),
-    /// The replica has caught up with the commit index that a task waits for.
-    CaughtUp(u64),
-    /// A draining node hands over its calls.
-    HandOver,
+    Own(Event),
     /// The node is drained or undrained.
     Drain(bool),
 }
@@ -99,32 +87,12 @@ impl Work for Calls {
     fn genesis(&self) -> Vec<Command> {
         let tenant = Tenant {
             name: "acme".to_owned(),
-            display_name: None,
             domain: "acme.example".to_owned(),
             timezone: "UTC".to_owned(),
             currency: "GBP".to_owned(),
-            limits: Limits::default(),
-            dial_rules: None,
-            account: None,
-            reseller: String::new(),
-            recording: None,
-            brand: None,
-            language: None,
-            speech: None,
-            main_number: None,
-            default_location: None,
-            hold_music: None,
-            phone_transport: None,
-            feature_codes: None,
-            blocklist: None,
-            caller_ids: None,
-            shares: None,
             ..Default::default()
         };
-        let extensions = (1..=PHONES_MAX).map(|nth| {
-            let extension = extension((100 + nth).to_string());
-            ConfigChange::put("acme", extension)
-        });
+        let extensions = NUMBERS.map(|number| ConfigChange::put("acme", extension(number)));
         let changes = std::iter::once(ConfigChange::tenant(tenant)).chain(extensions).collect();
         vec![Command::Configure { changes }]
     }
@@ -157,8 +125,7 @@ impl Work for Calls {
     }
 
     fn started(world: &mut World<Self>, id: NodeId) {
-        let (seed, now) = (world.random.number(), world.now(id).cluster);
-        world.work.processes.insert(id, Process::new(seed, now));
+        world.start_process(id);
     }
 
     fn died(world: &mut World<Self>, id: NodeId) {
@@ -221,6 +188,13 @@ impl Sim {
         self.nodes.get(&id).is_some_and(|node| node.belief().is_valid(node.clock(real_ms)))
     }
 
+    /// Handles a message from a phone, received directly or relayed by another node.
+    pub(super) fn incoming(&mut self, id: NodeId, flow: Flow, message: Message) {
+        if self.process(id).is_serving {
+            self.handle(id, Event::Received(flow, message));
+        }
+    }
+
     fn dispatch_to_node(
         &mut self,
         id: NodeId,
@@ -241,29 +215,14 @@ impl Sim {
             NodeEvent::Datagram(flow, message) => self.incoming(id, flow, message),
             NodeEvent::Peer(message) => self.on_peer_message(id, message),
             NodeEvent::Transmit(packet) => return self.transmit(id, packet),
-            NodeEvent::Timer(generation) => self.timer(id, generation),
+            NodeEvent::Timer(generation) if generation != self.process(id).timer_generation => {}
+            NodeEvent::Timer(_) => self.handle(id, Event::Timer),
             NodeEvent::Retry(seq) => self.retry(id, seq),
             NodeEvent::GiveUp(seq) => self.outcome(id, seq, None),
             NodeEvent::Outcome(seq, outcome) => self.outcome(id, seq, Some(outcome)),
-            NodeEvent::Follow(events) => self.follow(id, &events),
-            NodeEvent::Input(call, epoch, input) => self.input_for_epoch(id, call, epoch, input),
-            NodeEvent::CaughtUp(nth) => self.task(id, nth, task::Input::CaughtUp(true)),
-            NodeEvent::HandOver => self.hand_over(id),
+            NodeEvent::Own(event) => self.handle(id, event),
             NodeEvent::Drain(on) => self.propose_drain(id, on),
         }
-        self.settle(id);
         Ok(())
     }
-}
-
-/// A node's RTP addresses, for the SDP sent to phones.
-pub(super) fn media(id: NodeId, ends: usize) -> Vec<SocketAddr> {
-    let last = u8::try_from(id.0).unwrap_or(0);
-    (0..).map(|end| ([127, 0, 0, last], 40_000 + 2 * end).into()).take(ends).collect()
-}
-
-/// The UDP flow from a node to a phone.
-pub(super) fn flow(node: NodeId, remote: SocketAddr) -> Flow {
-    let last = u8::try_from(node.0).unwrap_or(0);
-    Flow { node, transport: Transport::Udp, local: ([127, 0, 0, last], 5060).into(), remote, connection: 0 }
 }

@@ -27,6 +27,7 @@ pub(super) struct Account {
     requests: BTreeMap<String, (Dialog, Content)>,
     /// The state of each key, with the CSeq of its NOTIFY.
     pub(super) keys: BTreeMap<String, (u32, Blf)>,
+    pub(super) is_registered: bool,
 }
 
 impl Account {
@@ -43,6 +44,7 @@ impl Account {
     /// Answers a challenge.
     pub(super) fn on_response(&mut self, wire: &mut Wire, extension: Number, response: &Message) {
         let Some((dialog, content)) = self.requests.get_mut(response.call_id()) else { return };
+        self.is_registered |= response.method().as_str() == "REGISTER" && response.status() == Some(200);
         if let Some(mut credentials) = authorization(extension, response, &dialog.target) {
             credentials.headers += &content.headers;
             wire.request(dialog, response.method().as_str(), &credentials);

@@ -123,6 +123,10 @@ impl Device {
         }
     }
 
+    pub(super) fn must_register(&self) -> bool {
+        self.party.extension().is_some() && !self.party.is_pbx() && !self.account.is_registered
+    }
+
     /// A URI in the device's domain.
     pub(super) fn uri(&self, user: &str) -> String {
         let host =
@@ -304,6 +308,7 @@ impl Device {
         let (message, wire) = (&request.message, &mut self.wire);
         match (message.method(), &line.stage) {
             (Method::Ack, _) => {
+                line.is_acknowledged = true;
                 let accepted = if line.is_reinviting { Ok(()) } else { line.session.accept(sdp_of(message)) };
                 // A successor that does not know the call has no answer for the ACK before its BYE.
                 let faults = if sdp_of(message).is_some() { &mut self.errors } else { &mut self.rejections };

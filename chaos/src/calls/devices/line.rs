@@ -57,6 +57,7 @@ pub(super) struct Line {
     pub(super) digits: String,
     /// When the device answered the call.
     pub(super) answered_ms: Option<u64>,
+    pub(super) is_acknowledged: bool,
     /// The Call-ID of the line to which a carrier has forwarded this one, or from which.
     pub(super) partner: Option<String>,
 }
@@ -75,6 +76,7 @@ impl Line {
             retry_ms: None,
             digits: String::new(),
             answered_ms: None,
+            is_acknowledged: false,
             partner: None,
         }
     }

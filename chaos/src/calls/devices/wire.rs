@@ -121,6 +121,9 @@ impl Wire {
     }
 
     pub(super) fn request(&mut self, dialog: &mut Dialog, method: &str, content: &Content) -> Datagram {
+        if method == "BYE" {
+            self.stop_answering(&dialog.call_id);
+        }
         dialog.cseq += 1;
         let request = self.build(dialog, (method, dialog.cseq), content);
         self.send_reliably(request.clone());
@@ -184,7 +187,16 @@ impl Wire {
         let repeated = self.responses.get(&key(request)).cloned();
         let is_new = repeated.is_none();
         self.outbox.extend(repeated);
+        if is_new && matches!(request.method(), Method::Invite | Method::Bye) {
+            self.stop_answering(request.call_id());
+        }
         is_new
+    }
+
+    /// Stops retransmitting the dialog's 200, because a later INVITE or a BYE has overtaken it.
+    fn stop_answering(&mut self, call_id: &str) {
+        let is_answer = |sent: &Message| sent.status() == Some(200) && sent.call_id() == call_id;
+        self.unconfirmed.retain(|sent| !is_answer(&sent.datagram.message));
     }
 
     /// Whether a response is new. It acknowledges a failure of an INVITE.
@@ -206,7 +218,29 @@ impl Wire {
             self.acks.insert(own, ack.clone());
             self.outbox.push(ack);
         }
+        if status >= 500 {
+            self.repeat_bye(&sent.datagram);
+        }
         true
+    }
+
+    /// Follows a BYE that has failed with another, for whichever node has the call by then.
+    fn repeat_bye(&mut self, Datagram { from, to, message }: &Datagram) {
+        if !message.is_request() || *message.method() != Method::Bye {
+            return;
+        }
+        let header = |name| message.header(name).unwrap_or_default().to_owned();
+        let (call_id, target) = (message.call_id().to_owned(), message.request_uri().to_owned());
+        let (local, remote) = (header(Header::From), header(Header::To));
+        let dialog = Dialog { call_id, local, remote, target, cseq: 0, here: *from, peer: *to };
+        let datagram = self.build(&dialog, ("BYE", message.cseq().number + 1), &Content::default());
+        let next_ms = self.now_ms + 4 * T1_MS;
+        self.unconfirmed.push(Retransmission {
+            datagram,
+            next_ms,
+            interval_ms: T1_MS,
+            until_ms: next_ms + TIMEOUT_MS,
+        });
     }
 
     /// Whether a request or a 2xx is being retransmitted. The ACK for a failure changes nothing, and may never come.
@@ -223,13 +257,14 @@ impl Wire {
     pub(super) fn handle_timeout(&mut self) -> Vec<Message> {
         let now_ms = self.now_ms;
         let late = self.unconfirmed.extract_if(.., |sent| sent.until_ms <= now_ms);
-        let late = late.map(|sent| sent.datagram.message).collect();
+        let late: Vec<Datagram> = late.map(|sent| sent.datagram).collect();
+        late.iter().for_each(|sent| self.repeat_bye(sent));
         for sent in self.unconfirmed.iter_mut().filter(|sent| sent.next_ms <= now_ms) {
             sent.interval_ms = (2 * sent.interval_ms).min(T2_MS);
             sent.next_ms = now_ms + sent.interval_ms;
             self.outbox.push(sent.datagram.clone());
         }
-        late
+        late.into_iter().map(|sent| sent.message).collect()
     }
 }
 

@@ -8,7 +8,7 @@ use tandem_state::config::{ConfigChange, ScheduledCall, ScheduledTarget};
 use tandem_state::{Cause, Command, QueueStats, TenantId};
 use tandem_switching::call::Input;
 
-use super::{Event, Simulation, node};
+use super::{Event, Simulation};
 use crate::calls::scenario::*;
 use crate::calls::system::{AgentState, Charge, Observation};
 
@@ -71,7 +71,10 @@ impl Simulation {
         };
         let order = ControlOrder { legs: vec![leg], action };
         self.call(owner, call).ok_or(ControlRefusal::Unsettled)?.machine.check_control(&order)?;
-        self.on_node_event(owner, node::Event::Input(call, None, Box::new(Input::Control(Box::new(order)))));
+        self.on_node_event(
+            owner,
+            crate::node::Event::Input(call, None, Box::new(Input::Control(Box::new(order)))),
+        );
         Ok(())
     }
 
@@ -108,9 +111,7 @@ impl Simulation {
             ("replicated legs", self.state.calls.legs().len()),
             ("scheduled calls", self.state.config().appointments.len()),
             ("reservations", self.state.billing.reservations().len()),
-            ("call machines", self.processes.values().map(|process| process.calls.len()).sum()),
-            ("dialogs", self.processes.values().map(|process| process.dialogs.len()).sum()),
-            ("tasks", self.processes.values().map(|process| process.deciders.borrow().tasks.len()).sum()),
+            ("machines and dialogs", self.processes.values().map(|process| process.node.machines()).sum()),
         ];
         counts
             .into_iter()

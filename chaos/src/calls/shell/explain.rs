@@ -31,7 +31,7 @@ impl Simulation {
         let is_settled = |call: &tandem_state::Call| call.bridge.len() == 2 && !call.is_in_flow();
         let is_quiet = step.fault.is_none() && self.state.calls.active().values().all(is_settled);
         let (tenant, node) = (self.tenant_id(tenant_of(tenant)), *self.processes.keys().next()?);
-        let ask = || self.decide(node, |_, ctx| explain(ctx, tenant, &caller.number(), &dialled));
+        let ask = || explain(&self.context(node), tenant, &caller.number(), &dialled);
         is_quiet.then(|| Prediction { caller, explanation: ask() })
     }
 }
@@ -63,6 +63,11 @@ impl Prediction {
             format!("{party} does not ring")
         } else if !available.is_empty() && is_followed && available.is_disjoint(&seen.invited) {
             "no agent rings".to_owned()
+        } else if available.is_empty()
+            && is_followed
+            && steps.iter().any(|(_, text)| text.ends_with("an agent answers"))
+        {
+            "no agent is available".to_owned()
         } else if let Some(party) = others.filter(|_| is_followed) {
             format!("{party} rings")
         } else if matches!(outcome, Outcome::Refused(_, predicted) if status != Some(*predicted)) {

@@ -1,6 +1,5 @@
-//! The Raft log: it commits proposals in order, and each node follows its events as `actors::follower` does.
+//! The Raft log: it commits proposals in order, and passes its events on to each node.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use tandem_sip::digest::{ha1_md5, ha1_sha256};
@@ -9,41 +8,23 @@ use tandem_state::config::apply_file::ApplyFile;
 use tandem_state::config::{Digests, ResourceEnv, Subscription, diff};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
 use tandem_state::{
-    Batch, CallEpoch, CallId, ClusterTime, Command, DiskProgress, Flow, Incarnation, NodeEpoch, NodeId,
-    NodeRecord, Origin, Outcome, Principal, Proposal, Refusal, Role, TenantId,
+    Batch, ClusterTime, Command, DiskProgress, Flow, Incarnation, NodeEpoch, NodeId, NodeRecord, Origin,
+    Outcome, Principal, Proposal, Refusal, Role, TenantId,
 };
-use tandem_switching::call::{self, Input, Settings};
-use tandem_switching::context::NodeContext;
-use tandem_switching::endpoint::{self, Abandoned};
-use tandem_switching::failover::follower::{self, Order, RunningMachines};
-use tandem_switching::failover::takeover::{self, TakeoverPlan};
-use tandem_switching::features::scheduled_call;
+use tandem_switching::call::{self, Awaited, Settings};
 use tandem_switching::presence::blf::{self, NotifyParams};
-use tandem_switching::requests::task::{self, WriteCdr};
-use tandem_switching::{Call, proposal};
+use tandem_switching::proposal;
 
-use super::node::Event;
-use super::process::Process;
-use super::{NODES, START, Simulation, address_of};
+use super::node::Process;
+use super::{NODES, START, Simulation};
+use crate::node::{Event, Node, Requester, address_of};
 
 pub(super) const COMMIT_MS: u64 = 4;
-/// A draining node tries again after this time to hand over the calls that could not move.
-const HANDOVER_RETRY_MS: u64 = 500;
-
-/// The receiver of a proposal's outcome.
-pub(super) enum Requester {
-    Call(CallId, CallEpoch, call::Proposal),
-    /// With the inputs for failure and for success.
-    Feature(CallId, CallEpoch, Box<[Option<Input>; 2]>),
-    Task(u64),
-    Nobody,
-}
 
 impl Simulation {
-    pub(super) fn propose(&mut self, node: NodeId, command: Command, requester: Requester) {
+    pub(super) fn propose(&mut self, node: NodeId, command: Box<Command>, requester: Requester) {
         let incarnation = self.process(node).incarnation;
-        self.scheduler
-            .schedule(COMMIT_MS, super::Event::Commit(node, incarnation, Box::new(command), requester));
+        self.scheduler.schedule(COMMIT_MS, super::Event::Commit(node, incarnation, command, requester));
     }
 
     /// A proposal that has left its node commits, even if the node has died since.
@@ -51,26 +32,14 @@ impl Simulation {
         self.committed =
             (self.committed.0 + 1, self.committed.1 + tandem_encoding::encode(&command).len() as u64);
         let outcome = self.apply(node, incarnation, command);
-        if let (Requester::Call(.., kind), Err(refusal @ Refusal::Invalid { .. })) = (&requester, &outcome)
+        if let (Requester::Call(.., Awaited::Outcome(kind)), Err(refusal @ Refusal::Invalid { .. })) =
+            (&requester, &outcome)
             && *kind != call::Proposal::Move
         {
             self.errors.push(format!("a call's proposal {kind:?} was refused: {refusal}"));
         }
-        let event = match requester {
-            Requester::Call(call, epoch, kind) => Some(Event::Input(
-                call,
-                Some(epoch),
-                Box::new(Input::Proposed { kind, outcome: Some(outcome) }),
-            )),
-            Requester::Feature(call, epoch, inputs) => {
-                let input = inputs.into_iter().nth(outcome.is_ok().into()).flatten();
-                input.map(|input| Event::Input(call, Some(epoch), Box::new(input)))
-            }
-            Requester::Task(task) => Some(Event::Task(task, task::Input::Proposed(Some(outcome)))),
-            Requester::Nobody => None,
-        };
-        if let Some(event) = event.filter(|_| self.incarnation(node) == Some(incarnation)) {
-            self.on_node_event(node, event);
+        if self.incarnation(node) == Some(incarnation) {
+            self.on_node_event(node, Event::Proposed(requester, Some(outcome)));
         }
     }
 
@@ -132,17 +101,16 @@ impl Simulation {
         };
         self.apply(node, incarnation, Command::NodeStarted { node: record }).expect("a node can start");
         let node_epoch = self.state.nodes.records().get(&node).map(|record| record.epoch).unwrap_or_default();
-        self.processes.insert(node, Process::new(node, (incarnation, node_epoch), self.now().cluster));
+        let (seed, now) = (1_000 * node.0 + incarnation, self.now().cluster);
+        let fresh = Node::new(node, seed, now, Settings::default(), Box::new(self.mutant));
+        self.processes.insert(node, Process { node: fresh, incarnation, epoch: node_epoch });
         if self.state.apply_version < NEWEST_APPLY_VERSION {
             self.commit_now(Command::RaiseApplyVersion { to: NEWEST_APPLY_VERSION });
         }
         self.renew(node);
         self.apply(node, incarnation, Command::ServeSip { node_epoch, addresses: Vec::new() })
             .expect("a node can serve");
-        let running = RunningMachines::default();
-        let orders: Vec<Order> = self.decide(node, |_, ctx| follower::reconcile(*ctx, &running).collect());
-        orders.into_iter().for_each(|order| self.execute(node, order));
-        self.settle(node);
+        self.on_node_event(node, Event::Reconcile);
     }
 
     /// No lease expires here, so a node renews it only at its start and before its death.
@@ -165,104 +133,6 @@ impl Simulation {
             diff::plan(&file, &self.state, false, &Passwords).expect("the apply file is valid").changes;
         self.commit_now(Command::Configure { changes });
         assert!(self.errors.is_empty(), "the setup is refused: {:?}", self.errors);
-    }
-
-    pub(super) fn follow(&mut self, node: NodeId, events: &[tandem_state::Event]) {
-        let kinds = events.iter().map(|event| &event.kind);
-        let orders: Vec<Order> = self.decide(node, |_, ctx| follower::follow(*ctx, kinds).collect());
-        orders.into_iter().for_each(|order| self.execute(node, order));
-    }
-
-    fn execute(&mut self, node: NodeId, order: Order) {
-        match order {
-            Order::StartBinding(_) | Order::StopBinding(_) | Order::Close(_) | Order::PhoneRegistered(_) => {}
-            Order::DropCalls(calls) => self.drop_calls(node, &calls),
-            Order::TakeOver { call, exit_confirmed } => self.take_over(node, call, exit_confirmed),
-            Order::EndInLog(call) => self.end_in_log(node, call),
-            Order::Originate(tenant, id) => {
-                let new = self.decide(node, |_, ctx| scheduled_call::call(ctx, tenant, &id));
-                new.into_iter().for_each(|new| self.begin_call(node, new));
-            }
-            Order::FlowNodeLost(lost) => {
-                self.tell_calls(node, |ctx, call| takeover::on_flow_node_lost(ctx, call, lost))
-            }
-            Order::FlowNodeBack(back) => {
-                self.tell_calls(node, |ctx, call| takeover::on_flow_node_back(ctx, call, back))
-            }
-            Order::Drain(on) => {
-                if !std::mem::replace(&mut self.process(node).is_draining, on) {
-                    self.hand_over(node);
-                }
-            }
-            order => order.into_input().into_iter().for_each(|(call, input)| self.input(node, call, input)),
-        }
-    }
-
-    fn calls_at(&mut self, node: NodeId) -> Vec<CallId> {
-        self.process(node).calls.keys().copied().collect()
-    }
-
-    fn tell_calls(&mut self, node: NodeId, inputs: impl Fn(&NodeContext<'_>, &Call) -> Vec<Input>) {
-        for call in self.calls_at(node) {
-            let inputs =
-                self.call(node, call).map(|owned| self.decide(node, |_, ctx| inputs(ctx, &owned.machine)));
-            inputs.into_iter().flatten().for_each(|input| self.input(node, call, input));
-        }
-    }
-
-    fn drop_calls(&mut self, node: NodeId, calls: &[CallId]) {
-        let mut dialogs = BTreeSet::new();
-        for call in calls {
-            dialogs.extend(self.call(node, *call).into_iter().flat_map(|owned| owned.machine.dialogs()));
-            self.input(node, *call, Input::OwnershipLost);
-        }
-        if !dialogs.is_empty() {
-            self.settle(node);
-            self.endpoint(node, endpoint::Input::Abandon(Abandoned { dialogs, requests: Vec::new() }));
-        }
-    }
-
-    fn take_over(&mut self, node: NodeId, call: CallId, exit_confirmed: bool) {
-        let state = Arc::clone(&self.state);
-        let Some(record) = state.calls.active().get(&call).filter(|record| record.owner == node) else {
-            return;
-        };
-        if self.call(node, call).is_some_and(|owned| owned.machine.epoch() == record.epoch) {
-            return;
-        }
-        self.process(node).forget(call);
-        let plan = self.decide(node, |_, ctx| TakeoverPlan::new(ctx, record, exit_confirmed));
-        let resumed = plan.and_then(|plan| {
-            let media = self.process(node).open_session(plan.ends());
-            Some((
-                self.decide(node, |_, ctx| plan.begin(ctx, &media.addresses(), &Settings::default()))?,
-                media,
-            ))
-        });
-        match resumed {
-            Some((machine, media)) => self.process(node).own(machine, media),
-            None => self.end_in_log(node, call),
-        }
-    }
-
-    fn end_in_log(&mut self, node: NodeId, call: CallId) {
-        self.note(|| format!("node {node} cannot continue the call {call}"));
-        let task = self.decide(node, |_, ctx| WriteCdr::of_ended(ctx, call));
-        self.process(node).add_task(Box::new(task));
-    }
-
-    pub(super) fn hand_over(&mut self, node: NodeId) {
-        if !self.process(node).is_draining || self.process(node).calls.is_empty() {
-            return;
-        }
-        for call in self.calls_at(node) {
-            let state = &self.state;
-            let to = state.calls.successor_for(&state.conferences, &state.nodes, call, node);
-            if let Some(to) = to.filter(|_| !follower::moves_with_another_call(state, call)) {
-                self.input(node, call, Input::Move { to });
-            }
-        }
-        self.later(HANDOVER_RETRY_MS, node, Event::HandOver);
     }
 
     fn notify_watchers(&mut self) {
@@ -291,8 +161,7 @@ impl Simulation {
         let (cseq, version) = (self.notifications, self.notifications);
         let expires = subscription.until;
         let params = NotifyParams { tenant, subscription, subscribe_flow: flow, cseq, version, expires };
-        if let Some(notify) = self.decide(node, |_, ctx| blf::build_notify(ctx, &self.busy, params, "Tandem"))
-        {
+        if let Some(notify) = blf::build_notify(&self.context(node), &self.busy, params, "Tandem") {
             self.send(node, &notify.flow, notify.message);
         }
     }

@@ -7,71 +7,22 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 
 use tandem_media::plan::{EndId, EndPlan, ListenMode, MediaPlan, PayloadType, ProcessorPlan, SpeakMode};
-use tandem_media::relay::ENDS_MAX;
 use tandem_media::srtp::MasterKey;
 use tandem_state::{CallId, NodeId};
 use tandem_switching::call::Input;
 
-use super::node::Event;
-use super::{ACCESS_MS, Simulation, node_at};
+use super::{ACCESS_MS, Simulation};
 use crate::calls::devices::{Digits, Dtmf, EVENTS, LineStream, Stream};
 use crate::calls::scenario::Party;
 use crate::calls::system::Observation;
+use crate::node::{Event, Session, node_at};
 
 /// How long each prompt plays.
 const CLIP_MS: u64 = 200;
 /// A packet passes at most this many ends. That ends a circle of conferences.
 const HOPS_MAX: u32 = 14;
 
-/// The RTP ports and the plan of one call at a node.
-#[derive(Debug, Clone)]
-pub(super) struct Session {
-    first: SocketAddr,
-    ends: usize,
-    plan: MediaPlan,
-    /// The recordings that the node stores. It discards the audio of others.
-    recordings: BTreeSet<u128>,
-    /// How many digits each end has generated.
-    digits: BTreeMap<EndId, u32>,
-}
-
 impl Session {
-    pub(super) fn new(first: SocketAddr, ends: usize) -> Session {
-        Session {
-            first,
-            ends,
-            plan: MediaPlan::default(),
-            recordings: BTreeSet::new(),
-            digits: BTreeMap::new(),
-        }
-    }
-
-    fn address(&self, end: EndId) -> SocketAddr {
-        SocketAddr::new(self.first.ip(), self.first.port() + 2 * u16::try_from(end.0).unwrap_or(0))
-    }
-
-    pub(super) fn addresses(&self) -> Vec<SocketAddr> {
-        (0..).map(|end| self.address(EndId(end))).take(self.ends).collect()
-    }
-
-    pub(super) fn open_end(&mut self) -> Option<(EndId, SocketAddr)> {
-        let end = EndId(u32::try_from(self.ends).ok().filter(|_| self.ends < ENDS_MAX)?);
-        self.ends += 1;
-        Some((end, self.address(end)))
-    }
-
-    pub(super) fn begin_recording(&mut self, recording: u128) {
-        self.recordings.insert(recording);
-    }
-
-    pub(super) fn end_recording(&mut self, recording: u128) {
-        self.recordings.remove(&recording);
-    }
-
-    pub(super) fn close(&mut self) {
-        (self.plan, self.ends) = (MediaPlan::default(), 0);
-    }
-
     /// The clips that end by themselves.
     fn clips(&self) -> impl Iterator<Item = u32> {
         self.plan.processors.iter().filter_map(|processor| match processor {
@@ -193,7 +144,7 @@ impl Tracer<'_> {
 
     fn enter_node(&mut self, packet: &Packet, hops: u32) -> Option<()> {
         let node = node_at(packet.to)?;
-        let calls = &self.simulation.processes.get(&node)?.calls;
+        let calls = self.simulation.processes.get(&node)?.node.owned();
         let (call, session, end) = calls.iter().find_map(|(id, call)| {
             let end = call.media.plan.ends.iter().find(|end| call.media.address(end.end) == packet.to)?;
             Some((*id, &call.media, end))
@@ -247,7 +198,7 @@ impl Tracer<'_> {
     fn mix(&mut self, node: NodeId, speaker: &ProcessorPlan, hops: u32) {
         let ProcessorPlan::Participant { conference: own, says, .. } = speaker else { return };
         for (call, owned) in
-            self.simulation.processes.get(&node).into_iter().flat_map(|process| &process.calls)
+            self.simulation.processes.get(&node).into_iter().flat_map(|process| process.node.owned())
         {
             for listener in owned.media.plan.processors.iter().filter(|other| !std::ptr::eq(*other, speaker))
             {
@@ -289,7 +240,7 @@ impl Simulation {
 
     pub(super) fn set_media(&mut self, node: NodeId, call: CallId, plan: MediaPlan) {
         self.note(|| format!("node {node} plans for {call} {plan:?}"));
-        let Some(session) = self.process(node).calls.get_mut(&call).map(|owned| &mut owned.media) else {
+        let Some(session) = self.process(node).node.media_mut(call) else {
             return;
         };
         let former: Vec<u32> = session.clips().collect();
@@ -305,7 +256,9 @@ impl Simulation {
                 new.collect::<String>(),
             ));
         }
-        begun.into_iter().for_each(|clip| self.later(CLIP_MS, node, Event::ClipEnds(call, clip)));
+        begun
+            .into_iter()
+            .for_each(|clip| self.scheduler.schedule(CLIP_MS, super::Event::ClipEnds(node, call, clip)));
         digits.into_iter().for_each(|(packet, digits)| self.report_digits(packet, &digits));
     }
 
@@ -340,7 +293,7 @@ impl Simulation {
             );
         }
         for session in
-            self.processes.values().flat_map(|process| process.calls.values()).map(|call| &call.media)
+            self.processes.values().flat_map(|process| process.node.owned().values()).map(|call| &call.media)
         {
             for processor in &session.plan.processors {
                 if let ProcessorPlan::Player { to, clip: Some(clip) } = processor

@@ -6,6 +6,8 @@ use tandem_state::event::RecordingEventKind;
 use tandem_state::{CallEpoch, Command};
 use tandem_switching::call::{Effect, Input};
 
+use crate::node::Plant;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Mutant {
     None,
@@ -21,9 +23,8 @@ pub enum Mutant {
     EndLostAfterTakeover,
 }
 
-impl Mutant {
-    /// Changes a call's effect. False if it is dropped.
-    pub(super) fn passes_effect(self, effect: &mut Effect) -> bool {
+impl Plant for Mutant {
+    fn passes_effect(&self, _: CallEpoch, effect: &mut Effect) -> bool {
         match (self, effect) {
             (Mutant::WhisperIsHeard, Effect::SetMedia(plan)) => {
                 for processor in &mut plan.processors {
@@ -49,8 +50,8 @@ impl Mutant {
         true
     }
 
-    pub(super) fn passes_input(self, input: &Input) -> bool {
-        !(self == Mutant::PauseIgnored
+    fn passes_input(&self, input: &Input) -> bool {
+        !(*self == Mutant::PauseIgnored
             && matches!(input, Input::RecordingDecision(RecordingEventKind::Stopped)))
     }
 }
