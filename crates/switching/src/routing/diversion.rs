@@ -25,7 +25,8 @@ use crate::call::invite_of;
 const SHOWN_MAX: usize = 4;
 /// The longest number that is taken from a header.
 const NUMBER_MAX: usize = 32;
-/// An anonymous call to a DID counts as a loop if this many anonymous calls to that DID ring outside already.
+/// An anonymous call to a DID counts as a loop if this many anonymous calls to that DID ring outside already. Until
+/// then it counts as another caller.
 const ANONYMOUS_ROUNDS_MAX: usize = 3;
 
 /// The forwards around a leg to a phone.
@@ -204,7 +205,7 @@ pub(crate) fn on_arrival(
     let mut forwarders: Vec<&str> = Vec::new();
     let mut anonymous_rounds = BTreeSet::new();
     for (call, by, is_certain) in echoes(state, tenant, caller, &history) {
-        forwarders.push(by);
+        forwarders.extend((is_certain || !is_anonymous(caller)).then_some(by));
         let is_same_did = [call.timeline.dialled(), call.to.number.as_str()].contains(&did);
         has_returned |= is_certain && is_same_did;
         anonymous_rounds.extend((is_same_did && is_anonymous(caller)).then_some(call.id));

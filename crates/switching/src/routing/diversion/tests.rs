@@ -89,15 +89,21 @@ fn ring_mobile(state: &mut State, id: u128, caller: &str) {
 }
 
 #[test]
-fn an_anonymous_call_that_comes_back_without_any_header_is_not_forwarded_again() {
+fn an_anonymous_call_is_another_caller_until_three_ring_outside() {
     let mut state = office();
-    ring_mobile(&mut state, 1, CALLER);
-    assert!(is_forwarded(&state, &on_arrival(&state, ACME, DESK, "anonymous", Vec::new()).unwrap()));
-    for id in 2..5 {
-        assert!(on_arrival(&state, ACME, SALES, "anonymous", Vec::new()).is_ok(), "it may be another caller");
-        ring_mobile(&mut state, id, "anonymous");
-        assert!(!is_forwarded(&state, &on_arrival(&state, ACME, DESK, "unavailable", Vec::new()).unwrap()));
+    let ring = |state: &mut State, id, did: &str| {
+        ring_mobile(state, id, "anonymous");
+        state.calls.edit().active.get_mut(&CallId(id)).unwrap().to.number = did.into();
+    };
+    let is_new = |state: &State| {
+        is_forwarded(state, &on_arrival(state, ACME, DESK, "unavailable", Vec::new()).unwrap())
+    };
+    for id in 1..4 {
+        assert!(is_new(&state) && on_arrival(&state, ACME, SALES, "anonymous", Vec::new()).is_ok());
+        ring(&mut state, id, DESK);
+        ring(&mut state, 10 + id, SALES);
     }
+    assert!(!is_new(&state));
     assert_eq!(on_arrival(&state, ACME, SALES, "anonymous", Vec::new()), Err(Cause::Busy));
 }
 
