@@ -425,8 +425,14 @@ impl Call {
             Some(FlowOutput::End(cause)) if self.transfers.is_active() => {
                 self.on_transfer_failed(now, cause.unwrap_or(Cause::NoAnswer));
             }
-            Some(FlowOutput::End(_)) if self.legs.caller.stage == Stage::Confirmed => {
-                self.finish(now, Cause::NormalClearing)
+            // An answered caller gets no SIP status, so a prompt must tell of the failure.
+            Some(FlowOutput::End(cause)) if self.legs.caller.stage == Stage::Confirmed => {
+                let has_failed =
+                    cause.is_some() && self.flow.position().is_some_and(FlowPosition::only_dials);
+                match FlowPosition::announcement("not-available").filter(|_| has_failed) {
+                    Some(announcement) => self.restart_flow_at(now, announcement),
+                    None => self.finish(now, Cause::NormalClearing),
+                }
             }
             Some(FlowOutput::End(cause)) => self.finish(now, cause.unwrap_or(Cause::Declined)),
         }

@@ -131,7 +131,7 @@ impl Call {
     }
 
     /// Starts the current step of `position` for a caller who is in a call flow.
-    pub(super) fn restart_flow_at(&mut self, now: Now, position: FlowPosition) {
+    pub(in crate::call) fn restart_flow_at(&mut self, now: Now, position: FlowPosition) {
         self.flow.restart_at(position);
         self.legs.phase = Phase::InFlow { until_ms: self.attempts.max_duration_deadline_ms(&self.legs, now) };
         self.run_step(now, Event::Started);
