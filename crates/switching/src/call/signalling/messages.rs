@@ -299,7 +299,7 @@ impl Leg {
             .optional_header(Header::SessionExpires, session.as_ref().map(|(value, _)| value.as_str()))
             .optional_header(
                 Header::Require,
-                session.as_ref().filter(|(_, is_theirs)| *is_theirs).map(|_| "timer"),
+                session.as_ref().filter(|(_, is_required)| *is_required).map(|_| "timer"),
             )
             .header(Header::Server, product);
         let response = match sdp_body {

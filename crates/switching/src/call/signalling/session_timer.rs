@@ -61,12 +61,11 @@ pub(crate) fn is_session_interval_too_small(request: &Message) -> bool {
     session_expires(request).is_some_and(|session_expires| session_expires.seconds < MIN_SE_S)
 }
 
-/// The `Session-Expires` value for our 2xx, and whether the peer is the refresher.
+/// The `Session-Expires` value for our 2xx, and whether that 2xx requires timers (section 9).
 pub(in crate::call) fn answer(request: &Message) -> Option<(String, bool)> {
     let session_expires = session_expires(request)?;
-    let is_uac_refresher = is_uac_refresher(request, &session_expires);
-    let refresher = if is_uac_refresher { "uac" } else { "uas" };
-    Some((format!("{};refresher={refresher}", session_expires.seconds), is_uac_refresher))
+    let refresher = if is_uac_refresher(request, &session_expires) { "uac" } else { "uas" };
+    Some((format!("{};refresher={refresher}", session_expires.seconds), supports_timer(request)))
 }
 
 /// The UAC refreshes, unless it does not support session timers or asks the UAS to refresh.
@@ -198,10 +197,7 @@ mod tests {
     fn a_uac_that_supports_timers_refreshes_unless_it_asks_the_uas_to() {
         for (headers, expected) in [
             ("Supported: replaces, timer\r\nSession-Expires: 600\r\n", Some(("600;refresher=uac", true))),
-            (
-                "Supported: timer\r\nSession-Expires: 600;refresher=uas\r\n",
-                Some(("600;refresher=uas", false)),
-            ),
+            ("Supported: timer\r\nSession-Expires: 600;refresher=uas\r\n", Some(("600;refresher=uas", true))),
             ("x: 600\r\n", Some(("600;refresher=uas", false))),
             ("Supported: timer\r\n", None),
             ("Session-Expires: soon\r\n", None),
