@@ -124,6 +124,8 @@ pub struct Progress {
     reentered: Option<BTreeSet<String>>,
     /// The language in which numbers, dates and amounts are spoken.
     language: crate::Language,
+    /// A `follow` step has recorded the caller's name.
+    has_caller_name: bool,
 }
 
 impl Progress {
@@ -133,7 +135,14 @@ impl Progress {
         let reentered = state.as_ref().map(|_| BTreeSet::new());
         let state = state.filter(|state| step.owns_state(state)).unwrap_or_else(|| step.initial_state());
         let (variables, language) = Default::default();
-        Some(Progress { at: name.to_owned(), step_state: state, variables, reentered, language })
+        Some(Progress {
+            at: name.to_owned(),
+            step_state: state,
+            variables,
+            reentered,
+            language,
+            has_caller_name: false,
+        })
     }
 
     pub fn set_language(&mut self, language: crate::Language) {
@@ -160,7 +169,13 @@ impl Progress {
                 self.recover_variables(steps);
             }
             let Some(step) = steps.get(&self.at) else { break };
+            if let (Event::Started, StepState::Follow(state), true) =
+                (&event, &mut self.step_state, self.has_caller_name)
+            {
+                event = state.skip_name();
+            }
             let step_actions = step.handle_event(&mut self.step_state, event);
+            self.has_caller_name |= step_actions.contains(&Action::RecordName);
             actions.extend(step_actions.into_iter().filter_map(|action| self.resolve_variables(action)));
             let Some(Action::End(outcome)) = actions.last() else { return actions };
             let Some((name, next)) = step.next(outcome).and_then(|name| steps.get_key_value(name)) else {

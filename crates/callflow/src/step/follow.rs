@@ -51,6 +51,14 @@ pub enum StepState {
     Ringing,
 }
 
+impl StepState {
+    /// The event with which the step starts for a caller whose name is recorded already.
+    pub(crate) fn skip_name(&mut self) -> Event {
+        *self = StepState::RecordingName;
+        Event::TimerExpired
+    }
+}
+
 /// The longest recording of the caller's name.
 const NAME_LENGTH_MAX: Span = Span::seconds(4);
 
@@ -111,6 +119,19 @@ impl Kind for Follow {
 mod tests {
     use super::*;
     use Event::{Digit, Played, Started, TimerExpired, Unanswered};
+
+    #[test]
+    fn a_second_step_does_not_ask_for_the_name_again() {
+        let flow = r#"{"a": {"follow": {"to": ["101"]}, "then": {"no_answer": "b"}}, "b": {"follow": {"to": ["102"]}}}"#;
+        let steps = serde_json::from_str(flow).unwrap();
+        let mut progress = crate::Progress::at(&steps, "a", None).unwrap();
+        [Started, Played, TimerExpired]
+            .into_iter()
+            .for_each(|event| drop(progress.handle_event(&steps, event)));
+        let actions = progress.handle_event(&steps, Unanswered("no_answer"));
+        assert!(matches!(actions.last(), Some(Action::Dial { to, is_screened: true, .. }) if to == &["102"]));
+        assert!(!actions.iter().any(|action| matches!(action, Action::Play(_))), "{actions:?}");
+    }
 
     #[test]
     fn the_callers_name_is_recorded_before_dialling() {
