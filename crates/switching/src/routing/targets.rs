@@ -30,18 +30,30 @@ const GROUP_RESOLVED_MAX: usize = 120;
 pub(super) struct Destination {
     pub(super) resolved: ResolvedTarget,
     pub(super) targets: Vec<Target>,
+    /// The further numbers of a member's follow-me.
+    others: Vec<Destination>,
 }
 
 impl Destination {
     pub(super) fn new(to: Party, targets: Vec<Target>, position: Option<FlowPosition>) -> Destination {
-        Destination { resolved: ResolvedTarget { position, ..ResolvedTarget::unreachable(to) }, targets }
+        Destination {
+            resolved: ResolvedTarget { position, ..ResolvedTarget::unreachable(to) },
+            targets,
+            others: Vec::new(),
+        }
     }
 
     pub(super) fn failed(to: Party, cause: Cause) -> Destination {
         Destination {
             resolved: ResolvedTarget { cause, ..ResolvedTarget::unreachable(to) },
             targets: Vec::new(),
+            others: Vec::new(),
         }
+    }
+
+    fn with_others(mut self) -> Vec<Destination> {
+        let others = std::mem::take(&mut self.others);
+        std::iter::once(self).chain(others.into_iter().flat_map(Destination::with_others)).collect()
     }
 }
 
@@ -64,7 +76,7 @@ pub fn resolve_targets(
         if is_group { GROUP_RESOLVED_MAX.saturating_sub(request.ringing.len()) } else { RESOLVED_MAX };
     // Each member of a group keeps room for its first phone.
     let mut reserved = destinations.iter().filter(|one| is_group && !one.targets.is_empty()).count();
-    let allocate = |Destination { resolved, targets }| {
+    let allocate = |Destination { resolved, targets, .. }| {
         reserved = reserved.saturating_sub(usize::from(!targets.is_empty()));
         let targets = targets.into_iter().filter_map(|target| target.connect(ctx));
         let allocated = targets.take(left.saturating_sub(reserved).max(1).min(left)).map_while(|target| {
@@ -89,7 +101,7 @@ impl Resolver<'_> {
     pub(super) fn resolve_all(&self) -> Vec<Destination> {
         let mut seen = self.request.ringing.clone();
         let mut destinations: Vec<Destination> =
-            self.request.to.iter().map(|number| self.resolve(number)).collect();
+            self.request.to.iter().flat_map(|number| self.resolve(number).with_others()).collect();
         // A forward can lead to a mobile's voicemail, which would answer before the caller can.
         if self.request.to.iter().any(|number| number.starts_with(super::emergency::CALLED_BACK)) {
             destinations.retain(|destination| destination.resolved.forwarded_by.is_none());
@@ -269,7 +281,8 @@ impl Resolver<'_> {
     ) -> Option<Destination> {
         let to = own.resolved.to.clone();
         let onward = (number != VOICEMAIL)
-            .then(|| self.forward(&to, (to.number.as_str(), reason), number, diversions));
+            .then(|| self.forward(&to, (to.number.as_str(), reason), number, diversions))
+            .map(|onward| self.follow_me(&onward, (&to, reason), diversions).unwrap_or(onward));
         Some(match onward {
             // The forward leads to the caller by another of its numbers, such as its DID.
             Some(onward)
@@ -293,6 +306,22 @@ impl Resolver<'_> {
             // One member's voicemail must not take a group's call.
             _ => Destination::failed(to, Cause::Busy),
         })
+    }
+
+    /// The numbers of the `follow` step to which a member forwards. A group rings them itself, and so keeps the call.
+    fn follow_me(
+        &self,
+        onward: &Destination,
+        (by, reason): (&Party, DiversionReason),
+        diversions: &[Diversion],
+    ) -> Option<Destination> {
+        let flow = onward.resolved.position.as_ref().filter(|flow| flow.name() != self.request.flow)?;
+        let numbers = flow.follow_numbers().filter(|_| self.request.forwarding == Forwarding::Group)?;
+        let all = numbers.iter().map(|number| self.forward(by, (&by.number, reason), number, diversions));
+        let mut ringing =
+            all.filter(|one| !one.targets.is_empty() && !self.is_calling_member(&one.resolved.to.number));
+        let first = ringing.next()?;
+        Some(Destination { others: first.others.into_iter().chain(ringing).collect(), ..first })
     }
 
     /// Lets a member's phones stop ringing after a while, if the forward leads to anything that can ring.

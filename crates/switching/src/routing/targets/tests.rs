@@ -61,7 +61,7 @@ fn a_callers_choice_is_an_extension_or_nothing() {
     let request = ResolveRequest { is_callers_choice: true, ..ResolveRequest::default() };
     let resolver = Resolver { ctx: &ctx, tenant: TenantId(1), request: &request };
     for number in ["*97", "*99101", "voicemail:101", "+442079460000"] {
-        let Destination { resolved, targets } = resolver.resolve(number);
+        let Destination { resolved, targets, .. } = resolver.resolve(number);
         assert!(targets.is_empty() && resolved.position.is_none(), "{number}");
         assert_eq!(resolved.cause, Cause::UnknownNumber, "{number}");
     }
@@ -97,6 +97,22 @@ fn a_members_voicemail_takes_only_a_call_that_is_meant_for_that_member() {
         "the step has an outcome"
     );
     assert_eq!(resolved(&state, &request(&["102"], Forwarding::Full)), ["forwarding of 102"]);
+}
+
+#[test]
+fn a_group_rings_the_numbers_of_a_members_follow_me() {
+    let mut state = office(&[("101", json!({"forward": {"always": "651"}}))]);
+    let flow = json!({"name": "me", "start": "a", "steps": {"a": {"follow": {"to": ["104", "101", "103"]}}}});
+    let flow: tandem_state::config::Callflow = serde_json::from_value(flow).unwrap();
+    let number: tandem_state::config::Number =
+        serde_json::from_value(json!({"number": "651", "to": {"flow": "me"}})).unwrap();
+    let changes = vec![ConfigChange::put("acme", flow), ConfigChange::put("acme", number)];
+    apply(&mut state, 1_000, Command::Configure { changes });
+    assert_eq!(
+        resolved(&state, &request(&["101", "102"], Forwarding::Group)),
+        ["101 for 101", "103 for 101", "102"]
+    );
+    assert_eq!(resolved(&state, &request(&["101"], Forwarding::Single)), ["forwarding of 101"]);
 }
 
 #[test]

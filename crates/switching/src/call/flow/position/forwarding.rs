@@ -107,6 +107,11 @@ impl FlowPosition {
             || next.is_some_and(|next| ["dial", "follow", "queue"].contains(&next.kind()))
     }
 
+    /// The numbers of the current step, if it is a `follow`.
+    pub(crate) fn follow_numbers(&self) -> Option<&[String]> {
+        self.flow.steps.get(self.progress.step()).filter(|step| step.kind() == "follow").map(Step::numbers)
+    }
+
     /// This position for a call with that diversion history.
     pub(crate) fn following(self, diversions: &[Diversion]) -> FlowPosition {
         FlowPosition { diversions: diversions.to_vec(), ..self }
