@@ -5,13 +5,13 @@
 //! 1. Without symmetric RTP, packets are accepted from the SDP host and sent to the SDP address.
 //! 2. The SDP host, the SIP source host and the hosts of a trunk's networks are *known*. Their packets are accepted at
 //!    once, and replace a latch on an unknown host.
-//! 3. An unknown host is accepted only if no address is latched yet, no known host has sent anything for
-//!    [`UNKNOWN_HOST_US`], and it then passes probation: [`PROBATION_PACKETS`] packets in sequence within
-//!    [`PROBATION_US`]. Some NATs use different public addresses for media and signalling. A host that passed at
-//!    the call's previous owner is accepted without the wait and the probation, but is still unknown. So is a host
+//! 3. While no address is latched, an unknown host is accepted if it passes probation: [`PROBATION_PACKETS`] packets in
+//!    sequence, at a phone's pace, within [`PROBATION_US`]. Some NATs use different public addresses for media and
+//!    signalling. It is latched, and so gets the call's audio, only if no known host has sent anything for
+//!    [`UNKNOWN_HOST_US`], or if it is in the /24 of a NAT's public address. There is no probation while the party may
+//!    not send. A host that passed at the call's previous owner is latched at once, but is still unknown. So is a host
 //!    whose packets pass SRTP authentication, or have the SSRC that a known host's RTCP names as its own. Once such
-//!    RTCP has arrived, an unknown host with another SSRC is refused, and loses its latch. There is no probation while
-//!    the party may not send. A host in the /24 of a NAT's public address has the probation without the wait.
+//!    RTCP has arrived, an unknown host with another SSRC is refused, and loses its latch.
 //!    The SSRC in the party's SDP (RFC 5576) identifies a host too, and replaces an unknown host with another SSRC. It
 //!    excludes none, because an SBC may pass the attribute on and send with its own SSRC.
 //! 4. After latching, packets from other addresses are strays, with three exceptions. The exact SDP address always
@@ -26,7 +26,7 @@
 //! replace a party that has gone silent.
 //!
 //! Not prevented: an attacker who passes probation on the port of a party that has never sent anything. That attacker
-//! receives the call's audio until a known host sends RTP or RTCP.
+//! is heard, and after the wait receives the call's audio, until a known host sends RTP or RTCP.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -37,13 +37,15 @@ use crate::plan::HostRange;
 pub const REBIND_US: u64 = 200_000;
 /// Silence after which any valid stream from a known host is accepted.
 pub const RELEARN_US: u64 = 2_000_000;
-/// How long known hosts must be silent before an unknown host is considered.
+/// How long known hosts must be silent before an unknown host is latched.
 pub const UNKNOWN_HOST_US: u64 = 3_000_000;
 /// Packets in sequence that an unknown host must send. A phone with a ptime of 60 ms sends 16 per second; an attacker
 /// who sprays all ports of a node sends one or two to each.
 pub const PROBATION_PACKETS: u8 = 12;
 /// Time limit for passing probation. Other unknown hosts are ignored meanwhile.
 pub const PROBATION_US: u64 = 1_000_000;
+/// No phone sends its packets for the probation faster, but a flood does.
+const PROBATION_MIN_US: u64 = 100_000;
 /// The largest sequence number step that probation tolerates, to allow for loss and reordering.
 const STEP_MAX: u16 = 3;
 
@@ -106,6 +108,8 @@ struct Probation {
     /// The highest sequence number so far.
     sequence: u16,
     len: u8,
+    /// The stream has passed at a phone's pace.
+    is_heard: bool,
 }
 
 impl Latch {
@@ -147,7 +151,13 @@ impl Latch {
         if accepted {
             self.learned = Some(Learned { address: from, last_us: now_us, ssrc: Some(header.ssrc) });
         }
-        accepted
+        accepted || (self.learned.is_none() && self.is_heard(now_us, from, header))
+    }
+
+    /// Whether the packet has just continued a stream that has passed probation, and waits to be latched.
+    fn is_heard(&self, now_us: u64, from: SocketAddr, header: Header) -> bool {
+        let own = (from, header.ssrc, now_us);
+        self.probation.is_some_and(|one| one.is_heard && (one.address, one.ssrc, one.since_us) == own)
     }
 
     /// Sets whether the party's audio is expected. Only then does a wait count.
@@ -167,7 +177,7 @@ impl Latch {
         }
     }
 
-    /// How long the latched host's packets were refused, because signalling does not name it.
+    /// How long the latched host had to wait, because signalling does not name it.
     pub fn waited_us(&self) -> u64 {
         let latched = self.latched().map(|address| address.ip()).filter(|host| !self.is_known(*host));
         self.waited.filter(|(host, _)| Some(*host) == latched).map_or(0, |(_, waited_us)| waited_us)
@@ -274,40 +284,43 @@ impl Latch {
     }
 
     fn passes_probation(&mut self, now_us: u64, from: SocketAddr, header: Header) -> bool {
-        if now_us.saturating_sub(self.since_us) < UNKNOWN_HOST_US && !self.is_in_nat_pool(from.ip()) {
-            return false;
-        }
-        match self
-            .probation
-            .as_mut()
-            .filter(|probation| now_us.saturating_sub(probation.since_us) < PROBATION_US)
-        {
-            // Ignore other hosts, or sprayed packets would keep resetting a real phone's probation.
-            Some(probation) if probation.address != from => false,
-            Some(probation) => probation.count(header),
+        let is_in_pool = self.is_in_nat_pool(from.ip());
+        // Other hosts are ignored, or sprayed packets would keep resetting a real phone's probation.
+        let is_running = self.probation.is_some_and(|one| {
+            now_us.saturating_sub(one.since_us) < PROBATION_US
+                && (!is_in_pool || self.is_in_nat_pool(one.address.ip()))
+        });
+        let has_passed = match self.probation.as_mut().filter(|_| is_running) {
+            Some(probation) => probation.address == from && probation.count(now_us, header),
             None => {
                 self.probation = Some(Probation::new(now_us, from, header));
                 false
             }
-        }
+        };
+        has_passed && (is_in_pool || now_us.saturating_sub(self.since_us) >= UNKNOWN_HOST_US)
     }
 }
 
 impl Probation {
     fn new(since_us: u64, address: SocketAddr, header: Header) -> Self {
-        Self { address, ssrc: header.ssrc, since_us, sequence: header.sequence, len: 1 }
+        Self { address, ssrc: header.ssrc, since_us, sequence: header.sequence, len: 1, is_heard: false }
     }
 
     /// Counts a packet and returns whether probation is passed. Late and duplicate packets do not count. A packet out
     /// of sequence restarts the count but not the time limit.
-    fn count(&mut self, header: Header) -> bool {
+    fn count(&mut self, now_us: u64, header: Header) -> bool {
         let ahead = header.sequence.wrapping_sub(self.sequence);
         let is_late = ahead.wrapping_neg() <= STEP_MAX;
         if header.ssrc != self.ssrc || (ahead > STEP_MAX && !is_late) {
             *self = Self::new(self.since_us, self.address, header);
         } else if !is_late {
             self.sequence = header.sequence;
-            self.len += 1;
+            self.len = self.len.saturating_add(1);
+            let is_paced = now_us.saturating_sub(self.since_us) >= PROBATION_MIN_US;
+            self.is_heard |= self.len == PROBATION_PACKETS && is_paced;
+        }
+        if self.is_heard {
+            self.since_us = now_us;
         }
         self.len >= PROBATION_PACKETS
     }
@@ -334,12 +347,13 @@ mod tests {
         Header { marker: false, payload_type: 8, sequence, timestamp: 0, ssrc }
     }
 
-    /// Sends packets from an unknown host every `step_us` from `start_us`. Returns the index of the first accepted one.
+    /// Sends packets from an unknown host every `step_us` from `start_us`. Returns the index of the one that latches it.
     fn accepted(latch: &mut Latch, start_us: u64, step_us: u64, sequences: &[u16]) -> Option<usize> {
         let mut times = (0..).map(|number| start_us + number * step_us);
         sequences.iter().position(|sequence| {
             let now_us = times.next().expect("the iterator is endless");
             latch.accept(now_us, address("203.0.113.66:5"), packet(1, *sequence), || true)
+                && latch.latched().is_some()
         })
     }
 
@@ -393,11 +407,14 @@ mod tests {
 
     #[test]
     fn an_unknown_host_is_accepted_late_and_only_until_a_known_host_sends() {
-        let sequences: Vec<u16> = (1..=12).collect();
-        let mut latch = symmetric("10.0.0.1:4000");
-        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US - 240_000, 20_000, &sequences), None);
+        let (mut latch, sequences) = (symmetric("10.0.0.1:4000"), (1..=12).collect::<Vec<u16>>());
+        assert_eq!(accepted(&mut latch.clone(), UNKNOWN_HOST_US - 240_000, 20_000, &sequences), None);
         latch.note_known_host(1_000_000);
-        assert_eq!(accepted(&mut latch, UNKNOWN_HOST_US, 20_000, &sequences), None, "a known host sent RTCP");
+        assert_eq!(
+            accepted(&mut latch.clone(), UNKNOWN_HOST_US, 20_000, &sequences),
+            None,
+            "a known host sent RTCP"
+        );
         let late_us = UNKNOWN_HOST_US + 1_000_000;
         assert_eq!(accepted(&mut latch, late_us, 20_000, &sequences), Some(11));
         assert!(latch.accept(late_us + 300_000, address("192.0.2.7:61000"), packet(2, 1), || false));
@@ -406,10 +423,23 @@ mod tests {
     }
 
     #[test]
+    fn an_unknown_host_is_heard_after_its_probation_but_gets_no_audio_yet() {
+        let lost = |step_us: u64| {
+            let (mut latch, from) = (symmetric("10.0.0.1:4000"), address("203.0.113.66:5"));
+            let refused = (0..140_u16)
+                .filter(|nth| !latch.accept(u64::from(*nth) * step_us, from, packet(1, *nth), || true));
+            (refused.count(), latch.target() == Some(from))
+        };
+        assert_eq!([lost(20_000), lost(2_000)], [(11, false), (140, false)], "a phone, and a flood");
+    }
+
+    #[test]
     fn another_address_of_the_partys_nat_needs_only_the_probation() {
         let first = |latch: &mut Latch, from: &str, step_us: u64| {
-            (0..100_u16)
-                .find(|nth| latch.accept(u64::from(*nth) * step_us, address(from), packet(1, *nth), || true))
+            (0..100_u16).find(|nth| {
+                latch.accept(u64::from(*nth) * step_us, address(from), packet(1, *nth), || true)
+                    && latch.latched().is_some()
+            })
         };
         let mut latch = symmetric("10.0.0.1:4000");
         assert_eq!(first(&mut latch, "192.0.2.8:5", 20_000), Some(11));
@@ -425,14 +455,14 @@ mod tests {
     #[test]
     fn the_wait_of_an_unknown_host_is_measured_while_it_is_latched() {
         let (mut latch, sequences) = (symmetric("10.0.0.1:4000"), (0..200).collect::<Vec<u16>>());
-        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(161));
-        assert_eq!(latch.waited_us(), 3_220_000);
+        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(150));
+        assert_eq!(latch.waited_us(), 3_000_000);
         assert!(latch.accept(4_000_000, address("192.0.2.7:9"), packet(2, 1), || false));
         assert_eq!(latch.waited_us(), 0);
 
         let mut ringing = symmetric("10.0.0.1:4000");
         ringing.expect_audio(false);
-        assert_eq!((accepted(&mut ringing, 0, 20_000, &sequences), ringing.waited_us()), (Some(161), 0));
+        assert_eq!((accepted(&mut ringing, 0, 20_000, &sequences), ringing.waited_us()), (Some(150), 0));
     }
 
     #[test]
@@ -458,7 +488,7 @@ mod tests {
         assert!(fresh.clone().accept(0, party, packet(2, 1), || false));
 
         let mut latch = fresh.clone();
-        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(161), "an SBC may use another SSRC");
+        assert_eq!(accepted(&mut latch, 0, 20_000, &sequences), Some(150), "an SBC may use another SSRC");
         assert!(latch.accept(3_300_000, party, packet(2, 1), || false));
         assert!(!latch.accept(3_300_001, address("198.51.100.9:5"), packet(2, 2), || true));
         assert_eq!(latch.target(), Some(party));

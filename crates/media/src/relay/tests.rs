@@ -96,7 +96,7 @@ fn a_muted_partys_rtcp_takes_its_audio_back_from_another_host() {
     for sequence in 0..200 {
         relayed(&mut relay, u64::from(sequence) * 20, A, other, header(sequence));
     }
-    assert_eq!(relay.counters(4_000_000, A).expect("an end").evidence.refused_ms, 3_220);
+    assert_eq!(relay.counters(4_000_000, A).expect("an end").evidence.refused_ms, 3_000);
     assert_eq!(relayed(&mut relay, 4_000, B, bob(), header(1))[0].0.to, other);
     relay.handle_rtcp(4_010_000, 0, A, alice(), &[0x80, 201, 0, 1, 0, 0, 0, 5], &mut out);
     assert_eq!(relayed(&mut relay, 4_020, B, bob(), header(2))[0].0.to, alice());
