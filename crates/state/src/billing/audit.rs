@@ -79,8 +79,14 @@ impl Audit {
             }
             let written_off = written_off.get(&tenant).copied().unwrap_or_default();
             let check = Check { state, tenant, account, documents, ledger: ledger(tenant), written_off };
-            let own =
-                [check.charges(), check.overlap(), check.tax(), check.payments(), check.exchange_rate()];
+            let own = [
+                check.charges(),
+                check.overlap(),
+                check.tax(),
+                check.payments(),
+                check.exchange_rate(),
+                check.rollback(),
+            ];
             found.extend(own.into_iter().flatten().map(|text| (tenant, text)));
         }
         found
@@ -175,6 +181,14 @@ impl Check<'_> {
         let paid = self.documents.total.minus(open).minus(self.written_off);
         let uncovered = paid.minus(self.ledger.money).minus(unbilled.credits);
         (uncovered > Money(0)).then(|| format!("{uncovered} of its invoices count as paid without a payment"))
+    }
+
+    /// Only staff know whether another system has billed the month.
+    fn rollback(&self) -> Option<String> {
+        self.state.commerce.customer(self.tenant).cutover?.rolled_back?;
+        let is_held =
+            !self.state.is_moving(self.tenant) && self.state.billing.is_bill_held(self.state, self.tenant);
+        is_held.then(|| "its invoice waits, because the tenant was rolled back".to_owned())
     }
 
     fn exchange_rate(&self) -> Option<String> {

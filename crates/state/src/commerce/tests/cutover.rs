@@ -67,9 +67,13 @@ fn a_month_with_fees_or_debt_is_not_billed_while_its_tenant_is_staged() {
     shop.wait(DAY_MS);
     shop.cut_over(ACME, CutoverAction::Stage).unwrap();
     shop.end_month();
-    assert!(is_held(&shop));
+    let is_reported = |shop: &Shop| {
+        let found = crate::billing::Audit::default().differences(&shop.state, |_| Default::default());
+        found.iter().any(|(_, text)| text.contains("rolled back"))
+    };
+    assert!(is_held(&shop) && is_reported(&shop));
     shop.cut_over(ACME, CutoverAction::Activate).unwrap();
-    assert!(!is_held(&shop));
+    assert!(!is_held(&shop) && !is_reported(&shop));
 }
 
 #[test]
