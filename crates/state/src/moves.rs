@@ -9,6 +9,7 @@ mod arrival;
 pub(crate) mod backlog;
 mod departure;
 mod driver;
+pub(crate) mod legacy;
 #[cfg(test)]
 mod tests;
 mod ticket;

@@ -118,6 +118,15 @@ impl Billing {
         funds.unwrap_or_default().plus(Money(credit)).minus(reserved).minus(ordered.unwrap_or_default())
     }
 
+    /// The least amount that any of the tenant's own spend limits leaves.
+    pub(crate) fn left_under_limits(&self, common: &Common, commerce: &Commerce, tenant: TenantId) -> Money {
+        let Some(terms) = common.tenant(tenant).and_then(|config| config.account.as_deref()) else {
+            return Money(0);
+        };
+        let [_, (daily, _), (monthly, _), ..] = self.tenant_budgets(common, commerce, tenant, terms);
+        daily.min(monthly)
+    }
+
     /// The amount left under each tenant-wide limit, with the refusal for exceeding it.
     fn tenant_budgets(
         &self,
@@ -126,7 +135,10 @@ impl Billing {
         tenant: TenantId,
         terms: &AccountSettings,
     ) -> [(Money, Refusal); 5] {
-        let reserved = self.reserved_by(tenant).credit;
+        // In a tenant's old cluster, its part of the credit is within the limits already.
+        let is_shared = !common.is_moving(tenant) && !crate::moves::legacy::divides_only_credit(common);
+        let elsewhere = self.accounts.get(&tenant).filter(|_| is_shared).map(|account| account.elsewhere);
+        let reserved = self.reserved_by(tenant).credit.plus(elsewhere.unwrap_or_default());
         let spent = |of: fn(&Account) -> Period| self.accounts.get(&tenant).map(|account| of(account).spent);
         let (day, month) = (spent(|account| account.day), spent(|account| account.month));
         let SpendLimits { daily, monthly, .. } = terms.spend_limits;

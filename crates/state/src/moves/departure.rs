@@ -322,7 +322,7 @@ fn bounded(text: &str) -> String {
     truncate(text, ERROR_MAX).to_owned()
 }
 
-/// The calls here keep what they have reserved, and half of the remaining credit.
+/// The calls here keep what they have reserved, and half of what the credit and the spend limits leave.
 fn freeze(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Result<(), Refusal> {
     let (root, _) = state.tenant_by_name(name).ok_or_else(|| Refusal::NoTenant(excerpt(name)))?;
     if let Some(work) = crate::tenant_archive::unfinished(state, root).first() {
@@ -350,7 +350,9 @@ fn freeze(state: &mut State, step: &mut ApplyStep<'_>, name: &str) -> Result<(),
         }
         if account.is_some() {
             let free = state.billing.available_credit(&state.common, &state.commerce, id).max(Money(0));
-            let half = Money(free.0 / 2);
+            let limited = state.billing.left_under_limits(&state.common, &state.commerce, id);
+            let spendable = if super::legacy::divides_only_credit(state) { free } else { free.min(limited) };
+            let half = Money(spendable.0.max(0) / 2);
             let reserved = state.billing.reserved_by(id).credit;
             let reserved = state.billing.with_added_tax(id, ChargeKind::Calls, reserved);
             held.push((state.tenant_name(id), reserved.plus(half)));

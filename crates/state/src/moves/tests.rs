@@ -307,6 +307,25 @@ fn the_clusters_divide_the_credit_and_only_the_new_one_charges() {
 }
 
 #[test]
+fn the_clusters_divide_a_spend_limit_and_the_old_one_reports_its_calls() {
+    let mut world = World::new();
+    [&mut world.old, &mut world.new].into_iter().for_each(|one| one.state = one.state.clone().at_version(6));
+    let mut acme = world.old.state.tenant(TenantId(1)).unwrap().clone();
+    acme.account.as_mut().unwrap().spend_limits.daily = Some(Money(5 * CALL));
+    world.old.commit(configure(vec![ConfigChange::tenant(acme)])).unwrap();
+    let hook = json!({"name": "crm", "url": "https://crm.example", "events": ["call.ended"], "secret": "whsec_c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0"});
+    world.old.put::<crate::webhook::Webhook>("acme", hook);
+    world.old.start_call("acme", 10).unwrap();
+    world.start("acme").unwrap();
+    world.reach(MovePhase::Draining);
+    let further = |at: &mut Cluster| (20..30).take_while(|id| at.start_call("acme", *id).is_ok()).count();
+    assert_eq!([further(&mut world.old), further(&mut world.new)], [2, 2]);
+    let before = world.old.state.cursors.clone();
+    world.old.end_call(10);
+    assert_ne!(world.old.state.cursors, before, "the webhook has no event to deliver");
+}
+
+#[test]
 fn a_reseller_moves_with_its_customers_and_can_return() {
     let mut world = World::new();
     world.old.add_paying("resold", "acme");

@@ -49,14 +49,19 @@ pub enum WebhookChange {
 }
 
 /// Adds an event to the backlog of each webhook that subscribes to it. A staged tenant's own webhooks get only its
-/// emergency calls and its rollback.
+/// emergency calls and its rollback. Those of a moving tenant also get the calls that this cluster still carries.
 pub(crate) fn queue_for_webhooks(common: &Common, cursors: &mut Cursors, event: &Event) {
     if common.config().webhooks.is_empty() {
         return;
     }
     let is_urgent = matches!(event.kind.name(), "call.emergency" | "tenant.staged");
     let tenant = event.tenant.filter(|tenant| *tenant != TenantId::PROVIDER);
-    let tenant = tenant.filter(|tenant| is_urgent || !common.is_staged(*tenant));
+    let is_carried_here = |tenant: TenantId| {
+        let is_of_call =
+            ["call.", "queue.", "conference."].iter().any(|kind| event.kind.name().starts_with(kind));
+        is_of_call && common.is_moving(tenant) && !crate::moves::legacy::silences_old_calls(common)
+    };
+    let tenant = tenant.filter(|tenant| is_urgent || !common.is_staged(*tenant) || is_carried_here(*tenant));
     for owner in tenant.into_iter().chain([TenantId::PROVIDER]) {
         for webhook in common.all_of::<Webhook>(owner).filter(|webhook| webhook.wants(event.kind.name())) {
             cursors.queue_event(Counterpart::of::<Webhook>(owner, &webhook.name), event.id);

@@ -1,0 +1,8 @@
+//! The rules of earlier state machine versions for moves.
+
+crate::before_version! { 6:
+    /// Each cluster applies a moving tenant's spend limits to its own calls alone.
+    pub(crate) fn divides_only_credit;
+    /// The calls in a moving tenant's old cluster send no webhooks.
+    pub(crate) fn silences_old_calls;
+}
