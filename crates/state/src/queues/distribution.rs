@@ -140,7 +140,9 @@ impl State {
         }
         if self.calls.is_on_call(&self.common, tenant, number) || old_system::is_on_call(self, tenant, number)
         {
-            return (AgentState::Talking, since(|agent| agent.last_offered));
+            // Only a queue's call has a known start.
+            let served = agent.filter(|agent| agent.last_offered > agent.last_served && agent.missed == 0);
+            return (AgentState::Talking, served.map(|agent| agent.last_offered).unwrap_or_default());
         }
         if self.extension(tenant, number).is_some_and(|extension| extension.is_dnd(self.time, "")) {
             return (AgentState::Paused, since(|agent| agent.since));

@@ -121,7 +121,7 @@ fn callers_are_offered_in_order_to_the_longest_idle_agent() {
     assert_eq!(run.at(3_000, answered(12, "102", 3_000)), ["12 answered by 102"]);
     assert_eq!(run.at(3_100, answered(11, "101", 3_100)), ["11 answered by 101"]);
     let state = |run: &Run, number| run.0.agent(TenantId(1), number).0;
-    assert_eq!(state(&run, "101"), AgentState::Talking);
+    assert_eq!(run.0.agent(TenantId(1), "101"), (AgentState::Talking, ClusterTime(2_000)));
     assert_eq!(run.at(9_000, end_call(12, CallChange::default())), ["12 served by 102"]);
     assert_eq!(state(&run, "102"), AgentState::WrapUp);
     assert_eq!(run.at(18_900, Command::Tick), [] as [&str; 0], "wrap-up lasts 10 s");
