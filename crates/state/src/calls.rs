@@ -139,7 +139,8 @@ impl Calls {
         self.has_other_leg(common, (tenant, number), &[])
     }
 
-    /// Like [`Calls::has_leg`], without the legs that ring for these calls or for calls that are linked to them.
+    /// Like [`Calls::has_leg`], without the legs that ring for these calls or for calls that are linked to them, and
+    /// without the caller of the first while that is unanswered.
     pub fn has_other_leg(&self, common: &Common, (tenant, number): (TenantId, &str), own: &[CallId]) -> bool {
         let row = (tenant, TextKey::from(number));
         let links = self.links_per_number.get(&row).filter(|_| !legacy::counts_links_as_calls(common));
@@ -153,7 +154,16 @@ impl Calls {
         let calls = calls.flat_map(|call| self.conversation(call).calls().to_vec());
         let ringing = std::collections::BTreeSet::from_iter(calls.flat_map(|call| &call.legs).filter(rings));
         let count = |legs: Option<&u32>| legs.map_or(0, |legs| *legs as usize);
-        count(self.legs_per_number.get(&row)) > count(links) + ringing.len()
+        let call = own.first().and_then(|id| self.active.get(id)).filter(|call| call.answer.is_none());
+        let is_caller = |leg: &&LegRecord| {
+            leg.direction == LegDirection::In
+                && leg.party.number == number
+                && leg.is_own_party()
+                && !leg.is_transfer_link()
+        };
+        let calling =
+            call.iter().flat_map(|call| &call.legs).filter_map(|id| self.legs.get(id)).filter(is_caller);
+        count(self.legs_per_number.get(&row)) > count(links) + ringing.len() + calling.count()
     }
 
     /// Whether the number has more than one leg, as it does if it is in two calls.
