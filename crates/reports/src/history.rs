@@ -218,7 +218,7 @@ impl<'a> History<'a> {
         if outcome == CallOutcome::Answered && talks.is_empty() {
             talks.extend(cdrs.iter().filter(|cdr| is_answered(cdr)).max_by_key(|cdr| cdr.answer));
         }
-        let talk_s = talk_s(talks);
+        let talk_s = talk_s(talks, &cdrs);
         Some(Interaction {
             id,
             first_call,
@@ -396,7 +396,9 @@ fn has_connected(timed: &Cdr, number: &str) -> bool {
 /// Whether Tandem itself answered a consultation call to this number. The first call sees a party there all the same.
 fn is_call_flow(cdrs: &[Cdr], number: &str) -> bool {
     let is_alone = |cdr: &Cdr| cdr.endpoints.iter().all(|endpoint| endpoint.role == EndpointRole::Caller);
-    let mut answered = cdrs.iter().filter(|cdr| is_answered(cdr) && cdr.to.number == number && is_alone(cdr));
+    // A PSTN party that has not confirmed the call has answered too.
+    let own = cdrs.iter().filter(|cdr| cdr.direction != CallDirection::Outbound);
+    let mut answered = own.filter(|cdr| is_answered(cdr) && cdr.to.number == number && is_alone(cdr));
     answered.any(|cdr| with_timeline(cdrs, cdr.call).is_some_and(|timed| !has_connected(timed, number)))
 }
 
@@ -430,12 +432,21 @@ fn origin(cdrs: &[Cdr], call: CallId) -> Option<(CallDirection, Party, Party)> {
     Some((direction, from.clone(), Party { number: dialled.to_owned(), name: name.unwrap_or_default() }))
 }
 
+/// When a callee was connected. One who must confirm has answered earlier.
+fn connected_at(talk: &Cdr, cdrs: &[Cdr]) -> ClusterTime {
+    let answer = talk.answer.unwrap_or(talk.end);
+    let is_own = |one: &Decision| one.kind == DecisionKind::Connected && one.party == talk.to.number;
+    let own =
+        cdrs.iter().filter(|cdr| cdr.call == talk.call).flat_map(decisions).filter(|(_, one)| is_own(one));
+    own.map(|(at, _)| at).filter(|at| (answer..=talk.end).contains(at)).min().unwrap_or(answer)
+}
+
 /// The time that the conversations cover. Those of an attended transfer overlap.
-fn talk_s(mut talks: Vec<&Cdr>) -> u32 {
+fn talk_s(mut talks: Vec<&Cdr>, cdrs: &[Cdr]) -> u32 {
     talks.sort_by_key(|cdr| cdr.answer);
     let (mut sum_ms, mut covered) = (0_u64, ClusterTime(0));
     for cdr in &talks {
-        sum_ms += cdr.end.since_ms(cdr.answer.unwrap_or(cdr.end).max(covered));
+        sum_ms += cdr.end.since_ms(connected_at(cdr, cdrs).max(covered));
         covered = covered.max(cdr.end);
     }
     u32::try_from((sum_ms + 500) / 1_000).unwrap_or(u32::MAX).max(u32::from(!talks.is_empty()))
