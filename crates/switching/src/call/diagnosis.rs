@@ -18,7 +18,6 @@ use tandem_state::{Attempt, Cause, FaultFinding, LegDirection, LegId, MediaFault
 use super::attempts::Attempts;
 use super::leg::Leg;
 use super::legs::Legs;
-use super::setup::VERSION_BLOCK;
 
 /// The facts that a call keeps for its CDRs besides its legs.
 #[derive(Debug, Clone, Default)]
@@ -34,7 +33,7 @@ pub(super) struct Diagnosis {
 impl Leg {
     /// The facts by which the relay judges this leg's packets. `theirs` is the main line of the peer's SDP.
     pub(super) fn expected_media(&self, theirs: &Media) -> Expected {
-        let lines = self.media.local.iter().flat_map(|sdp| sdp.lines());
+        let lines = self.media.local.text().unwrap_or_default().lines();
         let formats =
             lines.filter(|line| line.starts_with("m=audio ")).flat_map(|line| line.split(' ').skip(3));
         let numbers = formats.filter_map(|format| format.parse::<u32>().ok());
@@ -45,16 +44,12 @@ impl Leg {
             party: self.evidence_key(),
             payload_types: numbers.fold(0, |all, number| all | 1_u128.checked_shl(number).unwrap_or(0)),
             clock_rates: rates.filter(|(_, rate)| *rate != 8_000).collect(),
-            is_taken_over: self.is_taken_over(),
+            is_taken_over: self.media.local.is_taken_over(),
         }
     }
 
     fn evidence_key(&self) -> u64 {
         PartyMedia::key(self.id)
-    }
-
-    fn is_taken_over(&self) -> bool {
-        self.media.version >= 2 * VERSION_BLOCK
     }
 
     fn circumstances(&self, has_timed_out: bool) -> rtp::Circumstances {
@@ -69,9 +64,9 @@ impl Leg {
         let uses_ice = self.media.webrtc.is_some();
         rtp::Circumstances {
             addressing: if uses_ice { nat::Addressing::Plausible } else { signalling.addressing() },
-            codecs: offers::codec_names(self.media.local.as_deref()),
+            codecs: offers::codec_names(self.media.local.text()),
             uses_ice,
-            is_taken_over: self.is_taken_over(),
+            is_taken_over: self.media.local.is_taken_over(),
             has_timed_out,
         }
     }

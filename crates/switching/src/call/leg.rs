@@ -2,6 +2,7 @@
 
 mod acks;
 mod invite;
+mod own_sdp;
 mod path;
 mod refresh;
 
@@ -27,6 +28,7 @@ use crate::routing::Target;
 use crate::routing::trunks::TrunkLine;
 
 pub(super) use acks::{AckTimer, Origin};
+pub(super) use own_sdp::OwnSdp;
 pub(super) use path::PeerPath;
 pub use path::SignallingPath;
 pub(super) use refresh::{RETRY_MS, Refresh};
@@ -49,8 +51,6 @@ pub struct Leg {
     /// The trunk, if the peer is a carrier.
     pub(super) trunk_line: Option<Arc<TrunkLine>>,
     pub(super) challenge: Option<Challenge>,
-    /// The caller's STIR/SHAKEN result, as our INVITE shows it to a phone.
-    pub(super) shown_verification: Option<tandem_state::stir::Verification>,
     /// Set if the peer is an extension's user in Microsoft Teams.
     pub(super) teams: Option<Arc<crate::routing::teams::TeamsLine>>,
     /// Set if a push notification can wake the phone.
@@ -136,19 +136,15 @@ pub(super) enum Hold {
     Held,
 }
 
-/// A leg's local and remote SDP, and the session ID and version of our `o=` line.
+/// A leg's media end, and the SDP of both sides.
 #[derive(Debug, Clone)]
 pub(super) struct LegMedia {
     pub(super) end: EndId,
     /// The advertised address of the media end. `Leg::rtp_address` gives it in the party's address family.
     pub(super) local_address: std::net::SocketAddr,
     pub(super) families: super::media::family::Families,
-    pub(super) local: Option<SdpText>,
-    /// The agreed SDP, while `local` is an offer of a new peer's codec that the party may refuse.
-    pub(super) before_offer: Option<SdpText>,
+    pub(super) local: OwnSdp,
     pub(super) remote: Option<SdpText>,
-    pub(super) session_id: u64,
-    pub(super) version: u64,
     pub(super) codec: String,
     /// The source of the party's RTP, if its signalling does not name that host.
     pub(super) rtp_host: Option<std::net::IpAddr>,

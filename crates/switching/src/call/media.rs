@@ -66,11 +66,6 @@ impl SdpText {
 }
 
 impl LegMedia {
-    /// Our SDP, parsed.
-    pub(super) fn local_sdp(&self) -> Option<&Sdp> {
-        self.local.as_ref()?.parsed()
-    }
-
     /// The peer's SDP, parsed.
     pub(super) fn remote_sdp(&self) -> Option<&Sdp> {
         self.remote.as_ref()?.parsed()
@@ -159,7 +154,7 @@ impl Leg {
     fn build_relayed_sdp(&mut self, far: &Sdp, offer: Option<&Sdp>) -> SdpText {
         let mut sdp = self.with_local_ports(far, |ours| relay::rewrite(far, ours));
         // Fast path: most sessions only ever have one `m=` line.
-        let last = || self.media.local.as_deref().filter(|last| last.matches("\nm=").count() > 1);
+        let last = || self.media.local.text().filter(|last| last.matches("\nm=").count() > 1);
         match offer {
             Some(offer) => sdp = relay::align_answer(sdp, offer),
             None => {
@@ -177,7 +172,7 @@ impl Leg {
             Some(offer) => Some(offer.parsed()?),
             None => None,
         };
-        let LegMedia { session_id, version, .. } = self.media;
+        let (session_id, version) = (self.media.local.session_id(), self.media.local.version());
         let local_address = self.rtp_address();
         let sdp = match offer {
             Some(offer) => self.with_local_ports(offer, |ours| own::answer(offer, ours, preference))?,
@@ -248,7 +243,7 @@ impl Leg {
 
     /// Derives a fresh SRTP key for the media that we send.
     pub(super) fn generate_srtp_key(&mut self, secret: &Secret) {
-        let (id, version, cseq) = (self.id.0, self.media.version, self.dialog.local_cseq);
+        let (id, version, cseq) = (self.id.0, self.media.local.version(), self.dialog.local_cseq);
         let name = [&id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes()].concat();
         self.media.key = Some(secret.key(&name));
     }
@@ -278,7 +273,9 @@ impl Leg {
 
     /// Whether the party's SDP answer has none of the audio codecs of Tandem's offer.
     pub(super) fn accepts_no_offered_codec(&self) -> bool {
-        let Some((offer, answer)) = self.media.local_sdp().zip(self.media.remote_sdp()) else { return false };
+        let Some((offer, answer)) = self.media.local.parsed().zip(self.media.remote_sdp()) else {
+            return false;
+        };
         let Some(offered) = offer.audio_agreed_with(Some(answer)) else { return false };
         let Some(answered) = answer.audio() else { return answer.media.iter().all(|line| line.port == 0) };
         // A payload type that the answer does not define has the meaning that the offer gave it.
@@ -293,7 +290,7 @@ impl Leg {
     /// Restores the previous owner's SRTP key, because some phones reject a new key mid-call. This node sends a
     /// different RTP stream, so no keystream is reused.
     pub(super) fn restore_srtp_key(&mut self) {
-        let raw_sdp = self.media.local.as_deref().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"));
+        let raw_sdp = self.media.local.text().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"));
         let crypto = raw_sdp.and_then(|raw_sdp| Sdp::parse(raw_sdp).ok()?.audio()?.crypto());
         self.media.key = crypto.map(|crypto| MasterKey(crypto.key));
     }
@@ -331,18 +328,7 @@ impl Leg {
                 line.set_direction(Direction::SendRecv);
             }
         }
-        // The origin address identifies the session, so it stays when the call moves (RFC 8866 section 5.2).
-        if let Some(address) = self.media.local.as_deref().and_then(origin_address) {
-            sdp.origin.address = address.to_owned();
-        }
-        if self.media.local.as_deref().is_some_and(|local| local != sdp.to_string()) {
-            self.media.version += 1;
-            sdp.origin.version = self.media.version;
-        }
-        let text = SdpText::written(sdp);
-        self.media.before_offer = None;
-        self.media.local = Some(text.clone());
-        text
+        self.media.local.issue(sdp)
     }
 
     /// Calls `build` with our address and a port for each `m=` line of `shape`. The main line gets a port, and so does
@@ -368,7 +354,7 @@ impl Leg {
         let mut ports: Vec<Option<u16>> = relay::other_lines(shape).into_iter().map(port_of).collect();
         relay::main_line(shape).into_iter().for_each(|at| ports.insert(at, Some(here.port())));
         let address = here.ip().to_string();
-        let (session_id, version) = (self.media.session_id, self.media.version);
+        let (session_id, version) = (self.media.local.session_id(), self.media.local.version());
         build(&LocalMedia { session_id, version, address: &address, ports: &ports })
     }
 
@@ -391,7 +377,7 @@ impl Leg {
         if can_change || !codecs.iter().all(|codec| own::is_supported(&codec.label())) {
             return None;
         }
-        let mut sdp = Sdp::parse(self.media.local.as_deref()?).ok()?;
+        let mut sdp = Sdp::parse(self.media.local.text()?).ok()?;
         let at = relay::main_line(&sdp)?;
         sdp.media.get_mut(at)?.set_direction(Direction::SendRecv);
         Some(sdp.to_string().into())
@@ -400,19 +386,19 @@ impl Leg {
     /// Whether the peer has another payload type for a codec than our SDP has.
     fn has_renumbered_payload(&self) -> bool {
         let remote = self.media.remote_sdp();
-        let ours = self.media.local_sdp().and_then(|local| local.audio_agreed_with(remote));
+        let ours = self.media.local.parsed().and_then(|local| local.audio_agreed_with(remote));
         ours.zip(remote.and_then(Sdp::audio)).is_some_and(|(ours, theirs)| ours.is_renumbered_in(theirs))
     }
 
     /// Whether our last SDP put this peer on hold.
     pub(super) fn is_put_on_hold(&self) -> bool {
-        let direction = self.media.local_sdp().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
+        let direction = self.media.local.parsed().and_then(|sdp| Some(sdp.direction(sdp.audio()?)));
         direction.is_some_and(|direction| direction != Direction::SendRecv)
     }
 
     /// The payload type for DTMF (RFC 4733 telephone-event).
     pub(super) fn dtmf_payload_type(&self) -> Option<u8> {
-        self.media.local_sdp()?.audio()?.telephone_event()
+        self.media.local.parsed()?.audio()?.telephone_event()
     }
 
     /// Whether another SDP matches our SDP for this leg in codec, payload types for audio and DTMF, direction and extra
@@ -434,7 +420,7 @@ impl Leg {
                 extra_streams,
             ))
         };
-        self.media.local.as_deref().is_some_and(|ours| agreed(ours) == agreed(their_sdp))
+        self.media.local.text().is_some_and(|ours| agreed(ours) == agreed(their_sdp))
     }
 
     /// Stores the codec that was negotiated on this leg.
@@ -451,15 +437,10 @@ impl Leg {
 
     pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
         let remote = self.media.remote_sdp();
-        let line = self.media.local_sdp()?.audio_agreed_with(remote)?;
+        let line = self.media.local.parsed()?.audio_agreed_with(remote)?;
         let shared = remote.and_then(Sdp::audio).and_then(|theirs| line.first_codec_shared_with(theirs));
         shared.or_else(|| line.primary_codec())
     }
-}
-
-/// The address in the `o=` line of an SDP that Tandem generated.
-pub(super) fn origin_address(raw_sdp: &str) -> Option<&str> {
-    raw_sdp.lines().nth(1)?.split(' ').next_back()
 }
 
 /// Converts an SDP codec to a media plan's payload type.

@@ -36,8 +36,6 @@ use crate::routing::trunks::TrunkLine;
 
 /// The number of CSeq values reserved for each call epoch.
 pub(super) const CSEQ_BLOCK: u32 = 65_536;
-/// The number of SDP `o=` versions reserved for each call epoch.
-pub(super) const VERSION_BLOCK: u64 = 1 << 20;
 
 /// The parameters of a new call.
 #[derive(Debug, Clone)]
@@ -371,7 +369,7 @@ impl Leg {
     /// as a previous owner's and is not sent.
     pub(super) fn use_epoch_blocks(&mut self, epoch: CallEpoch) {
         self.dialog.local_cseq = u32::try_from(epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
-        self.media.version = epoch.0.saturating_mul(VERSION_BLOCK);
+        self.media.local.use_epoch(epoch.0);
     }
 }
 
@@ -395,7 +393,6 @@ pub(super) fn leg(
         fallbacks: Default::default(),
         trunk_line: None,
         challenge: None,
-        shown_verification: None,
         teams: None,
         push: None,
         abandoned_invites: Vec::new(),
@@ -435,11 +432,8 @@ pub(super) fn leg_media(id: LegId, end: EndId, local_address: SocketAddr) -> Leg
     LegMedia {
         end,
         local_address,
-        local: None,
-        before_offer: None,
+        local: super::leg::OwnSdp::new(session_id, 1, None),
         remote: None,
-        session_id,
-        version: VERSION_BLOCK,
         codec: String::new(),
         rtp_host: None,
         families: Default::default(),

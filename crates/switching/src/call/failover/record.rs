@@ -252,13 +252,13 @@ impl CallRecord<'_> {
                 local_sdp: leg
                     .media
                     .local
-                    .as_deref()
+                    .text()
                     .filter(|_| !leg.is_open_attempt())
                     .unwrap_or_default()
                     .to_owned(),
                 remote_sdp: leg.media.remote.as_deref().unwrap_or_default().to_owned(),
-                session_id: leg.media.session_id,
-                session_version: leg.media.version,
+                session_id: leg.media.local.session_id(),
+                session_version: leg.media.local.version(),
                 codec: leg.media.codec.clone(),
                 rtp_host: leg.media.rtp_host,
             },

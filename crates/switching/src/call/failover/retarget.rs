@@ -88,7 +88,7 @@ impl OfferAnswer {
         let settings = legs.settings.clone();
         let Some(leg) = legs.moved_leg_at(end).and_then(|id| legs.leg_mut(id)) else { return };
         leg.media.local_address = address.unwrap_or(leg.media.local_address);
-        leg.media.version += 1;
+        leg.media.local.skip_version();
         leg.refresh.offer_again(now);
         if leg.media.webrtc.is_some() {
             leg.restore_webrtc(&settings);
@@ -290,8 +290,6 @@ impl Call {
     fn fail_pending_requests(&mut self, now: Now, id: LegId) {
         if let Some(exchange) = self.offers.exchange_awaiting(id) {
             self.offers.on_rejected(&mut self.legs, exchange, 491);
-            // The phone may have accepted that offer, and ignores another with the same version.
-            self.legs.leg_mut(id).into_iter().for_each(|leg| leg.media.version += 1);
         }
         self.follow_up(now);
         for cseq in self.info_relay.pending_cseqs(id) {
@@ -321,7 +319,7 @@ impl Call {
             return self.legs.send_ack(id, None);
         }
         leg.media.remote = answer.clone().or(leg.media.remote.take());
-        leg.media.before_offer = None;
+        leg.media.local.fall_back_on(None);
         leg.store_negotiated_codec();
         leg.refresh.complete();
         leg.acks.stop_waiting();
@@ -391,7 +389,7 @@ impl Leg {
 
     /// Returns whether our SDP had put the leg on hold.
     pub(in crate::call) fn end_hold_in_local_sdp(&mut self) -> bool {
-        let Some(mut sdp) = self.media.local.as_deref().and_then(|text| Sdp::parse(text).ok()) else {
+        let Some(mut sdp) = self.media.local.text().and_then(|text| Sdp::parse(text).ok()) else {
             return false;
         };
         let is_held = |line: &Media| matches!(sdp.direction(line), Direction::SendOnly | Direction::Inactive);
@@ -405,21 +403,13 @@ impl Leg {
 
     /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.
     pub(in crate::call) fn renewed_offer(&mut self) -> Option<SdpText> {
-        let last = Sdp::parse(self.media.local.as_deref()?).ok()?;
+        let last = Sdp::parse(self.media.local.text()?).ok()?;
         let remote_sdp = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
-        let version = self.media.version;
         let mut sdp = self.with_local_ports(&last, |ours| relay::reoffer(&last, remote_sdp.as_ref(), ours));
-        sdp.origin.address.clone_from(&last.origin.address);
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
             self.add_security_attributes(line);
         }
-        if last.origin.version == version && sdp != last {
-            self.media.version += 1;
-            sdp.origin.version = self.media.version;
-        }
-        let text: SdpText = sdp.to_string().into();
-        self.media.local = Some(text.clone());
-        Some(text)
+        Some(self.media.local.reissue(sdp))
     }
 }
 

@@ -23,7 +23,7 @@ use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Hold, Leg, LegMedia, Origin, Refresh, SignallingPath, Stage};
 use crate::call::legs::{CallInfo, Legs};
 use crate::call::media::dtmf::GeneratedDtmf;
-use crate::call::setup::{CSEQ_BLOCK, VERSION_BLOCK, leg};
+use crate::call::setup::{CSEQ_BLOCK, leg};
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
 use crate::endpoint::dialog::DialogId;
@@ -90,7 +90,8 @@ impl Legs {
         let is_unanswered = self.caller.media.remote.is_none();
         let callee =
             self.callees.first_mut().filter(|leg| is_unanswered && leg.direction == LegDirection::Out);
-        let Some(callee) = callee.filter(|leg| leg.media.local.is_none() && leg.media.remote.is_some())
+        let Some(callee) =
+            callee.filter(|leg| leg.media.local.text().is_none() && leg.media.remote.is_some())
         else {
             return false;
         };
@@ -272,7 +273,7 @@ impl Call {
             if peer.is_some_and(|sdp| !sdp.is_hold()) {
                 call.legs.leg_mut(id).map(Leg::end_hold_in_local_sdp);
             }
-            let local_sdp = call.legs.leg_mut(id).and_then(|leg| leg.media.local.clone());
+            let local_sdp = call.legs.leg_mut(id).and_then(|leg| leg.media.local.current());
             local_sdp.into_iter().for_each(|local_sdp| call.legs.assign_extra_streams(id, &local_sdp));
         }
         call.set_media();
@@ -422,11 +423,12 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
     let media = LegMedia {
         end,
         local_address: media,
-        local: text(record.media.local_sdp),
-        before_offer: None,
+        local: crate::call::leg::OwnSdp::new(
+            record.media.session_id,
+            epoch.into(),
+            text(record.media.local_sdp),
+        ),
         remote: text(record.media.remote_sdp),
-        session_id: record.media.session_id,
-        version: u64::from(epoch).saturating_mul(VERSION_BLOCK),
         codec: record.media.codec,
         rtp_host: record.media.rtp_host,
         families: Default::default(),

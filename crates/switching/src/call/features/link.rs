@@ -55,7 +55,7 @@ impl Leg {
             return None;
         }
         if !extra_streams_of(own).is_empty() {
-            let (own, mut answer) = (Sdp::parse(own).ok()?, self.media.local_sdp()?.clone());
+            let (own, mut answer) = (Sdp::parse(own).ok()?, self.media.local.parsed()?.clone());
             let kept = self.with_local_ports(&own, |ours| relay::rewrite(&own, ours));
             let offered = &self.media.remote_sdp()?.media;
             for ((line, kept), offered) in answer.media.iter_mut().zip(kept.media).zip(offered) {
@@ -65,13 +65,13 @@ impl Leg {
             }
             self.set_local_sdp(answer);
         }
-        self.media.local.as_deref().map(str::to_owned)
+        self.media.local.text().map(str::to_owned)
     }
 
     /// The answer to a retarget of a held call that our pending re-INVITE resumes. Only an offer can end a hold (RFC
     /// 3264 section 6.1). If this answer did, the other call would take that offer for a retarget, and not relay it.
     fn answer_before_resume(&self) -> Option<String> {
-        let (offer, mut answer) = (self.media.remote_sdp()?, self.media.local_sdp()?.clone());
+        let (offer, mut answer) = (self.media.remote_sdp()?, self.media.local.parsed()?.clone());
         let offered = offer.direction(offer.audio()?);
         if self.refresh.is_done()
             || answer.direction(answer.audio()?) != Direction::SendRecv
@@ -106,7 +106,7 @@ impl OfferAnswer {
         if leg.acks.is_required() {
             return legs.respond_without_body(id, key, offer, 491, None);
         }
-        let own = leg.media.local.clone().unwrap_or_default();
+        let own = leg.media.local.current().unwrap_or_default();
         leg.media.remote = crate::call::signalling::messages::sdp_body(offer);
         leg.refresh_target(offer);
         // Keep the hold state.

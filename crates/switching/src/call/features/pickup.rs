@@ -61,8 +61,9 @@ impl Legs {
         let is_answered = self.caller.stage == Stage::Confirmed;
         // On a leg that Tandem called, the remote SDP lists the party's codecs.
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
-        let caller_sdp = if has_offered { &self.caller.media.remote } else { &self.caller.media.local };
-        let Some(caller_sdp) = caller_sdp.clone() else {
+        let caller_sdp =
+            if has_offered { self.caller.media.remote.clone() } else { self.caller.media.local.current() };
+        let Some(caller_sdp) = caller_sdp else {
             // A caller that has made no offer gets Tandem's own.
             let answers = |leg: &mut Leg| leg.own_sdp(Preference::Narrowband).is_some();
             return !is_answered
@@ -81,7 +82,7 @@ impl Legs {
         if !leg.answer_with(&caller_sdp) {
             return false;
         }
-        let other_sdp = leg.media.local.clone().unwrap_or_default();
+        let other_sdp = leg.media.local.current().unwrap_or_default();
         is_answered || self.caller.answer_with(&other_sdp)
     }
 
@@ -90,7 +91,7 @@ impl Legs {
         let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let Stage::Invited { key, invite } = leg.stage.clone() else { return };
-        let offer_sdp = leg.media.local.clone();
+        let offer_sdp = leg.media.local.current();
         let Some(message) = leg.response(&invite, 200, None, offer_sdp.as_deref(), &product) else {
             return self.request_end(Cause::Internal);
         };

@@ -131,7 +131,7 @@ impl Leg {
     /// The SDP offer for a pending switchover: the new `m=` line replaces the old one (RFC 3264 section 8.3.3).
     pub(in crate::call) fn switchover_offer(&mut self) -> Option<SdpText> {
         let Switchover { line, extra_lines, .. } = self.switchover.as_deref()?.clone();
-        let agreed = self.media.local.clone()?;
+        let agreed = self.media.local.current()?;
         let mut sdp = Sdp::parse(&agreed).ok()?;
         let at = relay::main_line(&sdp)?;
         *sdp.media.get_mut(at)? = line;
@@ -142,7 +142,7 @@ impl Leg {
             }
         }
         let offer = self.set_local_sdp(sdp);
-        self.media.local = Some(agreed);
+        self.media.local.store(Some(agreed));
         self.switchover.as_mut()?.offer = Some(offer.clone());
         Some(offer)
     }
@@ -155,7 +155,7 @@ impl Leg {
 
     /// Schedules a re-INVITE with the negotiated audio and these streams, which the peer may reject.
     pub(in crate::call) fn offer_extra_lines(&mut self, now: Now, lines: Vec<(StreamId, Media)>) {
-        let Some(mut audio) = self.media.local_sdp().and_then(Sdp::audio).cloned() else { return };
+        let Some(mut audio) = self.media.local.parsed().and_then(Sdp::audio).cloned() else { return };
         if let Some(theirs) = self.media.remote_sdp().and_then(Sdp::audio) {
             audio.retain_shared_with(theirs);
         }
@@ -170,9 +170,9 @@ impl Leg {
         let Some(wanted) = self.switchover.take() else { return true };
         let is_accepted = answer.and_then(main_line).is_some_and(|line| line.kind == wanted.line.kind);
         match wanted.offer.filter(|_| is_accepted) {
-            Some(offer) => self.media.local = Some(offer),
+            Some(offer) => self.media.local.store(Some(offer)),
             // The offer has used up its version.
-            None => self.media.version += 1,
+            None => self.media.local.skip_version(),
         }
         is_accepted
     }

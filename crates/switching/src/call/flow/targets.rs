@@ -489,7 +489,7 @@ impl Call {
         // A pickup leg was answered with the caller's codecs, but the caller may still be on hold.
         let other_sdp = self.legs.leg_mut(winner).and_then(|leg| match leg.direction {
             LegDirection::Out => leg.media.remote.clone(),
-            LegDirection::In => leg.media.local.clone(),
+            LegDirection::In => leg.media.local.current(),
         });
         // A caller that lacks the winner's codec would reject it, and so keeps its own.
         let other_sdp = other_sdp.map(|sdp| self.legs.caller.sdp_for_transcoding(&sdp).unwrap_or(sdp));

@@ -62,7 +62,7 @@ impl Leg {
 
     /// The party's SDP with only the codecs that Tandem's has too. Either can list more than the leg may carry.
     pub(in crate::call) fn agreed_sdp(&self) -> Option<SdpText> {
-        let (mut sdp, ours) = (self.media.remote_sdp()?.clone(), self.media.local_sdp()?.audio()?);
+        let (mut sdp, ours) = (self.media.remote_sdp()?.clone(), self.media.local.parsed()?.audio()?);
         let at = relay::main_line(&sdp)?;
         sdp.media.get_mut(at)?.retain_shared_with(ours);
         Some(sdp.to_string().into())
@@ -71,7 +71,7 @@ impl Leg {
     /// Whether only one of the two parties has DTMF events.
     pub(super) fn differs_in_dtmf_from(&self, peer: &Leg) -> bool {
         let has = |leg: &Leg| {
-            [leg.media.local_sdp(), leg.media.remote_sdp()].map(|sdp| sdp.and_then(has_events))
+            [leg.media.local.parsed(), leg.media.remote_sdp()].map(|sdp| sdp.and_then(has_events))
                 == [Some(true); 2]
         };
         has(self) != has(peer)

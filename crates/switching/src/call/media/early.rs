@@ -16,13 +16,13 @@ impl Leg {
     /// section 5.1). Many carriers do not wait for that if the answer came in an unreliable 183.
     fn has_early_session(&self) -> bool {
         let is_early = matches!(self.stage, Stage::Invited { .. } | Stage::Inviting { cancel: None, .. });
-        is_early && self.media.local.is_some() && self.media.remote.is_some()
+        is_early && self.media.local.text().is_some() && self.media.remote.is_some()
     }
 
     /// Answers an offer with the codecs in use, so that the other leg needs no new offer.
     fn answer_early_offer(&mut self, offer: &str) -> Option<SdpText> {
         let mut offer = Sdp::parse(offer).ok()?;
-        let mut in_use = Sdp::parse(self.media.local.as_deref()?).ok()?;
+        let mut in_use = Sdp::parse(self.media.local.text()?).ok()?;
         let codec = self.negotiated_payload()?;
         // An offer without the codec in use is refused.
         offer.audio()?.payload_type_for(&codec)?;

@@ -128,7 +128,7 @@ impl Leg {
     fn extra_stream_plan(&self, line: &ExtraStream) -> Option<EndPlan> {
         let their_sdp = self.media.remote_sdp()?;
         let remote = find_line(their_sdp, &line.which).filter(|remote| remote.port != 0)?;
-        let ours = self.media.local_sdp()?;
+        let ours = self.media.local.parsed()?;
         let codecs = find_line(ours, &line.which).filter(|ours| ours.port != 0)?.codecs().into_iter();
         let carries = if remote.is_fax() { MediaKind::Datagrams } else { MediaKind::VideoOrText };
         let plan = EndPlan {

@@ -81,8 +81,9 @@ impl Leg {
         self.use_families(settings);
         if settings.rtp_ipv6.is_some() {
             self.media.remote = None;
-            if self.media.local_sdp().is_some_and(|offer| has_other_family(offer, self.rtp_address().ip())) {
-                self.media.local = None;
+            if self.media.local.parsed().is_some_and(|offer| has_other_family(offer, self.rtp_address().ip()))
+            {
+                self.media.local.store(None);
             }
         }
     }
@@ -114,7 +115,8 @@ impl Leg {
     /// The party's SDP decides. Without an address there, a call keeps its family, and a new one takes that of the
     /// signalling.
     fn uses_ipv6(&self) -> bool {
-        let agreed = || self.media.local_sdp().filter(|_| self.stage == Stage::Confirmed).and_then(main_host);
+        let agreed =
+            || self.media.local.parsed().filter(|_| self.stage == Stage::Confirmed).and_then(main_host);
         match self.media.remote_sdp().and_then(main_host).or_else(agreed) {
             Some(host) => host.is_ipv6(),
             None => {
@@ -136,7 +138,7 @@ impl Leg {
     /// Handles a rejected offer, and returns whether to repeat it with IPv4: some devices signal over IPv6 but have
     /// media only over IPv4. If that is rejected too, the family was not the reason, and a further offer has IPv6.
     pub(in crate::call) fn fall_back_to_ipv4(&mut self) -> bool {
-        let was_ipv6 = self.media.local_sdp().and_then(main_host).is_some_and(|host| host.is_ipv6());
+        let was_ipv6 = self.media.local.parsed().and_then(main_host).is_some_and(|host| host.is_ipv6());
         let falls_back = was_ipv6 && self.media.families.ipv6.is_some();
         self.media.families.rejected_by = falls_back.then_some(self.path.flow().remote);
         falls_back

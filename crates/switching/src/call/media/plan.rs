@@ -70,7 +70,7 @@ impl Leg {
     /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec,
     /// Tandem sends with that number and receives both (RFC 3264 section 5.1).
     pub(in crate::call) fn payloads(&self) -> Vec<PayloadType> {
-        let (local, remote) = (self.media.local_sdp(), self.media.remote_sdp());
+        let (local, remote) = (self.media.local.parsed(), self.media.remote_sdp());
         let theirs = remote.and_then(Sdp::audio);
         let mut payloads = Vec::new();
         let line = local.and_then(|local| local.audio_agreed_with(remote));

@@ -12,9 +12,9 @@ use crate::machine::Now;
 impl Leg {
     /// Schedules a re-INVITE with the media of the peer's SDP `far`.
     pub(in crate::call) fn offer_media_of(&mut self, now: Now, far: &SdpText) {
-        let agreed = self.media.local.clone();
+        let agreed = self.media.local.current();
         self.relay_sdp(far);
-        self.media.before_offer = agreed;
+        self.media.local.fall_back_on(agreed);
         self.refresh.schedule_optional(now.steady_ms);
     }
 }
@@ -23,10 +23,9 @@ impl OfferAnswer {
     /// Returns to the SDP from before [`Leg::offer_media_of`], if that is the offer which the party has refused.
     pub(in crate::call) fn keep_agreed_media(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let Some(leg) = legs.leg_mut(id) else { return };
-        let Some(agreed) = leg.media.before_offer.take() else { return };
-        leg.media.local = Some(agreed);
-        // The offer has used up its version.
-        leg.media.version += 1;
+        if !leg.media.local.fall_back() {
+            return;
+        }
         leg.store_negotiated_codec();
         if legs.is_transcoded() && !legs.bridged_legs().all(Leg::has_own_codec) {
             return legs.request_end(Cause::MediaNotAcceptable);

@@ -143,7 +143,7 @@ impl Leg {
 
     /// The codec of a stream that this leg has negotiated, unless the stream is on hold.
     fn codec_in_use(&self, which: &StreamId) -> Option<Codec> {
-        let (local, remote) = (self.media.local_sdp()?, self.media.remote_sdp()?);
+        let (local, remote) = (self.media.local.parsed()?, self.media.remote_sdp()?);
         let is_open = |line: &&Media| line.port != 0 && local.direction(line) == Direction::SendRecv;
         let ours = find_line(local, which).filter(is_open).filter(|_| self.port_of(which).is_some())?;
         let theirs = find_line(remote, which)?;

@@ -98,7 +98,7 @@ impl Leg {
     }
 
     fn generate_ice_credentials(&mut self, settings: &Settings, of: &str, uses_second_certificate: bool) {
-        let (id, version, cseq) = (self.id.0, self.media.version, self.dialog.local_cseq);
+        let (id, version, cseq) = (self.id.0, self.media.local.version(), self.dialog.local_cseq);
         let name =
             [b"ice", &id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes(), of.as_bytes()];
         let name = name.concat();
@@ -109,7 +109,7 @@ impl Leg {
     /// Like `init_webrtc`, after a takeover: keeps the certificate and the SRTP keys of the earlier handshake. Without
     /// keys it changes the certificate.
     pub(in crate::call) fn restore_webrtc(&mut self, settings: &Settings) {
-        let sdp = self.media.local.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
+        let sdp = self.media.local.text().and_then(|sdp| Sdp::parse(sdp).ok());
         let line = sdp.as_ref().and_then(Sdp::audio);
         let theirs = line.and_then(|line| line.cryptos().find(|crypto| crypto.tag == REMOTE_KEY_TAG));
         let offered = line.and_then(Media::fingerprint);
@@ -175,13 +175,13 @@ impl Leg {
         browser.remote_key = Some((keys.suite, keys.theirs));
         self.media.key = Some(keys.ours);
         // Store the keys in the local SDP, where a successor finds them.
-        let sdp = self.media.local.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
+        let sdp = self.media.local.text().and_then(|sdp| Sdp::parse(sdp).ok());
         if let Some(mut sdp) = sdp {
             sdp.media
                 .iter_mut()
                 .filter(|line| line.is_webrtc())
                 .for_each(|line| self.add_security_attributes(line));
-            self.media.local = Some(sdp.to_string().into());
+            self.media.local.store(Some(sdp.to_string().into()));
         }
         true
     }

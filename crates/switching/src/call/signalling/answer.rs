@@ -26,7 +26,7 @@ impl Legs {
         }
         self.caller.store_negotiated_codec();
         self.leg_mut(id).into_iter().for_each(Leg::store_negotiated_codec);
-        self.caller.media.local.clone()
+        self.caller.media.local.current()
     }
 
     /// Sends ACK and BYE to a phone that answered after it was cancelled (RFC 3261 section 13.2.2.4).
@@ -208,7 +208,7 @@ impl Call {
         let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
         leg.media.remote = sdp;
         leg.acks.owe(leg.invite.cseq());
-        let is_offer = leg.media.local.is_none();
+        let is_offer = leg.media.local.text().is_none();
         if is_offer && leg.media.key.is_none() {
             leg.enable_srtp_if_offered(&settings.secret);
         }
@@ -314,7 +314,7 @@ impl Call {
         if let Some(winner) = winner.filter(|_| self.legs.caller.media.remote.is_some()) {
             self.offers.acknowledge_answer(&mut self.legs, winner);
         }
-        let sdp = self.legs.caller.media.local.clone();
+        let sdp = self.legs.caller.media.local.current();
         let response =
             self.legs.caller.response(&invite, 200, None, sdp.as_deref(), &self.legs.settings.product);
         let Some(response) = response else { return self.finish(now, Cause::Internal) };

@@ -35,6 +35,8 @@ pub(in crate::call) struct ConnectedLine {
     early: Option<Box<Message>>,
     /// The other party's name prefix and distinctive ring.
     pub(super) label: Option<Box<tandem_state::calls::CallLabel>>,
+    /// The caller's STIR/SHAKEN result, as our INVITE shows it to a phone.
+    pub(super) verification: Option<tandem_state::stir::Verification>,
 }
 
 impl ConnectedLine {

@@ -114,7 +114,7 @@ impl OfferAnswer {
         if let Some(leg) = legs.leg_mut(id) {
             leg.refresh_target(&message);
         }
-        let previous_sdp = legs.leg_mut(peer).and_then(|leg| leg.media.local.clone());
+        let previous_sdp = legs.leg_mut(peer).and_then(|leg| leg.media.local.current());
         for id in [id, peer] {
             sdp_body.iter().for_each(|offer| legs.assign_extra_streams(id, offer));
         }
@@ -232,7 +232,7 @@ impl OfferAnswer {
     fn resend(&mut self, legs: &mut Legs, exchange: Exchange) {
         let is_offer = super::messages::sdp_body(&exchange.request).is_some();
         let local_sdp =
-            legs.leg_mut(exchange.to).and_then(|leg| leg.media.local.clone()).filter(|_| is_offer);
+            legs.leg_mut(exchange.to).and_then(|leg| leg.media.local.current()).filter(|_| is_offer);
         let body = local_sdp.as_deref().map(|sdp| ("application/sdp", sdp));
         match legs.send_request(exchange.to, &exchange.method, body) {
             Some(cseq) => self.exchange = Some(Exchange { cseq, ..exchange }),
@@ -354,7 +354,7 @@ impl OfferAnswer {
     pub(in crate::call) fn on_rejected(&mut self, legs: &mut Legs, exchange: Exchange, status: u16) {
         self.exchange = None;
         if let Some(leg) = legs.leg_mut(exchange.to) {
-            leg.media.local = exchange.previous_sdp;
+            leg.media.local.withdraw(exchange.previous_sdp);
         }
         legs.respond_without_body(
             exchange.from,

@@ -79,18 +79,19 @@ impl Leg {
     /// Puts the caller's `verstat` into `From`, if this leg goes to a phone or a PBX.
     pub(super) fn show_verification(&mut self, verification: Option<Verification>) {
         let is_told = self.trunk_line.is_none() && !self.is_teams() && !self.control.is_handover_target;
-        let Some(verification) = verification.filter(|_| is_told && self.shown_verification.is_none()) else {
+        let Some(verification) = verification.filter(|_| is_told && self.connected.verification.is_none())
+        else {
             return;
         };
         if let Some(end) = self.dialog.local.rfind('>') {
             self.dialog.local.insert_str(end, &format!(";verstat={}", verification.result.verstat()));
-            self.shown_verification = Some(verification);
+            self.connected.verification = Some(verification);
         }
     }
 
     /// Repeats `verstat` in `P-Asserted-Identity`, where some phones look for it, and adds the attestation.
     pub(super) fn with_verification(&self, invite: RequestBuilder) -> RequestBuilder {
-        let Some(verification) = self.shown_verification else { return invite };
+        let Some(verification) = self.connected.verification else { return invite };
         let caller = self.dialog.local.rsplit_once(";tag=").map(|(caller, _)| caller);
         invite
             .optional_header(

@@ -49,7 +49,7 @@ impl Control {
         now: Now,
         order: ControlOrder,
     ) {
-        let line = |leg: &Leg| Some((leg.id, leg.media.local_sdp()?.audio()?.clone()));
+        let line = |leg: &Leg| Some((leg.id, leg.media.local.parsed()?.audio()?.clone()));
         let former: Vec<(LegId, Media)> = legs.bridged_legs().filter_map(line).collect();
         for (id, line) in &former {
             legs.leg_mut(*id).into_iter().for_each(|leg| leg.offer_main_line(now, own::g711_line(line.port)));

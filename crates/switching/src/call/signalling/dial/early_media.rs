@@ -43,7 +43,7 @@ impl Legs {
     /// Whether the caller keeps the codec of an earlier target's SDP answer, in which case Tandem transcodes. Many
     /// phones honour only the first answer.
     pub(in crate::call) fn keeps_early_codec(&mut self, id: LegId) -> bool {
-        let early_codec = self.caller.media.local.as_ref().and_then(|_| self.caller.negotiated_codec());
+        let early_codec = self.caller.media.local.text().and_then(|_| self.caller.negotiated_codec());
         let Some(leg) = self.callees.iter_mut().find(|leg| leg.id == id) else { return false };
         let both = early_codec.and_then(|early_codec| Some((early_codec, leg.negotiated_codec()?)));
         let both = both.filter(|(early_codec, new)| {
@@ -79,11 +79,11 @@ impl Dialling {
             return None;
         }
         if is_known {
-            return legs.caller.media.local.clone();
+            return legs.caller.media.local.current();
         }
         let local = match legs.keeps_early_codec(id) {
             _ if has_own_codecs => legs.answer_caller_with_its_codecs(id, &sdp),
-            true => legs.caller.media.local.clone(),
+            true => legs.caller.media.local.current(),
             false => legs.caller.relay_answer(&sdp),
         };
         self.limit_early_audio(legs, now, id);
