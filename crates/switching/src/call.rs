@@ -333,6 +333,7 @@ impl Call {
             Input::NewLease { epoch } => self.legs.on_new_lease(epoch),
             Input::Move { to } => self.hand_over(now, to),
             Input::FlowLost { leg, paths, ago_ms } => self.on_flow_lost(now, leg, paths, ago_ms),
+            Input::ConsultationRemains(call) => self.legs.emit(Effect::HangUpConsultation(call)),
             Input::Reachable { leg, path } => self.offers.on_reachable(&mut self.legs, now, leg, path),
             Input::Pushed { leg, is_accepted } => {
                 self.dialling.on_pushed(&mut self.legs, &mut self.attempts, now, leg, is_accepted)
@@ -435,7 +436,7 @@ impl Machine for Call {
         }
         match self.legs.phase {
             Phase::Dialling { ring_until_ms, .. } if now.steady_ms >= ring_until_ms => {
-                self.on_dial_failed(now, Cause::NoAnswer)
+                self.on_ring_timeout(now)
             }
             Phase::Dialling { .. } => {
                 self.legs.propose_ringing(now);

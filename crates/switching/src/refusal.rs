@@ -11,8 +11,8 @@ pub fn cause_of_status(status: u16) -> Cause {
         603 | 607 | 608 => Cause::Declined,
         480 | 487 => Cause::NoAnswer,
         404 | 604 | 484 | 485 => Cause::UnknownNumber,
-        // A redirect that is not followed, or a loop.
-        300..=399 | 408 | 410 | 430 | 482 | 483 | 502 | 503 | 504 => Cause::Unreachable,
+        // A redirect that is not followed, a loop, or a phone whose answer to an earlier INVITE was lost.
+        300..=399 | 408 | 410 | 430 | 482 | 483 | 491 | 502 | 503 | 504 => Cause::Unreachable,
         415 | 488 | 606 => Cause::MediaNotAcceptable,
         // An unknown status is treated as the x00 of its class (RFC 3261 section 8.1.3.2).
         486 | 600..=699 => Cause::Busy,

@@ -156,6 +156,8 @@ pub enum Input {
         /// How long ago that node was last known to be up.
         ago_ms: u64,
     },
+    /// A node is lost, and with it perhaps the order to end this consultation call.
+    ConsultationRemains(CallId),
     /// A leg's phone is reachable by a new path, after a takeover or the loss of its flow.
     Reachable { leg: LegId, path: SignallingPath },
     /// The result of [`Effect::Push`].

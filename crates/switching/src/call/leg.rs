@@ -57,7 +57,7 @@ pub struct Leg {
     pub(super) push: Option<super::signalling::push::PushWait>,
     /// Our earlier INVITEs that were abandoned for another target.
     pub(super) abandoned_invites: Vec<AbandonedInvite>,
-    /// The cause in our BYE to a carrier, kept until the final response in case the BYE is challenged.
+    /// The cause in our BYE, kept until the final response if a carrier may challenge it or a connection may lose it.
     pub(super) pending_bye: Option<Cause>,
     pub(super) invite: invite::OwnInvite,
     pub(super) refresh: Refresh,
@@ -173,6 +173,17 @@ impl Leg {
 
     pub(super) fn is_over(&self) -> bool {
         self.stage == Stage::Over
+    }
+
+    /// Whether our CANCEL or BYE is still to be sent or answered.
+    pub(super) fn is_being_released(&self) -> bool {
+        self.pending_bye.is_some()
+            || matches!(
+                self.stage,
+                Stage::Cancelling { .. }
+                    | Stage::ByeAfterAck { .. }
+                    | Stage::Inviting { cancel: Some(_), .. }
+            )
     }
 
     /// Fails over to the phone's next flow (RFC 5626 section 5.3) or to the next outbound route. Returns false if there

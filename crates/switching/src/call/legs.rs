@@ -211,11 +211,10 @@ impl Legs {
         self.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
     }
 
-    /// Lets the ring time expire now, or when the callees that have answered have had their time to confirm.
-    pub(in crate::call) fn end_ring_time(&mut self, now: Now) {
-        let confirming = self.callees.iter().filter_map(Leg::confirmation_deadline_ms).max();
+    /// Lets the ring time expire at this moment.
+    pub(in crate::call) fn end_ring_time(&mut self, at_ms: u64) {
         if let Phase::Dialling { ring_until_ms, .. } = &mut self.phase {
-            *ring_until_ms = confirming.unwrap_or(now.steady_ms);
+            *ring_until_ms = at_ms;
         }
     }
 

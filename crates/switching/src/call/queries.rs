@@ -39,6 +39,16 @@ impl Call {
         self.legs.legs_in_use()
     }
 
+    /// The legs whose CANCEL or BYE still awaits its response.
+    pub fn legs_being_released(&self) -> impl Iterator<Item = &Leg> {
+        std::iter::once(&self.legs.caller).chain(&self.legs.callees).filter(|leg| leg.is_being_released())
+    }
+
+    /// The consultation call whose step this call has taken over.
+    pub fn consultation(&self) -> Option<tandem_state::CallId> {
+        self.flow.consultation()
+    }
+
     pub fn confirmed_legs(&self) -> impl Iterator<Item = &Leg> {
         self.legs.confirmed_legs()
     }

@@ -6,7 +6,7 @@ use tandem_state::{CallDirection, Cause, LegId, NodeEpoch};
 
 use super::attempts::Attempts;
 use super::legs::Legs;
-use crate::call::leg::Stage;
+use crate::call::leg::{SignallingPath, Stage};
 use crate::call::{Effect, Output, Phase};
 use crate::endpoint::{FailedCall, Request};
 use crate::machine::Now;
@@ -83,16 +83,34 @@ impl Legs {
 
     /// Sends BYE, which ends the leg whatever the response is.
     pub(super) fn send_bye(&mut self, id: LegId, cause: Cause) {
-        let product = self.settings.product.clone();
+        let (product, node) = (self.settings.product.clone(), self.info.node);
         let Some(leg) = self.leg_mut(id) else { return };
         let reason = super::signalling::messages::reason(cause);
         let message = leg.request(&Method::Bye, None, Some(&reason), &product);
         let flow = leg.path.flow().clone();
-        leg.pending_bye = (leg.trunk_line.is_some() && message.is_some()).then_some(cause);
+        let may_repeat = leg.trunk_line.is_some() || (flow.is_connection() && flow.node != node);
+        leg.pending_bye = (may_repeat && message.is_some()).then_some(cause);
         if let Some(message) = message {
             self.emit(Output::Request { message, flow });
         }
         self.terminate_leg(id);
+    }
+
+    /// Repeats a CANCEL or a BYE that may be lost with its flow's node. The phone would go on ringing or talking.
+    pub(super) fn repeat_release(&mut self, id: LegId, paths: Vec<SignallingPath>) {
+        let Some(leg) = self.leg_mut(id).filter(|_| !paths.is_empty()) else { return };
+        leg.path.replace(paths);
+        if let Some(cause) = leg.pending_bye {
+            self.send_bye(id, cause);
+            return self.complete_if_done();
+        }
+        let (Stage::Cancelling { cause } | Stage::Inviting { cancel: Some(cause), .. }) = leg.stage else {
+            return;
+        };
+        let cancel =
+            leg.invite.message().and_then(|invite| super::signalling::messages::cancel(invite, cause));
+        let flow = leg.path.flow().clone();
+        cancel.into_iter().for_each(|message| self.emit(Effect::Send { message, flow: flow.clone() }));
     }
 
     /// Resends a challenged BYE with credentials: the carrier keeps billing until it gets an authenticated one.

@@ -10,7 +10,7 @@ use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
 use crate::{features, routing};
 
-/// What a call waits for when its node proposes a command.
+/// The reason for which a call awaits the outcome of a proposed command.
 #[derive(Debug, Clone)]
 pub enum Awaited {
     Outcome(Proposal),

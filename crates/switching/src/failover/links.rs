@@ -3,7 +3,7 @@
 //!
 //! | The link's INVITE | The calling call | The called call |
 //! |---|---|---|
-//! | is unanswered, and the calling call has lost its node | dials again | ends |
+//! | is unanswered, and the calling call has lost its node | dials again, or takes over the other's step | ends |
 //! | is unanswered, and only the called call has lost its node | waits | rings again |
 //! | is answered in the called call only, in a transfer | completes the transfer | continues |
 //! | is answered in the called call only, between tenants | dials again | ends |
@@ -96,6 +96,17 @@ pub(super) fn consulted_phone(call: &Call, legs: &[&LegRecord]) -> Option<FlowPo
     };
     let phone = legs.iter().find(is_joined).filter(|leg| leg.party.number != transfer.to)?;
     Some(FlowPosition::transfer(&phone.party.number)?.paid_by(call.program.payer.as_deref()))
+}
+
+/// The consultation call that rings behind one of these legs, in a semi-attended transfer.
+pub(super) fn ringing_consultation<'a>(
+    view: &'a State,
+    call: &Call,
+    legs: &[&LegRecord],
+) -> Option<&'a Call> {
+    let link = legs.iter().find(|leg| leg.direction == LegDirection::Out && leg.is_transfer_link())?;
+    let mut others = view.calls.calls_by_sip_call_id(&link.dialog.call_id);
+    others.find(|other| other.id != call.id && other.tenant == call.tenant && other.answer.is_none())
 }
 
 fn answered_link(view: &State, call: &Call, link: &LegRecord, now: ClusterTime) -> Option<LegRecord> {

@@ -135,6 +135,7 @@ fn answered_call(
         true => {
             let position = supervisors_target(ctx, record, &ringing_legs)
                 .or_else(|| links::consulted_phone(record, &ringing_legs))
+                .or_else(|| consulted_step(ctx, record, &ringing_legs))
                 .or_else(|| flow_position(ctx, record))?;
             Some((position, ctx.view.tenant(record.tenant)?.domain.clone()))
         }
@@ -145,6 +146,19 @@ fn answered_call(
         flow_position,
         ringing_legs: legs_with_paths(ctx, record, ringing_legs),
     })
+}
+
+/// The step that the consultation call of a semi-attended transfer has reached, such as a forward or a group's turn.
+fn consulted_step(
+    ctx: &NodeContext<'_>,
+    record: &state::Call,
+    ringing_legs: &[&LegRecord],
+) -> Option<FlowPosition> {
+    let other =
+        links::ringing_consultation(ctx.view, record, ringing_legs).filter(|other| other.is_in_flow())?;
+    let position = flow_position(ctx, other).filter(FlowPosition::is_open_to_transferee)?;
+    let own = other.program.payer.as_deref().or(position.is_paid_by_callee().then_some(&other.to));
+    Some(position.paid_by(own.or(record.program.payer.as_deref())))
 }
 
 /// A supervisor who takes a call over is at a step with its own number. The phone that it was joining rings instead.
@@ -399,12 +413,15 @@ fn phone(record: &LegRecord) -> Phone<'_> {
 
 /// The inputs for a call when a node is lost: each leg whose flow was on that node gets other paths.
 pub fn on_flow_node_lost(ctx: &NodeContext<'_>, call: &Call, node: NodeId) -> Vec<Input> {
-    let legs = call.legs_in_use().filter(|leg| ctx.view.nodes.holder_of(leg.phone().flow) == node);
+    let legs = call.legs_in_use().chain(call.legs_being_released());
+    let legs = legs.filter(|leg| ctx.view.nodes.holder_of(leg.phone().flow) == node);
+    let consultation = call.consultation().filter(|id| ctx.view.calls.active().contains_key(id));
     legs.map(|leg| {
         let phone = with_other_flow(ctx.view, leg.id, leg.phone());
         let ago_ms = Outage::since_renewal_ms(ctx.view, ctx.now, node);
         Input::FlowLost { leg: leg.id, paths: signalling_paths(ctx, call.tenant(), &phone), ago_ms }
     })
+    .chain(consultation.map(Input::ConsultationRemains))
     .collect()
 }
 

@@ -65,6 +65,7 @@ impl BusyExtensions {
             .chain(feature_keys::changed(&before, now))
             .chain(changed_parking_slots(&before, now))
             .chain(of_moved_tenants(&before, now))
+            .chain(of_reconnected_phones(&before, now))
             .collect()
     }
 
@@ -228,6 +229,24 @@ fn of_moved_tenants(before: &State, now: &State) -> Vec<(TenantId, String)> {
         .collect()
 }
 
+/// The subscriptions of the phones that have a new connection. A NOTIFY may have found none since their last one.
+fn of_reconnected_phones(before: &State, now: &State) -> Vec<(TenantId, String)> {
+    let changes = before.registrations.bindings().diff(now.registrations.bindings());
+    let connected = changes.filter_map(|item| match item {
+        DiffItem::Add(_, new) => Some(&new.spec),
+        DiffItem::Update { old: (_, old), new: (_, new) } => {
+            (old.spec.flow != new.spec.flow).then_some(&new.spec)
+        }
+        DiffItem::Remove(..) => None,
+    });
+    let mut found = Vec::new();
+    for phone in connected.filter(|phone| phone.flow.is_connection()) {
+        let own = subscriptions_with(now, phone.tenant, &phone.number).filter(|one| one.by == phone.number);
+        found.extend(own.map(|one| (phone.tenant, one.id.clone())));
+    }
+    found
+}
+
 /// The subscriptions to parking slots that have become occupied or free.
 fn changed_parking_slots(before: &State, now: &State) -> Vec<(TenantId, String)> {
     fn slot(call: &Call) -> Option<(TenantId, &str)> {
@@ -275,10 +294,18 @@ pub(super) fn subscriptions_to<'a>(
     state: &'a State,
     extension_key: &'a ExtensionKey,
 ) -> impl Iterator<Item = &'a Subscription> {
-    let own = Reference { kind: Kind::Extension, key: extension_key.1.clone() };
-    let by = state.referring_to(extension_key.0, &own).filter(|by| by.kind == Kind::Subscription);
-    by.filter_map(|by| state.find::<Subscription>(extension_key.0, &by.key))
-        .filter(|subscription| subscription.of == extension_key.1)
+    subscriptions_with(state, extension_key.0, &extension_key.1).filter(|one| one.of == extension_key.1)
+}
+
+/// The subscriptions to an extension, and those of its phones.
+fn subscriptions_with<'a>(
+    state: &'a State,
+    tenant: TenantId,
+    number: &str,
+) -> impl Iterator<Item = &'a Subscription> + use<'a> {
+    let own = Reference { kind: Kind::Extension, key: number.to_owned() };
+    let by = state.referring_to(tenant, &own).filter(|by| by.kind == Kind::Subscription);
+    by.filter_map(move |by| state.find::<Subscription>(tenant, &by.key))
 }
 
 /// The live full node with the lowest ID.

@@ -1,6 +1,6 @@
 //! The dial plan: tells the tenant's own numbers and DIDs from external numbers.
 
-use tandem_state::config::Number;
+use tandem_state::config::{Extension, Number, NumberTarget};
 pub(crate) use tandem_state::e164;
 use tandem_state::emergency::numbers;
 use tandem_state::numbers::dial_plan::{self, ExternalNumber};
@@ -60,6 +60,18 @@ pub(super) fn public_number(state: &State, tenant: TenantId, dialled: &str) -> O
 /// One of the tenant's own numbers.
 pub(super) fn own_number<'a>(state: &'a State, tenant: TenantId, number: &str) -> Option<&'a Number> {
     state.find(tenant, number)
+}
+
+/// The tenant's DID or internal number with these digits, if it leads to an extension.
+pub(super) fn extension_behind<'a>(
+    view: &'a State,
+    tenant: TenantId,
+    number: &str,
+) -> Option<(&'a str, &'a Extension)> {
+    let did = public_number(view, tenant, number);
+    let own = own_number(view, tenant, did.as_deref().unwrap_or(number))?;
+    let NumberTarget::Extension(extension) = &own.to else { return None };
+    Some((own.number.as_str(), view.extension(tenant, extension)?))
 }
 
 #[cfg(test)]

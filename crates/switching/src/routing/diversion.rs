@@ -241,7 +241,9 @@ fn echoes<'a>(
         let is_first = |first: &Diversion| first.extension.is_empty() && first.number == attempt.to.number;
         attempt.trunk.is_empty() && history.first().is_some_and(is_first)
     };
-    if is_on_net && state.calls.forwarded_out(tenant).any(has_begun) {
+    // Nor has one that has entered by no DID.
+    let has_no_did = history.iter().all(|one| !one.extension.is_empty());
+    if is_on_net && (has_no_did || state.calls.forwarded_out(tenant).any(has_begun)) {
         return Vec::new();
     }
     let direct = |caller: &str, history: &[Diversion]| {

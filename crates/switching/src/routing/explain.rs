@@ -97,7 +97,10 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         return Explanation::refused(steps, Cause::CallerBlocked, status);
     }
     if extension.is_none() {
-        steps.push(("caller", format!("{from} is not an extension of this tenant")));
+        steps.push((
+            "caller",
+            format!("{from} is not an extension of this tenant, and {dialled} is none of its DIDs"),
+        ));
         return Explanation::refused(steps, Cause::Forbidden, 403);
     }
     let (made, limit) = ctx.view.calls.calls_placed(&ctx.view.common, tenant, from);

@@ -38,6 +38,8 @@ pub(crate) struct Approach<'a> {
     pub(crate) rejected_by: &'a [String],
     /// See [`ResolveRequest::own_calls`](crate::call::ResolveRequest::own_calls).
     pub(crate) own_calls: &'a [CallId],
+    /// See [`ResolveRequest::calling_extension`](crate::call::ResolveRequest::calling_extension).
+    pub(crate) calling_extension: Option<&'a str>,
     /// The way to the old system, where the phones of an unregistered extension may still be.
     pub(crate) fallback: Option<Fallback<'a>>,
 }
@@ -88,6 +90,7 @@ impl<'a> Approach<'a> {
             diversions: &[],
             rejected_by: &[],
             own_calls: &[],
+            calling_extension: None,
             fallback: None,
         }
     }
@@ -106,8 +109,11 @@ impl<'a> Approach<'a> {
         // A call that Tandem originates for the extension itself was requested, so it overrides DND.
         let is_dnd = self.caller != extension.number && extension.is_dnd(state.time, self.caller);
         let has_rejected = self.rejected_by.contains(&extension.number);
-        (is_dnd || has_rejected || (extension.one_call && self.finds_busy(state, tenant, &extension.number)))
-            .then_some(Cause::Busy)
+        let is_in_call = || {
+            self.calling_extension == Some(&extension.number)
+                || self.finds_busy(state, tenant, &extension.number)
+        };
+        (is_dnd || has_rejected || (extension.one_call && is_in_call())).then_some(Cause::Busy)
     }
 
     /// Whether the extension is in another call. A phone that still rings for this one, or for the consultation call of
@@ -174,8 +180,11 @@ impl<'a> Approach<'a> {
         };
         let is_source = |to: &str| {
             let mut reported = self.diversions.iter().filter(|one| one.tenant == TenantId::PROVIDER);
+            let behind = super::dial_plan::extension_behind(state, tenant, to);
+            let own = behind.map_or(to, |(_, extension)| extension.number.as_str());
             is_spelling(state, tenant, to, self.caller)
-                || (to == self.sender && is_transferor())
+                || own == self.caller
+                || (own == self.sender && is_transferor())
                 || reported.any(|one| is_spelling(state, tenant, to, &one.number))
         };
         let mut own = Cow::Borrowed(extension);

@@ -9,11 +9,11 @@ use tandem_media::plan::EndId;
 use tandem_state::calls::{
     DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason, VOICEMAIL_TARGET,
 };
-use tandem_state::config::{CodeTable, Extension, Feature, NumberTarget, VOICEMAIL};
+use tandem_state::config::{CodeTable, Extension, Feature, VOICEMAIL};
 use tandem_state::{Cause, Party, TenantId};
 
 use super::caller_id::Caller;
-use super::dial_plan::{own_number, public_number};
+use super::dial_plan::extension_behind;
 use super::fallback::Fallback;
 use super::feature_codes;
 use super::handling::{self, Approach, Forward, Handling, Path};
@@ -145,6 +145,7 @@ impl Resolver<'_> {
             return self.resolve_for(&request.from, number, &request.diversions);
         };
         let onward = self.forward(&request.from, (extension.as_str(), *reason), number, &request.diversions);
+        let onward = self.follow_me(&onward, (&request.from, *reason), &request.diversions).unwrap_or(onward);
         // One member's voicemail or call flow must not take a group's call.
         if onward.resolved.position.is_some() && request.forwarding == Forwarding::Group {
             return Destination::failed(onward.resolved.to, Cause::Busy);
@@ -185,22 +186,13 @@ impl Resolver<'_> {
         if let Some(extension) = view.extension(tenant, number) {
             return self.resolve_extension(from, extension, diversions);
         }
-        match self.extension_behind(number) {
+        match extension_behind(view, tenant, number) {
             Some((did, extension)) if did.starts_with('+') => {
                 self.resolve_extension(from, extension, &diversion::entering(diversions, tenant, did))
             }
             Some((_, extension)) => self.resolve_extension(from, extension, diversions),
             None => self.resolve_other(from, number, diversions),
         }
-    }
-
-    /// The tenant's DID or internal number with these digits, if it leads to an extension.
-    fn extension_behind(&self, number: &str) -> Option<(&str, &Extension)> {
-        let (view, tenant) = (self.ctx.view, self.tenant);
-        let did = public_number(view, tenant, number);
-        let own = own_number(view, tenant, did.as_deref().unwrap_or(number))?;
-        let NumberTarget::Extension(extension) = &own.to else { return None };
-        Some((own.number.as_str(), view.extension(tenant, extension)?))
     }
 
     fn caller(&self) -> &Party {
@@ -229,6 +221,7 @@ impl Resolver<'_> {
             sender: &from.number,
             diversions,
             rejected_by: &request.rejected_by,
+            calling_extension: request.calling_extension.as_deref(),
             own_calls: &request.own_calls,
             fallback: Fallback::of(self.ctx, self.tenant, caller),
         };

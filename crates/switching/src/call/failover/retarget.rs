@@ -273,13 +273,26 @@ impl Call {
         {
             return self.dialling.redial_after_flow_lost(&mut self.legs, &mut self.attempts, now, id, paths);
         }
+        if self.legs.find_leg(id).is_some_and(Leg::is_being_released) {
+            return self.legs.repeat_release(id, paths);
+        }
         if !self.legs.is_answered() {
             return;
         }
         let Some(leg) = self.legs.leg_mut(id).filter(|leg| leg.stage == Stage::Confirmed) else { return };
+        // Over UDP, the 200 is retransmitted from this node and gets another ACK.
+        let mut answer = None;
+        if leg.path.flow().is_connection() && !self.offers.is_negotiating() {
+            answer = leg.acks.doubt();
+            self.offers.end_exchange(id);
+        }
         leg.path.replace(paths);
         leg.use_teams_name();
         leg.refresh.on_flow_lost(now, ago_ms);
+        let flow = leg.path.flow().clone();
+        answer
+            .into_iter()
+            .for_each(|message| self.legs.emit(crate::call::Effect::Send { message, flow: flow.clone() }));
         self.fail_pending_requests(now, id);
         self.offers.send_due_refreshes(&mut self.legs, now);
     }

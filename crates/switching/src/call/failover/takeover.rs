@@ -202,7 +202,9 @@ impl Call {
         let callee = callee.map(|callee| restore(callee, EndId(1)));
         // An INVITE that was too long to replicate has left its privacy only in the callee's `From`.
         caller.is_private |= callee.as_ref().is_some_and(|callee| {
-            callee.direction == LegDirection::Out
+            caller.party.number == record.from.number
+                && callee.direction == LegDirection::Out
+                && (!callee.is_link() || callee.is_transfer_link())
                 && callee.trunk_line.is_none()
                 && callee.dialog.local.contains(&caller_id::anonymous().uri)
         });

@@ -156,13 +156,23 @@ impl Call {
             return self.mobility.on_answered(&mut self.legs, now, id, until_ms);
         }
         self.dialling.ring_back(&mut self.legs, now);
-        // The other targets keep ringing until the callee has decided.
-        if let Phase::Dialling { ring_until_ms, .. } = &mut self.legs.phase {
-            *ring_until_ms = (*ring_until_ms).max(until_ms);
-        }
         self.flow.mark_changed();
         self.set_media();
         self.checkpoint_progress();
+    }
+
+    /// Stops the targets that ring. A callee who has answered keeps the time to confirm.
+    pub(in crate::call) fn on_ring_timeout(&mut self, now: Now) {
+        let deadlines = self.legs.callees.iter().filter_map(Leg::confirmation_deadline_ms);
+        let Some(until_ms) = deadlines.max().filter(|until_ms| *until_ms > now.steady_ms) else {
+            return self.on_dial_failed(now, Cause::NoAnswer);
+        };
+        self.legs.end_ring_time(until_ms);
+        let ringing =
+            self.legs.callees.iter().filter(|leg| leg.is_open_attempt() && !leg.awaits_confirmation());
+        for id in ringing.map(|leg| leg.id).collect::<Vec<LegId>>() {
+            self.dialling.fail_confirmation(&mut self.legs, &mut self.attempts, now, id, Cause::NoAnswer);
+        }
     }
 
     /// Handles DTMF during confirmation: 1 accepts the call, any other digit declines it.

@@ -75,7 +75,7 @@ impl FlowRunner {
                 (running.wake_ms, running.confirming) = (None, Vec::new());
                 running.overflows.note(group);
             }
-            Action::StopRinging => legs.end_ring_time(now),
+            Action::StopRinging => legs.end_ring_time(now.steady_ms),
             Action::ChangeSetting(setting) => {
                 legs.emit(Request::ChangeSetting { setting, extension: legs.caller_extension() })
             }

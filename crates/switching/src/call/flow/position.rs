@@ -396,12 +396,15 @@ impl FlowPosition {
     /// The start of the current step, for a party that is transferred to it. `None` if the step is private to the
     /// caller who reached it.
     pub(crate) fn for_transferee(self) -> Option<FlowPosition> {
-        let name = self.name();
-        let is_open = !name.starts_with('(')
-            || [FORWARDED, DIRECTORY, RING_GROUP, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&name);
         let chosen = Some(self.progress.step_state()).filter(|state| state.rings_chosen_extension()).cloned();
-        let progress = Progress::at(&self.flow.steps, self.progress.step(), chosen).filter(|_| is_open)?;
+        let progress = Progress::at(&self.flow.steps, self.progress.step(), chosen)
+            .filter(|_| self.is_open_to_transferee())?;
         Some(FlowPosition { progress, recordings_done: 0, ..self })
+    }
+
+    pub(crate) fn is_open_to_transferee(&self) -> bool {
+        !self.is_built_in()
+            || [FORWARDED, DIRECTORY, RING_GROUP, QUEUE, CONFERENCE, LEAVE_VOICEMAIL].contains(&self.name())
     }
 
     /// The call flow's name.

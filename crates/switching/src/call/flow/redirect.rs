@@ -72,15 +72,30 @@ impl FlowRunner {
         true
     }
 
+    /// Adds that redirect to the flow's history, so that a successor dials the new number with it.
+    pub(super) fn keep_redirect(&mut self, diversions: &[Diversion]) {
+        let Some(FlowState { position, .. }) = self.running.as_deref_mut() else { return };
+        let is_by_payer =
+            |one: &&Diversion| position.payer.as_ref().is_some_and(|by| by.number == one.extension);
+        let next = diversions.get(position.diversions.len()).filter(is_by_payer);
+        if let Some(redirect) =
+            next.filter(|one| one.reason == DiversionReason::Redirect && position.only_dials())
+        {
+            position.diversions.push(redirect.clone());
+        }
+    }
+
     /// Rings the forward's target within the current step.
     fn divert(&mut self, legs: &mut Legs, now: Now, forward: LateForward) {
         let LateForward { by, reason, to, diversions } = forward;
         let common = self.resolve_request(legs, vec![to]);
         let Some(position) = self.position() else { return };
         let is_alone = common.ringing.is_empty();
-        // A ring time that a step has set goes on.
+        // A group's ring time goes on, and so does one that a step has set.
         let has_ring_time = self.running.as_ref().is_some_and(|running| running.has_ring_time);
-        if is_alone && (position.only_dials() || !has_ring_time) {
+        if is_alone
+            && (position.only_dials() || !(has_ring_time || position.step_forwarding() == Forwarding::Group))
+        {
             legs.wait_for_targets(now, legs.settings.ring_ms);
         }
         let forwarding = match position.redirect_forwarding() {

@@ -58,6 +58,8 @@ pub struct ResolveRequest {
     pub ring_group: Option<String>,
     /// The caller's extension or E.164 number, if `to` are members of a ring group.
     pub calling_member: Option<String>,
+    /// The extension whose phone makes this call. Without call waiting, it is busy for it.
+    pub calling_extension: Option<String>,
     /// The caller has entered `to`, so it can only be an extension.
     pub is_callers_choice: bool,
     /// The parties that are already ringing.
@@ -136,7 +138,10 @@ impl ResolvedTarget {
 /// The extensions that count as on a call while a leg with this history is up: the one whose mobile it is, and in a
 /// queue also the agent, whose next caller would ring the same target.
 fn forwarders(position: &FlowPosition, diversions: &[Diversion], leg: &Leg) -> Vec<String> {
-    let added = diversions.iter().skip(position.diversions.len()).filter(|one| !one.extension.is_empty());
+    // A phone's redirect of a plain call is part of the position.
+    let diversions = if diversions.is_empty() { &position.diversions } else { diversions };
+    let earlier = if position.only_dials() { 0 } else { position.diversions.len() };
+    let added = diversions.iter().skip(earlier).filter(|one| !one.extension.is_empty());
     let count = if position.is_at_queue() { usize::MAX } else { usize::from(leg.trunk_line.is_some()) };
     added.rev().take(count).map(|one| one.extension.clone()).collect()
 }
@@ -157,6 +162,10 @@ impl Leg {
 }
 
 impl FlowRunner {
+    pub(in crate::call) fn consultation(&self) -> Option<CallId> {
+        self.consultation
+    }
+
     /// The parts of a request that do not depend on who dials.
     pub(in crate::call) fn resolve_request(&mut self, legs: &mut Legs, to: Vec<String>) -> ResolveRequest {
         self.resolving = self.resolving.saturating_add(1);
@@ -173,6 +182,7 @@ impl FlowRunner {
             ends,
             own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
             is_private: legs.caller.is_private,
+            calling_extension: legs.caller_extension().filter(|_| legs.caller.stage != Stage::Over),
             source: is_brought.then(|| legs.caller.path.flow().remote.ip()),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
             ringing: ringing.map(|leg| leg.party.number.clone()).collect(),
@@ -307,12 +317,16 @@ impl Call {
         if running.position.current_group().is_some() {
             self.attempts.allow_group();
         }
+        if let Some(target) = resolved.first().filter(|_| !self.transfers.is_active()) {
+            self.flow.keep_redirect(&target.diversions);
+        }
         // A member's number that leads to a call flow must not take the group's call.
         if let [ResolvedTarget { to, position: Some(position), forwarded_by, .. }] = &resolved[..]
             && !running.position.rings_members()
         {
             // If a tenant's flow is ringing other targets too, they keep ringing.
-            let is_alone = running.position.only_dials() || running.position.is_paid_by_callee();
+            let is_alone =
+                matches!(running.position.redirect_forwarding(), Forwarding::Full | Forwarding::Single);
             if is_alone || !self.legs.callees.iter().any(Leg::is_open_attempt) {
                 return self.jump_to_flow(now, to.clone(), position.clone(), forwarded_by.clone());
             }

@@ -36,7 +36,7 @@ struct Awaited {
 pub(in crate::call) enum Origin {
     /// The call ends if no ACK arrives.
     ThisOwner,
-    /// A previous owner may have sent it, and received the ACK.
+    /// A previous owner may have sent it, and received the ACK. Or the ACK may be lost with a connection.
     Perhaps,
     /// A previous owner ran long enough to send it twice, so the peer very probably has it.
     PreviousOwner,
@@ -71,6 +71,14 @@ impl Acks {
     /// Returns whether this is the awaited ACK.
     pub(in crate::call) fn receive(&mut self, ack: &Message) -> bool {
         self.awaited.take_if(|wait| wait.response.cseq().number == ack.cseq().number).is_some()
+    }
+
+    /// The connection is lost on which the ACK would come, so the call must not depend on it. Returns the 2xx, which
+    /// may be lost too.
+    pub(in crate::call) fn doubt(&mut self) -> Option<Message> {
+        let wait = self.awaited.as_mut().filter(|wait| wait.origin == Origin::ThisOwner)?;
+        wait.origin = Origin::Perhaps;
+        Some(wait.response.clone())
     }
 
     pub(in crate::call) fn stop_waiting(&mut self) {

@@ -238,7 +238,6 @@ impl Legs {
             leg.is_private = party.number == "anonymous";
             leg.party = party;
             self.request(Due::Checkpoint(None));
-            self.peer_of(id).into_iter().for_each(|peer| self.end_control_hold(peer));
         }
     }
 }

@@ -106,6 +106,7 @@ impl<'a> Walk<'a> {
             from: payer.clone(),
             original_caller: Some(self.caller.clone()),
             is_private: self.caller.number == ANONYMOUS,
+            calling_extension: Some(self.caller.number.clone()),
             to: to.to_vec(),
             ..position.whereabouts()
         };
@@ -130,6 +131,7 @@ impl<'a> Walk<'a> {
         for destination in &found {
             ringing.extend(self.note_destination(destination, Ring::Rings, steps));
         }
+        ringing.dedup();
         (!to.is_empty()).then(|| ringing_text(&ringing, true))
     }
 
@@ -137,7 +139,7 @@ impl<'a> Walk<'a> {
     fn note_destination(&mut self, found: &Destination, ring: Ring, steps: &mut Steps) -> Option<String> {
         let (resolved, by) = (&found.resolved, found.resolved.forwarded_by.as_ref());
         let of_kind = |kind| resolved.decisions.iter().filter(move |one: &&Decision| one.kind == kind);
-        let forwards = of_kind(DecisionKind::Forward);
+        let forwards = of_kind(DecisionKind::Forward).filter(|one| one.party != one.to);
         steps.extend(
             forwards.map(|one| ("forward", format!("{} forwards the call to {}", one.party, one.to))),
         );
@@ -194,9 +196,9 @@ impl<'a> Walk<'a> {
                 AgentState::Idle => {
                     for found in self.resolve(position, payer, std::slice::from_ref(number)) {
                         let available = self.note_destination(&found, Ring::Available, steps);
-                        steps.extend(
-                            available.map(|agent| ("target", format!("the agent {agent} is available"))),
-                        );
+                        let step =
+                            available.map(|agent| ("target", format!("the agent {agent} is available")));
+                        steps.extend(step.filter(|step| !steps.contains(step)));
                     }
                     continue;
                 }
@@ -204,7 +206,14 @@ impl<'a> Walk<'a> {
                 AgentState::WrapUp => "wrap_up",
                 AgentState::Paused if is_dnd => "dnd",
                 AgentState::Paused => "paused",
-                AgentState::Away => "away",
+                AgentState::Away
+                    if !view
+                        .extension(tenant, number)
+                        .is_some_and(|own| routing::is_reachable(self.ctx, tenant, own)) =>
+                {
+                    "unreachable"
+                }
+                AgentState::Away => "logged_out",
             };
             steps.push(("target", skipped_text(number, reason, Cause::Busy)));
             self.note(number, Ring::Skipped(reason.to_owned()), None);
@@ -240,7 +249,7 @@ fn skipped_text(number: &str, reason: &str, cause: Cause) -> String {
         "leads_elsewhere" => "its calls go to a mailbox or a call flow",
         "wrap_up" => "it is in wrap-up",
         "paused" => "it is paused",
-        "away" => "it is logged out or has no registered phone",
+        "logged_out" => "it is logged out",
         _ => "it is busy",
     };
     format!("{number} is skipped: {why}")

@@ -1,5 +1,5 @@
 use serde_json::json;
-use tandem_state::config::ConfigChange;
+use tandem_state::config::{ConfigChange, NumberTarget};
 use tandem_state::{BindingKey, ClusterTime, Command, NewBinding, NodeEpoch, State};
 
 use super::*;

@@ -25,6 +25,8 @@ impl FlowPosition {
             forwarding: self.step_forwarding(),
             diverter: self.diverter().map(|(number, reason)| (number.to_owned(), reason)),
             is_callers_choice: self.progress.step_state().rings_chosen_extension(),
+            // A user may call the own number to reach the extension's other phones.
+            calling_extension: request.calling_extension.clone().filter(|_| self.forwarder().is_none()),
             calling_member: member.filter(|_| self.rings_members()),
             is_pin_verified: self.is_pin_protected(),
             ..request
