@@ -250,7 +250,7 @@ pub(crate) enum ExplainCommand {
         /// The caller's tenant
         #[arg(long)]
         tenant: String,
-        /// The calling extension
+        /// The calling extension. For a call to a DID, also an outside number or `anonymous`
         #[arg(long)]
         from: String,
         /// The number as dialled

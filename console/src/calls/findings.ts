@@ -12,7 +12,6 @@ type Naming = (number: string) => string;
 export const ANONYMOUS = "anonymous";
 
 const REASONS: Record<string, string> = {
-  away: t("logged out, or no registered phone"),
   blocked: t("caller blocked"),
   busy: t("busy"),
   caller: t("is the caller"),
@@ -51,7 +50,7 @@ export const FINDINGS: Wording[] = [
   skip(/^(\S+) is skipped: its calls go to a mailbox or a call flow$/, "leads_elsewhere"),
   skip(/^(\S+) is skipped: it is in wrap-up$/, "wrap_up"),
   skip(/^(\S+) is skipped: it is paused$/, "paused"),
-  skip(/^(\S+) is skipped: it is logged out or has no registered phone$/, "away"),
+  skip(/^(\S+) is skipped: it is logged out$/, "logged_out"),
   skip(/^(\S+) is skipped: it is busy$/, "busy"),
   [/^a call to (\S+) is refused: (\S+)$/, ([to = "", cause = ""], name) => skipped(name(to), causeOf(cause).label)],
   [/^the agent (\S+) is available$/, ([agent = ""], name) => available(name(agent))],

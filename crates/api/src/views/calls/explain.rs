@@ -25,7 +25,7 @@ pub struct ExplainedMemberView {
     /// Example: `"skipped"`.
     pub result: String,
     /// Reason. Why it is skipped: `dnd`, `busy`, `blocked`, `unreachable`, `logged_out`, `caller`, `refused`,
-    /// `leads_elsewhere`, or for an agent `wrap_up`, `paused` or `away`. Example: `"dnd"`.
+    /// `leads_elsewhere`, or for an agent `wrap_up` or `paused`. Example: `"dnd"`.
     pub reason: Option<String>,
     /// Forwarded by. The extension whose forward leads to this party, or `null`. Example: `"101"`.
     pub forwarded_by: Option<String>,
