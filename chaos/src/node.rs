@@ -8,7 +8,7 @@ mod orders;
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, VecDeque};
-use std::net::SocketAddr;
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 use tandem_media::plan::MediaPlan;
 use tandem_sip::digest::NonceKey;
@@ -32,6 +32,7 @@ use tandem_switching::{Call, Machine, Now};
 
 pub(crate) use self::media::Session;
 use self::orders::Work;
+use crate::calls::devices::ipv6_of;
 use crate::world::Random;
 
 pub(crate) fn address_of(node: NodeId) -> SocketAddr {
@@ -39,16 +40,24 @@ pub(crate) fn address_of(node: NodeId) -> SocketAddr {
 }
 
 pub(crate) fn node_at(address: SocketAddr) -> Option<NodeId> {
-    (1..=9).map(NodeId).find(|node| address_of(*node).ip() == address.ip())
+    (1..=9).map(NodeId).find(|node| ipv6_of(address_of(*node)).ip() == ipv6_of(address).ip())
+}
+
+pub(crate) fn rtp_ipv6(node: NodeId) -> Ipv6Addr {
+    match ipv6_of(address_of(node)).ip() {
+        IpAddr::V6(own) => own,
+        IpAddr::V4(own) => own.to_ipv6_mapped(),
+    }
 }
 
 pub(crate) fn udp_flow(node: NodeId, remote: SocketAddr) -> Flow {
-    Flow { node, transport: Transport::Udp, local: address_of(node), remote, connection: 0 }
+    let local = if remote.is_ipv6() { ipv6_of(address_of(node)) } else { address_of(node) };
+    Flow { node, transport: Transport::Udp, local, remote, connection: 0 }
 }
 
 /// The node's replica, clock and lease at this moment.
 #[derive(Clone, Copy)]
-pub(crate) struct Surroundings<'a> {
+pub(crate) struct Environment<'a> {
     pub(crate) view: &'a State,
     pub(crate) now: Now,
     pub(crate) lease: Lease,
@@ -56,6 +65,8 @@ pub(crate) struct Surroundings<'a> {
 
 pub(crate) enum Event {
     Received(Flow, Message),
+    /// A message could not be sent, because its connection has closed.
+    Closed(Flow),
     Timer,
     /// For a call, if it has this epoch.
     Input(CallId, Option<CallEpoch>, Box<Input>),
@@ -178,8 +189,10 @@ impl Node {
         };
         let endpoint = Endpoint::new(settings.product.clone(), seed, 1);
         let handler = RequestHandler::new(config, now);
+        let (own, rtp_ipv6) = (address_of(node), settings.rtp_ipv6);
+        let udp = std::iter::once(own).chain(rtp_ipv6.map(|_| ipv6_of(own))).collect();
         Node {
-            here: ThisNode { node, udp: vec![address_of(node)], rtp: address_of(node).ip(), rtp_ipv6: None },
+            here: ThisNode { node, udp, rtp: own.ip(), rtp_ipv6 },
             settings,
             plant,
             seed,
@@ -197,9 +210,15 @@ impl Node {
 
     pub(crate) fn context<'a>(
         &'a self,
-        Surroundings { view, now, lease }: Surroundings<'a>,
+        Environment { view, now, lease }: Environment<'a>,
     ) -> NodeContext<'a> {
         NodeContext { now, view, here: &self.here, lease, local: self }
+    }
+
+    /// A connection lasts as long as the process.
+    pub(crate) fn flow_to(&self, remote: SocketAddr, transport: Transport) -> Flow {
+        let connection = if transport == Transport::Udp { 0 } else { self.seed };
+        Flow { transport, connection, ..udp_flow(self.here.node, remote) }
     }
 
     pub(crate) fn owned(&self) -> &BTreeMap<CallId, OwnedCall> {
@@ -228,9 +247,10 @@ impl Node {
         self.calls.values().filter_map(|call| call.machine.poll_timeout()).min()
     }
 
-    pub(crate) fn handle(&mut self, at: Surroundings<'_>, event: Event) {
+    pub(crate) fn handle(&mut self, at: Environment<'_>, event: Event) {
         match event {
             Event::Received(flow, message) => self.endpoint(at, endpoint::Input::Received { flow, message }),
+            Event::Closed(flow) => self.endpoint(at, endpoint::Input::FlowLost { flow }),
             Event::Timer => self.on_timer(at),
             Event::Input(call, epoch, input) => {
                 if epoch.is_none() || self.calls.get(&call).map(|owned| owned.epoch) == epoch {
@@ -259,7 +279,7 @@ impl Node {
     }
 
     /// Runs the machines until one needs the world outside.
-    pub(crate) fn poll(&mut self, at: Surroundings<'_>) -> Option<Output> {
+    pub(crate) fn poll(&mut self, at: Environment<'_>) -> Option<Output> {
         while self.outputs.is_empty() {
             let Deciders { endpoint, handler, tasks } = self.deciders.get_mut();
             if let Some(output) = endpoint.poll_output() {
@@ -283,19 +303,15 @@ impl Node {
         self.outputs.pop_front()
     }
 
-    fn decide<T>(
-        &self,
-        at: Surroundings<'_>,
-        decide: impl FnOnce(&mut Deciders, &NodeContext<'_>) -> T,
-    ) -> T {
+    fn decide<T>(&self, at: Environment<'_>, decide: impl FnOnce(&mut Deciders, &NodeContext<'_>) -> T) -> T {
         decide(&mut self.deciders.borrow_mut(), &self.context(at))
     }
 
-    fn endpoint(&mut self, at: Surroundings<'_>, input: endpoint::Input) {
+    fn endpoint(&mut self, at: Environment<'_>, input: endpoint::Input) {
         self.decide(at, |deciders, ctx| deciders.endpoint.handle_input(ctx, input));
     }
 
-    fn input(&mut self, at: Surroundings<'_>, call: CallId, input: Input) {
+    fn input(&mut self, at: Environment<'_>, call: CallId, input: Input) {
         if let Some(owned) = self.calls.get_mut(&call).filter(|_| self.plant.passes_input(&input)) {
             owned.machine.handle_input(at.now, input);
         }
@@ -305,7 +321,7 @@ impl Node {
         self.outputs.push_back(output);
     }
 
-    fn on_timer(&mut self, at: Surroundings<'_>) {
+    fn on_timer(&mut self, at: Environment<'_>) {
         let is_due = |due_ms: Option<u64>| due_ms.is_some_and(|due_ms| due_ms <= at.now.steady_ms);
         self.decide(at, |deciders, ctx| {
             deciders.endpoint.handle_timeout(ctx);
@@ -353,7 +369,7 @@ impl Node {
         self.dialogs.retain(|_, owner| *owner != call);
     }
 
-    fn on_endpoint_output(&mut self, at: Surroundings<'_>, output: endpoint::Output) {
+    fn on_endpoint_output(&mut self, at: Environment<'_>, output: endpoint::Output) {
         match output {
             endpoint::Output::Send { flow, bytes } => {
                 self.emit(Output::Send(flow, Message::parse(bytes).expect("Tandem sends valid SIP")));
@@ -382,7 +398,7 @@ impl Node {
         }
     }
 
-    fn on_request_output(&mut self, at: Surroundings<'_>, output: requests::Output) {
+    fn on_request_output(&mut self, at: Environment<'_>, output: requests::Output) {
         match output {
             requests::Output::Answer(request, answer) => {
                 self.endpoint(at, endpoint::Input::Answer { request, answer })
@@ -409,7 +425,7 @@ impl Node {
         }
     }
 
-    fn begin_call(&mut self, at: Surroundings<'_>, new: NewCall) {
+    fn begin_call(&mut self, at: Environment<'_>, new: NewCall) {
         let (key, is_received) = (new.request.key.clone(), new.originate.is_none());
         let media = self.open_session(new.ends());
         let begun = self.decide(at, |deciders, ctx| deciders.handler.begin(ctx, new, &media.addresses()));
@@ -420,7 +436,7 @@ impl Node {
         self.own(OwnedCall { epoch: machine.epoch(), machine, media });
     }
 
-    fn join_call(&mut self, at: Surroundings<'_>, join: JoinRequest) {
+    fn join_call(&mut self, at: Environment<'_>, join: JoinRequest) {
         let call = join.call;
         let media = self.media_mut(call).and_then(Session::open_end);
         let Some(pickup) = self.decide(at, |deciders, ctx| deciders.handler.join(ctx, join, media)) else {
@@ -433,7 +449,7 @@ impl Node {
         self.input(at, call, Input::Pickup(Box::new(pickup)));
     }
 
-    fn on_task_output(&mut self, at: Surroundings<'_>, task: u64, output: task::Output) {
+    fn on_task_output(&mut self, at: Environment<'_>, task: u64, output: task::Output) {
         match output {
             task::Output::Propose(command) => self.emit(Output::Propose(command, Requester::Task(task))),
             task::Output::CatchUp => {
@@ -492,8 +508,8 @@ impl DecisionContext for Node {
         self.random.borrow_mut().number()
     }
 
-    fn connect(&self, _: SocketAddr, _: Option<&str>) -> Option<Flow> {
-        None
+    fn connect(&self, to: SocketAddr, name: Option<&str>) -> Option<Flow> {
+        name.is_none().then(|| self.flow_to(to, Transport::Tcp))
     }
 
     fn hops(&self, proxy: &Proxy<'_>) -> Vec<Hop> {

@@ -164,9 +164,7 @@ fn blf(expected: &Expectation, seen: &Observation) -> Result<(), String> {
 fn agents(expected: &Expectation, seen: &Observation) -> Result<(), String> {
     expected.agents.iter().try_for_each(|(agent, wanted)| {
         let shown = seen.agents.get(agent);
-        require(shown.is_some_and(|shown| wanted.contains(shown)), || {
-            format!("agent {agent} is {shown:?} instead of {wanted:?}")
-        })
+        require(shown == Some(wanted), || format!("agent {agent} is {shown:?} instead of {wanted:?}"))
     })
 }
 

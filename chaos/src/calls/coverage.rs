@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::scenario::{Action, Fault, Number, Party, Setting, Setup};
+use super::scenario::{Action, Fault, Number, Party, Setting, Setup, tenant_of};
 
 /// The events of a call, besides the settings, actions and faults that have a keyword.
 const SITUATIONS: &[&str] = &[
@@ -19,8 +19,8 @@ const SITUATIONS: &[&str] = &[
     "recall",
 ];
 
-/// The settings that only the rules of `owed` use.
-const WITHOUT_MODEL: &[&str] = &["one-line"];
+/// The settings and actions that only the rules of `owed` use.
+const WITHOUT_MODEL: &[&str] = &["one-line", "handover"];
 
 /// The names of all features. A setting counts for a call only if it has a bearing on it.
 pub fn features() -> impl Iterator<Item = &'static str> + Clone {
@@ -57,6 +57,8 @@ impl Features {
     pub(super) fn add_device(&mut self, setup: &Setup, of: Party) {
         use Setting::*;
         self.add_any(setup, &[DtmfInfo { of }, DtmfTones { of }, LateOffer { of }, NoReplaces { of }]);
+        self.add_any(setup, &[Tcp { of }, Tls { of }, Ipv6 { of }, Spelling { of }]);
+        self.add_any(setup, &Vec::from_iter(of.extension().map(|own| Defaults { tenant: tenant_of(own) })));
         let traits = [
             ("codecs", setup.codecs(of).is_some()),
             ("srtp", setup.has_srtp(of)),

@@ -10,7 +10,7 @@ mod sdp;
 mod wire;
 
 use std::collections::BTreeMap;
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{Ipv4Addr, Ipv6Addr, SocketAddr};
 
 pub use device::Dtmf;
 pub use sdp::{EVENTS, Media, Stream};
@@ -28,6 +28,14 @@ use super::system::Observation;
 pub struct Network {
     pub nodes: Vec<SocketAddr>,
     pub subnet: [u8; 3],
+    /// It has IPv6, TCP and TLS too. Otherwise the phones that want those use IPv4 and UDP.
+    pub has_variants: bool,
+}
+
+/// The IPv6 address of the host that has this IPv4 one.
+pub fn ipv6_of(address: SocketAddr) -> SocketAddr {
+    let SocketAddr::V4(own) = address else { return address };
+    (Ipv6Addr::from_bits(0x2001_0db8 << 96 | u128::from(own.ip().to_bits())), own.port()).into()
 }
 
 impl Network {
@@ -46,7 +54,9 @@ impl Network {
         match party {
             Party::Phone(number) => self.host(of_phone(number)),
             Party::SecondPhone(number) => self.host(of_phone(number) + 10),
-            Party::Pstn(_) | Party::Mobile(_) => self.host(200 + 10 * party.carrier().unwrap_or_default()),
+            Party::Pstn(_) | Party::Mobile(_) | Party::Psap => {
+                self.host(200 + 10 * party.carrier().unwrap_or_default())
+            }
         }
     }
 }
@@ -112,10 +122,8 @@ impl Devices {
         for device in
             self.devices.values_mut().filter(|device| device.must_register() && !device.wire.is_waiting())
         {
-            let Some(own) = device.party.extension() else { continue };
-            let mut dialog = device.new_dialog(&own.to_string(), &own.to_string());
-            (dialog.target, device.wire.now_ms) = (format!("sip:{}", domain_of(tenant_of(own))), now_ms);
-            device.account.send(&mut device.wire, dialog, "REGISTER", Content::default());
+            device.wire.now_ms = now_ms;
+            device.register();
         }
     }
 
@@ -179,8 +187,9 @@ impl Devices {
             Action::AttendedTransfer { .. } | Action::SemiAttendedTransfer { .. } => {
                 device.transfer_attended()
             }
-            Action::DtmfTransfer { to, .. } => digits = format!("*2{}#", to.dialled().replace("+44", "0")),
+            Action::DtmfTransfer { to, .. } => digits = format!("*2{}#", to.national()),
             Action::ToggleRecording { .. } => digits = "*1".to_owned(),
+            Action::Handover { .. } => digits = "*40".to_owned(),
             Action::Press { key, .. } => digits = key.to_string(),
             Action::DirectDial { of, .. } => digits = format!("8{of}"),
             _ => device.dial_office_feature(action),
@@ -199,6 +208,25 @@ impl Devices {
             None => {}
         }
         device.tidy();
+    }
+
+    /// The transport of the device at this address, as a Via names it.
+    pub fn transport_at(&self, address: SocketAddr) -> &'static str {
+        let device = self.devices.values().find(|device| device.address == address);
+        device.map_or("UDP", |device| device.wire.style.transport)
+    }
+
+    /// A node has died, and its connections have closed. Their phones register at their next node.
+    pub fn on_node_lost(&mut self, now_ms: u64, node: SocketAddr) {
+        let is_connected = |device: &&mut Device| {
+            device.wire.style.transport != "UDP"
+                && device.nodes.first().copied().map(ipv6_of) == Some(ipv6_of(node))
+        };
+        for device in self.devices.values_mut().filter(is_connected) {
+            device.nodes.rotate_left(1);
+            device.wire.now_ms = now_ms;
+            device.register();
+        }
     }
 
     /// The digits that this party dials for a target.
@@ -303,6 +331,7 @@ impl Devices {
             seen.blf
                 .extend(device.account.keys.iter().map(|(key, (_, shown))| ((tenant, name(key)), *shown)));
             seen.invited.extend(std::mem::take(&mut device.is_invited).then_some(*party));
+            seen.mwi.extend(device.account.has_messages.then_some(*party));
             seen.refusals.append(&mut device.refusals);
             seen.errors.append(&mut device.errors);
             seen.rejections.append(&mut device.rejections);

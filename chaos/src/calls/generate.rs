@@ -57,7 +57,19 @@ impl Generator {
         if let Some(office) = &mut generator.office {
             office.add_settings(&mut generator.setup);
         }
+        if seed % 4 == 3 {
+            generator.add_variants(Random::new(seed.rotate_left(16)));
+        }
         generator
+    }
+
+    fn add_variants(&mut self, mut random: Random) {
+        for of in Party::all().into_iter().filter(|of| of.extension().is_some() && !of.is_pbx()) {
+            let transport = if random.chance(500) { Setting::Tcp { of } } else { Setting::Tls { of } };
+            let settings = [transport, Setting::Ipv6 { of }, Setting::Spelling { of }];
+            self.setup.0.extend(settings.into_iter().filter(|_| random.chance(350)));
+        }
+        self.setup.0.extend(random.chance(400).then_some(Setting::Defaults { tenant: self.focus }));
     }
 
     /// These settings change little that the model sees. Their own random numbers leave a seed's other choices alone.
@@ -301,13 +313,18 @@ impl Generator {
     }
 
     /// Generates the steps while it runs them on a cluster that has [`Generator::setup`].
-    pub fn run(mut self, system: &mut impl System) -> Result<Passed, Failure> {
+    pub fn run(self, system: &mut impl System) -> Result<Passed, Failure> {
+        self.take_steps(system)?.finish()
+    }
+
+    /// The same without ending the calls.
+    pub(super) fn take_steps<S: System>(mut self, system: &mut S) -> Result<Run<'_, S>, Failure> {
         let mut run = Run::new(system, &self.setup);
         for _ in 0..self.random.between(STEPS.0, STEPS.1) {
             if let Some(step) = self.step(&run) {
                 run.take(&step)?;
             }
         }
-        run.finish()
+        Ok(run)
     }
 }

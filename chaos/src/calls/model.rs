@@ -13,6 +13,7 @@ mod call;
 mod expectation;
 mod groups;
 mod history;
+mod lines;
 mod office;
 mod queues;
 mod routing;
@@ -73,7 +74,13 @@ struct Notes {
     calls_begun: usize,
     /// The extensions that have left a call.
     released: Vec<Number>,
+    /// The transferors whom a call has released.
+    transferors: Vec<(Number, Id)>,
+    /// A call has ended that a mobile had forwarded back.
+    has_carrier_ended: bool,
     has_kill: bool,
+    /// It strikes while the messages of the action are under way.
+    has_early_kill: bool,
     /// The extensions that have begun to ring, each with the call.
     rung: Vec<(Number, Id)>,
 }
@@ -93,6 +100,8 @@ pub(super) struct Model {
     pub(super) payers: BTreeSet<(Party, Tenant, Option<Number>)>,
     /// The features of each call that has ended.
     pub(super) combinations: Vec<Features>,
+    /// A caller has reached a mailbox.
+    has_messages: bool,
     groups: groups::Groups,
     last_callers: BTreeMap<Number, Target>,
     last_id: Id,
@@ -108,6 +117,7 @@ impl Model {
 
     pub(super) fn is_like(&self, other: &Model) -> bool {
         self.calls == other.calls
+            && self.setup == other.setup
             && self.rests == other.rests
             && self.payers == other.payers
             && self.groups == other.groups
@@ -165,6 +175,8 @@ impl Model {
             && !self.calls.is_empty()
             && self.may();
         self.notes.has_kill = is_kill;
+        self.notes.has_early_kill =
+            matches!(step.fault, Some(Fault::Kill { after_ms, .. }) if after_ms < 500);
         // An originated call begins with the next tick, so a timeout may come first.
         if matches!(step.action, Action::ApiOriginate { .. }) && self.quiet_ms() == Some(0) && self.may() {
             self.run_timers();
@@ -232,6 +244,7 @@ impl Model {
             is_muted: false,
             has_called_in: false,
             forwarders: Vec::new(),
+            stands_for: Vec::new(),
             agent: None,
         }
     }
@@ -259,9 +272,8 @@ impl Model {
             timer: None,
             failure: Failure::Unreachable,
             history: History::default(),
-            redirectors: Vec::new(),
+            redirector: None,
             restart: None,
-            dialled: None,
             round: groups::Round::default(),
             via: None,
             transfer: None,
@@ -314,7 +326,14 @@ impl Model {
         if self.setup.limit(call.tenant).is_some() {
             call.features.add("limit");
         }
-        let is_full = self.is_full(call.tenant);
+        // A carrier's call may arrive before the end of its call of the same moment is committed.
+        let is_racing = call.history.is_guessed()
+            && self.notes.has_carrier_ended
+            && self
+                .setup
+                .limit(call.tenant)
+                .is_some_and(|limit| self.slots(call.tenant) + 1 == usize::from(limit));
+        let is_full = self.is_full(call.tenant) || (is_racing && self.may());
         match is_full {
             true => self.end(call, Failure::Limit),
             false => self.notes.calls_begun += 1,
@@ -369,8 +388,6 @@ impl Model {
             return self.accept(call, leg);
         }
         ring.confirmation = Confirmation::Pending(timer);
-        // The others may ring on until the party has decided.
-        call.timer = call.timer.map(|own| own.or(timer));
     }
 
     /// The ringing leg takes the call.
@@ -432,6 +449,7 @@ impl Model {
         self.allow_wrap_ups(call);
         if let Some(leg) = call.transfer.take().and_then(|transfer| transfer.leg) {
             call.agents.extend(leg.agent.into_iter().chain(leg.agent.and(leg.extension())));
+            self.notes.transferors.extend(leg.extension().map(|own| (own, call.id)));
             self.release(&leg, Failure::Unreachable);
         }
     }
@@ -446,8 +464,9 @@ impl Model {
     /// A leg leaves its call.
     fn release(&mut self, leg: &Leg, why: Failure) {
         if let End::Link { other, via } = leg.end {
-            // A mobile's carrier does not pass the reason on.
-            self.events.push_back(Event::Leaves(other, if via.is_some() { Failure::NoAnswer } else { why }));
+            // A mobile's carrier does not pass the reason on. Another tenant's 480 "counts as no answer".
+            let is_unanswered = via.is_some() || matches!(why, Failure::Unreachable | Failure::Loop);
+            self.events.push_back(Event::Leaves(other, if is_unanswered { Failure::NoAnswer } else { why }));
         }
         self.notes.released.extend(leg.extension());
         self.start_wrap_up(leg);
@@ -461,7 +480,9 @@ impl Model {
         } else if let Some(ring) = call.take_ring(leg) {
             self.notes.released.extend(ring.leg.extension());
             self.allow_wrap_ups(call);
-            self.on_ring_failed(call, why);
+            // A party that hangs up in place of confirming declines the call.
+            let has_answered = matches!(ring.confirmation, Confirmation::Pending(_));
+            self.on_ring_failed(call, if has_answered { Failure::Declined } else { why });
         } else if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
             call.agents
                 .extend(transferor.agent.into_iter().chain(transferor.agent.and(transferor.extension())));
@@ -472,6 +493,7 @@ impl Model {
 
     fn end(&mut self, call: &mut Call, why: Failure) {
         self.close_offer(call, None);
+        self.notes.has_carrier_ended |= matches!(call.caller.end, End::Link { via: Some(_), .. });
         self.allow_wrap_ups(call);
         self.stop_ringing(call);
         call.legs().for_each(|leg| self.release(leg, why));

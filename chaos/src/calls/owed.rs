@@ -1,6 +1,7 @@
 //! Checks calls from the caller's side, without the model. Each rule either compares two ways that must end alike, or
 //! looks only at the phones.
 
+mod generated;
 mod records;
 
 use std::collections::BTreeSet;
@@ -27,6 +28,10 @@ const TARGETS: &[(&str, &str)] = &[
     ("", "131"),
     ("", "141"),
     ("", "111"),
+    ("", "151"),
+    ("mailbox m102", "151"),
+    ("", "152"),
+    ("forward 103 always 151, members 111 101,103", "111"),
     ("", "+211"),
     ("", "+221"),
     ("one-call 102", "102"),
@@ -93,11 +98,15 @@ impl Office {
 
     /// The first party whose phone rings takes the call. Returns all of them.
     fn answer(&mut self) -> BTreeSet<Party> {
+        // A follow-me first records a name.
+        if self.transcript.contains("151") {
+            self.take("wait 0");
+        }
         let rung =
             BTreeSet::from_iter(Party::all().into_iter().filter(|one| self.has(*one, LineState::Ringing)));
         if let Some(first) = rung.first().filter(|_| self.answers) {
             self.take(&format!("answer {first}"));
-            if first.carrier().is_some() {
+            if first.carrier().is_some() || self.transcript.contains("151") {
                 self.take(&format!("press {first} 1"));
             }
         }
@@ -244,4 +253,40 @@ fn a_mobiles_voicemail_takes_no_call_of_a_group_or_a_queue() {
         }
     }
     assert_none(&wrong);
+}
+
+#[test]
+fn a_setting_that_is_switched_on_and_off_changes_no_call() {
+    let mut wrong = Vec::new();
+    let toggles = [41, 45, 46, 48, 49, 64].map(|code| [(); 2].map(|()| format!("toggle 102 {code}")));
+    let forwards = ["always", "busy", "no_answer", "unreachable"]
+        .map(|when| [format!("set-forward 102 {when} 109"), format!("clear-forward 102 {when}")]);
+    for (settings, to) in TARGETS.iter().filter(|(settings, _)| !settings.contains("forward 102")) {
+        let call = |steps: &[String]| {
+            let mut office = Office::with(settings);
+            steps.iter().for_each(|step| office.take(step));
+            office.take(&format!("dial-withheld 101 {to}"));
+            (office.answered(Party::Phone(101)), office.transcript)
+        };
+        let (plain, _) = call(&[]);
+        let others =
+            toggles.iter().chain(&forwards).map(|steps| call(steps)).filter(|(one, _)| *one != plain);
+        wrong.extend(
+            others.map(|(one, transcript)| format!("# {one:?}\n# instead of {plain:?}\n{transcript}")),
+        );
+    }
+    assert_none(&wrong);
+}
+
+#[test]
+fn the_first_party_of_an_originated_call_hears_that_it_has_failed() {
+    for settings in ["dnd 102", "offline 102", "one-line 102"] {
+        let mut office = Office::with(settings);
+        office.simulation = office.simulation.with_trace();
+        ["dial 102 103", "api-originate 104 102", "answer 104"]
+            .into_iter()
+            .for_each(|step| office.take(step));
+        assert!(office.simulation.trace().contains("not-available"), "{settings}");
+        assert!(!office.seen.lines.contains_key(&RECEPTION), "{settings}");
+    }
 }

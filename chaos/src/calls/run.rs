@@ -58,6 +58,11 @@ impl<'a, S: System> Run<'a, S> {
         Run { system, scenario, models: vec![Model::new(setup, now_ms)], now_ms }
     }
 
+    #[cfg(test)]
+    pub(super) fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
     pub(super) fn model(&self) -> &Model {
         self.models.first().expect("a run without a model has failed")
     }

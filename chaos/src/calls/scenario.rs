@@ -149,6 +149,14 @@ lines! {
         "names" Names { tenant: Tenant },
         /// The shared mailbox has a PIN.
         "mailbox-pin" MailboxPin { tenant: Tenant },
+        /// The phone signals over TCP, and listens at its Contact.
+        "tcp" Tcp { of: Party },
+        "tls" Tls { of: Party },
+        "ipv6" Ipv6 { of: Party },
+        /// The phone writes numbers, addresses and headers in their rarer forms, and so do its extension's forwards.
+        "spelling" Spelling { of: Party },
+        /// The tenant's configuration leaves out what has a default.
+        "defaults" Defaults { tenant: Tenant },
         /// The phone itself responds to a second call with 486.
         "one-line" OneLine { of: Party },
     }
@@ -207,6 +215,12 @@ lines! {
         "dial-withheld" DialWithheld { by: Party, to: Target },
         /// `*69`, which must call this last caller.
         "return-call" ReturnCall { by: Party, to: Target },
+        /// Dials a star and this code, such as 41 for DND.
+        "toggle" Toggle { by: Party, code: u16 },
+        "set-forward" SetForward { by: Party, when: Condition, to: Target },
+        "clear-forward" ClearForward { by: Party, when: Condition },
+        /// `*40` during a call.
+        "handover" Handover { by: Party },
     }
 }
 
@@ -236,6 +250,9 @@ impl Action {
             Monitor { by, .. } | Press { by, .. } | DirectDial { by, .. } => Some(*by),
             ToggleGroups { by } | DialReception { by, .. } | DialByName { by, .. } => Some(*by),
             MailboxLogin { by, .. } | DialWithheld { by, .. } | ReturnCall { by, .. } => Some(*by),
+            Toggle { by, .. } | SetForward { by, .. } | ClearForward { by, .. } | Handover { by } => {
+                Some(*by)
+            }
             _ => None,
         }
     }
@@ -254,10 +271,7 @@ impl Action {
 
 /// The ring time before a forward on no answer.
 pub const FORWARD_AFTER_S: u64 = 20;
-/// The ring time of a group's `dial` step.
-pub const GROUP_RING_S: u64 = 25;
 pub const AGENT_RING_S: u64 = 15;
-pub const WRAP_UP_S: u64 = 6;
 pub const MENU_TIMEOUT_S: u64 = 30;
 
 /// The settings of a scenario.
@@ -306,6 +320,19 @@ impl Setup {
             _ => None,
         });
         set.unwrap_or(Target::Internal(tenant_of(number) * 100 + 2))
+    }
+
+    pub fn wrap_up_s(&self, tenant: Tenant) -> u64 {
+        if self.has(&Setting::Defaults { tenant }) { 10 } else { 6 }
+    }
+
+    /// The ring time of a group's `dial` step, or of its resource.
+    pub fn ring_s(&self, group: Number) -> u64 {
+        match self.has(&Setting::Defaults { tenant: tenant_of(group) }) {
+            true if self.is_resource(group) => 20,
+            true => 60,
+            false => 25,
+        }
     }
 
     pub fn limit(&self, of: Tenant) -> Option<u16> {

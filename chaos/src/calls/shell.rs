@@ -11,13 +11,16 @@ mod mutant;
 mod node;
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::sync::Arc;
 
 use tandem_sip::message::Message;
-use tandem_state::{CallId, Cause, Cdr, ClusterTime, Command, Flow, NodeId, State};
+use tandem_state::config::StoredAudio;
+use tandem_state::{CallId, Cause, Cdr, ClusterTime, Command, Flow, NodeId, State, TenantId};
 use tandem_switching::Now;
 use tandem_switching::call::Input;
 use tandem_switching::presence::blf::BusyExtensions;
+use tandem_switching::presence::mwi::Mailboxes;
 
 pub use mutant::Mutant;
 
@@ -26,7 +29,7 @@ use super::devices::{Datagram, Devices, Network};
 use super::scenario::{Action, Fault, Setup, Step};
 use super::system::{Observation, Remains, System};
 use super::witness::Witness;
-use crate::node::{Event as NodeEvent, Requester, address_of, node_at, udp_flow};
+use crate::node::{Event as NodeEvent, Requester, address_of, node_at};
 use crate::scheduler::Scheduler;
 
 const NODES: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
@@ -49,7 +52,7 @@ const LINGER_MS: u64 = 40_000;
 enum Event {
     ToDevice(Datagram),
     /// For whichever process has the node's address by then.
-    ToNode(NodeId, Flow, Message),
+    ToNode(NodeId, SocketAddr, Message),
     /// A message that another node relays over this node's flow.
     Relay(NodeId, Flow, Message),
     /// For one process of a node.
@@ -68,6 +71,8 @@ pub struct Simulation {
     mutant: Mutant,
     scheduler: Scheduler<Event>,
     next_tick_ms: u64,
+    /// When the last prompt that has begun is over.
+    prompts_end_ms: u64,
     devices: Devices,
     state: Arc<State>,
     processes: BTreeMap<NodeId, Process>,
@@ -77,6 +82,9 @@ pub struct Simulation {
     /// More than an idle tick has been applied since the invariants were checked.
     has_changed: bool,
     busy: BusyExtensions,
+    mailboxes: Mailboxes,
+    /// The voicemail messages that are being recorded.
+    messages: BTreeMap<u128, (TenantId, StoredAudio)>,
     notifications: u32,
     cdrs: Vec<Cdr>,
     calls_begun: usize,
@@ -92,11 +100,13 @@ pub struct Simulation {
 impl Simulation {
     /// A configured cluster, with all phones registered.
     pub fn new(setup: &Setup, mutant: Mutant) -> Simulation {
-        let network = Network { nodes: NODES.map(address_of).into(), subnet: [198, 51, 100] };
+        let network =
+            Network { nodes: NODES.map(address_of).into(), subnet: [198, 51, 100], has_variants: true };
         let mut simulation = Simulation {
             mutant,
             scheduler: Scheduler::new(),
             next_tick_ms: TICK_MS,
+            prompts_end_ms: 0,
             devices: Devices::new(setup, &network),
             state: Arc::default(),
             processes: BTreeMap::new(),
@@ -104,6 +114,8 @@ impl Simulation {
             committed: (0, 0),
             has_changed: true,
             busy: BusyExtensions::default(),
+            mailboxes: Mailboxes::default(),
+            messages: BTreeMap::new(),
             notifications: 0,
             cdrs: Vec::new(),
             calls_begun: 0,
@@ -167,8 +179,7 @@ impl Simulation {
         match node_at(datagram.to) {
             Some(node) => {
                 let delay_ms = if node_at(datagram.from).is_some() { PEER_MS } else { ACCESS_MS };
-                self.scheduler
-                    .schedule(delay_ms, Event::ToNode(node, udp_flow(node, datagram.from), datagram.message));
+                self.scheduler.schedule(delay_ms, Event::ToNode(node, datagram.from, datagram.message));
             }
             None => self.scheduler.schedule(ACCESS_MS, Event::ToDevice(datagram)),
         }
@@ -205,7 +216,11 @@ impl Simulation {
 
     fn has_timeout_soon(&self) -> bool {
         let soon_ms = self.scheduler.now_ms() + QUIET_MS;
-        self.processes.values().any(|process| process.node.call_timeout_ms().is_some_and(|at| at <= soon_ms))
+        self.prompts_end_ms > self.scheduler.now_ms()
+            || self
+                .processes
+                .values()
+                .any(|process| process.node.call_timeout_ms().is_some_and(|at| at <= soon_ms))
     }
 
     fn fire_timers(&mut self, now_ms: u64) {
@@ -233,8 +248,10 @@ impl Simulation {
                 self.devices.receive(self.scheduler.now_ms(), &datagram);
                 self.flush_devices();
             }
-            Event::ToNode(node, flow, message) => {
-                self.on_node_event(node, NodeEvent::Received(flow, message))
+            Event::ToNode(node, from, message) => {
+                if let Some(flow) = self.flow_from(node, from) {
+                    self.on_node_event(node, NodeEvent::Received(flow, message));
+                }
             }
             Event::Relay(node, flow, message) if self.processes.contains_key(&node) => {
                 self.send(node, &flow, message)
@@ -271,6 +288,8 @@ impl Simulation {
                 let node = NodeId(node.into());
                 self.renew(node);
                 self.processes.remove(&node);
+                self.devices.on_node_lost(self.scheduler.now_ms(), address_of(node));
+                self.flush_devices();
                 self.scheduler.schedule(DEATH_NOTICE_MS, Event::DeathNotice(node));
                 self.scheduler.schedule(RESTART_MS, Event::Start(node));
             }

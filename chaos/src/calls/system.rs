@@ -46,6 +46,8 @@ pub struct Observation {
     pub lacks_recordings: bool,
     /// The BLF keys of the supervisors' phones, by what they watch.
     pub blf: BTreeMap<(Tenant, String), Blf>,
+    /// The phones whose MWI is lit.
+    pub mwi: BTreeSet<Party>,
     pub agents: BTreeMap<Number, AgentState>,
     /// The slots of `limits.calls` that each tenant uses.
     pub slots: BTreeMap<Tenant, usize>,

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tandem_state::calls::ControlAction;
 
-use super::scenario::{Action, OFFICE_FEATURES, Scenario};
+use super::scenario::{Action, OFFICE_FEATURES, Scenario, VARIANTS};
 use super::*;
 use crate::seeds::{seed_from_env, seeds};
 
@@ -72,9 +72,9 @@ fn features_work_in_any_combination() {
         println!("{coverage}");
         assert_eq!(coverage.unused(), [""; 0], "no call has had these features");
         // Only every fifth seed has the office features, and some of them are short calls of their own.
-        let (office, others): (Vec<_>, Vec<_>) = coverage
-            .pairs()
-            .partition(|(one, other, _)| OFFICE_FEATURES.contains(one) || OFFICE_FEATURES.contains(other));
+        let (office, others): (Vec<_>, Vec<_>) = coverage.pairs().partition(|(one, other, _)| {
+            [one, other].iter().any(|name| OFFICE_FEATURES.contains(name) || VARIANTS.contains(name))
+        });
         for (pairs, percent) in [(others, 80), (office, 25)] {
             let met = pairs.iter().filter(|(.., has_met)| *has_met).count();
             assert!(100 * met >= percent * pairs.len(), "only {met} of {} pairs meet", pairs.len());
@@ -123,8 +123,11 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         // One changes the blocklist, and the other only the caller ID.
         "*60" | "*65" => None,
         "*63" => Some("account-codes"),
-        // These change settings, which a scenario has from its start.
-        "*41" | "*42" | "*43" | "*44" | "*45" | "*46" | "*47" | "*48" | "*49" | "*0" => None,
+        "*41" | "*49" => Some("toggle"),
+        "*42" | "*43" | "*44" => Some("set-forward"),
+        // Only `owed` switches these on and off.
+        "*45" | "*46" | "*47" | "*48" => None,
+        "*0" => None,
         _ => panic!("the generator does not know the feature code {code}"),
     };
     let of_step = |step: &str| match step {
@@ -140,6 +143,7 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
         "caller" | "night_mode" | "schedule" => Some("hours".to_owned()),
         // These involve no second party.
         "hangup" | "collect" | "say" | "http" | "set" | "wait" => None,
+        // Only `owed` calls the first two.
         "follow" | "fax" | "stream" => None,
         _ => panic!("the generator does not know the step {step}"),
     };
@@ -172,7 +176,7 @@ fn each_feature_of_the_product_is_generated_or_known_to_be_left_out() {
     for name in codes.chain(orders).map(str::to_owned).chain(steps) {
         assert!(features().any(|known| known == name), "{name} is not generated");
     }
-    assert!(Action::KEYWORDS.iter().all(|keyword| features().filter(|known| known == keyword).count() == 1));
+    assert!(Action::KEYWORDS.iter().all(|keyword| features().filter(|known| known == keyword).count() <= 1));
 }
 
 /// Asserts that a scenario which passes without the planted bug fails one of these checks with it.

@@ -10,7 +10,7 @@ use tandem_switching::context::NodeContext;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::features::linked_calls;
 
-use super::{Event, Node, Output, OwnedCall, Requester, Surroundings, Wait};
+use super::{Environment, Event, Node, Output, OwnedCall, Requester, Wait};
 
 /// Collects what an effect does, because its decision borrows the node.
 struct CallShell<'a> {
@@ -65,7 +65,7 @@ impl Shell for CallShell<'_> {
 }
 
 impl Node {
-    fn with_shell(&mut self, at: Surroundings<'_>, id: CallId, run: impl FnOnce(&CallShell<'_>)) {
+    fn with_shell(&mut self, at: Environment<'_>, id: CallId, run: impl FnOnce(&CallShell<'_>)) {
         let Some(call) = self.calls.get(&id) else { return };
         let shell = CallShell { ctx: self.context(at), call, done: RefCell::default() };
         run(&shell);
@@ -75,11 +75,11 @@ impl Node {
         self.outputs.extend(outputs);
     }
 
-    pub(super) fn resolve_targets(&mut self, at: Surroundings<'_>, call: CallId, request: &ResolveRequest) {
+    pub(super) fn resolve_targets(&mut self, at: Environment<'_>, call: CallId, request: &ResolveRequest) {
         self.with_shell(at, call, |shell| shell.resolve_targets(request));
     }
 
-    pub(super) fn on_call_output(&mut self, at: Surroundings<'_>, call: CallId, output: call::Output) {
+    pub(super) fn on_call_output(&mut self, at: Environment<'_>, call: CallId, output: call::Output) {
         let Some(OwnedCall { machine, epoch, .. }) = self.calls.get(&call) else { return };
         if let call::Output::RegisterLeg(leg) = output {
             self.dialogs.insert(leg.into(), call);
@@ -97,7 +97,7 @@ impl Node {
         }
     }
 
-    fn run_effect(&mut self, at: Surroundings<'_>, call: CallId, effect: Effect) {
+    fn run_effect(&mut self, at: Environment<'_>, call: CallId, effect: Effect) {
         let Some(owned) = self.calls.get_mut(&call) else { return };
         let output = match effect {
             Effect::Send { message, flow } => Output::Send(flow, message),

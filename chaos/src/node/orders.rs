@@ -13,7 +13,7 @@ use tandem_switching::features::scheduled_call;
 use tandem_switching::requests::task::WriteCdr;
 use tandem_switching::{Call, Machine};
 
-use super::{Event, Node, Output, OwnedCall, Surroundings, Wait};
+use super::{Environment, Event, Node, Output, OwnedCall, Wait};
 
 pub(super) enum Work {
     Order(Order),
@@ -22,13 +22,13 @@ pub(super) enum Work {
 }
 
 impl Node {
-    pub(super) fn follow(&mut self, at: Surroundings<'_>, events: &[tandem_state::Event]) {
+    pub(super) fn follow(&mut self, at: Environment<'_>, events: &[tandem_state::Event]) {
         let kinds = events.iter().map(|event| &event.kind);
         let orders = Vec::from_iter(follower::follow(self.context(at), kinds).map(Work::Order));
         self.work.extend(orders);
     }
 
-    pub(super) fn reconcile(&mut self, at: Surroundings<'_>) {
+    pub(super) fn reconcile(&mut self, at: Environment<'_>) {
         let running = RunningMachines::default();
         let orders = Vec::from_iter(follower::reconcile(self.context(at), &running).map(Work::Order));
         self.work.extend(orders);
@@ -41,7 +41,7 @@ impl Node {
         }
     }
 
-    pub(super) fn begin_work(&mut self, at: Surroundings<'_>, work: Work) {
+    pub(super) fn begin_work(&mut self, at: Environment<'_>, work: Work) {
         match work {
             Work::Order(order) => self.execute(at, order),
             Work::Abandon(dialogs) => {
@@ -51,7 +51,7 @@ impl Node {
         }
     }
 
-    fn execute(&mut self, at: Surroundings<'_>, order: Order) {
+    fn execute(&mut self, at: Environment<'_>, order: Order) {
         match order {
             Order::StartBinding(_) | Order::StopBinding(_) | Order::Close(_) => {}
             Order::PhoneRegistered(binding) => {
@@ -85,7 +85,7 @@ impl Node {
 
     pub(super) fn tell_calls(
         &mut self,
-        at: Surroundings<'_>,
+        at: Environment<'_>,
         inputs: impl Fn(&NodeContext<'_>, &Call) -> Vec<Input>,
     ) {
         let ctx = self.context(at);
@@ -96,7 +96,7 @@ impl Node {
         }
     }
 
-    fn take_over(&mut self, at: Surroundings<'_>, call: CallId, exit_confirmed: bool) {
+    fn take_over(&mut self, at: Environment<'_>, call: CallId, exit_confirmed: bool) {
         let Some(record) = at.view.calls.active().get(&call).filter(|record| record.owner == self.here.node)
         else {
             return;
@@ -117,12 +117,12 @@ impl Node {
         }
     }
 
-    fn end_in_log(&mut self, at: Surroundings<'_>, call: CallId) {
+    fn end_in_log(&mut self, at: Environment<'_>, call: CallId) {
         let task = WriteCdr::of_ended(&self.context(at), call);
         self.add_task(Box::new(task));
     }
 
-    fn start_move(&mut self, at: Surroundings<'_>, call: CallId) {
+    fn start_move(&mut self, at: Environment<'_>, call: CallId) {
         let to = at.view.calls.successor_for(&at.view.conferences, &at.view.nodes, call, self.here.node);
         let to = to.filter(|_| !follower::moves_with_another_call(at.view, call));
         let Some((to, owned)) = to.zip(self.calls.get_mut(&call)) else { return };

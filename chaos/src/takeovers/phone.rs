@@ -40,8 +40,10 @@ pub(super) struct Phone {
 impl Phone {
     /// The phone registers with the node `home`, and sends its calls there.
     pub(super) fn new(number: Number, home: NodeId) -> Phone {
-        let (of, network) =
-            (Party::Phone(number), Network { nodes: vec![address_of(home)], subnet: [198, 51, 100] });
+        let (of, network) = (
+            Party::Phone(number),
+            Network { nodes: vec![address_of(home)], subnet: [198, 51, 100], has_variants: false },
+        );
         let device = Devices::of([of], &Setup(vec![Setting::DtmfInfo { of }]), &network);
         Phone {
             number,

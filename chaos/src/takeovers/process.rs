@@ -11,7 +11,7 @@ use tandem_switching::context::Lease;
 use super::Mutant;
 use super::wire::PeerMessage;
 use super::work::{NodeEvent, Sim};
-use crate::node::{Event, Node, Output, Requester, Surroundings, Wait};
+use crate::node::{Environment, Event, Node, Output, Requester, Wait};
 use crate::world::client::Client;
 
 pub(super) struct Process {
@@ -74,7 +74,7 @@ impl Sim {
         let (now, lease) = (self.now(id), self.lease(id));
         let mut event = Some(event);
         while let Some((process, node)) = self.work.processes.get_mut(&id).zip(self.nodes.get(&id)) {
-            let at = Surroundings { view: &node.state, now, lease };
+            let at = Environment { view: &node.state, now, lease };
             event.take().into_iter().for_each(|event| process.node.handle(at, event));
             if let Some(output) = process.node.poll(at) {
                 self.on_output(id, output);

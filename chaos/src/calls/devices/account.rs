@@ -28,6 +28,7 @@ pub(super) struct Account {
     /// The state of each key, with the CSeq of its NOTIFY.
     pub(super) keys: BTreeMap<String, (u32, Blf)>,
     pub(super) is_registered: bool,
+    pub(super) has_messages: bool,
 }
 
 impl Account {

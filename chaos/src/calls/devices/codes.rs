@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 
 use super::Digits;
 use super::device::{Device, Dtmf};
-use crate::calls::scenario::{Action, Preset, Target, mailbox_of, name_of, tenant_of};
+use crate::calls::scenario::{Action, Condition, Preset, Target, mailbox_of, name_of, tenant_of};
 use crate::calls::system::LineState;
 
 /// The first entry follows the answer after this time, while the first prompt plays.
@@ -74,6 +74,15 @@ impl Codes {
     }
 }
 
+fn forward_code(when: &Condition) -> &'static str {
+    match when {
+        Condition::Always => "*42",
+        Condition::Busy => "*43",
+        Condition::NoAnswer => "*44",
+        Condition::Unreachable => "*47",
+    }
+}
+
 /// The DTMF that a user sends once a call is answered.
 #[derive(Debug, Default)]
 pub(super) struct Entries {
@@ -94,6 +103,11 @@ impl Device {
             Action::MailboxLogin { pin, .. } => {
                 (format!("{}{}", codes.mailbox_login, mailbox_of(tenant)), vec![format!("{pin}#")])
             }
+            Action::Toggle { code, .. } => (format!("*{code}"), Vec::new()),
+            Action::SetForward { ref when, to, .. } => {
+                (forward_code(when).to_owned() + &to.national(), Vec::new())
+            }
+            Action::ClearForward { ref when, .. } => (forward_code(when).to_owned(), Vec::new()),
             Action::DialWithheld { to, .. } => return self.dial_target(codes.withhold, to),
             Action::ReturnCall { .. } => ("*69".to_owned(), Vec::new()),
             _ => return,

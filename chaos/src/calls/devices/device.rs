@@ -10,8 +10,8 @@ use super::account::{Account, authorization};
 use super::codes::{Codes, Entries};
 use super::line::{ALLOW, Attempt, Intent, Line, Stage, sdp_of};
 use super::sdp::{Abilities, EVENTS, Session};
-use super::wire::{Content, Datagram, Dialog, Wire};
-use super::{Network, user_of};
+use super::wire::{Content, Datagram, Dialog, Style, Wire};
+use super::{Network, ipv6_of, user_of};
 use crate::calls::scenario::{Codecs, Party, Setting, Setup, Target, domain_of, tenant_of};
 use crate::calls::system::{LineState, Refusal};
 
@@ -43,7 +43,7 @@ pub(super) struct Device {
     /// Where a carrier's proxy redirects calls to.
     second_host: Option<SocketAddr>,
     /// The nodes, in the order in which the device tries them.
-    nodes: Vec<SocketAddr>,
+    pub(super) nodes: Vec<SocketAddr>,
     abilities: Abilities,
     pub(super) dtmf: Dtmf,
     offers_late: bool,
@@ -88,16 +88,24 @@ impl Device {
             .or_else(|| setup.has(&Setting::Mailbox { of }).then_some(Reflex::Answer));
         let redirects =
             of.carrier().filter(|carrier| setup.has(&Setting::CarrierRedirects { carrier: *carrier }));
-        let mut nodes = network.nodes.clone();
+        let has = |setting: Setting| network.has_variants && setup.has(&setting);
+        let in_family =
+            |address: SocketAddr| if has(Setting::Ipv6 { of }) { ipv6_of(address) } else { address };
+        let transports = [(Setting::Tcp { of }, "TCP"), (Setting::Tls { of }, "TLS")];
+        let transport =
+            transports.into_iter().find(|(setting, _)| has(setting.clone())).map_or("UDP", |(_, name)| name);
+        let style = Style { transport, is_odd: setup.has(&Setting::Spelling { of }) };
+        let mut nodes = Vec::from_iter(network.nodes.iter().copied().map(in_family));
         nodes.rotate_left(usize::from(nth) % network.nodes.len().max(1));
         Device {
             party: of,
-            address: network.address_of(of),
+            address: in_family(network.address_of(of)),
             second_host: redirects.and_then(|carrier| network.carrier(carrier).last().copied()),
             nodes,
             abilities: Abilities {
                 formats,
                 offers_srtp,
+                holds_by_address: style.is_odd,
                 accepts_rtp: !offers_srtp || of.carrier().is_some(),
             },
             dtmf,
@@ -111,7 +119,7 @@ impl Device {
             has_one_line: setup.has(&Setting::OneLine { of }),
             reflex: reflex.unwrap_or(Reflex::Ring),
             next_port: 10_000 + 1_000 * nth,
-            wire: Wire::new(of.number(), of.to_string()),
+            wire: Wire::new(of.number(), of.to_string(), style),
             account: Account::default(),
             lines: Vec::new(),
             refusals: Vec::new(),
@@ -127,11 +135,25 @@ impl Device {
         self.party.extension().is_some() && !self.party.is_pbx() && !self.account.is_registered
     }
 
+    pub(super) fn register(&mut self) {
+        let Some(own) = self.party.extension() else { return };
+        let mut dialog = self.new_dialog(&own.to_string(), &own.to_string());
+        dialog.target = format!("sip:{}", domain_of(tenant_of(own)));
+        self.account.send(&mut self.wire, dialog, "REGISTER", Content::default());
+    }
+
     /// A URI in the device's domain.
     pub(super) fn uri(&self, user: &str) -> String {
         let host =
             self.party.extension().map_or(self.address.ip().to_string(), |own| domain_of(tenant_of(own)));
-        format!("sip:{user}@{host}")
+        match self.wire.style.is_odd {
+            true => format!(
+                "sip:{}@{};user=phone",
+                user.replace("+44", "0").replace('*', "%2A"),
+                host.to_uppercase()
+            ),
+            false => format!("sip:{user}@{host}"),
+        }
     }
 
     pub(super) fn new_dialog(&mut self, from: &str, to: &str) -> Dialog {
@@ -197,6 +219,14 @@ impl Device {
         }) {
             return;
         }
+        // An INVITE without a To tag is a new call, also if the answer to an earlier one is lost.
+        if message.is_request() && *message.method() == Method::Invite && message.to().tag().is_none() {
+            self.lines.retain(|line| {
+                line.dialog.call_id != message.call_id()
+                    || line.is_acknowledged
+                    || !matches!(line.stage, Stage::Connected)
+            });
+        }
         let at = self.lines.iter().position(|line| line.dialog.call_id == message.call_id());
         match at {
             Some(at) => {
@@ -224,7 +254,14 @@ impl Device {
                 self.account.on_notify(message);
                 200
             }
-            (Method::Options | Method::Notify, _) if message.to().tag().is_none() => 200,
+            (Method::Options | Method::Notify, _) if message.to().tag().is_none() => {
+                if let Some(waiting) =
+                    message.body_text().and_then(|body| body.strip_prefix("Messages-Waiting: "))
+                {
+                    self.account.has_messages = waiting.starts_with("yes");
+                }
+                200
+            }
             _ => 481,
         };
         self.wire.respond(datagram, status, "none", Content::default());

@@ -25,8 +25,10 @@ impl Media {
     fn parse(sdp: &str) -> Option<Media> {
         let after = |prefix: &'static str| sdp.lines().filter_map(move |line| line.strip_prefix(prefix));
         let mut words = after("m=audio ").next()?.split(' ');
-        let address =
-            SocketAddr::new(after("c=IN IP4 ").next_back()?.parse().ok()?, words.next()?.parse().ok()?);
+        let address = SocketAddr::new(
+            after("c=IN IP").next_back()?.get(2..)?.parse().ok()?,
+            words.next()?.parse().ok()?,
+        );
         let is_secure = words.next()? == "RTP/SAVP";
         let codec = |number: &str| {
             let mapped =
@@ -50,11 +52,12 @@ impl Media {
     }
 
     fn text(&self, version: u32) -> String {
+        let family = if self.address.is_ipv6() { "IP6" } else { "IP4" };
         let (host, port) = (self.address.ip(), self.address.port());
         let profile = if self.crypto.is_some() { "RTP/SAVP" } else { "RTP/AVP" };
         let numbers: Vec<String> = self.formats.iter().map(|(number, _)| number.to_string()).collect();
         let mut sdp = format!(
-            "v=0\r\no=- {port} {version} IN IP4 {host}\r\ns=-\r\nc=IN IP4 {host}\r\nt=0 0\r\n\
+            "v=0\r\no=- {port} {version} IN {family} {host}\r\ns=-\r\nc=IN {family} {host}\r\nt=0 0\r\n\
              m=audio {port} {profile} {}\r\n",
             numbers.join(" ")
         );
@@ -97,6 +100,8 @@ pub(super) struct Abilities {
     pub(super) formats: Vec<(u8, &'static str)>,
     pub(super) offers_srtp: bool,
     pub(super) accepts_rtp: bool,
+    /// Its offer for a hold has the null address, as in RFC 2543.
+    pub(super) holds_by_address: bool,
 }
 
 /// The result of the last complete exchange.
@@ -160,7 +165,13 @@ impl Session {
         let formats = self.abilities.formats.iter().map(format).collect();
         let offer = Media { address: self.address, formats, sends: true, receives: !self.holds, crypto };
         self.version += 1;
-        self.offer.insert(offer).text(self.version)
+        let text = self.offer.insert(offer).text(self.version);
+        if !(self.holds && self.abilities.holds_by_address) {
+            return text;
+        }
+        let null = if self.address.is_ipv6() { "0:0:0:0:0:0:0:0" } else { "0.0.0.0" };
+        text.replace(&format!(" {}\r\nt=", self.address.ip()), &format!(" {null}\r\nt="))
+            .replace("a=sendonly\r\n", "")
     }
 
     /// Answers with the offer's first usable codec. `None` means 488.

@@ -1,4 +1,5 @@
-//! A device's transaction layer over UDP (RFC 3261 section 17): it retransmits, and absorbs retransmissions.
+//! A device's transaction layer (RFC 3261 section 17): it retransmits, and absorbs retransmissions. On a connection,
+//! a retransmission stands for the device's next attempt to connect.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -11,6 +12,29 @@ use tandem_sip::status::reason_phrase;
 const T1_MS: u64 = 500;
 const T2_MS: u64 = 4_000;
 const TIMEOUT_MS: u64 = 64 * T1_MS;
+
+/// Compact forms of header names (RFC 3261 section 7.3.3), and other cases.
+const ODD_NAMES: [(&str, &str); 11] = [
+    ("Via", "v"),
+    ("From", "f"),
+    ("To", "t"),
+    ("Call-ID", "i"),
+    ("Contact", "m"),
+    ("Content-Type", "c"),
+    ("Content-Length", "l"),
+    ("Refer-To", "r"),
+    ("Event", "o"),
+    ("CSeq", "CSEQ"),
+    ("Allow", "allow"),
+];
+
+/// How a device writes its messages.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Style {
+    /// As a Via names it.
+    pub(super) transport: &'static str,
+    pub(super) is_odd: bool,
+}
 
 /// A SIP message between two addresses.
 #[derive(Debug, Clone)]
@@ -49,9 +73,12 @@ impl Content {
         sdp.into_iter().fold(self, |content, sdp| content.body("application/sdp", sdp))
     }
 
-    fn after(&self, head: &str) -> Message {
-        let text = format!("{head}{}Content-Length: {}\r\n\r\n{}", self.headers, self.body.len(), self.body);
-        Message::parse(text.into()).expect("a device writes valid SIP")
+    fn after(&self, head: &str, style: Style) -> Message {
+        let mut head = format!("{head}{}Content-Length: {}\r\n\r\n", self.headers, self.body.len());
+        for (usual, odd) in ODD_NAMES.iter().filter(|_| style.is_odd) {
+            head = head.replace(&format!("\n{usual}: "), &format!("\n{odd}:"));
+        }
+        Message::parse((head + &self.body).into()).expect("a device writes valid SIP")
     }
 }
 
@@ -79,6 +106,7 @@ struct Retransmission {
 #[derive(Debug)]
 pub(super) struct Wire {
     pub(super) now_ms: u64,
+    pub(super) style: Style,
     /// The user part of the device's Contact.
     user: String,
     /// Makes the device's IDs differ from those of all others.
@@ -98,9 +126,19 @@ fn key(message: &Message) -> String {
 }
 
 impl Wire {
-    pub(super) fn new(user: String, name: String) -> Wire {
+    pub(super) fn new(user: String, name: String, style: Style) -> Wire {
         let (responses, acks) = Default::default();
-        Wire { now_ms: 0, user, name, ids: 0, unconfirmed: Vec::new(), responses, acks, outbox: Vec::new() }
+        Wire {
+            now_ms: 0,
+            style,
+            user,
+            name,
+            ids: 0,
+            unconfirmed: Vec::new(),
+            responses,
+            acks,
+            outbox: Vec::new(),
+        }
     }
 
     /// A new Call-ID, tag or branch.
@@ -109,14 +147,21 @@ impl Wire {
         format!("{}-{}", self.name, self.ids)
     }
 
+    fn contact(&self, here: SocketAddr) -> String {
+        match self.style.transport {
+            "UDP" => format!("<sip:{}@{here}>", self.user),
+            other => format!("<sip:{}@{here};transport={}>", self.user, other.to_lowercase()),
+        }
+    }
+
     fn build(&mut self, dialog: &Dialog, (method, cseq): (&str, u32), content: &Content) -> Datagram {
         let (Dialog { call_id, local, remote, target, here, peer, .. }, branch) = (dialog, self.new_id());
         let message = content.after(&format!(
-            "{method} {target} SIP/2.0\r\nVia: SIP/2.0/UDP {here};branch=z9hG4bK{branch}\r\nMax-Forwards: 70\r\n\
+            "{method} {target} SIP/2.0\r\nVia: SIP/2.0/{} {here};branch=z9hG4bK{branch}\r\nMax-Forwards: 70\r\n\
              From: {local}\r\nTo: {remote}\r\nCall-ID: {call_id}\r\nCSeq: {cseq} {method}\r\n\
-             Contact: <sip:{}@{here}>\r\n",
-            self.user
-        ));
+             Contact: {}\r\n",
+            self.style.transport, self.contact(*here)
+        ), self.style);
         Datagram { from: *here, to: *peer, message }
     }
 
@@ -131,7 +176,7 @@ impl Wire {
     }
 
     pub(super) fn cancel(&mut self, invite: &Datagram) {
-        self.send_reliably(sibling(invite, "CANCEL", &invite.message));
+        self.send_reliably(sibling(invite, "CANCEL", &invite.message, self.style));
     }
 
     /// Acknowledges a 2xx.
@@ -147,18 +192,21 @@ impl Wire {
         let header = |name| message.header(name).unwrap_or_default();
         let tag = if message.to().tag().is_some() { String::new() } else { format!(";tag={tag}") };
         let content = match status {
-            101..300 => content.header("Contact", &format!("<sip:{}@{}>", self.user, request.to)),
+            101..300 => content.header("Contact", &self.contact(request.to)),
             _ => content,
         };
-        let response = content.after(&format!(
-            "SIP/2.0 {status} {}\r\nVia: {}\r\nFrom: {}\r\nTo: {}{tag}\r\nCall-ID: {}\r\nCSeq: {}\r\n",
-            reason_phrase(status),
-            message.via_top_text(),
-            header(Header::From),
-            header(Header::To),
-            message.call_id(),
-            header(Header::CSeq),
-        ));
+        let response = content.after(
+            &format!(
+                "SIP/2.0 {status} {}\r\nVia: {}\r\nFrom: {}\r\nTo: {}{tag}\r\nCall-ID: {}\r\nCSeq: {}\r\n",
+                reason_phrase(status),
+                message.via_top_text(),
+                header(Header::From),
+                header(Header::To),
+                message.call_id(),
+                header(Header::CSeq),
+            ),
+            self.style,
+        );
         let response = Datagram { from: request.to, to: request.from, message: response };
         self.responses.insert(key(message), response.clone());
         match status >= 200 && *message.method() == Method::Invite {
@@ -214,7 +262,7 @@ impl Wire {
             return false;
         };
         if is_invite && status >= 300 {
-            let ack = sibling(&sent.datagram, "ACK", response);
+            let ack = sibling(&sent.datagram, "ACK", response, self.style);
             self.acks.insert(own, ack.clone());
             self.outbox.push(ack);
         }
@@ -269,17 +317,20 @@ impl Wire {
 }
 
 /// The CANCEL or ACK in an INVITE's own transaction, with the To header of `to`.
-fn sibling(invite: &Datagram, method: &str, to: &Message) -> Datagram {
+fn sibling(invite: &Datagram, method: &str, to: &Message, style: Style) -> Datagram {
     let sent = &invite.message;
-    let message = Content::default().after(&format!(
-        "{method} {} SIP/2.0\r\nVia: {}\r\nMax-Forwards: 70\r\nFrom: {}\r\nTo: {}\r\nCall-ID: {}\r\n\
+    let message = Content::default().after(
+        &format!(
+            "{method} {} SIP/2.0\r\nVia: {}\r\nMax-Forwards: 70\r\nFrom: {}\r\nTo: {}\r\nCall-ID: {}\r\n\
          CSeq: {} {method}\r\n",
-        sent.request_uri(),
-        sent.via_top_text(),
-        sent.header(Header::From).unwrap_or_default(),
-        to.header(Header::To).unwrap_or_default(),
-        sent.call_id(),
-        sent.cseq().number,
-    ));
+            sent.request_uri(),
+            sent.via_top_text(),
+            sent.header(Header::From).unwrap_or_default(),
+            to.header(Header::To).unwrap_or_default(),
+            sent.call_id(),
+            sent.cseq().number,
+        ),
+        style,
+    );
     Datagram { message, ..*invite }
 }

@@ -82,6 +82,12 @@ impl Office {
             (2 * weight, Action::Dial { by: outside, to: Target::Did(group) }),
             (if is_ranked { 40 } else { 0 }, Action::Dial { by: outside, to: Target::Did(queue) }),
         ];
+        let when = self.pick([Condition::Always, Condition::Always, Condition::Busy, Condition::NoAnswer]);
+        actions.extend([
+            (2 * weight, Action::Toggle { by, code: self.pick([41, 49]) }),
+            (3 * weight, Action::SetForward { by, when: when.clone(), to }),
+            (weight, Action::ClearForward { by, when }),
+        ]);
         let returns = model.last_callers().map(|(own, to)| Action::ReturnCall { by: Party::Phone(own), to });
         actions.extend(returns.map(|action| (weight, action)));
         actions

@@ -39,6 +39,8 @@ pub(super) struct Leg {
     pub(super) has_called_in: bool,
     /// The extensions whose forwards led to the party.
     pub(super) forwarders: Vec<Number>,
+    /// Those of them that count as on this call.
+    pub(super) stands_for: Vec<Number>,
     /// The agent for whom the party takes a queue's call.
     pub(super) agent: Option<Number>,
 }
@@ -101,9 +103,10 @@ impl Payer {
 pub(super) enum Failure {
     Unreachable,
     Loop,
+    NoAnswer,
     Limit,
     Busy,
-    NoAnswer,
+    Declined,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -191,14 +194,12 @@ pub(super) struct Call {
     pub(super) failure: Failure,
     pub(super) history: History,
     pub(super) payer: Payer,
-    /// The extensions whose phones have redirected the call in a row. Their forwards may apply if the new target fails.
-    pub(super) redirectors: Vec<Number>,
+    /// The extension with forwards whose phone has redirected the call, with the history and the ring time before that.
+    pub(super) redirector: Option<(Number, History, Option<Timer>)>,
     /// After a redirect, a successor may ring the extension again or its new target. This is the other of the two.
     pub(super) restart: Option<(Target, History, Payer)>,
     pub(super) round: Round,
     pub(super) via: Option<Via>,
-    /// The call's first target, or after a semi-attended transfer that of the consultation call.
-    pub(super) dialled: Option<Target>,
     pub(super) transfer: Option<Transfer>,
     /// The agents who have taken the call and then been transferred themselves, or had it again. Their wrap-up may
     /// begin whenever somebody leaves.

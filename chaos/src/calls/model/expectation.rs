@@ -22,7 +22,7 @@ pub(in crate::calls) struct Expectation {
     /// How many of a tenant's recordings have a party's voice. It is none if the party is not listed.
     pub(in crate::calls) recordings: BTreeMap<(Tenant, Party), RangeInclusive<usize>>,
     pub(in crate::calls) blf: BTreeMap<(Tenant, String), Vec<Blf>>,
-    pub(in crate::calls) agents: BTreeMap<Number, Vec<AgentState>>,
+    pub(in crate::calls) agents: BTreeMap<Number, AgentState>,
     pub(in crate::calls) slots: BTreeMap<Tenant, usize>,
     /// The statuses for those refusals whose status the manual names.
     pub(in crate::calls) statuses: Vec<(Party, &'static [u16])>,
@@ -43,7 +43,7 @@ const LINKS_MAX: u32 = 12;
 impl Model {
     pub(in crate::calls) fn expectation(&self) -> Expectation {
         let mut expected = Expectation {
-            agents: self.agents().into_iter().map(|agent| (agent, self.agent_states(agent))).collect(),
+            agents: self.agents().into_iter().map(|agent| (agent, self.agent_state(agent))).collect(),
             slots: TENANTS.into_iter().map(|tenant| (tenant, self.slots(tenant))).collect(),
             statuses: self
                 .notes
@@ -222,10 +222,6 @@ impl Model {
         let is_dnd = self.setup.has(&Setting::Dnd { of: extension });
         match states.iter().max() {
             Some(LineState::Connected | LineState::Holding) => vec![Blf::Busy],
-            // The manual does not say what a key shows while somebody else takes the extension's call.
-            _ if lines().any(|line| line.leg.forwarders.contains(&extension)) => {
-                vec![Blf::Idle, Blf::Ringing, Blf::Busy]
-            }
             Some(_) if is_dnd => vec![Blf::Ringing, Blf::Busy],
             Some(_) => vec![Blf::Ringing],
             None => vec![if is_dnd { Blf::Busy } else { Blf::Idle }],
@@ -236,6 +232,7 @@ impl Model {
 fn statuses(to: Party, why: Failure) -> Option<&'static [u16]> {
     match why {
         Failure::Busy => Some(&[486]),
+        Failure::Declined => Some(&[603]),
         Failure::Loop => Some(&[480, 482, 486]),
         Failure::Limit if to.carrier().is_some() => Some(&[480, 486]),
         Failure::Limit | Failure::NoAnswer | Failure::Unreachable => None,

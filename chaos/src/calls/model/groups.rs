@@ -25,6 +25,8 @@ impl Groups {
 pub(super) struct Round {
     /// The group's rotation when the call came to it.
     first: usize,
+    /// The last turn has rung nobody.
+    is_skipped: bool,
     /// When the delayed member starts to ring.
     pub(super) delay: Option<Timer>,
     /// The groups that have overflowed to another group or a menu, since a person last sent the call somewhere.
@@ -32,8 +34,13 @@ pub(super) struct Round {
 }
 
 impl Model {
-    pub(super) fn begin_round(&self, call: &mut Call, group: Number) {
-        call.round.first = self.groups.rotations.get(&group).copied().unwrap_or_default();
+    pub(super) fn begin_round(&mut self, call: &mut Call, group: Number) {
+        // A turn that has failed at once is not committed yet when the call overflows into its group again.
+        let is_racing =
+            call.round.is_skipped && call.round.overflowed.contains(&group) && self.setup.rotates(group);
+        let behind = usize::from(is_racing && self.may());
+        call.round.first =
+            self.groups.rotations.get(&group).copied().unwrap_or_default().saturating_sub(behind);
     }
 
     /// The members that are logged in, each with the number of its turn, from this turn on.
@@ -52,7 +59,7 @@ impl Model {
     pub(super) fn ring_turn(&mut self, call: &mut Call, group: Number, mut turn: usize) {
         let is_in_turn = self.setup.rings_in_turn(group);
         let (mut due, mut seconds) =
-            (self.members_from(call, group, if is_in_turn { turn } else { 0 }), GROUP_RING_S);
+            (self.members_from(call, group, if is_in_turn { turn } else { 0 }), self.setup.ring_s(group));
         if is_in_turn {
             due.truncate(1);
             turn = due.first().map_or(self.setup.members(group).len(), |(own, _)| *own);
@@ -60,7 +67,7 @@ impl Model {
         if self.setup.rotates(group) && !due.is_empty() {
             call.features.add("rotating");
             // A node may die before the call has reached the group, or has committed its turn.
-            if !(self.notes.has_kill && self.may()) {
+            if !(self.notes.has_early_kill && self.may()) {
                 let rotation = self.groups.rotations.entry(group).or_default();
                 *rotation = (*rotation).max(call.round.first + turn + 1);
             }
@@ -78,6 +85,7 @@ impl Model {
         for (_, member) in due {
             self.ring_unless_calling(call, group, member);
         }
+        call.round.is_skipped = call.rings.is_empty();
         self.await_answer(call, seconds);
     }
 
@@ -95,7 +103,7 @@ impl Model {
         if let Some(member) = self.setup.delayed(group).filter(|one| self.is_logged_in(group, *one)) {
             self.ring_unless_calling(call, group, member);
         }
-        self.await_answer(call, GROUP_RING_S);
+        self.await_answer(call, self.setup.ring_s(group));
     }
 
     /// "If nobody rings any more, the next members start without waiting for their delay." False if none is left.

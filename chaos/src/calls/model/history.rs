@@ -10,8 +10,12 @@ pub(super) enum Hop {
     Mobile(Party),
     /// The call has entered this call flow, queue or conference.
     Flow(Number),
-    /// The extension has transferred the call, at any time.
+    /// The same, by its DID.
+    Did(Number),
+    /// The extension has transferred the call.
     Transfer(Number),
+    /// A program may have transferred the call in the name of this extension.
+    MayPay(Number),
     /// The call had entered this call flow, queue or conference before a transfer.
     FormerFlow(Number),
 }
@@ -28,10 +32,13 @@ impl History {
     /// A transfer begins a new history.
     pub(super) fn after_transfer(&self, by: Option<Number>) -> History {
         let earlier = self.0.iter().filter_map(|hop| match *hop {
-            Hop::Transfer(_) | Hop::FormerFlow(_) => Some(*hop),
+            Hop::FormerFlow(_) => Some(*hop),
+            Hop::Forward(number) | Hop::Redirect(number) | Hop::Transfer(number) | Hop::MayPay(number)
+                if by.is_none() =>
+            {
+                Some(Hop::MayPay(number))
+            }
             Hop::Flow(number) => Some(Hop::FormerFlow(number)),
-            // Call control may transfer a forwarded call in the name of its forwarder.
-            Hop::Forward(number) if by.is_none() => Some(Hop::Transfer(number)),
             _ => None,
         });
         History(earlier.chain(by.map(Hop::Transfer)).collect())
@@ -61,10 +68,22 @@ impl History {
         matches!(to, Target::Outside(mobile) if self.0.contains(&Hop::Mobile(mobile)))
     }
 
+    /// The extension that has transferred the call, unless it has been diverted since. One who `has_placed` the call
+    /// for a consultation stays its source.
+    pub(super) fn transferor(&self, has_placed: bool) -> Option<Number> {
+        let transfer = |hop: &Hop| if let Hop::Transfer(by) = hop { Some(*by) } else { None };
+        self.0.iter().find_map(transfer).filter(|_| has_placed || self.diversions().0.is_empty())
+    }
+
+    /// The extension whose forward or redirect is the last hop.
+    pub(super) fn last_forwarder(&self) -> Option<Number> {
+        if let Hop::Forward(by) | Hop::Redirect(by) = self.0.last()? { Some(*by) } else { None }
+    }
+
     pub(super) fn forwarders(&self) -> Vec<Number> {
         let extension = |hop: &Hop| match hop {
             Hop::Forward(number) | Hop::Redirect(number) => Some(*number),
-            Hop::Mobile(_) | Hop::Flow(_) | Hop::Transfer(_) | Hop::FormerFlow(_) => None,
+            _ => None,
         };
         self.0.iter().filter_map(extension).collect()
     }

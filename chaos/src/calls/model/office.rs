@@ -53,14 +53,52 @@ impl Model {
                 tenant_of(of) == tenant && self.setup.reception(tenant).is_some_and(is_colleague)
             }
             Action::DialByName { of, .. } => self.setup.has(&Setting::Names { tenant }) && is_colleague(of),
-            Action::MailboxLogin { .. } => self.setup.has(&Setting::MailboxPin { tenant }),
+            // A mailbox with messages has other prompts.
+            Action::MailboxLogin { .. } => {
+                self.setup.has(&Setting::MailboxPin { tenant }) && !self.has_messages
+            }
             Action::DialWithheld { to: Target::Outside(of), .. } => {
                 self.setup.forwards_back(of).is_none() && !self.setup.has(&Setting::Blocked { of })
             }
             Action::DialWithheld { to: Target::Internal(number), .. } => tenant_of(number) == tenant,
             Action::DialWithheld { to, .. } => matches!(to, Target::Did(_)),
             Action::ReturnCall { to, .. } => self.last_callers.get(&own) == Some(&to),
+            Action::Toggle { code: 41 | 49, .. } | Action::ClearForward { .. } => self.may_configure(tenant),
+            Action::SetForward { to, .. } => {
+                let is_blocked =
+                    matches!(to, Target::Outside(of) if self.setup.has(&Setting::Blocked { of }));
+                self.may_configure(tenant) && to.within(tenant) != Some(own) && !is_blocked
+            }
             _ => false,
+        }
+    }
+
+    /// A call that is on its way may have read a setting already. A scenario's users know only the default codes.
+    fn may_configure(&self, tenant: Tenant) -> bool {
+        let is_on_its_way = |call: &Call| {
+            !call.rings.is_empty() || call.via.is_some() || matches!(call.stage, Stage::Queue { .. })
+        };
+        self.setup.preset(tenant).is_none() && !self.calls.values().any(is_on_its_way)
+    }
+
+    fn change_setting(&mut self, of: Number, action: &Action) {
+        let settings = &mut Rc::make_mut(&mut self.setup).0;
+        let mut toggle = |setting: Setting| {
+            if settings.extract_if(.., |known| *known == setting).count() == 0 {
+                settings.push(setting);
+            }
+        };
+        match action {
+            Action::Toggle { code: 41, .. } => toggle(Setting::Dnd { of }),
+            Action::Toggle { .. } => toggle(Setting::OneCall { of }),
+            Action::SetForward { when, .. } | Action::ClearForward { when, .. } => {
+                let is_own = |own: Number, rule: &Condition| own == of && rule == when;
+                settings.retain(|one| !matches!(one, Setting::Forward { of, when, .. } if is_own(*of, when)))
+            }
+            _ => {}
+        }
+        if let Action::SetForward { when, to, .. } = action.clone() {
+            settings.push(Setting::Forward { of, when, to });
         }
     }
 
@@ -107,6 +145,10 @@ impl Model {
         match *action {
             Action::ToggleGroups { .. } => {
                 self.groups.toggle_login(own);
+                self.announce(call);
+            }
+            Action::Toggle { .. } | Action::SetForward { .. } | Action::ClearForward { .. } => {
+                self.change_setting(own, action);
                 self.announce(call);
             }
             Action::DialReception { .. } => {

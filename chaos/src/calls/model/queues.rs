@@ -13,26 +13,18 @@ impl Model {
         queues.flat_map(|queue| self.setup.members(queue)).collect()
     }
 
-    /// The states that the agent may be in.
-    pub(super) fn agent_states(&self, agent: Number) -> Vec<AgentState> {
-        let legs = || self.calls.values().flat_map(Call::legs);
+    pub(super) fn agent_state(&self, agent: Number) -> AgentState {
         let is_offered =
             |call: &Call| matches!(&call.stage, Stage::Queue { offered, .. } if offered.contains(&agent));
-        let is_own = |leg: &Leg| leg.extension().or(leg.agent) == Some(agent);
-        if legs().any(is_own) {
-            return vec![AgentState::OnCall];
+        let is_own = |leg: &Leg| leg.extension() == Some(agent) || leg.stands_for.contains(&agent);
+        let is_away = [Setting::Dnd { of: agent }, Setting::Offline { of: agent }]
+            .iter()
+            .any(|one| self.setup.has(one));
+        match self.calls.values().any(|call| is_offered(call) || call.legs().any(is_own)) {
+            true => AgentState::OnCall,
+            false if is_away || self.rests.contains_key(&agent) => AgentState::Unavailable,
+            false => AgentState::Idle,
         }
-        let is_away =
-            self.setup.has(&Setting::Dnd { of: agent }) || self.setup.has(&Setting::Offline { of: agent });
-        let own = if is_away || self.rests.contains_key(&agent) {
-            AgentState::Unavailable
-        } else {
-            AgentState::Idle
-        };
-        // The agent has declined a call that still rings elsewhere, or somebody else may be taking the agent's call.
-        let is_open =
-            self.calls.values().any(is_offered) || legs().any(|leg| leg.forwarders.contains(&agent));
-        is_open.then_some(AgentState::OnCall).into_iter().chain([own]).collect()
     }
 
     pub(super) fn join_queue(&mut self, call: &mut Call, number: Number) {
@@ -53,7 +45,7 @@ impl Model {
 
     /// Whether a caller waits for an agent who may be idle.
     pub(super) fn can_offer(&self) -> bool {
-        let is_idle = |agent: Number| self.agent_states(agent).contains(&AgentState::Idle);
+        let is_idle = |agent: Number| self.agent_state(agent) == AgentState::Idle;
         self.calls.values().any(|call| match &call.stage {
             Stage::Queue { number, offered, .. } => {
                 offered.is_empty() && self.setup.members(*number).into_iter().any(is_idle)
@@ -78,10 +70,7 @@ impl Model {
                     self.rests.remove(agent);
                 }
             }
-            idle.retain(|agent| {
-                let states = self.agent_states(*agent);
-                states.contains(&AgentState::Idle) && (states.len() == 1 || self.may())
-            });
+            idle.retain(|agent| self.agent_state(*agent) == AgentState::Idle);
             let agents = if rings_all { idle } else { Vec::from_iter(self.choose_agent(queue, idle)) };
             if !agents.is_empty() {
                 self.change(id, |model, call| model.offer(call, agents));
@@ -99,7 +88,7 @@ impl Model {
                     continue;
                 };
                 self.rests.remove(&agent);
-                agents.extend(self.agent_states(agent).contains(&AgentState::Idle).then_some(agent));
+                agents.extend((self.agent_state(agent) == AgentState::Idle).then_some(agent));
                 self.rests.insert(agent, timer);
             }
         }
@@ -152,14 +141,7 @@ impl Model {
 
     /// The party that took a queue's call leaves it.
     pub(super) fn start_wrap_up(&mut self, leg: &Leg) {
-        let (Some(agent), timer) = (leg.agent, self.timer(WRAP_UP_S)) else { return };
-        match leg.extension().filter(|own| *own != agent) {
-            None => self.rest(agent, timer),
-            // A colleague has taken the call, by a forward or a pickup.
-            Some(colleague) => {
-                [agent, colleague].into_iter().for_each(|one| self.rest(one, timer.or_never()))
-            }
-        }
+        leg.agent.into_iter().for_each(|agent| self.rest(agent, self.wrap_up(agent)));
     }
 
     /// The manual does not say when the wrap-up of an agent begins who stays in the call with somebody else.
@@ -170,7 +152,11 @@ impl Model {
     }
 
     pub(super) fn allow_wrap_ups(&mut self, call: &Call) {
-        call.agents.iter().for_each(|agent| self.rest(*agent, self.timer(WRAP_UP_S).or_never()));
+        call.agents.iter().for_each(|agent| self.rest(*agent, self.wrap_up(*agent).or_never()));
+    }
+
+    fn wrap_up(&self, agent: Number) -> Timer {
+        self.timer(self.setup.wrap_up_s(tenant_of(agent)))
     }
 
     fn rest(&mut self, agent: Number, timer: Timer) {

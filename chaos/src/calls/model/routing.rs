@@ -27,14 +27,16 @@ impl Model {
     pub(super) fn dial(&mut self, call: &mut Call, to: Target) {
         self.stop_ringing(call);
         call.restart = None;
-        call.dialled.get_or_insert(to);
         match (to, to.within(call.tenant)) {
             (_, Some(number)) if is_extension(number) => self.dial_extension(call, number),
-            (_, Some(number)) => self.enter_flow(call, number),
+            (_, Some(number)) => {
+                call.history.0.extend((to == Target::Did(number)).then_some(Hop::Did(number)));
+                self.enter_flow(call, number)
+            }
             (Target::Voicemail(_), _) => {
                 call.features.add("voicemail");
                 self.answer_locally(call);
-                call.stage = Stage::Voicemail;
+                (call.stage, self.has_messages) = (Stage::Voicemail, true);
             }
             (Target::Slot, _) if self.parked_call(call.tenant).is_some() => self.give_up(call, Failure::Busy),
             (Target::Slot, _) => {
@@ -61,6 +63,9 @@ impl Model {
             }
             return;
         }
+        if call.redirector.is_some() && self.has_forwards(call, number) {
+            call.redirector = None;
+        }
         self.ring_free_phones(call, number, &Branch::of(call));
         let has_forward =
             self.setup.forward(number, &Condition::NoAnswer).is_some() && !call.rings.is_empty();
@@ -79,34 +84,31 @@ impl Model {
     ) -> Option<Target> {
         let to = self.setup.forward(of, when)?;
         call.features.add("forward");
-        let has_forwarded = history.0.contains(&Hop::Forward(of));
-        if history.certain().contains(&Hop::Forward(of)) || (has_forwarded && history.has_passed(to)) {
+        let has_diverted =
+            |hops: &[Hop]| hops.contains(&Hop::Forward(of)) || hops.contains(&Hop::Redirect(of));
+        if has_diverted(history.certain()) || (has_diverted(&history.0) && history.has_passed(to)) {
             call.features.add("loop");
             return None;
         }
-        // "A call from the forward's own target is not forwarded."
-        if call.caller.numbers == [to] {
+        // "A forward does not apply to a call that its own target has placed or transferred."
+        let is_consulted = call.transfer.as_ref().is_some_and(|transfer| transfer.is_semi_attended);
+        let mut sources = call.caller.extension().into_iter().chain(history.transferor(is_consulted));
+        if call.caller.numbers == [to] || sources.any(|source| to.within(call.tenant) == Some(source)) {
             return None;
         }
-
-        let is_near = |to: Target| {
-            let is_own = |number| to.within(call.tenant) == Some(number);
-            let callers = call.caller.extension().into_iter().chain(call.payer.extension());
-            callers.chain(history.forwarders()).any(is_own)
-                || to.within(call.tenant).is_some_and(|number| history.count(Hop::Transfer(number)) > 0)
-                || history.is_guessed()
-                || call.caller.numbers.is_empty()
-                || call.caller.numbers.contains(&to)
-                || history.has_passed(to)
-        };
-        let is_open = history.forwarders().contains(&of) || is_near(to);
+        // A carrier may have dropped the history, or the caller's number is one of several.
+        let may_pay = to.within(call.tenant).is_some_and(|number| history.count(Hop::MayPay(number)) > 0);
+        let is_open = may_pay
+            || history.is_guessed()
+            || call.caller.numbers.is_empty()
+            || call.caller.numbers.contains(&to);
         (!(is_open && self.may())).then_some(to)
     }
 
     fn follow_forward(&mut self, call: &mut Call, of: Number, when: &Condition) -> bool {
         let Some(to) = self.forward(call, &call.history.clone(), of, when) else { return false };
         (call.history, call.payer) = (call.history.with(Hop::Forward(of)), Payer::Forwarder(of));
-        call.redirectors.clear();
+        call.redirector = None;
         self.dial(call, to);
         true
     }
@@ -128,10 +130,19 @@ impl Model {
             return false;
         }
         let is_own = |leg: &Leg| leg.extension() == Some(of);
-        let talks = self.calls.values().filter(|other| other.is_answered).flat_map(Call::parties).any(is_own);
-        let is_involved = |leg: &Leg| is_own(leg) || leg.forwarders.contains(&of);
-        let is_open = self.calls.values().chain([&*call]).flat_map(Call::legs).any(is_involved);
-        is_dnd || talks || ((is_open || self.notes.released.contains(&of)) && self.may())
+        let transferor = call.transfer.iter().flat_map(|transfer| &transfer.leg);
+        // A call that comes back to its caller, or to a transferor who has just left it, races with its own commit.
+        // After a kill, a carrier's CANCEL for the former round of a loop may be late.
+        let is_calling =
+            is_own(&call.caller) && !matches!(call.stage, Stage::Extension(_) | Stage::Originating { .. });
+        let is_first_hop = call.history.0.iter().all(|hop| matches!(hop, Hop::Did(_))) && !call.is_answered;
+        let is_racing = (is_own(&call.caller) && !is_first_hop)
+            || self.notes.transferors.contains(&(of, call.id))
+            || (self.notes.has_kill && call.history.is_guessed() && self.notes.released.contains(&of));
+        is_dnd
+            || is_calling
+            || self.calls.values().flat_map(Call::legs).chain(transferor).any(is_own)
+            || (is_racing && self.may())
     }
 
     fn ring_phones(&mut self, call: &mut Call, number: Number, branch: &Branch) {
@@ -192,11 +203,12 @@ impl Model {
             leg.end = End::Link { other: caller.id, via };
             let history =
                 via.map_or(branch.history.clone(), |mobile| branch.history.with(Hop::Mobile(mobile)));
-            // "A call that comes back to the DID of a call flow or a queue gets busy there." Its first round may
-            // have come by the internal number.
-            let rounds = history.count(Hop::Flow(did));
-            let is_open = rounds == 1 || history.count(Hop::FormerFlow(did)) > 0;
-            if rounds > 1 || (is_open && self.may()) {
+            // "A call that comes back to the DID of a call flow or a queue gets busy there." A carrier may have
+            // dropped the history.
+            let has_entered = history.certain().contains(&Hop::Did(did));
+            let is_open = history.is_guessed()
+                && history.0.iter().any(|hop| [Hop::Flow(did), Hop::FormerFlow(did)].contains(hop));
+            if has_entered || history.count(Hop::Did(did)) > 1 || (is_open && self.may()) {
                 call.features.add("loop");
                 self.events.push_back(Event::Leaves(
                     leg.id,
@@ -255,20 +267,27 @@ impl Model {
         })
     }
 
-    /// "A member's `no_answer` applies if its `after` is shorter than the step's ring time." A queue's is longer only
-    /// while a mobile confirms.
+    /// "A member's `no_answer` applies if its `after` is shorter than the step's ring time." A queue's is not.
     fn forward_on_no_answer(
         &mut self,
         call: &mut Call,
         of: Number,
         branch: &Branch,
     ) -> Option<(Timer, Target)> {
-        if !matches!(call.stage, Stage::Group { .. } | Stage::Queue { .. }) || self.ignores_forwarding(call) {
+        let has_time = match call.stage {
+            Stage::Group { number, .. } => {
+                FORWARD_AFTER_S < self.setup.ring_s(number) || self.setup.delayed(number).is_some()
+            }
+            _ => false,
+        };
+        if !has_time || self.ignores_forwarding(call) {
             return None;
         }
         let to = self.forward(call, &branch.history, of, &Condition::NoAnswer)?;
-        let is_phone = to.within(call.tenant).map_or(!matches!(to, Target::Voicemail(_)), is_extension);
-        is_phone.then_some((self.timer(FORWARD_AFTER_S), to))
+        // "It applies if its target could ring when the member's phones began to."
+        let (mut model, mut trial) = (self.clone(), Call { rings: Vec::new(), ..call.clone() });
+        model.ring_instead(&mut trial, to, branch.diverted(of, Hop::Forward(of)));
+        (!trial.rings.is_empty()).then_some((self.timer(FORWARD_AFTER_S), to))
     }
 
     pub(super) fn forward_unanswered(&mut self, call: &mut Call, leg: Id) {
@@ -276,25 +295,11 @@ impl Model {
         let (Some(by), Some((_, to))) = (ring.leg.extension(), ring.forward) else { return };
         let is_own = |ring: &Ring| ring.leg.extension() == Some(by);
         call.rings.iter_mut().filter(|ring| is_own(ring)).for_each(|ring| ring.forward = None);
-        // The phones may ring on if the target is not simply free.
-        if to.within(call.tenant).is_some_and(|number| !self.is_plain(number)) && self.may() {
-            return;
-        }
         call.rings.retain(|ring| !is_own(ring));
         let branch = Branch { history: ring.history, payer: ring.payer, agent: ring.leg.agent };
         self.ring_instead(call, to, branch.diverted(by, Hop::Forward(by)));
         self.decide_confirmations(call);
         self.on_ring_failed(call, Failure::NoAnswer);
-    }
-
-    /// Whether the extension's phones ring for every call.
-    fn is_plain(&self, number: Number) -> bool {
-        use Setting::{Dnd, Forward, Offline, OneCall};
-        let is_about = |setting: &Setting| match setting {
-            Dnd { of } | Offline { of } | OneCall { of } | Forward { of, .. } => *of == number,
-            _ => false,
-        };
-        !self.setup.0.iter().any(is_about)
     }
 
     /// Rings the target to which a member has diverted the call. False if that is voicemail or a call flow.
@@ -347,7 +352,7 @@ impl Model {
     fn enter_flow(&mut self, call: &mut Call, number: Number) {
         let kind = kind_of(number);
         self.begin_round(call, number);
-        (call.history, call.redirectors) = (call.history.with(Hop::Flow(number)), Vec::new());
+        (call.history, call.redirector) = (call.history.with(Hop::Flow(number)), None);
         call.features.add_any(&self.setup, &[Setting::Hours { of: number }]);
         let has_greeting = self.setup.has(&Setting::Greeting { group: number });
         if kind != Kind::Group || has_greeting {
@@ -412,6 +417,23 @@ impl Model {
         self.await_answer(call, ORIGINATE_RING_S);
     }
 
+    /// Whether the target, or the end of its forwards of all calls, is a phone or an outside number.
+    fn leads_to_phone(&mut self, call: &mut Call, history: &History, to: Target) -> bool {
+        let Some(number) = to.within(call.tenant) else {
+            return matches!(to, Target::Outside(_) | Target::Did(_));
+        };
+        let onward = self.forward(call, history, number, &Condition::Always);
+        is_extension(number)
+            && onward.is_none_or(|to| self.leads_to_phone(call, &history.with(Hop::Forward(number)), to))
+    }
+
+    /// Whether any of the extension's forwards could apply to this call.
+    fn has_forwards(&mut self, call: &mut Call, of: Number) -> bool {
+        let (history, all) =
+            (call.history.clone(), [Condition::Busy, Condition::NoAnswer, Condition::Unreachable]);
+        all.iter().any(|when| self.forward(call, &history, of, when).is_some())
+    }
+
     /// A phone's 302 counts as a forward of its extension.
     pub(super) fn on_redirect(&mut self, call: &mut Call, leg: Id, to: Target) {
         let Some(Ring { leg, history, payer, .. }) = call.take_ring(leg) else { return };
@@ -431,30 +453,25 @@ impl Model {
         let branch = Branch { history, payer, agent: leg.agent }.diverted(by, Hop::Redirect(by));
         let is_direct = matches!(call.stage, Stage::Extension(_));
         // "The extension's other phones ring on, unless it leads to voicemail or a call flow."
-        let is_phone =
-            to.within(call.tenant).map_or(matches!(to, Target::Outside(_) | Target::Did(_)), is_extension);
-        if is_direct && (call.rings.is_empty() || !is_phone) {
-            call.redirectors.push(by);
-            let has_ring_time = |of: &Number| self.setup.forward(*of, &Condition::NoAnswer).is_some();
-            let timer = call.timer.filter(|_| call.redirectors.iter().any(has_ring_time));
+        if is_direct && (call.rings.is_empty() || !self.leads_to_phone(call, &branch.history, to)) {
+            if self.has_forwards(call, by) {
+                call.redirector = Some((by, call.history.clone(), call.timer));
+            }
             let former = (Target::Internal(by), call.history.clone(), call.payer);
             (call.history, call.payer) = (branch.history, branch.payer);
             self.dial(call, to);
             call.restart = Some(former);
-            call.timer =
-                call.timer.map(|new| timer.filter(|_| !call.rings.is_empty()).map_or(new, |own| own.or(new)));
+            // "The extension's ring time goes on."
+            if let Some((by, _, timer)) = call.redirector.as_ref().filter(|_| !call.rings.is_empty())
+                && self.setup.forward(*by, &Condition::NoAnswer).is_some()
+            {
+                call.timer = *timer;
+            }
             return;
         }
         call.restart = is_direct.then(|| (to, branch.history.clone(), branch.payer));
         if self.ring_instead(call, to, branch) {
             self.decide_confirmations(call);
-            // The new target may get a ring time of its own.
-            let seconds = match call.stage {
-                Stage::Queue { .. } => AGENT_RING_S,
-                Stage::Group { .. } => GROUP_RING_S,
-                _ => RING_S,
-            };
-            call.timer = call.timer.map(|timer| timer.or(self.timer(seconds)));
         } else if matches!(call.stage, Stage::Group { .. }) {
             // As for a member who forwards all calls to voicemail or to a call flow.
             call.failure = call.failure.max(Failure::Busy);
@@ -464,9 +481,7 @@ impl Model {
 
     /// Goes on to what comes next, unless somebody still rings.
     pub(super) fn on_ring_failed(&mut self, call: &mut Call, why: Failure) {
-        // The manual does not say what counts if one target is busy and another does not answer.
-        let is_mixed = call.failure.min(why) == Failure::Busy && call.failure != why;
-        call.failure = if is_mixed && self.may() { Failure::Busy } else { call.failure.max(why) };
+        call.failure = call.failure.max(why);
         if !call.rings.is_empty() {
             return;
         }
@@ -482,12 +497,7 @@ impl Model {
                     call.features.add("overflow");
                     self.dial(call, to);
                 }
-                None => {
-                    // The manual names no status. It decides which forward of a calling tenant applies.
-                    let is_on_net = matches!(call.caller.end, End::Link { via: None, .. });
-                    let is_told = is_on_net && why != Failure::NoAnswer && self.may();
-                    self.give_up(call, if is_told { why } else { Failure::NoAnswer });
-                }
+                None => self.give_up(call, why),
             },
             _ => self.give_up(call, why),
         }
@@ -498,8 +508,10 @@ impl Model {
         if self.return_to_prompt(call) {
             return;
         }
-        while let Some(by) = call.redirectors.pop() {
-            if self.may() && self.forward_after(call, by, why) {
+        // "If the new target does not answer and has no forwards of its own, those of the extension apply."
+        if let Some((by, history, _)) = call.redirector.take() {
+            call.history = history;
+            if self.forward_after(call, by, why) {
                 return;
             }
         }
@@ -543,7 +555,12 @@ impl Model {
 }
 
 fn add_ring(call: &mut Call, leg: Leg, branch: &Branch, confirmation: Confirmation) {
-    let leg = Leg { forwarders: branch.history.forwarders(), agent: branch.agent, ..leg };
+    let forwarders = branch.history.forwarders();
+    let stands_for = match call.stage {
+        Stage::Queue { .. } => forwarders.get(call.history.forwarders().len()..).unwrap_or_default().to_vec(),
+        _ => Vec::from_iter(branch.history.last_forwarder().filter(|_| leg.extension().is_none())),
+    };
+    let leg = Leg { forwarders, stands_for, agent: branch.agent, ..leg };
     call.rings.push(Ring {
         leg,
         history: branch.history.clone(),
@@ -555,7 +572,7 @@ fn add_ring(call: &mut Call, leg: Leg, branch: &Branch, confirmation: Confirmati
 
 fn condition_of(failure: Failure) -> Condition {
     match failure {
-        Failure::Busy | Failure::Limit => Condition::Busy,
+        Failure::Busy | Failure::Limit | Failure::Declined => Condition::Busy,
         Failure::NoAnswer => Condition::NoAnswer,
         Failure::Unreachable | Failure::Loop => Condition::Unreachable,
     }

@@ -148,6 +148,14 @@ impl Model {
     }
 
     fn on_timeout(&mut self, call: &mut Call) {
+        // "The callee has 20 s for the key, also beyond the ring time, at which the others stop."
+        let is_pending = |ring: &Ring| matches!(ring.confirmation, Confirmation::Pending(_));
+        if call.rings.iter().any(is_pending) {
+            (call.timer, call.failure) = (None, Failure::NoAnswer);
+            let others =
+                Vec::from_iter(call.rings.iter().filter(|ring| !is_pending(ring)).map(|ring| ring.leg.id));
+            return others.into_iter().for_each(|leg| self.dismiss(call, leg, Failure::NoAnswer));
+        }
         self.stop_ringing(call);
         match call.stage {
             Stage::Parked { by: Some(by), is_recalling: false } => self.recall_parker(call, by),
@@ -212,15 +220,6 @@ impl Model {
         if !is_consultation_only {
             self.drop_transferor(call);
         }
-        // Without the consultation call, a successor knows only the number that the transferor has dialled.
-        let by = call.transfer.as_ref().and_then(|transfer| transfer.recalls);
-        if let Some((to, by)) = call.dialled.zip(by).filter(|_| is_semi_attended && !is_consultation_only)
-            && self.may()
-        {
-            (call.history, call.payer) = (call.history.after_transfer(Some(by)), Payer::Transferor(by));
-            (call.redirectors, call.round) = (Vec::new(), groups::Round::default());
-            return self.dial(call, to);
-        }
         let is_direct = matches!(call.stage, Stage::Extension(_) | Stage::Outside(_));
         if let Some((to, history, payer)) = call.restart.take().filter(|_| is_direct && self.may()) {
             (call.history, call.payer, call.stage) = (history, payer, Stage::Outside(to));
@@ -235,6 +234,10 @@ impl Model {
             &mut Stage::Group { number, member } => {
                 if !is_consultation_only {
                     self.complete_transfer(call);
+                }
+                // The group's rotation may be committed without the call's turn.
+                if self.notes.has_early_kill && member == 0 && self.setup.rotates(number) && self.may() {
+                    self.begin_round(call, number);
                 }
                 self.ring_group(call, number, member);
             }

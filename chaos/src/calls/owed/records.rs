@@ -1,19 +1,21 @@
 //! Compares the records of a call with what its phones have seen.
 
-use tandem_reports::history::{CallOutcome, Callback};
+use tandem_reports::history::{CallOutcome, Callback, OutcomeDetail};
 
 use super::*;
 
 const CALLER: Party = Party::Pstn(1);
 
 impl Office {
-    /// The caller hangs up, and so does everybody else.
-    fn close(&mut self) {
+    /// Everybody hangs up. Returns the transcript if the records are wrong about a call that has ended so.
+    fn close(mut self, ending: &Ending, to: &str) -> Option<String> {
         self.take(&format!("hangup {CALLER}"));
         for party in self.seen.lines.keys().copied().collect::<Vec<Party>>() {
             self.take(&format!("hangup {party}"));
         }
         self.simulation.remains();
+        let faults = self.misrecorded(ending.talks_with.first().copied(), to);
+        (!faults.is_empty()).then(|| format!("# {}\n{}", faults.join("; "), self.transcript))
     }
 
     /// The differences between the records and a call that has reached `talks_with` in the end.
@@ -22,7 +24,19 @@ impl Office {
         let [call] = &history[..] else { return vec![format!("the history has {} calls", history.len())] };
         let mut wrong = Vec::new();
         // A conference or a menu is all that its caller has asked for, and another tenant's answer is an answer.
-        let is_open = talks_with.is_none() && (["141", "+141", "131"].contains(&to) || to.starts_with("+2"));
+        let is_open =
+            talks_with.is_none() && (["141", "+141", "131", "152"].contains(&to) || to.starts_with("+2"));
+        let readers = match call.mailbox.as_deref() {
+            Some("190") => vec![101, 102, 103, 104],
+            own => Vec::from_iter(own.and_then(|own| own.parse().ok())),
+        };
+        let mwi = BTreeSet::from_iter(readers.into_iter().flat_map(Party::phones_of));
+        if self.seen.mwi != mwi || (to.starts_with("vm") && mwi.is_empty()) {
+            wrong.push(format!(
+                "the message is for {:?}, and the mwi {:?} are lit",
+                call.mailbox, self.seen.mwi
+            ));
+        }
         if !is_open && (call.outcome == CallOutcome::Answered) != talks_with.is_some() {
             wrong.push(format!("the outcome is {:?}", call.outcome));
         }
@@ -63,11 +77,7 @@ fn the_history_and_the_queue_tell_what_became_of_a_transferred_caller() {
             };
             office.answers = is_answered;
             let Some(ending) = transfer(&mut office, CALLER, to, kind, "") else { continue };
-            office.close();
-            let faults = office.misrecorded(ending.talks_with.first().copied(), to);
-            wrong.extend(
-                (!faults.is_empty()).then(|| format!("# {}\n{}", faults.join("; "), office.transcript)),
-            );
+            wrong.extend(office.close(&ending, to));
         }
     }
     assert_none(&wrong);
@@ -85,11 +95,7 @@ fn the_history_and_the_queue_tell_what_became_of_a_direct_caller() {
             office.answers = is_answered;
             office.take(&format!("dial {CALLER} +{to}{fault}"));
             let ending = office.answered(CALLER);
-            office.close();
-            let faults = office.misrecorded(ending.talks_with.first().copied(), to);
-            wrong.extend(
-                (!faults.is_empty()).then(|| format!("# {}\n{}", faults.join("; "), office.transcript)),
-            );
+            wrong.extend(office.close(&ending, to));
         }
     }
     assert_none(&wrong);
@@ -139,4 +145,14 @@ fn the_blocking_code_takes_the_caller_of_the_call_that_has_just_ended() {
         customer.into_iter().chain(steps.split(", ")).for_each(|step| office.take(step));
         assert_eq!(office.simulation.caller_to_block(102), expected.map(Party::number).as_deref(), "{steps}");
     }
+}
+
+#[test]
+fn a_fax_is_no_missed_call_and_the_wait_for_a_key_is_no_talk() {
+    let mut office = Office::with("forward 102 always m102");
+    let steps = ["dial p2 +152", "dial p1 +111", "answer m102", "wait 0", "press m102 1", "hangup p1"];
+    steps.into_iter().chain(["wait 0"; 6]).for_each(|step| office.take(step));
+    let history = office.simulation.history(1);
+    assert_eq!((history[0].detail, history[0].needs_callback()), (Some(OutcomeDetail::Fax), false));
+    assert_eq!(u64::from(history[1].talk_s), STEP_MS / 1_000);
 }

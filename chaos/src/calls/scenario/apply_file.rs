@@ -11,7 +11,13 @@ impl Setup {
         json!({
             "rate_decks": [{"name": "retail", "currency": "GBP", "rates": [{"prefix": "+44", "per_minute": "0.06"}]}],
             "trunks": [self.trunk(network, 1, "+441"), self.trunk(network, 2, "+447")],
-            "tenants": TENANTS.map(|tenant| self.with_office(tenant, self.tenant(network, tenant))),
+            "tenants": TENANTS.map(|tenant| {
+                let mut entry = self.with_office(tenant, self.tenant(network, tenant));
+                if self.has(&Setting::Defaults { tenant }) {
+                    omit_defaults(&mut entry);
+                }
+                entry
+            }),
         })
     }
 
@@ -57,8 +63,13 @@ impl Setup {
             "night_modes": [{"name": "on", "active": true}, {"name": "off"}],
             "holiday_lists": [{"name": "past", "days": [{"date": "1969-07-21"}]}],
             "ring_groups": Vec::from_iter(numbers(tenant, Kind::Group).filter_map(|n| self.ring_group(n))),
-            "flows": ([each(Kind::Group, &|n| self.gated(n, self.group(n))), each(Kind::Menu, &|n| self.gated(n, self.menu(n)))].concat()),
-            "numbers": numbers_of(tenant).flat_map(|n| self.routes(n)).collect::<Vec<_>>(),
+            "flows": ([
+                each(Kind::Group, &|n| self.gated(n, self.group(n))),
+                each(Kind::Menu, &|n| self.gated(n, self.menu(n))),
+                other_flows(tenant),
+            ].concat()),
+            "numbers": numbers_of(tenant).chain([follow_me_of(tenant), fax_of(tenant)])
+                .flat_map(|n| self.routes(n)).collect::<Vec<_>>(),
         })
     }
 
@@ -67,6 +78,7 @@ impl Setup {
         for when in Condition::KEYWORDS.iter().filter_map(|keyword| Condition::read(keyword)) {
             let to = self.forward(of, &when).map(|to| match to {
                 Target::Voicemail(_) => "voicemail".to_owned(),
+                to if self.has(&Setting::Spelling { of: Party::Phone(of) }) => to.national(),
                 to => to.dialled(),
             });
             forward.extend(to.map(|to| (when.written(), to.into())));
@@ -76,6 +88,7 @@ impl Setup {
             "number": of.to_string(),
             "password": password_of(of),
             "group": "all",
+            "mobile": Party::Mobile(of).number(),
             "forward": (!forward.is_empty()).then_some(forward),
             "do_not_disturb": self.has(&Setting::Dnd { of }),
             "one_call": self.has(&Setting::OneCall { of }),
@@ -91,7 +104,7 @@ impl Setup {
             "agents": self.members(queue).iter().map(Number::to_string).collect::<Vec<_>>(),
             "strategy": if self.has(&Setting::RingAll { queue }) { "ring_all" } else { "longest_idle" },
             "ring": format!("{AGENT_RING_S}s"),
-            "wrap_up": format!("{WRAP_UP_S}s"),
+            "wrap_up": format!("{}s", self.wrap_up_s(tenant_of(queue))),
             "record": self.has(&Setting::Record { of: queue }),
         })
     }
@@ -108,7 +121,7 @@ impl Setup {
             "name": name(group),
             "strategy": if self.rotates(group) { "rotating" } else { strategy },
             "members": self.member_entries(group),
-            "ring": format!("{GROUP_RING_S}s"),
+            "ring": format!("{}s", self.ring_s(group)),
             "overflow": overflow,
             "ignore_forwarding": self.has(&Setting::IgnoreForwarding { group }),
             "caller_name_prefix": self.prefix(group),
@@ -149,7 +162,7 @@ impl Setup {
         });
         let dial = json!({
             "to": self.members(group).iter().map(Number::to_string).collect::<Vec<_>>(),
-            "ring": format!("{GROUP_RING_S}s"),
+            "ring": format!("{}s", self.ring_s(group)),
             "in_turn": self.has(&Setting::InTurn { group }),
             "ignore_forwarding": self.has(&Setting::IgnoreForwarding { group }),
         });
@@ -197,6 +210,29 @@ impl Setup {
     }
 }
 
+fn other_flows(tenant: Tenant) -> Vec<Value> {
+    let own = tenant * 100 + 2;
+    let follow = json!({"follow": {"to": [own.to_string(), Party::Mobile(own).number()]}});
+    let steps = [(follow_me_of(tenant), follow), (fax_of(tenant), json!({"fax": {"of": own.to_string()}}))];
+    steps.map(|(number, step)| json!({"name": name(number), "start": "only", "steps": {"only": step}})).into()
+}
+
+/// Removes each key whose value the manual gives as its default. A `ring` always has it here.
+fn omit_defaults(value: &mut Value) {
+    let is_default = |key: &str, value: &Value| {
+        [Value::Null, false.into(), json!([]), "longest_idle".into(), "at_once".into()].contains(value)
+            || ["ring", "wrap_up"].contains(&key) && value.is_string()
+    };
+    match value {
+        Value::Object(entries) => {
+            entries.retain(|key, value| !is_default(key, value));
+            entries.values_mut().for_each(omit_defaults);
+        }
+        Value::Array(items) => items.iter_mut().for_each(omit_defaults),
+        _ => {}
+    }
+}
+
 /// The name of the call flow, queue or conference at this number.
 fn name(number: Number) -> String {
     format!("n{number}")
@@ -206,7 +242,7 @@ fn name(number: Number) -> String {
 fn routes(number: Number) -> Vec<Value> {
     let to = match kind_of(number) {
         Kind::Extension | Kind::Pbx => json!({"extension": number.to_string()}),
-        Kind::Group | Kind::Menu => json!({"flow": name(number)}),
+        Kind::Group | Kind::Menu | Kind::OtherFlow => json!({"flow": name(number)}),
         Kind::Queue => json!({"queue": name(number)}),
         Kind::Room => json!({"room": name(number)}),
     };

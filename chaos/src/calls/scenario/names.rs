@@ -27,6 +27,8 @@ pub enum Kind {
     Menu,
     /// 41, a conference.
     Room,
+    /// 51, a follow-me to 02 and its mobile, and 52, a fax. Only the rules without a model call them.
+    OtherFlow,
 }
 
 const PLAN: [(Number, Kind); 11] = [
@@ -48,7 +50,11 @@ pub fn tenant_of(number: Number) -> Tenant {
 }
 
 pub fn kind_of(number: Number) -> Kind {
-    PLAN.iter().find(|(last, _)| *last == number % 100).map_or(Kind::Extension, |(_, kind)| *kind)
+    let others = [(51, Kind::OtherFlow), (52, Kind::OtherFlow)];
+    PLAN.iter()
+        .chain(&others)
+        .find(|(last, _)| *last == number % 100)
+        .map_or(Kind::Extension, |(_, kind)| *kind)
 }
 
 /// Whether phones or a PBX have this number.
@@ -68,6 +74,14 @@ pub fn numbers(tenant: Tenant, kind: Kind) -> impl Iterator<Item = Number> {
 /// The number of the tenant's shared mailbox, which has no DID.
 pub fn mailbox_of(tenant: Tenant) -> Number {
     tenant * 100 + 90
+}
+
+pub fn follow_me_of(tenant: Tenant) -> Number {
+    tenant * 100 + 51
+}
+
+pub fn fax_of(tenant: Tenant) -> Number {
+    tenant * 100 + 52
 }
 
 pub fn supervisor_of(tenant: Tenant) -> Number {
@@ -97,13 +111,19 @@ pub enum Party {
     Pstn(u16),
     /// `m101`: the mobile of an extension's user, at carrier 2.
     Mobile(Number),
+    /// `psap`: the emergency service, at carrier 1.
+    Psap,
 }
 
 impl Party {
     pub fn all() -> Vec<Party> {
         let extensions = || TENANTS.into_iter().flat_map(numbers_of).filter(|number| is_extension(*number));
         let phones = extensions().flat_map(Party::phones_of);
-        phones.chain((1..=3).map(Party::Pstn)).chain(extensions().map(Party::Mobile)).collect()
+        phones
+            .chain((1..=3).map(Party::Pstn))
+            .chain(extensions().map(Party::Mobile))
+            .chain([Party::Psap])
+            .collect()
     }
 
     pub fn phones_of(extension: Number) -> impl Iterator<Item = Party> {
@@ -114,14 +134,14 @@ impl Party {
     pub fn extension(self) -> Option<Number> {
         match self {
             Party::Phone(number) | Party::SecondPhone(number) => Some(number),
-            Party::Pstn(_) | Party::Mobile(_) => None,
+            Party::Pstn(_) | Party::Mobile(_) | Party::Psap => None,
         }
     }
 
     pub fn carrier(self) -> Option<u16> {
         match self {
             Party::Phone(_) | Party::SecondPhone(_) => None,
-            Party::Pstn(_) => Some(1),
+            Party::Pstn(_) | Party::Psap => Some(1),
             Party::Mobile(_) => Some(2),
         }
     }
@@ -136,6 +156,7 @@ impl Party {
             Party::Phone(number) | Party::SecondPhone(number) => number.to_string(),
             Party::Pstn(nth) => format!("+44163296000{nth}"),
             Party::Mobile(of) => format!("+447700900{of}"),
+            Party::Psap => "999".to_owned(),
         }
     }
 }
@@ -171,6 +192,11 @@ impl Target {
             Target::Anonymous => "anonymous".to_owned(),
             Target::Withheld(of) => format!("anonymous{}", Target::Did(of).dialled()),
         }
+    }
+
+    /// The same in national format.
+    pub fn national(self) -> String {
+        self.dialled().replace("+44", "0")
     }
 
     /// The number in this tenant's own plan, if the target has one.
@@ -222,6 +248,7 @@ impl Word for Party {
             Party::SecondPhone(number) => format!("{number}b"),
             Party::Pstn(nth) => format!("p{nth}"),
             Party::Mobile(of) => format!("m{of}"),
+            Party::Psap => "psap".to_owned(),
         }
     }
 }

@@ -20,7 +20,14 @@ pub const OFFICE_FEATURES: &[&str] = &[
     "mailbox-login",
     "dial-withheld",
     "return-call",
+    "toggle",
+    "set-forward",
+    "clear-forward",
+    "handover",
 ];
+
+/// The keywords of the settings that only every fourth seed has. None changes what becomes of a call.
+pub const VARIANTS: &[&str] = &["tcp", "tls", "ipv6", "spelling", "defaults"];
 
 /// The delay of a group's last member.
 pub const MEMBER_DELAY_S: u64 = 8;

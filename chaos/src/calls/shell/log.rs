@@ -13,11 +13,14 @@ use tandem_state::{
 };
 use tandem_switching::call::{self, Awaited, Settings};
 use tandem_switching::presence::blf::{self, NotifyParams};
+use tandem_switching::presence::flow_from;
+use tandem_switching::presence::mwi::{self, Mailboxes};
 use tandem_switching::proposal;
+use tandem_switching::routing::sent_by;
 
 use super::node::Process;
 use super::{NODES, START, Simulation};
-use crate::node::{Event, Node, Requester, address_of};
+use crate::node::{Event, Node, Requester, address_of, rtp_ipv6};
 
 pub(super) const COMMIT_MS: u64 = 4;
 
@@ -74,6 +77,7 @@ impl Simulation {
         if !is_tick || !applied.events.is_empty() {
             self.has_changed = true;
             self.notify_watchers();
+            self.notify_mailboxes();
         }
         let outcome = applied.outcomes.pop().expect("a proposal has an outcome");
         outcome.iter().next().is_none().then(|| self.note(|| format!("refused: {outcome:?}")));
@@ -102,7 +106,13 @@ impl Simulation {
         self.apply(node, incarnation, Command::NodeStarted { node: record }).expect("a node can start");
         let node_epoch = self.state.nodes.records().get(&node).map(|record| record.epoch).unwrap_or_default();
         let (seed, now) = (1_000 * node.0 + incarnation, self.now().cluster);
-        let fresh = Node::new(node, seed, now, Settings::default(), Box::new(self.mutant));
+        let fresh = Node::new(
+            node,
+            seed,
+            now,
+            Settings { rtp_ipv6: Some(rtp_ipv6(node)), ..Settings::default() },
+            Box::new(self.mutant),
+        );
         self.processes.insert(node, Process { node: fresh, incarnation, epoch: node_epoch });
         if self.state.apply_version < NEWEST_APPLY_VERSION {
             self.commit_now(Command::RaiseApplyVersion { to: NEWEST_APPLY_VERSION });
@@ -146,6 +156,28 @@ impl Simulation {
             for node in self.processes.keys().copied().collect::<Vec<NodeId>>() {
                 self.notify(node, tenant, subscription, None);
             }
+        }
+    }
+
+    fn notify_mailboxes(&mut self) {
+        if self.mailboxes.is_current(&self.state) {
+            return;
+        }
+        let (state, before) =
+            (Arc::clone(&self.state), std::mem::replace(&mut self.mailboxes, Mailboxes::of(&self.state)));
+        let changed = self.mailboxes.changed_since(&before);
+        for binding in
+            changed.iter().flat_map(|(tenant, number)| state.registrations.bindings_of(*tenant, number))
+        {
+            let sender = self
+                .processes
+                .keys()
+                .find_map(|node| Some((*node, flow_from(&self.context(*node), binding)?)));
+            let Some((node, flow)) = sender else { continue };
+            self.notifications += 1;
+            let notify =
+                mwi::notify(&state, binding, &sent_by(&state, &flow), "Tandem", self.notifications.into());
+            notify.into_iter().for_each(|notify| self.send(node, &flow, notify));
         }
     }
 

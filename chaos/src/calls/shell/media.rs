@@ -146,7 +146,12 @@ impl Tracer<'_> {
         let node = node_at(packet.to)?;
         let calls = self.simulation.processes.get(&node)?.node.owned();
         let (call, session, end) = calls.iter().find_map(|(id, call)| {
-            let end = call.media.plan.ends.iter().find(|end| call.media.address(end.end) == packet.to)?;
+            let end = call
+                .media
+                .plan
+                .ends
+                .iter()
+                .find(|end| call.media.address(end.end).port() == packet.to.port())?;
             Some((*id, &call.media, end))
         })?;
         let is_known = end
@@ -255,6 +260,9 @@ impl Simulation {
                 session.packet(end, dtmf.payload.number, &codec_of(&dtmf.payload)),
                 new.collect::<String>(),
             ));
+        }
+        if !begun.is_empty() {
+            self.prompts_end_ms = self.scheduler.now_ms() + CLIP_MS;
         }
         begun
             .into_iter()

@@ -1,19 +1,25 @@
 //! Carries out the outputs of the nodes.
 
+use std::net::SocketAddr;
+
 use tandem_sip::message::Message;
-use tandem_state::{CallEpoch, CallId, Flow, NodeEpoch, NodeId, State};
+use tandem_state::config::StoredAudio;
+use tandem_state::{CallEpoch, CallId, Flow, NodeEpoch, NodeId, State, Transport};
 use tandem_switching::Now;
 use tandem_switching::call::{Effect, Input};
 use tandem_switching::context::{Lease, NodeContext};
 use tandem_switching::endpoint::dialog::OwnsDialogs;
 use tandem_switching::failover::authority;
+use tandem_switching::features::recording::store_command;
+use tandem_switching::routing::reconnect;
 
 use super::log::COMMIT_MS;
 use super::{Datagram, PEER_MS, Simulation};
-use crate::node::{Event, Node, Output, OwnedCall, Surroundings, Wait};
+use crate::node::{Environment, Event, Node, Output, OwnedCall, Requester, Wait};
 
 /// The time in which a node catches up with the Raft log.
 const CATCH_UP_MS: u64 = 3;
+const FAX_MS: u64 = 40_000;
 
 pub(super) struct Process {
     pub(super) node: Node,
@@ -23,8 +29,8 @@ pub(super) struct Process {
 }
 
 impl Process {
-    fn surroundings<'a>(&self, view: &'a State, now: Now) -> Surroundings<'a> {
-        Surroundings { view, now, lease: Lease { epoch: Some(self.epoch), is_valid: true } }
+    fn environment<'a>(&self, view: &'a State, now: Now) -> Environment<'a> {
+        Environment { view, now, lease: Lease { epoch: Some(self.epoch), is_valid: true } }
     }
 }
 
@@ -35,7 +41,7 @@ impl Simulation {
 
     pub(super) fn context(&self, node: NodeId) -> NodeContext<'_> {
         let process = self.processes.get(&node).expect("the node runs");
-        process.node.context(process.surroundings(&self.state, self.now()))
+        process.node.context(process.environment(&self.state, self.now()))
     }
 
     pub(super) fn call(&self, node: NodeId, call: CallId) -> Option<&OwnedCall> {
@@ -45,7 +51,7 @@ impl Simulation {
     pub(super) fn on_node_event(&mut self, node: NodeId, event: Event) {
         let (now, mut event) = (self.now(), Some(event));
         while let Some(process) = self.processes.get_mut(&node) {
-            let at = process.surroundings(&self.state, now);
+            let at = process.environment(&self.state, now);
             event.take().into_iter().for_each(|event| process.node.handle(at, event));
             let Some(output) = process.node.poll(at) else { return };
             self.on_output(node, output);
@@ -83,14 +89,41 @@ impl Simulation {
     }
 
     fn run_effect(&mut self, node: NodeId, call: CallId, effect: Effect) {
-        let Some(media) = self.process(node).node.media_mut(call) else { return };
+        let tenant = self.call(node, call).map(|owned| owned.machine.tenant());
+        let Some((media, tenant)) = self.process(node).node.media_mut(call).zip(tenant) else { return };
         match effect {
-            Effect::Record { recording, .. } => _ = media.recordings.insert(recording),
-            Effect::RecordingEnded(recording) | Effect::RecordingAbandoned(recording) => {
+            Effect::Record { recording, metadata, .. } => {
+                media.recordings.insert(recording);
+                if matches!(*metadata, StoredAudio::Message(_)) {
+                    self.messages.insert(recording, (tenant, *metadata));
+                }
+            }
+            Effect::RecordingEnded(recording) => {
                 media.recordings.remove(&recording);
+                let message = self.messages.remove(&recording);
+                let stored = message
+                    .and_then(|(tenant, one)| store_command(&self.state, tenant, one.with_duration(1, 0)));
+                stored
+                    .into_iter()
+                    .for_each(|(.., command)| self.propose(node, Box::new(command), Requester::Nobody));
+            }
+            Effect::RecordingAbandoned(recording) => _ = media.recordings.remove(&recording),
+            Effect::Fax(_) => {
+                let finished = Input::FlowEvent(tandem_callflow::Event::FaxFinished(true));
+                self.later(FAX_MS, node, Event::Input(call, None, Box::new(finished)));
             }
             _ => self.errors.push(format!("no scenario has the effect {effect:?}")),
         }
+    }
+
+    /// The flow on which a node gets the messages from this address.
+    pub(super) fn flow_from(&self, node: NodeId, remote: SocketAddr) -> Option<Flow> {
+        let transport = match self.devices.transport_at(remote) {
+            "TCP" => Transport::Tcp,
+            "TLS" => Transport::Tls,
+            _ => Transport::Udp,
+        };
+        Some(self.processes.get(&node)?.node.flow_to(remote, transport))
     }
 
     /// Sends a message through the node that holds its flow.
@@ -98,6 +131,13 @@ impl Simulation {
         let holder = self.state.nodes.holder_of(flow);
         if holder != node {
             return self.scheduler.schedule(PEER_MS, super::Event::Relay(holder, flow.clone(), message));
+        }
+        if flow.is_connection() && self.flow_from(node, flow.remote).as_ref() != Some(flow) {
+            let other = reconnect::other_flow(&self.context(node), flow, &message);
+            return match other {
+                Some(other) => self.send(node, &other, message),
+                None => self.later(0, node, Event::Closed(flow.clone())),
+            };
         }
         let is_fenced = authority::request_origin(message.bytes()).is_some_and(|request| {
             let owned =

@@ -44,7 +44,7 @@ fn path_of(tenant: Tenant, rest: &str) -> String {
 impl Api {
     pub(super) fn new(demo: Demo) -> Api {
         let nodes = (1..=3).map(|node| demo.sip(node).into()).collect();
-        let network = Network { nodes, subnet: [127, 0, demo.net] };
+        let network = Network { nodes, subnet: [127, 0, demo.net], has_variants: false };
         Api { events: demo.all_events(1), demo, network, calls_begun: 0 }
     }
 

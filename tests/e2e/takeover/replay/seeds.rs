@@ -16,9 +16,18 @@ const SEEDS: RangeInclusive<u64> = 1..=500;
 /// The longest scenario, by [`seconds_of`].
 const SECONDS_MAX: usize = 120;
 /// These actions send DTMF a fixed time after the answer, and the model times their prompts as in the simulation. So
-/// they and their settings are not replayed.
-const SIMULATED_ONLY: [&str; 6] =
-    ["dial-reception", "reception", "dial-by-name", "names", "mailbox-login", "mailbox-pin"];
+/// they and their settings are not replayed. The replay's phones have only IPv4 and UDP.
+const SIMULATED_ONLY: [&str; 9] = [
+    "dial-reception",
+    "reception",
+    "dial-by-name",
+    "names",
+    "mailbox-login",
+    "mailbox-pin",
+    "tcp",
+    "tls",
+    "ipv6",
+];
 
 struct Candidate {
     seed: u64,
