@@ -76,6 +76,7 @@ impl Call {
                     );
                 }
             }
+            481 if self.dialling.retry_without_replaces(&mut self.legs, &mut self.attempts, now, id) => {}
             // The phone does not support `Replaces`.
             300..=699
                 if self.legs.has_replaces(id)

@@ -92,6 +92,28 @@ impl Dialling {
         self.send_invite(legs, attempts, now, index)
     }
 
+    /// Rings a phone whose dialog an earlier INVITE has replaced, if the answer to that one is lost with its flow.
+    pub(in crate::call) fn retry_without_replaces(
+        &mut self,
+        legs: &mut Legs,
+        attempts: &mut Attempts,
+        now: Now,
+        id: LegId,
+    ) -> bool {
+        let is_repeated = |leg: &Leg| {
+            leg.id == id
+                && leg.is_open_attempt()
+                && leg.is_replacing_at_phone()
+                && !leg.abandoned_invites.is_empty()
+        };
+        let Some(index) = legs.callees.iter().position(is_repeated) else { return false };
+        legs.callees
+            .get_mut(index)
+            .into_iter()
+            .for_each(|leg| (leg.replaces, leg.fallbacks) = Default::default());
+        self.send_invite(legs, attempts, now, index)
+    }
+
     /// Resends the INVITE with 100rel after a 421 that asks for it (RFC 3261 section 21.4.16).
     pub(in crate::call) fn retry_with_100rel(
         &mut self,
