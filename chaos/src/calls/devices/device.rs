@@ -227,7 +227,11 @@ impl Device {
                     || !matches!(line.stage, Stage::Connected)
             });
         }
-        let at = self.lines.iter().position(|line| line.dialog.call_id == message.call_id());
+        let tag = message.to().tag().filter(|_| message.is_request()).unwrap_or_default();
+        let at = self
+            .lines
+            .iter()
+            .position(|line| line.dialog.call_id == message.call_id() && line.dialog.local.ends_with(tag));
         match at {
             Some(at) => {
                 let mut line = self.lines.remove(at);

@@ -129,6 +129,8 @@ pub(super) struct Session {
     address: SocketAddr,
     abilities: Abilities,
     version: u32,
+    /// The last SDP of the peer.
+    theirs: String,
     /// Our offer, until it is answered or refused.
     offer: Option<Media>,
     pub(super) stream: Option<Stream>,
@@ -137,7 +139,23 @@ pub(super) struct Session {
 
 impl Session {
     pub(super) fn new(address: SocketAddr, abilities: Abilities) -> Session {
-        Session { address, abilities, version: 0, offer: None, stream: None, holds: false }
+        Session {
+            address,
+            abilities,
+            theirs: String::new(),
+            version: 0,
+            offer: None,
+            stream: None,
+            holds: false,
+        }
+    }
+
+    /// An SDP with the `o=` line of the last one counts as unchanged (RFC 3264 section 8).
+    fn read(&mut self, sdp: &str) -> Option<Media> {
+        if self.theirs.lines().nth(1) != sdp.lines().nth(1) {
+            sdp.clone_into(&mut self.theirs);
+        }
+        Media::parse(&self.theirs)
     }
 
     fn own_key(&self) -> String {
@@ -176,7 +194,7 @@ impl Session {
 
     /// Answers with the offer's first usable codec. `None` means 488.
     pub(super) fn answer(&mut self, offer: &str) -> Option<String> {
-        let remote = Media::parse(offer)?;
+        let remote = self.read(offer)?;
         let is_secure = remote.crypto.is_some();
         if !(if is_secure { self.abilities.offers_srtp } else { self.abilities.accepts_rtp }) {
             return None;
@@ -201,7 +219,7 @@ impl Session {
     /// Takes the answer to our offer.
     pub(super) fn accept(&mut self, answer: Option<&str>) -> Result<(), &'static str> {
         let Some(local) = self.offer.take() else { return Ok(()) };
-        let remote = answer.and_then(Media::parse).ok_or("got no answer to its SDP offer")?;
+        let remote = answer.and_then(|sdp| self.read(sdp)).ok_or("got no answer to its SDP offer")?;
         if !remote.formats.iter().any(|(_, codec)| codec != EVENTS && local.number_of(codec).is_some()) {
             return Err("got an SDP answer without a codec that it offered");
         }

@@ -205,7 +205,7 @@ impl Model {
             Stage::Talking(target) if self.may_lose_replacement(&target) => {
                 self.release(&target, Failure::Unreachable);
                 self.drop_transferor(call);
-                target.extension().into_iter().for_each(|number| self.dial(call, Target::Internal(number)));
+                self.ring_again(call, &target);
             }
             Stage::Talking(mut target) => {
                 target.is_held = false;
@@ -242,6 +242,14 @@ impl Model {
         self.notes.has_kill && self.is_replaced(target) && self.may()
     }
 
+    /// A successor rings the extension. If only the phone's flow is lost, the call's owner rings that phone.
+    fn ring_again(&mut self, call: &mut Call, lost: &Leg) {
+        lost.extension().into_iter().for_each(|number| self.dial(call, Target::Internal(number)));
+        if call.rings.len() > 1 && self.may() {
+            call.rings.retain(|ring| ring.leg.party() == lost.party());
+        }
+    }
+
     /// Whether an attended transfer gives this party a new leg.
     fn is_replaced(&self, target: &Leg) -> bool {
         let replaces = |of: Party| of.extension().is_some() && !self.setup.has(&Setting::NoReplaces { of });
@@ -272,12 +280,12 @@ impl Model {
                     .collect::<Vec<Leg>>();
                 parties.retain(|leg| leg.extension() != Some(agent));
                 let lost = parties.first().filter(|other| self.may_lose_replacement(other));
-                if let Some(number) = lost.and_then(Leg::extension) {
+                if let Some(lost) = lost {
                     self.change(monitored, |model, former| {
                         call.recording = former.recording;
                         model.end(former, Failure::Unreachable);
                     });
-                    return self.dial(call, Target::Internal(number));
+                    return self.ring_again(call, lost);
                 }
                 let (supervisor, features) = (call.caller.clone(), call.features);
                 call.stage = Stage::Over;
