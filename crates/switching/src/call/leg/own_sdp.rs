@@ -15,12 +15,15 @@ pub(in crate::call) struct OwnSdp {
     before_offer: Option<SdpText>,
     session_id: u64,
     version: u64,
+    /// An offer with `version` was withdrawn.
+    is_withdrawn: bool,
 }
 
 impl OwnSdp {
     /// A session in this call epoch. `current` is what a previous owner has sent.
     pub(in crate::call) fn new(session_id: u64, epoch: u64, current: Option<SdpText>) -> OwnSdp {
-        OwnSdp { current, before_offer: None, session_id, version: epoch.saturating_mul(VERSION_BLOCK) }
+        let version = epoch.saturating_mul(VERSION_BLOCK);
+        OwnSdp { current, before_offer: None, session_id, version, is_withdrawn: false }
     }
 
     pub(in crate::call) fn use_epoch(&mut self, epoch: u64) {
@@ -65,7 +68,9 @@ impl OwnSdp {
     /// The same for the last SDP at a new address. A version that was skipped for it is not skipped again.
     pub(in crate::call) fn reissue(&mut self, mut sdp: Sdp) -> SdpText {
         self.keep_origin(&mut sdp);
-        if self.parsed().is_some_and(|last| last.origin.version == self.version && *last != sdp) {
+        if self.is_withdrawn
+            || self.parsed().is_some_and(|last| last.origin.version == self.version && *last != sdp)
+        {
             self.skip_version();
             sdp.origin.version = self.version;
         }
@@ -81,13 +86,12 @@ impl OwnSdp {
 
     /// Makes the next SDP a new one to the peer, even if it says the same.
     pub(in crate::call) fn skip_version(&mut self) {
-        self.version += 1;
+        (self.version, self.is_withdrawn) = (self.version + 1, false);
     }
 
     /// Takes back an offer. The peer may have seen it, so its version is used up.
     pub(in crate::call) fn withdraw(&mut self, agreed: Option<SdpText>) {
-        self.current = agreed;
-        self.skip_version();
+        (self.current, self.is_withdrawn) = (agreed, true);
     }
 
     /// Replaces the SDP with one that needs no new version: one that was issued earlier, or that is only stored.
@@ -132,6 +136,6 @@ mod tests {
         let refused = own.issue(at_port(&own, 4_002));
         own.withdraw(Some(agreed.clone()));
         let moved = own.reissue(at_port(&own, 4_004));
-        assert!(version(&agreed) < version(&refused) && version(&refused) < version(&moved));
+        assert_eq!([version(&refused), version(&moved)], [1, 2].map(|more| version(&agreed) + more));
     }
 }
