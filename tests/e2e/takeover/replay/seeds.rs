@@ -16,8 +16,10 @@ const SEEDS: RangeInclusive<u64> = 1..=500;
 /// The longest scenario, by [`seconds_of`].
 const SECONDS_MAX: usize = 120;
 /// These actions send DTMF a fixed time after the answer, and the model times their prompts as in the simulation. So
-/// they and their settings are not replayed. The replay's phones have only IPv4 and UDP.
-const SIMULATED_ONLY: [&str; 9] = [
+/// they and their settings are not replayed. The replay's phones have only IPv4 and UDP. A cleared forward is too
+/// rare for the short scenarios of these seeds.
+const SIMULATED_ONLY: [&str; 10] = [
+    "clear-forward",
     "dial-reception",
     "reception",
     "dial-by-name",
