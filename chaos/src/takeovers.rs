@@ -4,8 +4,8 @@
 //! out-of-dialog requests, the registrar, routing, and calls with their takeover, handover and teardown.
 //!
 //! Nodes, the log and clocks come from [`crate::leases`], with more faults: nodes are drained, or partitioned from the
-//! log but not from their phones, and their messages are delayed, duplicated or lost. [`log`] and [`wire`] carry out what
-//! a [node](crate::node) puts out. The phones are those of [`crate::calls`], with users who act at random.
+//! log but not from their phones, and their messages are delayed, duplicated or lost. [`log`] and [`wire`] carry out
+//! a [node](crate::node)'s outputs. The phones are those of [`crate::calls`], with users who act at random.
 //!
 //! Not modelled: connections (all flows are UDP, so every node reaches every phone), forking, media, and crashes of
 //! single actors.

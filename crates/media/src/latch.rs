@@ -347,7 +347,7 @@ mod tests {
         Header { marker: false, payload_type: 8, sequence, timestamp: 0, ssrc }
     }
 
-    /// Sends packets from an unknown host every `step_us` from `start_us`. Returns the index of the one that latches it.
+    /// Sends an unknown host's packets every `step_us` from `start_us`. Returns the index of the one that latches.
     fn accepted(latch: &mut Latch, start_us: u64, step_us: u64, sequences: &[u16]) -> Option<usize> {
         let mut times = (0..).map(|number| start_us + number * step_us);
         sequences.iter().position(|sequence| {

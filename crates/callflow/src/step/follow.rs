@@ -122,7 +122,8 @@ mod tests {
 
     #[test]
     fn a_second_step_does_not_ask_for_the_name_again() {
-        let flow = r#"{"a": {"follow": {"to": ["101"]}, "then": {"no_answer": "b"}}, "b": {"follow": {"to": ["102"]}}}"#;
+        let flow = r#"{"a": {"follow": {"to": ["101"]}, "then": {"no_answer": "b"}},
+            "b": {"follow": {"to": ["102"]}}}"#;
         let steps = serde_json::from_str(flow).unwrap();
         let mut progress = crate::Progress::at(&steps, "a", None).unwrap();
         [Started, Played, TimerExpired]

@@ -313,7 +313,8 @@ fn the_clusters_divide_a_spend_limit_and_the_old_one_reports_its_calls() {
     let mut acme = world.old.state.tenant(TenantId(1)).unwrap().clone();
     acme.account.as_mut().unwrap().spend_limits.daily = Some(Money(5 * CALL));
     world.old.commit(configure(vec![ConfigChange::tenant(acme)])).unwrap();
-    let hook = json!({"name": "crm", "url": "https://crm.example", "events": ["call.ended"], "secret": "whsec_c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0"});
+    let hook = json!({"name": "crm", "url": "https://crm.example", "events": ["call.ended"],
+        "secret": "whsec_c2VjcmV0c2VjcmV0c2VjcmV0c2VjcmV0"});
     world.old.put::<crate::webhook::Webhook>("acme", hook);
     world.old.start_call("acme", 10).unwrap();
     world.start("acme").unwrap();
