@@ -7,6 +7,7 @@
 mod folder;
 mod frames;
 mod pipes;
+mod turn;
 
 use std::collections::HashMap;
 use std::io;
@@ -33,6 +34,7 @@ use tokio::time::{Instant, timeout};
 use self::folder::Folder;
 use self::frames::Frames;
 use self::pipes::Pipes;
+use self::turn::Turn;
 use crate::supervision::slot::Slot;
 
 /// The fax program, found next to this executable or in `PATH`.
@@ -194,10 +196,9 @@ async fn run_process(
     let mut stored_pages = 0;
     if let Some(pages) = relay_frames(faxes, fax_call.call, wire, &mut pipes, until).await {
         // An error kills the process before it has confirmed the fax, so the sender tries again.
-        store_received(faxes, fax_call, &fax.of, (pages, true), folder).await?;
+        let storing = store_received(faxes, fax_call, &fax.of, (pages, true), folder);
+        hold_confirmation(storing, wire, &mut pipes, || faxes.wires.has(fax_call.call)).await?;
         stored_pages = pages;
-        // The frames that queued meanwhile would make the process send its confirmation in a burst.
-        while wire.inbound.pop().is_some() {}
         relay_frames(faxes, fax_call.call, wire, &mut pipes, until).await;
     }
     let report = read_report(fax_call.call, pipes, &mut program).await?;
@@ -207,6 +208,29 @@ async fn run_process(
         store_received(faxes, fax_call, &fax.of, (pages, is_complete), folder).await?;
     }
     if is_complete { Ok(()) } else { Err(io::Error::other(report)) }
+}
+
+/// Keeps the process waiting until the fax is stored, and until its sender listens.
+async fn hold_confirmation(
+    storing: impl Future<Output = io::Result<()>>,
+    wire: &Frames,
+    pipes: &mut Pipes,
+    is_connected: impl Fn() -> bool,
+) -> io::Result<()> {
+    let (mut storing, mut turn) = (std::pin::pin!(storing), Turn::default());
+    loop {
+        let stored = timeout(POLL_INTERVAL, &mut storing).await;
+        pipes.skip(wire, &mut turn);
+        if let Ok(stored) = stored {
+            stored?;
+            break;
+        }
+    }
+    while !turn.has_come() && is_connected() {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        pipes.skip(wire, &mut turn);
+    }
+    Ok(())
 }
 
 /// Whether `tandem-fax` is next to this program or in `PATH`.

@@ -9,6 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader, BufWriter};
 use tokio::process::{ChildStdin, ChildStdout};
 
 use super::frames::{Datagram, Frame, Frames};
+use super::turn::Turn;
 
 const AUDIO: u8 = b'S';
 const TICK: u8 = b'T';
@@ -54,6 +55,21 @@ impl Pipes {
             }
         }
         Ok(self.received_pages.take())
+    }
+
+    /// Shows the queued frames to `turn`, and keeps them from the process.
+    pub(super) fn skip(&mut self, wire: &Frames, turn: &mut Turn) {
+        while let Some(frame) = wire.inbound.pop() {
+            match frame {
+                Frame::Audio(inbound) => turn.on_audio(&inbound),
+                Frame::Tick(_) => turn.on_tick(),
+            }
+        }
+        for datagram in (0..wire.datagrams_in.len()).map_while(|_| wire.datagrams_in.pop()) {
+            for (_, packet) in self.receiver.take(datagram.octets()) {
+                turn.on_packet(packet);
+            }
+        }
     }
 
     async fn exchange_audio(&mut self, wire: &Frames, inbound: &Samples) -> io::Result<()> {
