@@ -269,6 +269,11 @@ impl<P: Peer> Table<P> {
         self.slots.find(&key.0).is_some()
     }
 
+    /// Whether this response belongs to a client transaction.
+    pub fn awaits(&self, response: &Message) -> bool {
+        self.slots.find(&ClientKey::of(response).0).is_some()
+    }
+
     /// Whether this INVITE has no final response yet, or has got a 2xx within the last 64 x T1.
     pub fn is_live_invite(&self, key: &ServerKey) -> bool {
         let machine = self.slots.find(&key.0).and_then(|at| self.slots.get(at)).map(|slot| &slot.machine);

@@ -139,6 +139,14 @@ impl Endpoint {
     ) -> MessageOwner {
         match DialogId::of_incoming(message) {
             Some(dialog) if ctx.local.has_dialog(dialog) => MessageOwner::Here,
+            // The BYE of a call that has ended: its leg's ID names only the node at which the call began.
+            Some(dialog)
+                if message.is_response()
+                    && ctx.view.calls.call_of(dialog.into()).is_none()
+                    && self.table.awaits(message) =>
+            {
+                MessageOwner::Here
+            }
             Some(dialog) => {
                 let owner = owner_of(ctx.view, dialog, message.is_request());
                 owner.filter(|owner| *owner != ctx.node()).map_or(MessageOwner::Here, MessageOwner::At)

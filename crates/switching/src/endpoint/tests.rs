@@ -269,3 +269,28 @@ fn a_lost_flow_is_a_transport_error_for_its_requests() {
     let outputs = harness.handle(Input::FlowLost { flow: flow(1) });
     assert!(matches!(&outputs[..], [one] if one.contains("TransportError")), "{outputs:?}");
 }
+
+#[test]
+fn the_response_to_a_bye_ends_its_transaction_although_the_call_began_at_another_node() {
+    let (mut harness, dialog) = (Harness::new(1), DialogId((2 << 64) | 7));
+    let first =
+        tandem_state::NodeRecord { id: NodeId(2), ..harness.state.nodes.records()[&NodeId(1)].clone() };
+    harness.state.nodes.edit().records.insert(NodeId(2), first);
+    let message = |start: &str| {
+        let text = format!(
+            "{start}\r\nVia: SIP/2.0/UDP 192.0.2.1;branch={}\r\nFrom: <sip:a@b>;tag={dialog}\r\n\
+             To: <sip:c@d>;tag=x\r\nCall-ID: c1\r\nCSeq: 9 BYE\r\nContent-Length: 0\r\n\r\n",
+            dialog.branch(9, "")
+        );
+        Message::parse(text.into()).unwrap()
+    };
+    let response = || Input::Received { flow: flow(0), message: message("SIP/2.0 200 OK") };
+    assert_eq!(harness.handle(response()), ["BYE for n2"]);
+    harness.handle(Input::Request {
+        message: message("BYE sip:c@d SIP/2.0"),
+        flow: flow(0),
+        under: NodeEpoch(1),
+    });
+    harness.handle(response());
+    assert_eq!(later(&mut harness), Vec::<String>::new());
+}
