@@ -246,6 +246,9 @@ fn run_cluster(command: ClusterCommand) -> anyhow::Result<()> {
         ClusterCommand::Version { hold, raise, remote } => with_client(&remote, |client| {
             cluster::version::version(client, (hold || raise).then_some(hold), remote.format())
         }),
+        ClusterCommand::Survival { on, off, release, remote } => with_client(&remote, |client| {
+            cluster::survival::survival(client, (on || off).then_some(on), release, remote.format())
+        }),
         ClusterCommand::RotateCa { remote } => {
             with_client(&remote, |client| cluster::rotate_ca(client, remote.format()))
         }

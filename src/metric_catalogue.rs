@@ -682,6 +682,9 @@ const NODES: &[Metric] = &[
         "tandem_lease_remaining_seconds",
         "Seconds until this node's lease expires unless it is renewed; 0 without a lease.",
     ),
+    gauge("tandem_survival_mode", "1 while this node connects calls without a quorum, and otherwise 0."),
+    gauge("tandem_survival_calls", "This node's calls that began without a quorum, and are in no log."),
+    gauge("tandem_survival_waiting_cdrs", "CDRs in this node's survival journal that are not booked yet."),
     counter("tandem_lease_renewals_total", "Successful renewals of this node's lease."),
     counter(
         "tandem_lease_renewals_missed_total",

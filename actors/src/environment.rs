@@ -42,7 +42,7 @@ impl Environment {
         NodeContext {
             now: self.node.now(),
             view,
-            here: self.sockets.here(lease.is_valid),
+            here: self.sockets.here(lease.is_valid && !self.node.cluster.is_alone()),
             lease,
             local: self,
         }

@@ -44,9 +44,17 @@ pub(crate) struct Followers {
 }
 
 impl Followers {
+    /// Whether these services follow the node's private copy of the state. They then act only on its calls and
+    /// bindings: the node's addresses, its connections and the phones' settings are the log's business.
+    fn are_alone(&self) -> bool {
+        self.client.node.cluster.is_alone()
+    }
+
     async fn sync_service_addresses(&self) {
         let sockets = &self.client.sockets;
-        service_addresses::sync(&self.client.node, &sockets.transport, &sockets.service).await;
+        if !self.are_alone() {
+            service_addresses::sync(&self.client.node, &sockets.transport, &sockets.service).await;
+        }
     }
 }
 
@@ -107,7 +115,6 @@ impl Actor for Follower {
                 }
                 events.iter().for_each(|event| log_ban(&event.kind));
                 let view = handles.client.node.cluster.view();
-                handles.client.sockets.trace.forget_erased(&view);
                 let (ctx, kinds) =
                     (handles.client.env.context(&view), events.iter().map(|event| &event.kind));
                 handles.calls.outage.follow(&view, ctx.now, kinds.clone());
@@ -129,6 +136,10 @@ impl Actor for Follower {
                         check_sync::on_binding_removed(&handles.client, &view, binding);
                     }
                 }
+                if handles.are_alone() {
+                    return Ok(myself.cast(Next)?);
+                }
+                handles.client.sockets.trace.forget_erased(&view);
                 subscriptions::on_state_changed(&handles.subscriptions, &view);
                 if !view.config().texts.ptr_eq(&state.texts) {
                     let before = std::mem::replace(&mut state.texts, view.config().texts.clone());
@@ -202,6 +213,7 @@ fn send_to_call(handles: &Followers, call: CallId, input: call::Input) {
 
 fn execute(handles: &Arc<Followers>, order: Order) {
     match order {
+        Order::Close(_) | Order::Drain(_) if handles.are_alone() => {}
         Order::StartBinding(binding) => handles.registrations.on_bound(&binding, None),
         Order::StopBinding(id) => {
             if let Some(slot) = handles.registrations.find_registration(&id) {

@@ -19,6 +19,7 @@
 //! | `mailbox` | Whether a tenant has room for voicemail or a fax |
 //! | `hep` | Copies of SIP messages and RTCP reports for Homer |
 //! | `peers` | Messages between nodes that bypass the Raft log |
+//! | `survival` | The second set of machines, for calls without a quorum |
 //! | `follower` | Reactions to committed Raft log entries |
 //! | `node`, `environment` | This node's lease, clocks and proposals, and the context of a decision |
 //!
@@ -39,6 +40,7 @@ mod presence;
 mod registrations;
 mod sip;
 mod supervision;
+mod survival;
 mod switch;
 mod trunks;
 

@@ -19,10 +19,11 @@ use self::fax::Faxes;
 use self::prompts::PromptCache;
 use self::recordings::Recordings;
 
+#[derive(Clone)]
 pub(crate) struct Media {
     pub(crate) engine: Engine,
     pub(crate) prompts: Arc<PromptCache>,
-    pub(crate) speech: speech::SpeechFetches,
+    pub(crate) speech: Arc<speech::SpeechFetches>,
     pub(crate) recordings: Arc<Recordings>,
     pub(crate) faxes: Arc<Faxes>,
 }

@@ -46,6 +46,11 @@ impl LocalNode {
         self.draining.load(Ordering::Relaxed)
     }
 
+    /// Whether the phones' REGISTERs, and their responses to pings, come to this set of machines.
+    pub(crate) fn serves_phones(&self) -> bool {
+        if self.cluster.is_alone() { self.cluster.is_surviving() } else { self.lease.holds() }
+    }
+
     /// The current monotonic time and cluster time.
     pub(crate) fn now(&self) -> Now {
         let steady_ms = u64::try_from(self.started.elapsed().as_millis()).unwrap_or(u64::MAX);

@@ -16,6 +16,7 @@ use tandem_switching::routing::explain::{self, Explanation};
 use tandem_switching::routing::rating;
 use tandem_transport::sip::Stream;
 
+use crate::calls::Calls;
 use crate::calls::control::{self, CallControlError};
 use crate::calls::drain;
 use crate::calls::hangup::{CallHangupError, hang_up_on_owner};
@@ -30,7 +31,10 @@ use crate::supervision::root::FromMedia;
 #[derive(Clone)]
 pub struct Switch {
     handles: Arc<Followers>,
-    root: ActorRef<FromMedia>,
+    /// The calls of the node's private copy of the state.
+    lone: Arc<Calls>,
+    /// The supervision trees of both.
+    roots: [ActorRef<FromMedia>; 2],
 }
 
 impl Switch {
@@ -62,7 +66,7 @@ impl Switch {
         if let Some(why) = self.handles.client.node.cluster.stepped_back() {
             return Err(format!("the node leaves its calls to the others: {why}"));
         }
-        if !self.handles.client.node.lease.holds() {
+        if !self.handles.client.node.lease.holds() && !self.handles.client.node.cluster.is_surviving() {
             return Err("the node holds no lease: it cannot reach a quorum, or was declared down".to_owned());
         }
         Ok(())
@@ -129,7 +133,7 @@ impl Switch {
 
     /// The number of calls that this node owns.
     pub fn calls(&self) -> usize {
-        self.handles.calls.registry.len()
+        self.handles.calls.registry.len() + self.lone.registry.len()
     }
 
     /// The number of bindings whose flows this node holds.
@@ -169,7 +173,9 @@ impl Switch {
 
     /// Refuses new calls and registrations from now on.
     pub fn refuse_new_work(&self) {
-        self.handles.client.node.draining.store(true, Ordering::Relaxed);
+        [&self.handles.calls, &self.lone]
+            .iter()
+            .for_each(|calls| calls.node.draining.store(true, Ordering::Relaxed));
     }
 
     /// Stops the switch. If another node can take calls, hands them over; calls that have not moved after a few seconds
@@ -180,16 +186,18 @@ impl Switch {
         let has_calls = !self.handles.client.node.cluster.view().calls.active().is_empty();
         let has_successor = has_calls && drain::drain_for_shutdown(&self.handles.calls).await;
         let until = Instant::now() + wait;
-        for id in self.handles.calls.registry.ids().into_iter().filter(|_| !has_successor) {
-            if let Some(slot) = self.handles.calls.call(id) {
+        // No node can take over a call of survival mode.
+        let ending = [Some(&self.lone), Some(&self.handles.calls).filter(|_| !has_successor)];
+        for calls in ending.iter().flatten() {
+            for slot in calls.registry.ids().into_iter().filter_map(|id| calls.call(id)) {
                 let _ = slot.send(call::Input::HangUp(Cause::NodeShutdown));
             }
         }
-        while self.calls() > 0 && !has_successor && Instant::now() < until {
+        while ending.iter().flatten().any(|calls| calls.registry.len() > 0) && Instant::now() < until {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         drain::wait_for_other_nodes(&self.handles.calls, until).await;
-        self.root.stop(None);
+        self.roots.iter().for_each(|root| root.stop(None));
         self.handles.client.sockets.transport.shutdown();
     }
 

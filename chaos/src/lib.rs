@@ -3,6 +3,7 @@
 //! - [`world`] simulates the replicated state with node crashes, lost replies and clock jumps.
 //! - [`leases`] simulates node leases with drifting clocks.
 //! - [`takeovers`] adds calls to that. It has the same simulated node and phone as [`calls`].
+//! - [`survival`] lets nodes without a quorum connect and charge calls.
 //! - [`oracle`] checks histories of operations for linearizability.
 //! - [`queues`] fills call queues and checks how calls are offered to agents.
 //! - [`calls`] generates calls in which features meet, and compares them with a model.
@@ -22,5 +23,6 @@ pub mod queues;
 pub mod scheduler;
 #[cfg(test)]
 mod seeds;
+pub mod survival;
 pub mod takeovers;
 pub mod world;

@@ -12,6 +12,7 @@ use futures_util::future::BoxFuture;
 use tandem_state::alerts::Alert;
 use tandem_state::bundles::FileRef;
 use tandem_state::command::IdempotencyKey;
+use tandem_state::survival::LONE_EPOCH;
 use tandem_state::{
     ClusterId, ClusterTime, Command, FileHash, Incarnation, KeyId, NodeEpoch, NodeId, Origin, Outcome,
     Principal, Refusal, Role, State,
@@ -41,6 +42,8 @@ use start::Running;
 #[derive(Clone)]
 pub struct Cluster {
     running: Arc<Running>,
+    /// The handle's state is the node's private copy, and not the log's.
+    is_alone: bool,
 }
 
 /// The result of a committed and applied proposal.
@@ -238,7 +241,19 @@ impl Cluster {
     ///
     /// The future is boxed so that its code is compiled once here, not in every program and test that starts a node.
     pub fn start(config: NodeConfig) -> BoxFuture<'static, Result<Cluster, StartError>> {
-        Box::pin(async { Ok(Cluster { running: Arc::new(start::start(config).await?) }) })
+        Box::pin(async { Ok(Cluster { running: Arc::new(start::start(config).await?), is_alone: false }) })
+    }
+
+    /// A handle whose state, time, lease and proposals are those of this node's private copy of the state. That copy
+    /// always has a quorum and a lease, and its node leads while it is in survival mode.
+    #[must_use]
+    pub fn alone(&self) -> Cluster {
+        Cluster { is_alone: true, ..self.clone() }
+    }
+
+    /// Whether this handle comes from [`Cluster::alone`].
+    pub fn is_alone(&self) -> bool {
+        self.is_alone
     }
 
     pub(crate) fn node(&self) -> &Arc<Node> {
@@ -280,7 +295,7 @@ impl Cluster {
 
     /// The epoch under which this node acts, or would if it held a lease.
     pub fn node_epoch(&self) -> NodeEpoch {
-        self.node().epoch()
+        if self.is_alone { LONE_EPOCH } else { self.node().epoch() }
     }
 
     /// The notice that the watchdog sends to the members if this process dies. It changes with the membership.
@@ -290,7 +305,7 @@ impl Cluster {
 
     /// This node's lease. Check it before acting.
     pub fn lease(&self) -> Lease {
-        self.node().lease()
+        if self.is_alone { Lease::of_lone_state() } else { self.node().lease() }
     }
 
     /// Waits until this start is committed (`NodeStarted` is applied here). Until then, commands that the node proposes
@@ -306,12 +321,12 @@ impl Cluster {
 
     /// The state after the last applied entry: an immutable, lock-free snapshot.
     pub fn view(&self) -> Arc<State> {
-        self.node().shared.view.load_full()
+        if self.is_alone { &self.node().survival.view } else { &self.node().shared.view }.load_full()
     }
 
     /// The last applied log position; `view` is at least as new.
     pub fn applied(&self) -> u64 {
-        *self.node().shared.applied.borrow()
+        if self.is_alone { self.view().position } else { *self.node().shared.applied.borrow() }
     }
 
     /// Proposes a command with exactly-once semantics. Sends it to the leader, retries after each leader change, and
@@ -322,42 +337,56 @@ impl Cluster {
         idempotency: Option<IdempotencyKey>,
         command: Command,
     ) -> Result<Committed, ProposeError> {
-        self.node().propose(principal, idempotency, command).await
+        match self.is_alone {
+            true => Ok(Box::pin(self.node().propose_alone(command)).await),
+            false => self.node().propose(principal, idempotency, command).await,
+        }
     }
 
     /// Subscribes to the events of entries applied from now on.
     pub fn feed(&self) -> Feed {
-        Feed { receiver: self.node().shared.feed.subscribe(), stop: self.node().stop.subscribe() }
+        let feed = if self.is_alone { &self.node().survival.feed } else { &self.node().shared.feed };
+        Feed { receiver: feed.subscribe(), stop: self.node().stop.subscribe() }
     }
 
     /// Whether this node recently heard from its leader or, as the leader, from a quorum. Does not block. False means
     /// that a proposal would most likely fail; true guarantees nothing.
     pub fn has_quorum(&self) -> bool {
-        self.node().has_quorum()
+        self.is_alone || self.node().has_quorum()
     }
 
     /// A stricter [`Cluster::has_quorum`] for work that cannot wait: it is also false during an election.
     pub fn has_recent_quorum(&self) -> bool {
-        self.node().has_recent_quorum()
+        self.is_alone || self.node().has_recent_quorum()
     }
 
     /// A log position that includes everything acknowledged before this call, confirmed by a quorum.
     pub async fn read_index(&self) -> Result<u64, ReadError> {
-        self.node().read_index().await
+        if self.is_alone { Ok(self.applied()) } else { self.node().read_index().await }
     }
 
     /// Waits until this node has applied `position`. Returns false on timeout.
     pub async fn wait_applied(&self, position: u64, timeout: Duration) -> bool {
-        self.node().wait_applied(position, timeout).await
+        if !self.is_alone {
+            return self.node().wait_applied(position, timeout).await;
+        }
+        // A position that the copy lacks is only ever waited for as a pause between two looks.
+        if self.applied() < position {
+            tokio::time::sleep(timeout).await;
+        }
+        self.applied() >= position
     }
 
     /// This node's estimate of cluster time: the last timestamp, extrapolated with the boot-time clock.
     pub fn now(&self) -> ClusterTime {
-        self.node().shared.now()
+        self.now_with_steps().0
     }
 
     /// [`Cluster::now`], and the sum of the steps that it contains.
     pub fn now_with_steps(&self) -> (ClusterTime, i64) {
+        if self.is_alone {
+            return (self.node().survival.now(), 0);
+        }
         let mut clock = self.node().shared.clock();
         (clock.now(boot_us()), clock.steps_ms())
     }
@@ -423,7 +452,9 @@ impl Cluster {
 
     /// Replaces the warnings that [`Cluster::doctor`] reports for `check`.
     pub fn warn(&self, check: &'static str, faults: impl Iterator<Item = String>, todo: &str) {
-        self.node().warnings.set(check, &faults.collect::<Vec<_>>(), todo);
+        if !self.is_alone {
+            self.node().warnings.set(check, &faults.collect::<Vec<_>>(), todo);
+        }
     }
 
     /// Makes [`Cluster::doctor`] report that `check` has passed, in place of its warnings.
@@ -514,7 +545,7 @@ impl Cluster {
 
     /// Whether this node is the leader, as far as it knows.
     pub fn is_leader(&self) -> bool {
-        self.node().leader_hint() == Some(self.node_id())
+        if self.is_alone { self.is_surviving() } else { self.node().leader_hint() == Some(self.node_id()) }
     }
 
     /// Whether this node's disk has free space beyond what the Raft log needs.

@@ -17,7 +17,6 @@ use tokio::time::Instant;
 
 use crate::cluster::Cluster;
 use crate::diagnostics::status::StorageState;
-use crate::leadership::lease::Lease;
 use crate::node::Node;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -139,7 +138,7 @@ impl LostLeases {
 /// Steps back and returns, until the node stops.
 pub(crate) async fn run(node: Arc<Node>) {
     let (mut decision, mut last_fault) = (Decision::default(), String::new());
-    let (lease, mut lost) = (Lease(Arc::clone(&node.shared.leases)), LostLeases::default());
+    let (lease, mut lost) = (node.lease(), LostLeases::default());
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         node.fitness.faults().is_disk_too_slow =

@@ -32,6 +32,7 @@ mod shared;
 #[cfg(feature = "faults")]
 pub mod sim;
 mod storage;
+mod survival;
 mod version;
 
 pub use alerts::{AlertBoard, SentAlerts};
@@ -85,3 +86,4 @@ pub use storage::archive::Archive;
 #[cfg(feature = "faults")]
 pub use storage::files::limit_free_space;
 pub use storage::{archive, disk};
+pub use survival::{PublicPeers, SurvivalStatus};

@@ -79,6 +79,7 @@ pub(crate) struct Node {
     pub(crate) forks: Forks,
     pub(crate) fitness: Fitness,
     pub(crate) probes: Probes,
+    pub(crate) survival: crate::survival::Survival,
     pub(crate) version_hold: VersionHold,
     pub(crate) hashes: Hashes,
     pub(crate) reconciliation: ReconciliationResult,

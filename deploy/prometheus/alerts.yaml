@@ -115,8 +115,22 @@ groups:
         for: 15s
         labels: {severity: page, kind: no_quorum}
         annotations:
-          summary: "A node reaches no quorum, and refuses new calls except emergency calls"
+          summary: "A node reaches no quorum. Outside survival mode, it refuses new calls except emergency calls"
           runbook: deploy/runbooks/quorum-lost.md
+      - alert: TandemSurvivalMode
+        expr: max(tandem_alerts{job="tandem", kind="survival_mode"}) > 0 unless max(tandem_alerts_critical{job="tandem", kind="survival_mode"}) > 0
+        for: 15s
+        labels: {severity: ticket, kind: survival_mode}
+        annotations:
+          summary: "A node connects calls without a quorum, or a former node still holds survival allowances"
+          runbook: deploy/runbooks/survival-mode.md
+      - alert: TandemSurvivalMode
+        expr: max(tandem_alerts_critical{job="tandem", kind="survival_mode"}) > 0
+        for: 15s
+        labels: {severity: page, kind: survival_mode}
+        annotations:
+          summary: "A node connects calls without a quorum, or a former node still holds survival allowances"
+          runbook: deploy/runbooks/survival-mode.md
       - alert: TandemNoNodeReady
         expr: max(tandem_alerts{job="tandem", kind="no_node_ready"}) > 0
         for: 15s

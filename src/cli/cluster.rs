@@ -243,6 +243,21 @@ pub(crate) enum ClusterCommand {
         #[command(flatten)]
         remote: Remote,
     },
+    /// Show survival mode, in which a node without a quorum keeps connecting calls, or turn it on or off
+    #[command(after_help = "Example:\n  tandem cluster survival --on")]
+    Survival {
+        /// Let a node enter the mode 10 s after it has lost its quorum
+        #[arg(long)]
+        on: bool,
+        /// Forbid the mode, and let the nodes return their allowances
+        #[arg(long, conflicts_with = "on")]
+        off: bool,
+        /// Free the allowances of a node that is lost for good. If it still connects calls, balances can be overspent
+        #[arg(long, value_name = "NODE", conflicts_with_all = ["on", "off"])]
+        release: Option<String>,
+        #[command(flatten)]
+        remote: Remote,
+    },
     /// Replace the cluster's CA and all node certificates, while calls go on; refused while a member is unreachable
     #[command(after_help = "Example:\n  tandem cluster rotate-ca")]
     RotateCa {

@@ -27,6 +27,9 @@ pub(crate) struct SetupArgs {
     /// Print a new link at which to choose the password of --email, even if that login exists
     #[arg(long, requires = "email")]
     pub(crate) new_link: bool,
+    /// Turn on survival mode, in which a node without a quorum keeps connecting calls
+    #[arg(long, conflicts_with = "no_start")]
+    pub(crate) survival: bool,
     /// The node's configuration file. With another path, the data directory is `data` beside the file
     #[arg(long, value_name = "FILE", default_value = SYSTEM_CONFIG)]
     pub(crate) config: PathBuf,

@@ -2,6 +2,7 @@
 //! `rotate-ca` and `hash`.
 
 pub(super) mod dns;
+pub(super) mod survival;
 pub(super) mod time;
 pub(super) mod version;
 mod watch;
@@ -288,6 +289,7 @@ fn notes(node: &MemberView) -> Vec<String> {
         let why = node.storage_error.as_ref().map_or_else(String::new, |why| format!(": {why}"));
         notes.push(format!("{name}: its disk is {}{why}", bold(&node.storage)));
     }
+    notes.extend(node.survival.then(|| format!("{name}: connects calls in survival mode")));
     notes.extend((node.non_voting && node.joining.is_none()).then(|| format!("{name}: does not vote")));
     notes.extend(node.refused.as_ref().map(|why| format!("{name}: the cluster refuses it: {why}")));
     notes.extend(

@@ -38,6 +38,7 @@ runbooks! {
     "share-full",
     "site-cut-off",
     "state-diverged",
+    "survival-mode",
     "trunk-failing",
     "work-lost",
 }

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use serde_json::json;
+use tandem_api::views::nodes::survival::SurvivalView;
 use tandem_api::views::{SalvageView, StatusView};
 use tandem_cluster::{DataDirectory, KeyLocation, Salvaged, StartError, salvaged_to_text};
 
+use super::cluster::survival::PATH as SURVIVAL;
 use crate::cli::Format;
 use crate::client::Client;
 use crate::failure::refused;
@@ -42,6 +44,7 @@ pub(super) async fn run(
         totals.payments_known += one.payments_known;
         totals.payments_left.extend(one.payments_left);
     }
+    release_allowances(&client, &found).await?;
     show(format, &totals, format_totals)?;
     if format == Format::Table {
         progress(&format!(
@@ -62,6 +65,17 @@ pub(super) async fn run(
     }
 }
 
+/// Frees the credit that the node held for survival mode. All that it has spent is booked by now.
+async fn release_allowances(client: &Client, found: &Salvaged) -> anyhow::Result<()> {
+    let survival: SurvivalView = client.get(SURVIVAL, &[]).await?;
+    if survival.nodes.iter().any(|node| node.id == found.node.to_string() && node.may_be_released()) {
+        let body = json!({ "node": found.node.to_string() });
+        let _: SurvivalView = client.post(&format!("{SURVIVAL}/release"), &[], &body).await?;
+        progress("released the node's survival allowances");
+    }
+    Ok(())
+}
+
 /// Payments come first, as they did before the calls that they paid for.
 fn requests(found: &Salvaged) -> impl Iterator<Item = serde_json::Value> {
     let names = |ids: &mut dyn Iterator<Item = tandem_state::TenantId>| -> BTreeMap<String, &String> {
@@ -71,7 +85,12 @@ fn requests(found: &Salvaged) -> impl Iterator<Item = serde_json::Value> {
         let payments: Vec<String> = batch.iter().map(salvaged_to_text).collect();
         json!({ "cdrs": [], "payments": payments, "tenants": names(&mut batch.iter().map(|one| one.tenant)) })
     });
-    payments.chain(found.cdrs.chunks(BATCH).map(move |batch| {
+    let journal = found.journal.chunks(BATCH).map(move |batch| {
+        let calls: Vec<String> = batch.iter().map(salvaged_to_text).collect();
+        let tenants = names(&mut batch.iter().flat_map(|call| &call.cdrs).map(|cdr| cdr.tenant));
+        json!({ "cdrs": [], "journal": calls, "node": found.node.to_string(), "tenants": tenants })
+    });
+    payments.chain(journal).chain(found.cdrs.chunks(BATCH).map(move |batch| {
         let cdrs: Vec<String> = batch.iter().map(salvaged_to_text).collect();
         json!({ "cdrs": cdrs, "tenants": names(&mut batch.iter().map(|one| one.tenant)) })
     }))

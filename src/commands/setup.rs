@@ -37,11 +37,15 @@ use crate::output::{print, progress};
 /// The file that the Debian package installs. It holds nothing of the operator's.
 const PACKAGED: &str = include_str!("../../deploy/debian/tandem.toml");
 const JOIN_TOKEN_VARIABLE: &str = "TANDEM_JOIN_TOKEN";
+const SURVIVAL_QUESTION: &str =
+    "Should a node that has lost the others keep connecting national calls (survival mode)?";
 
 pub(super) fn run(args: &SetupArgs) -> anyhow::Result<()> {
     let mut questions = Questions::new(io::stdin().lock(), !args.yes);
     let supervisor = Supervisor::of(&args.config);
-    let (config, access, email) = match existing_node(&args.config)? {
+    let existing = existing_node(&args.config)?;
+    let is_new = existing.is_none();
+    let (config, access, email) = match existing {
         Some(config) => {
             check_existing_node(args, &config, &mut questions)?;
             (config, Access::of_user(), plan::given_email(args)?)
@@ -51,7 +55,11 @@ pub(super) fn run(args: &SetupArgs) -> anyhow::Result<()> {
     if args.no_start {
         return print(&format!("{} is prepared; next: {}\n", config.name, supervisor.start_command(&config)));
     }
-    wait(finish::run(&config, &supervisor, access, email.as_deref(), args))
+    // The input of an older script ends before this question.
+    let is_offered = is_new && matches!(access, Access::Operator(_));
+    let survival =
+        args.survival || (is_offered && questions.confirm(SURVIVAL_QUESTION, false).unwrap_or(false));
+    wait(finish::run(&config, &supervisor, access, (email.as_deref(), survival), args))
 }
 
 /// The configuration of the node that this machine holds already, if it does.

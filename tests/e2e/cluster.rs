@@ -26,4 +26,5 @@ mod sample_data;
 mod service;
 mod setup;
 mod stalled_log;
+mod survival;
 mod witness;

@@ -34,8 +34,6 @@ impl Actor for MediaControl {
     ) -> Result<(), ActorProcessingErr> {
         let (session, input, ends_call) = match event {
             Event::Silent { session, since_ms } => (session, call::Input::MediaTimeout { since_ms }, true),
-            // Without a lease this node cannot ping the phone, which would then look dead.
-            Event::EndSilent { .. } if !calls.node.lease.holds() => return Ok(()),
             Event::EndSilent { session, end, since_ms } => {
                 (session, call::Input::EndMediaTimeout { end, since_ms }, false)
             }
@@ -70,7 +68,10 @@ impl Actor for MediaControl {
                 (session, call::Input::NothingRecorded, false)
             }
         };
-        if let Some((call, slot)) = calls.call_of_session(session) {
+        // Without a lease this node cannot ping the phone of a call in the log, which would then look dead.
+        let is_held_back = matches!(input, call::Input::EndMediaTimeout { .. }) && !calls.node.lease.holds();
+        let own = calls.call_of_session(session).filter(|_| !is_held_back);
+        if let Some((call, slot)) = own.or_else(|| calls.sockets.lone.get()?.calls.call_of_session(session)) {
             if ends_call {
                 tracing::info!(%call, ?input, "ending the call because of a media event");
             }

@@ -13,10 +13,11 @@ use tandem_media::plan::MediaPlan;
 use tandem_media::track::Track;
 use tandem_state::conferences::legacy;
 use tandem_state::config::StoredAudio;
-use tandem_state::{CallEpoch, NodeId, Refusal, Role, TenantId};
+use tandem_state::{CallEpoch, NodeId, Refusal, Role, State, TenantId};
 use tandem_switching::call::CALLER_NAME_SOURCE;
 use tandem_switching::features::recording;
 use tandem_switching::features::spool::{self, Overflow};
+use tandem_switching::survival::is_lone_call;
 use tokio::sync::{Semaphore, oneshot};
 
 use super::names::CallerNames;
@@ -99,6 +100,12 @@ impl Recordings {
         })
     }
 
+    /// The state that has the recording's call.
+    fn view_of(&self, taken: &StoredAudio) -> Arc<State> {
+        let cluster = &self.node.cluster;
+        if is_lone_call(taken.call_and_start().0) { cluster.alone().view() } else { cluster.view() }
+    }
+
     /// Starts a recording: later pieces with this ID belong to `taken`.
     pub(crate) fn begin(&self, recording: u128, tenant: TenantId, epoch: CallEpoch, taken: StoredAudio) {
         let open = ActiveRecording { tenant, epoch, taken, pieces: 0, is_over: false };
@@ -160,12 +167,14 @@ impl Recordings {
             all.remove(&recording);
         }
         drop(all);
-        let taken = recording::with_participants(&self.node.cluster.view(), taken);
+        let taken = recording::with_participants(&self.view_of(&taken), taken);
         let piece = Piece { tenant, taken, epoch, number, audio: audio.narrow, wideband: audio.wide };
         let name = name_of(piece.tenant, &piece.taken);
         if !piece.audio.is_empty() {
             let message = encode(&CallPeerMessage::RecordingPiece(piece.clone()));
+            // Another node could not tell whether a call of survival mode has ended.
             replica_nodes(&self.node)
+                .filter(|_| !is_lone_call(piece.taken.call_and_start().0))
                 .for_each(|node| drop(self.node.cluster.send_to_peer(node, message.clone())));
             self.write(&piece);
         }
@@ -236,14 +245,16 @@ impl Recordings {
         }
     }
 
-    /// Commits a finished recording without waiting for the next scan.
+    /// Commits a finished recording without waiting for the next scan, if the node has a lease.
     fn finish(self: &Arc<Self>, name: String) {
         match lock(&self.files).get_mut(&name) {
             Some(on_disk) => on_disk.is_over = true,
             None => return,
         }
-        let recordings = Arc::clone(self);
-        tokio::spawn(async move { recordings.commit(&name, true).await });
+        if self.node.lease.holds() {
+            let recordings = Arc::clone(self);
+            tokio::spawn(async move { recordings.commit(&name, true).await });
+        }
     }
 
     /// The recordings without a recent write, each with whether it is known to have ended.
@@ -274,7 +285,7 @@ impl Recordings {
         // A node with no usable pieces deletes only its own copy; other nodes may have more.
         let Some(Piece { tenant, taken, .. }) = pieces.first().cloned() else { return self.delete(name) };
         let view = self.node.cluster.view();
-        if !is_over && !recording::has_call_ended(&view, &taken) {
+        if !is_over && !recording::has_call_ended(&self.view_of(&taken), &taken) {
             return;
         }
         if view.privacy.is_erased_audio(&view.calls, tenant, &taken) {

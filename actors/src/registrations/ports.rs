@@ -97,7 +97,7 @@ impl RegistrationPorts {
     fn try_send_ping(&self, id: Arc<BindingId>) -> bool {
         let registrations = &self.registrations;
         let now_ms = registrations.client.node.now().steady_ms;
-        if !registrations.client.node.lease.holds() || registrations.admission.is_register_overloaded() {
+        if !registrations.client.node.serves_phones() || registrations.admission.is_register_overloaded() {
             return false;
         }
         let view = registrations.client.node.cluster.view();

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use tandem_cluster::{Cluster, Lease};
 use tandem_switching::failover::authority::{
-    RequestOrigin, is_outdated, may_send_while_fenced, request_origin,
+    RequestOrigin, is_outdated, may_send_in_survival, may_send_while_fenced, request_origin,
 };
 use tandem_transport::sip::{Gate, Path};
 
@@ -15,6 +15,9 @@ use crate::sip::dialogs::Dialogs;
 /// The STUN Binding request with which nodes test a SIP socket. Unlike a phone's keep-alive, it is answered without a
 /// lease too, so that a node which has stepped back learns of its repair.
 pub const SIP_PROBE: &[u8; 20] = b"\x00\x01\x00\x00\x21\x12\xa4\x42tandem-probe";
+
+/// A Binding request that only a node with a lease answers, also in survival mode. It shows a lone node a quorum.
+pub(crate) const LEASE_PROBE: &[u8; 20] = b"\x00\x01\x00\x00\x21\x12\xa4\x42tandem-lease";
 
 /// Checks outgoing messages against this node's lease, its view of the Raft log and its calls.
 pub(crate) struct Authority {
@@ -47,7 +50,10 @@ impl Gate for Authority {
     fn may_send(&self, _: &Path, message: &[u8]) -> bool {
         match self.lease.holds() {
             true => request_origin(message).is_none_or(|request| self.may_send_request(&request)),
-            false => may_send_while_fenced(message) || message.get(8..20) == SIP_PROBE.get(8..),
+            false if message.get(8..20) == SIP_PROBE.get(8..) => true,
+            false if message.get(8..20) == LEASE_PROBE.get(8..) => false,
+            false if self.cluster.is_surviving() => may_send_in_survival(message),
+            false => may_send_while_fenced(message),
         }
     }
 

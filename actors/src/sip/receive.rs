@@ -11,6 +11,7 @@ use tokio::sync::{Mutex, mpsc};
 
 use crate::registrations::Registrations;
 use crate::sip::client::Client;
+use crate::survival::LoneSide;
 
 /// The most messages that the loop passes on before it yields to other tasks.
 const BURST: usize = 1_024;
@@ -25,6 +26,11 @@ pub(crate) fn incoming(client: &Client, flow: Flow, bytes: Bytes) {
             Input::Malformed { flow, bytes, error }
         }
     };
+    let is_taken = |lone: &&LoneSide| match &input {
+        Input::Received { flow, message } => lone.takes(flow, message, client.node.lease.holds()),
+        _ => false,
+    };
+    let client = client.sockets.lone.get().filter(is_taken).map_or(client, |lone| &lone.calls.client);
     let now = client.node.now();
     client.endpoints.receive(input, is_authenticated, now.steady_ms.saturating_sub(now.stalled_ms));
 }
@@ -59,10 +65,13 @@ pub(crate) async fn receive_loop(
                 incoming(&client, flow, bytes);
             }
             Incoming::Closed { path, .. } => {
-                let registrations = Arc::clone(&registrations);
-                client.endpoints.on_connection_closed(client.sockets.flow(&path), move |flow| {
-                    registrations.on_connection_closed(flow)
-                });
+                let lone = client.sockets.lone.get().filter(|_| client.node.cluster.has_lone_state());
+                for side in lone.map(|lone| &lone.registrations).into_iter().chain([&registrations]) {
+                    let registrations = Arc::clone(side);
+                    side.client.endpoints.on_connection_closed(client.sockets.flow(&path), move |flow| {
+                        registrations.on_connection_closed(flow)
+                    });
+                }
             }
         }
     }

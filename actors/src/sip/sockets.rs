@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use bytes::Bytes;
 use tandem_state::Flow;
@@ -26,6 +26,8 @@ pub(crate) struct Sockets {
     pub(crate) trace: Trace,
     pub(crate) hep: crate::hep::Capture,
     pub(crate) missed_byes: Mutex<MissedByes>,
+    /// The other user of these sockets.
+    pub(crate) lone: OnceLock<crate::survival::LoneSide>,
     /// This node's UDP addresses, the service addresses first.
     here: ThisNode,
     /// The same without the service addresses.
@@ -55,6 +57,7 @@ impl Sockets {
             authenticated_hosts: AuthenticatedHosts::default(),
             trace: Trace::default(),
             missed_byes: Mutex::default(),
+            lone: OnceLock::new(),
             here,
             here_unserved,
         }

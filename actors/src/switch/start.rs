@@ -14,7 +14,7 @@ use tandem_sip::sdp::webrtc;
 use tandem_state::CallId;
 use tandem_switching::registrar::registration::BindingId;
 use tandem_switching::requests::HandlerConfig;
-use tandem_switching::{call, registrar};
+use tandem_switching::{call, registrar, survival};
 use tandem_transport::rtp::{Engine, Event, RtpConfig};
 use tandem_transport::sip::{
     Certificate, ClientCertificate, ClientTls, Gate, Incoming, Limits, SipConfig, SipTransport,
@@ -52,6 +52,7 @@ use crate::supervision::handle::Supervision;
 use crate::supervision::registry::{Children, Registry};
 use crate::supervision::root::{FromMedia, Handles, Node};
 use crate::supervision::services::Services;
+use crate::survival::LoneSide;
 use crate::trunks::options_pings::{self, TrunkPings};
 use crate::trunks::registration::{self, TrunkRegistrations};
 use crate::trunks::{dns, rate_decks};
@@ -130,7 +131,9 @@ pub async fn start(egress: Egress, services: &Services, config: Config) -> Resul
     let (media, media_events) = start_media(&node, &config)?;
     let dialogs = Arc::new(Dialogs::default());
     let (sockets, incoming) = bind_sip(&node, &dialogs, &config)?;
-    let handles = assemble(node, egress, Arc::new(sockets), dialogs, media, config);
+    let shared = Shared::new(egress, sockets, media, config);
+    let lone = start_lone_side(services, &shared, &node).await?;
+    let handles = assemble(node, dialogs, &shared, shared.config.bounds);
     let (dispatch, followers) = (Arc::clone(&handles.dispatch), Arc::clone(&handles.followers));
     let (root, _) = Actor::spawn(None, Node, handles).await?;
     let peers =
@@ -145,7 +148,53 @@ pub async fn start(egress: Egress, services: &Services, config: Config) -> Resul
     let forwarding = (Arc::new(Mutex::new(media_events)), root.clone());
     services.spawn_urgent("media-events", with(&forwarding, |(events, root)| forward(events, root)));
     start_services(services, &dispatch);
-    Ok(Switch { handles: followers, root })
+    Ok(Switch { handles: followers, lone: lone.0, roots: [root, lone.1] })
+}
+
+/// Starts the machines of the node's private copy of the state. They are idle while the node has a quorum.
+async fn start_lone_side(
+    services: &Services,
+    shared: &Shared,
+    logged: &LocalNode,
+) -> Result<(Arc<Calls>, ActorRef<FromMedia>), StartError> {
+    let (node, limits) = (Arc::new(LocalNode::new(logged.cluster.alone())), shared.config.bounds);
+    let expires_max_s = limits.expires_max_s.min(survival::EXPIRES_MAX_S);
+    let handles =
+        assemble(node, Arc::default(), shared, registrar::RegistrarLimits { expires_max_s, ..limits });
+    let Dispatch { calls, registrations, trunk_registrations, client, .. } = &*Arc::clone(&handles.dispatch);
+    let (root, _) = Actor::spawn(None, Node, handles).await?;
+    shared
+        .sockets
+        .lone
+        .get_or_init(|| LoneSide::new(logged.cluster.clone(), calls.clone(), registrations.clone()));
+    services.spawn_urgent("survival-mode", with(&logged.cluster, crate::survival::serve));
+    services.spawn_urgent("survival-freeze-detection", with(&client.node, crate::node::detect_freezes));
+    services.spawn("survival-trunk-registrations", with(trunk_registrations, registration::serve));
+    services.spawn("survival-keepalives", with(calls, crate::sip::connections::serve));
+    Ok((calls.clone(), root))
+}
+
+/// The parts that the machines of the log share with those of the private copy.
+struct Shared {
+    egress: Egress,
+    sockets: Arc<Sockets>,
+    media: Media,
+    hops: Arc<dns::Hops>,
+    rate_decks: Arc<rate_decks::RateDeckCache>,
+    config: Config,
+}
+
+impl Shared {
+    fn new(egress: Egress, sockets: Sockets, media: Media, config: Config) -> Shared {
+        Shared {
+            egress,
+            sockets: Arc::new(sockets),
+            media,
+            hops: Arc::default(),
+            rate_decks: Arc::default(),
+            config,
+        }
+    }
 }
 
 fn start_media(node: &Arc<LocalNode>, config: &Config) -> Result<(Media, mpsc::Receiver<Event>), StartError> {
@@ -197,19 +246,19 @@ fn bind_sip(
 /// Builds the services from the bottom up: each one holds only handles that are built before it.
 fn assemble(
     node: Arc<LocalNode>,
-    egress: Egress,
-    sockets: Arc<Sockets>,
     dialogs: Arc<Dialogs>,
-    media: Media,
-    config: Config,
+    shared: &Shared,
+    registrar_limits: registrar::RegistrarLimits,
 ) -> Handles {
+    let (egress, sockets, media) = (shared.egress.clone(), shared.sockets.clone(), shared.media.clone());
+    let config = shared.config.clone();
     let [fingerprint, second_fingerprint] =
         media.engine.fingerprints().map(|one| webrtc::fingerprint(&one).into());
     let settings = call::Settings { secret: secret(), fingerprint, second_fingerprint, ..config.settings };
     let terms = HandlerConfig {
         nonces: NonceKey::new(config.nonce_key),
         settings: settings.clone(),
-        registrar_limits: config.bounds,
+        registrar_limits,
         pacer_limits: Default::default(),
         calls_max: config.calls_max,
     };
@@ -223,8 +272,8 @@ fn assemble(
         node: node.clone(),
         sockets: sockets.clone(),
         dialogs,
-        hops: Arc::default(),
-        rate_decks: Arc::default(),
+        hops: shared.hops.clone(),
+        rate_decks: shared.rate_decks.clone(),
         calls: call_registry.clone(),
         registrations: binding_registry.clone(),
         sent_notifies: Default::default(),

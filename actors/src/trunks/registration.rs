@@ -75,7 +75,12 @@ impl Held {
         for (dialog, response) in responses {
             self.all().filter(|one| one.dialog == dialog).for_each(|one| one.on_response(ctx, &response));
         }
-        self.follow_configuration(ctx, client.node.cluster.is_leader() && client.node.lease.holds());
+        let is_registrar = client.node.cluster.is_leader() && client.node.lease.holds();
+        if client.node.cluster.is_alone() && !is_registrar {
+            // Survival mode is over. An unregistration could remove the binding that the leader has just made.
+            *self = Held::default();
+        }
+        self.follow_configuration(ctx, is_registrar);
         for (message, flow) in self.all().filter_map(|one| one.poll(ctx, &client.product)) {
             if let Some(under) = ctx.lease.epoch {
                 client.endpoints.send(Input::Request { message, flow, under });

@@ -63,6 +63,7 @@ pub fn name_of(command: &Command) -> &'static str {
         Command::Trash(_) => "Trash",
         Command::Import(_) => "Import",
         Command::Move(_) => "Move",
+        Command::Survival(_) => "Survival",
         Command::SetTrunkRegistration { .. } => "SetTrunkRegistration",
         Command::JoinInteraction { .. } => "JoinInteraction",
         Command::Privacy(_) => "Privacy",

@@ -16,9 +16,9 @@ pub(super) fn of_members(view: &State, status: &Status, own_name: &str) -> Vec<A
     let mut alerts = Vec::new();
     if !status.quorum {
         // The other nodes can have a quorum without this one.
-        let message = format!(
-            "Node {own_name} reaches no quorum. It refuses changes, and new calls except emergency calls."
-        );
+        let survives = status.nodes.iter().any(|node| node.name == own_name && node.survival);
+        let calls = if survives { "" } else { ", and new calls except emergency calls" };
+        let message = format!("Node {own_name} reaches no quorum. It refuses changes{calls}.");
         alerts.push(Alert::critical(AlertKind::NoQuorum, "cluster", message));
     } else if !status.nodes.iter().any(is_ready) {
         let message = "Every full node is down or draining, so no node accepts calls or registrations.";

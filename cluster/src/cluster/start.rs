@@ -121,6 +121,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     let shared = Arc::new(Shared::new(identity.node, incarnation, config.timing.terms()));
     shared.learn_names(names::Cache::load(data).names());
     shared.halt.load(data)?;
+    let survival = crate::survival::Survival::open(data, identity.node, incarnation)?;
     let newest_seen = Arc::new(NewestSeen::new(Arc::clone(&shared), Arc::clone(&starts)));
     let (term, position) = stores.log.end();
     let start = ProcessStart { incarnation, process: random_process_id(data)?, term, position };
@@ -164,6 +165,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
         forks: Forks::default(),
         fitness: Default::default(),
         probes: Default::default(),
+        survival,
         version_hold,
         hashes: Default::default(),
         reconciliation: ReconciliationResult::default(),
@@ -219,6 +221,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::restarted(&node, "state-comparison", comparison::compare_regularly);
     tasks::restarted(&node, "state-hashes", comparison::judge_hashes);
     tasks::restarted(&node, "fitness", crate::fitness::run);
+    tasks::restarted(&node, "survival-reports", crate::survival::report);
     tasks::restarted(&node, "scrub", crate::scrub::run);
     tasks::restarted(&node, "node-certificate", renewal::renew_periodically);
     tasks::restarted(&node, "cluster-keys", keys::fetch_missing_keys);

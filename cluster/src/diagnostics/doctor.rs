@@ -193,7 +193,7 @@ fn quorum(has_quorum: bool, leader: Option<&str>, survives_any_one: bool, nodes:
         _ => Finding::bad(
             "quorum",
             Level::Failure,
-            "no leader has a quorum: new calls and registrations are refused",
+            "no leader has a quorum: changes are refused, and so are new calls outside survival mode",
             "start the nodes that are down, never on an empty data directory: deploy/runbooks/quorum-lost.md",
         ),
     }

@@ -70,6 +70,8 @@ pub struct NodeStatus {
     pub lease_ms: u64,
     /// Calls it owns.
     pub calls: u64,
+    /// It connects calls in survival mode.
+    pub survival: bool,
     /// Bindings whose flow it holds.
     pub registrations: u64,
     /// The disk state that it reports; `unknown` when it can't be reached.

@@ -111,6 +111,7 @@ impl Node {
             (true, _) => MemberState::Up,
             (false, _) => MemberState::Down,
         };
+        let survival = pong.as_ref().map(|pong| pong.survival).unwrap_or_default();
         NodeStatus {
             name: self.name_of(view, id),
             id,
@@ -124,7 +125,9 @@ impl Node {
             applied: pong.as_ref().map_or(0, |pong| pong.applied),
             epoch: view.nodes.records().get(&id).map_or(1, |record| record.epoch.0),
             lease_ms,
-            calls: view.calls.active().values().filter(|call| call.owner == id).count() as u64,
+            calls: view.calls.active().values().filter(|call| call.owner == id).count() as u64
+                + survival.calls,
+            survival: survival.is_active,
             registrations: u64::from(view.registrations.bindings_at(&view.nodes, id)),
             joining: pong
                 .as_ref()
@@ -290,6 +293,7 @@ mod tests {
             probes: Default::default(),
             missing_records: 0,
             lacks_history: false,
+            survival: Default::default(),
             index_percent: None,
             has_quorum: None,
             refused: None,

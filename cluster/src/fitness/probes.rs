@@ -40,6 +40,13 @@ pub struct Probe {
     pub request: Vec<u8>,
 }
 
+impl Probe {
+    /// Sends the request, and waits up to half a second for its response.
+    pub async fn is_answered(&self) -> bool {
+        responds(self).await
+    }
+}
+
 /// A node's probe results for one peer.
 #[derive(Debug, Clone, PartialEq, Eq, Record)]
 pub(crate) struct Sighting {
@@ -62,13 +69,17 @@ pub(crate) struct ProbeStatus {
     sightings: Vec<Sighting>,
 }
 
-/// This node's [`ProbeStatus`].
+/// This node's [`ProbeStatus`], and the last probes of its peers.
 #[derive(Default)]
-pub(crate) struct Probes(Mutex<ProbeStatus>);
+pub(crate) struct Probes(Mutex<ProbeStatus>, Mutex<BTreeMap<NodeId, Vec<Probe>>>);
 
 impl Probes {
     fn lock(&self) -> MutexGuard<'_, ProbeStatus> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn of_peers(&self) -> MutexGuard<'_, BTreeMap<NodeId, Vec<Probe>>> {
+        self.1.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn status(&self) -> ProbeStatus {
@@ -101,6 +112,11 @@ impl Cluster {
         self.node().probes.lock().own = probes;
     }
 
+    /// The probes that each peer had when it last answered on the cluster port.
+    pub fn probes_of(&self, peer: NodeId) -> Vec<Probe> {
+        self.node().probes.of_peers().get(&peer).cloned().unwrap_or_default()
+    }
+
     /// Probes the peers, and follows their findings about this node. Never returns.
     pub async fn probe_peers_publicly(&self) {
         let mut records = Records::new();
@@ -128,6 +144,7 @@ async fn round(node: &Node, records: &mut Records) {
     let peers = node.others();
     records.retain(|(peer, ..), _| peers.contains(peer));
     let visits: Vec<Visit> = join_all(peers.into_iter().map(visit)).await.into_iter().flatten().collect();
+    node.probes.of_peers().extend(visits.iter().map(|visit| (visit.peer, visit.status.own.clone())));
     // A node without its own link cannot judge others.
     let can_judge = node.fitness.faults().link.is_none();
     let (mut sightings, mut never) = (Vec::new(), Vec::new());

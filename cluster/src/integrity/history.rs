@@ -38,6 +38,10 @@ impl Refusals {
         self.by_peer.send_if_modified(|all| all.remove(&peer).is_some());
     }
 
+    pub(crate) fn is_refused(&self) -> bool {
+        !self.by_peer.borrow().is_empty()
+    }
+
     /// Resolves with the reason when this node has to exit.
     pub(crate) async fn fatal(&self) -> String {
         let why = self.fatal.subscribe().wait_for(Option::is_some).await.ok().and_then(|why| why.clone());

@@ -26,25 +26,35 @@ use crate::version::{self, read_message};
 
 /// A cheap, lock-free handle to this node's lease. Check it at the moment of acting.
 #[derive(Clone)]
-pub struct Lease(pub(crate) Arc<Leases>);
+pub struct Lease(
+    /// `None` for the node's private copy of the state, whose lease never ends.
+    Option<Arc<Leases>>,
+);
 
 impl Lease {
+    pub(crate) fn of_lone_state() -> Lease {
+        Lease(None)
+    }
+
     /// Whether this node may act now. The lease counts as expired slightly early, and at once when the epoch changes.
     pub fn holds(&self) -> bool {
-        self.0.belief.load().is_valid(boot_ms())
+        self.0.as_ref().is_none_or(|leases| leases.belief.load().is_valid(boot_ms()))
     }
 
     /// The epoch of the lease that this node assumes it holds, if any.
     pub fn epoch(&self) -> Option<NodeEpoch> {
-        match **self.0.belief.load() {
-            LeaseValidity::None => None,
-            LeaseValidity::Until { epoch, .. } => Some(epoch),
+        match self.0.as_ref().map(|leases| **leases.belief.load()) {
+            Some(LeaseValidity::None) => None,
+            Some(LeaseValidity::Until { epoch, .. }) => Some(epoch),
+            None => Some(tandem_state::survival::LONE_EPOCH),
         }
     }
 
     /// The lease's remaining time.
     pub fn remaining(&self) -> Duration {
-        Duration::from_millis(self.0.belief.load().remaining_ms(boot_ms()))
+        let remaining =
+            |leases: &Arc<Leases>| Duration::from_millis(leases.belief.load().remaining_ms(boot_ms()));
+        self.0.as_ref().map_or(Duration::MAX, remaining)
     }
 }
 
@@ -269,7 +279,7 @@ impl Node {
 
     /// This node's own lease.
     pub(crate) fn lease(&self) -> Lease {
-        Lease(Arc::clone(&self.shared.leases))
+        Lease(Some(Arc::clone(&self.shared.leases)))
     }
 
     /// Updates the lease gauges.

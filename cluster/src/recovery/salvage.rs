@@ -2,12 +2,13 @@
 //!
 //! These are the records in its archive, plus those that its Raft log produces but that it had not yet archived.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use tandem_encoding::{Record, encode};
 use tandem_state::archive::{ArchivePayload, Archived, Stream};
 use tandem_state::billing::EntryKind;
-use tandem_state::{Cdr, ClusterId, LedgerEntry, TenantId};
+use tandem_state::survival::EndedCall;
+use tandem_state::{Cdr, ClusterId, LedgerEntry, NodeId, TenantId};
 
 use super::offline::{OfflineNode, damaged, open_archive};
 use crate::cluster::StartError;
@@ -25,6 +26,10 @@ pub struct Salvaged {
     pub generation: u64,
     /// All its CDRs, oldest first.
     pub cdrs: Vec<Cdr>,
+    /// The node.
+    pub node: NodeId,
+    /// The calls in its survival journal that its archive lacks.
+    pub journal: Vec<EndedCall>,
     /// Its ledger entries that no CDR or invoice brings back, oldest first.
     pub payments: Vec<LedgerEntry>,
     /// The names of its tenants. Two histories can give one ID to different tenants.
@@ -71,9 +76,14 @@ async fn read(
     });
     archive.sync_handle().close().await;
     let (cluster_id, generation) = (of.cluster, of.generation);
+    let archived: BTreeSet<_> = cdrs.iter().map(|cdr| cdr.call).collect();
+    let mut journal: Vec<EndedCall> = crate::survival::read_journal(&directory.path)?.ended().collect();
+    journal.retain(|call| call.cdrs.iter().any(|cdr| !archived.contains(&cdr.call)));
     read.map(|()| Salvaged {
         cluster_id,
         generation,
+        node: of.node,
+        journal,
         cdrs,
         payments,
         tenants: BTreeMap::new(),

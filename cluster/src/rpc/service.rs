@@ -102,6 +102,8 @@ pub(crate) struct Pong {
     /// It has yet to fetch or to index some.
     #[n(28)]
     pub(crate) lacks_history: bool,
+    #[n(29)]
+    pub(crate) survival: crate::SurvivalStatus,
 }
 
 impl Pong {
@@ -352,6 +354,7 @@ impl Node {
             probes: self.probes.status(),
             missing_records: self.archive.missing_records() + self.bundles.unfetched(),
             lacks_history: self.archive.lacks_history(),
+            survival: self.survival_status(),
         }
     }
 

@@ -14,7 +14,7 @@
 //! Limit: corruption in the last batch before a crash looks like a torn tail if nothing was written after it. To keep
 //! that window short, a mark is written when the store becomes idle and when it is closed.
 
-mod frame;
+pub(crate) mod frame;
 mod moved;
 mod reader;
 mod repair;

@@ -91,6 +91,7 @@ pub fn of_state(state: &State, is_wanted: impl Fn(Option<TenantId>) -> bool) -> 
     if is_wanted(None) {
         alerts.extend(systems::of_provider(state));
         alerts.extend(state.moves.alerts(&state.common));
+        alerts.extend(crate::survival::alerts(state));
         alerts.extend(crate::shares::alerts::of_cluster(state));
     }
     alerts.extend(crate::shares::alerts::of_tenants(state, |tenant| is_wanted(Some(tenant))));

@@ -141,6 +141,7 @@ impl State {
             Command::Integration(action) => self.integration_action(step, action),
             Command::Privacy(action) => self.privacy_action(step, action),
             Command::Alerts(action) => self.alert_log.apply(&self.common, step, action),
+            Command::Survival(action) => crate::survival::apply(self, step, action),
             Command::RegisterAddress(report) => {
                 crate::emergency::registration::apply_report(self, step, report)
             }

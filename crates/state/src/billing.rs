@@ -27,6 +27,7 @@ pub mod legacy;
 mod meter;
 pub mod money;
 pub(crate) mod month;
+mod node_allowance;
 pub mod origin;
 mod peppol;
 mod period;
@@ -47,7 +48,7 @@ pub(crate) mod terms;
 use crate::billing::money::Money;
 use crate::calls::{Call, Initiator};
 use crate::config::{Common, DynResource, Kind, Plan, Product, RateTable};
-use crate::ids::{ClusterTime, TenantId};
+use crate::ids::{ClusterTime, NodeId, TenantId};
 use crate::privacy::Person;
 use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
 use tandem_encoding::Record;
@@ -71,6 +72,7 @@ pub use inbound_cost::InboundUsage;
 pub use issuer::NumberSeries;
 pub use ledger_action::LedgerAction;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
+pub use node_allowance::NodeAllowance;
 pub use peppol::check_peppol_id;
 pub use period::{BillingPeriod, Books, Coverage, Legacy};
 pub(crate) use receivable::REOPENED_MS;
@@ -97,12 +99,16 @@ subject_tables! {
             48 written_off: OrdMap<String, Money> => Owner::Provider,
             /// The sums and stubs of the invoices that are in bundles. They outlive their tenant.
             79 sealed: OrdMap<TenantId, std::sync::Arc<SealedInvoices>> => Owner::Provider,
+            /// The credit that each node may spend without a quorum. A row outlives its node.
+            82 allowances: OrdMap<(TenantId, NodeId), NodeAllowance> => Owner::Key(|tenant| (tenant, NodeId(0))),
         }
         derived {
             /// The credit reserved for active calls, by tenant, paying number and initiator.
             reservations: OrdMap<(TenantId, String, Initiator), Exposure>,
             /// Each tenant's reservations for active calls.
             reserved: OrdMap<TenantId, Reserved>,
+            /// The sum of the allowances under each spend cap.
+            allowances_by_cap: OrdMap<String, Money>,
             /// The tenant of each sealed invoice, in blocks of the numbers that differ only in their last two digits.
             /// The provider stands for a number that is not sealed.
             sealed_owners: OrdMap<String, std::sync::Arc<[TenantId; 100]>>,
@@ -122,7 +128,11 @@ impl Billing {
 }
 
 impl Subject for Billing {
-    fn follow_resource(&mut self, _: &Common, _: ResourceChange<'_>) {}
+    fn follow_resource(&mut self, _: &Common, change: ResourceChange<'_>) {
+        if change.removes(Kind::Tenant) {
+            self.remove_allowances_of(change.owner);
+        }
+    }
 
     fn removal_blocker(&self, state: &State, owner: TenantId, kind: Kind, key: &str) -> Option<String> {
         match kind {

@@ -488,6 +488,9 @@ pub enum Command {
     /// Adds to the history of alerts, or stores an operator's decision about them.
     #[n(121, since = 6)]
     Alerts(#[n(1)] Box<crate::alerts::log::AlertAction>),
+    /// Sets up survival mode, or books what a node has done in it.
+    #[n(122, since = 6)]
+    Survival(#[n(1)] Box<crate::survival::SurvivalAction>),
 }
 
 impl From<Action> for Command {

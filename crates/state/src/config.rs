@@ -49,6 +49,8 @@ pub struct Common {
     pub last_tenant: TenantId,
     config: Resources,
     index: ConfigIndex,
+    /// Not replicated: set only in a node's private copy of the state.
+    lone: Option<crate::survival::Lone>,
 }
 
 impl Default for Common {
@@ -62,6 +64,7 @@ impl Default for Common {
             last_tenant: TenantId::default(),
             config: Resources::default(),
             index: ConfigIndex::default(),
+            lone: None,
         }
     }
 }
@@ -136,6 +139,15 @@ impl Common {
     /// For the recordings that count towards a tenant's limits, but are not among its resources.
     pub(crate) fn usage_mut(&mut self) -> &mut crate::shares::Usage {
         &mut self.index.usage
+    }
+
+    /// `Some` if this is the private copy on which a node without a quorum runs its calls.
+    pub fn lone(&self) -> Option<&crate::survival::Lone> {
+        self.lone.as_ref()
+    }
+
+    pub(crate) fn lone_mut(&mut self) -> &mut Option<crate::survival::Lone> {
+        &mut self.lone
     }
 
     pub fn index(&self) -> &ConfigIndex {

@@ -40,6 +40,7 @@
 //! - [`trash`]: deleted tenants and resources, which can be restored for 14 days
 //! - [`tenant_archive`]: the export of a tenant, and its import into another cluster
 //! - [`moves`]: the handover of a tenant to another cluster, and the forwarding afterwards
+//! - [`survival`]: the calls that a node connects without a quorum, and their way into the log
 //! - [`alerts`]: the table of alerts, and those that the state shows
 
 pub mod alerts;
@@ -93,6 +94,7 @@ pub mod snapshot;
 pub mod speech;
 pub mod stir;
 pub mod streams;
+pub mod survival;
 pub mod tables;
 pub mod tenant_archive;
 pub mod tenants;

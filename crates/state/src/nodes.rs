@@ -21,7 +21,7 @@ use tandem_encoding::Record;
 
 use crate::command::Principal;
 use crate::config::{Common, Kind};
-use crate::ids::{ClusterTime, Incarnation, KeyId, NodeId, TenantId};
+use crate::ids::{ClusterTime, Incarnation, KeyId, NodeEpoch, NodeId, TenantId};
 use crate::outcome::Outcome;
 use crate::privacy::Person;
 use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_tables};
@@ -162,6 +162,14 @@ impl Nodes {
             self.key_owners.remove(row, &kept);
             self.node_keys = self.node_keys.saturating_sub(of_node);
         }
+    }
+
+    /// Only for a node's private copy of the state: makes it the one node with a lease. No service address moves.
+    pub(crate) fn isolate(&mut self, node: NodeId, incarnation: Incarnation, epoch: NodeEpoch) {
+        let own = self.records.remove(&node);
+        self.records.extend(own.map(|own| (node, NodeRecord { incarnation, epoch, draining: false, ..own })));
+        self.leases =
+            [(node, LeaseRecord { is_active: true, ..LeaseRecord::default() })].into_iter().collect();
     }
 
     /// Only for a view that the cluster publishes.

@@ -122,6 +122,11 @@ impl Queues {
         self.tenants_with_callers().filter_map(first_end).collect()
     }
 
+    /// Gives out no position that the other tables have given out.
+    pub(crate) fn continue_positions(&mut self, other: &Queues) {
+        self.last_position = self.last_position.max(other.last_position);
+    }
+
     /// The tenants that have a caller without an offer.
     fn tenants_with_callers(&self) -> impl Iterator<Item = TenantId> {
         let first_from = move |tenant: TenantId| {

@@ -90,6 +90,7 @@ subjects! {
     imports: crate::tenant_archive::Imports,
     certificates: crate::certificates::Certificates,
     alert_log: crate::alerts::log::AlertLog,
+    survival: crate::survival::Survival,
 }
 
 impl Deref for State {

@@ -118,14 +118,20 @@ impl NodeContext<'_> {
         (u128::from(self.here.node.0) << 64) | u128::from(self.local.random())
     }
 
+    /// The ID shows whether it was made for the log, or for the node's private copy of the state.
+    fn generate_marked_id(&self) -> DialogId {
+        let id = DialogId(self.generate_id());
+        if self.view.lone().is_some() { id.lone() } else { id.replicated() }
+    }
+
     pub fn generate_call_id(&self) -> CallId {
-        CallId(self.generate_id())
+        CallId(self.generate_marked_id().0)
     }
 
     /// Leg IDs appear in SIP tags, and knowing a tag is enough to send requests in its dialog, so they must be
     /// unpredictable.
     pub fn generate_leg_id(&self) -> LegId {
-        DialogId(self.generate_id()).replicated().into()
+        self.generate_marked_id().into()
     }
 
     pub fn generate_interaction_id(&self) -> InteractionId {

@@ -13,6 +13,7 @@
 //! - [`features`]: PBX features that read the replicated state, such as queues, conferences and voicemail.
 //! - [`presence`]: BLF, MWI, check-sync and delivery of instant messages.
 //! - [`failover`]: which node may signal for a call, and how another node takes the call over.
+//! - [`survival`]: the calls that a node connects without a quorum.
 //!
 //! They share these modules:
 //!
@@ -40,6 +41,7 @@ pub mod refusal;
 pub mod registrar;
 pub mod requests;
 pub mod routing;
+pub mod survival;
 
 pub use call::Call;
 pub use machine::{Machine, Now};

@@ -12,6 +12,7 @@ use super::supervisor::{self, Supervisor};
 use crate::cli::Format;
 use crate::cli::setup::SetupArgs;
 use crate::client::{self, Client, segment};
+use crate::commands::cluster::survival;
 use crate::commands::doctor;
 use crate::config::Config;
 use crate::failure::refused;
@@ -51,7 +52,7 @@ pub(super) async fn run(
     config: &Config,
     supervisor: &Supervisor,
     access: Access,
-    email: Option<&str>,
+    (email, survival): (Option<&str>, bool),
     args: &SetupArgs,
 ) -> anyhow::Result<()> {
     let api = format!("http://{}", local_api(config));
@@ -75,6 +76,12 @@ pub(super) async fn run(
         served => served,
     })
     .await?;
+    if survival {
+        let _: Value = client.post(survival::PATH, &[], &json!({ "enabled": true })).await?;
+        progress(
+            "survival mode is on; a tenant with an account needs `survival_allowance` to call out in it",
+        );
+    }
     let certified = await_certificate(config).await;
     let login = login(&client, config, email, args.new_link).await;
     let checked = doctor::run(client.clone(), Format::Table).await;

@@ -97,6 +97,7 @@ tenants:
       balance: "100.00"
       rate_deck: retail-sample
       warn_below: "20.00"
+      survival_allowance: "1.00"
       plans: [business-sample]
       invoices:
         issuer: provider-sample

@@ -6,6 +6,7 @@ use jiff::{Timestamp, ToSpan};
 use serde_json::Value;
 use tandem_state::billing::money::Money;
 use tandem_state::emergency::registration::{DidAddress, RegistrationStage};
+use tandem_state::survival::SurvivalAction;
 use tandem_state::{Cdr, ClusterTime, Command, EntryKind, NewEntry, Principal};
 
 use super::calls::CallMaker;
@@ -72,6 +73,7 @@ pub(super) async fn write(layout: &Layout, token: &str, files: &[Value]) -> anyh
         replay_day(&node, day, evening, std::mem::replace(&mut cdrs, later)).await?;
     }
     messages.store(&node).await?;
+    node.commit(Principal::Token(OPERATOR.to_owned()), SurvivalAction::Allow(true).into()).await?;
     node.cluster.shutdown().await;
     Ok(())
 }

@@ -31,14 +31,14 @@ pub(crate) fn talk(demo: &Demo, a: &Account, b: &Account, nodes: (u8, u8)) -> (B
     (ann, bob)
 }
 
-fn hears(phone: &Baresip, tone: f64) {
+pub(crate) fn hears(phone: &Baresip, tone: f64) {
     eventually(Duration::from_secs(20), "the remote tone", || {
         phone.received_audio().filter(|heard| heard.last_second().energy_share(tone) > 0.8)
     });
 }
 
 /// Waits for `count` recordings, and returns each with its left and right channel.
-fn recorded(demo: &Demo, node: u8, count: usize) -> Vec<(Value, [Recording; 2])> {
+pub(crate) fn recorded(demo: &Demo, node: u8, count: usize) -> Vec<(Value, [Recording; 2])> {
     let found = eventually(Duration::from_secs(30), "the recordings", || {
         let found = demo.items(node, "/v1/tenants/acme/recordings");
         (found.len() == count).then_some(found)

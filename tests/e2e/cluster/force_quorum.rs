@@ -13,7 +13,7 @@ use tandem_state::alerts::AlertKind;
 const LONG: Duration = Duration::from_secs(20);
 
 /// Runs `cluster force-quorum` on a node and types `answer` at the prompt. Returns the exit code and stderr.
-fn force_quorum(demo: &Demo, node: u8, lost: &[&str], answer: &str) -> (i32, String) {
+pub(super) fn force_quorum(demo: &Demo, node: u8, lost: &[&str], answer: &str) -> (i32, String) {
     let config = demo.dir.join(format!("n{node}/tandem.toml"));
     let mut command = Command::new(tandem());
     command.args(["cluster", "force-quorum", "--config"]).arg(config);

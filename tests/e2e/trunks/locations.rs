@@ -189,6 +189,54 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
 }
 
 #[test]
+fn a_callback_reaches_the_caller_without_a_quorum_and_without_survival_mode() {
+    let mut office = Office::open("locations-callback");
+    let mut leeds = office.phone("102");
+    office.demo.kill_watchdogs(&[1, 2]);
+    let lease_s = || office.demo.metric(3, "tandem_lease_remaining_seconds");
+    eventually(SOON, "the lease expires", || (lease_s() == Some(0.0)).then_some(()));
+    let uri = format!("sip:{LEEDS}@{}", office.demo.sip(3));
+    let mut ordinary = office.psap.call_as("+44999", &uri);
+    office.psap.expect(&mut ordinary, 503);
+
+    let mut out = leeds.call("999");
+    let inc = answer_next_call(&mut office.psap);
+    leeds.expect(&mut out, 200);
+    leeds.hang_up(&mut out);
+    office.psap.await_bye(&inc);
+    let mut back = office.psap.call_as("+44999", &uri);
+    let answered = answer_next_call(&mut leeds);
+    office.psap.expect(&mut back, 200);
+    office.psap.hang_up(&mut back);
+    leeds.await_bye(&answered);
+
+    office.demo.restart(1);
+    eventually(3 * SOON, "the callback has its CDR", || {
+        let is_callback = |cdr: &Value| cdr["direction"] == "inbound" && cdr["status"] == "answered";
+        (office.demo.items(3, "/v1/cdrs").iter().filter(|cdr| is_callback(cdr)).count() == 1).then_some(())
+    });
+}
+
+#[test]
+fn a_cut_off_node_sends_a_callback_to_the_site_that_has_the_phone() {
+    let mut office = Office::open("locations-cut-off");
+    let mut leeds = Phone::over_tcp(&office.demo, &office.demo.account_of("acme", "102"), 1);
+    leeds.register();
+    let mut out = leeds.call("999");
+    let inc = answer_next_call(&mut office.psap);
+    leeds.expect(&mut out, 200);
+    leeds.hang_up(&mut out);
+    office.psap.await_bye(&inc);
+    office.demo.await_applied();
+    ["cut n1", "cut n2"].into_iter().for_each(|fault| drop(office.demo.fault(3, fault)));
+    // The node asks its peers twice a second once its lease has ended.
+    std::thread::sleep(SOON / 2);
+    office.psap.set_server(office.demo.sip(3));
+    let mut back = office.psap.call_as("+44999", &format!("sip:{LEEDS}@{}", office.demo.sip(3)));
+    office.psap.expect(&mut back, 503);
+}
+
+#[test]
 fn nobody_is_told_that_a_call_has_failed_which_another_node_has_connected() {
     let mut office = Office::open("locations-passed-on");
     let mut phone = office.phone("101");

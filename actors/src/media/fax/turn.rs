@@ -15,7 +15,7 @@ const WAIT_MAX: u32 = 250;
 /// The mean amplitude of a modem's weakest signal, at -43 dBm0.
 const SIGNAL_MIN: usize = 100;
 
-/// What the sender has done since its last command.
+/// The activity of the sender since its last command.
 #[derive(Debug, Default)]
 pub(super) struct Turn {
     frames: u32,

@@ -30,7 +30,7 @@ macro_rules! commands {
 
 // Among the others, `Invoice` belongs to version 2, and `Time` is tested with the account's calendar. `MoveCall`
 // reserves credit as `Checkpoint` does, and `ConfigureIf` and `Trash` make the changes of `Configure`. An SMS `Receipt`
-// and `Expire` refund a message as `Report` does, and `Stream` is rated as a call.
+// and `Expire` refund a message as `Report` does, and `Stream` is rated as a call. `Survival` has its own simulation.
 commands! {
     Command {
         generated: RaiseApplyVersion Configure CreateCall Checkpoint EndCall Salvage PostEntry OpenPeriods Rerate;
@@ -38,7 +38,7 @@ commands! {
             Bind Unbind RefuseCall Renew ExpireLease EndLease Audit UseClusterKey Drain ServeSip ReportAuthFailures
             LiftBan LiftBlock AdvanceFeed SetAgentStatus Moderate SetRecording SetTrunkRegistration JoinInteraction
             Privacy Emergency RegisterAddress StoreResponse LockKey Advance OfferCalls RingGroup Move
-            Import Alerts;
+            Import Alerts Survival;
     }
     Action {
         generated: SignUp BillMonths Review BackfillInvoices Bank;

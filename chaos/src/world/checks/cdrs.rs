@@ -76,6 +76,7 @@ fn attempts(history: &History) -> BTreeMap<CallId, BTreeSet<u32>> {
             | Command::Trash(_)
             | Command::Import(_)
             | Command::Move(_)
+            | Command::Survival(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Privacy(_)

@@ -11,6 +11,7 @@ pub(crate) mod cluster_version;
 pub(crate) mod health;
 pub(crate) mod members;
 pub(crate) mod salvage;
+pub(crate) mod survival;
 pub(crate) mod tasks;
 pub(crate) mod trace;
 
@@ -25,6 +26,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     cluster::add_to(table);
     cluster_time::add_to(table);
     cluster_version::add_to(table);
+    survival::add_to(table);
     health::add_to(table);
     members::add_to(table);
     salvage::add_to(table);

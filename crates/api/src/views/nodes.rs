@@ -7,5 +7,6 @@ pub mod certificate;
 pub(super) mod cluster;
 pub mod cluster_time;
 pub mod cluster_version;
+pub mod survival;
 pub mod task;
 pub(super) mod trace;

@@ -23,9 +23,9 @@ impl Privacy {
         let unpurged =
             completed.map(|(position, _)| position).filter(|position| *position > self.memory().purged);
         let mut tasks: Vec<Task> = unpurged.map(Task::Purge).into_iter().collect();
-        tasks.extend(
-            (!self.has_reported(view) && !BundleErasures::of(view).is_any_due()).then_some(Task::Erase),
-        );
+        // The calls of survival mode are blanked as they are booked, which needs the erasure to be open.
+        let is_due = !self.has_reported(view) && !self.cluster.has_unbooked_calls();
+        tasks.extend((is_due && !BundleErasures::of(view).is_any_due()).then_some(Task::Erase));
         if oldest.is_some() && self.cluster.is_leader() {
             let members = self.cluster.member_ids();
             // A completion includes all earlier erasures.

@@ -67,7 +67,9 @@ kinds! {
     EmergencyAddressUnregistered "emergency_address_unregistered" "TandemEmergencyAddressUnregistered" Ticket 0
         "emergency-call" "An operator has to register the emergency address of a DID with its carrier",
     NoQuorum "no_quorum" "TandemNoQuorum" Page 0 "quorum-lost"
-        "A node reaches no quorum, and refuses new calls except emergency calls",
+        "A node reaches no quorum. Outside survival mode, it refuses new calls except emergency calls",
+    SurvivalMode "survival_mode" "TandemSurvivalMode" Escalating 0 "survival-mode"
+        "A node connects calls without a quorum, or a former node still holds survival allowances",
     NoNodeReady "no_node_ready" "TandemNoNodeReady" Page 0 "node-lost"
         "Every full node is down or drained",
     NodeDown "node_down" "TandemNodeDown" Page 0 "node-lost"

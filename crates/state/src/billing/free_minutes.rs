@@ -37,13 +37,23 @@ impl Account {
 }
 
 impl Billing {
-    /// This month's free seconds, used or not. An account beyond its credit limit has none.
+    /// This month's free seconds, used or not. An account beyond its credit limit has none, and so has any at a
+    /// node without a quorum.
     pub fn free_seconds(&self, common: &Common, tenant: TenantId) -> u32 {
+        if common.lone().is_some() {
+            return 0;
+        }
         let seconds = whole_month_s(common, tenant);
         let account = self.accounts.get(&tenant).filter(|_| !legacy::grants_unpaid_minutes(common));
         let Some(account) = account else { return seconds };
         let is_unpaid = self.awaited_credit(tenant).is_some() || self.overdraft(common, tenant) > Money(0);
         if is_unpaid { 0 } else { account.free_seconds(seconds) }
+    }
+
+    /// Those that no call has used or reserved.
+    pub(super) fn unused_free_seconds(&self, common: &Common, tenant: TenantId) -> u32 {
+        let used = self.accounts.get(&tenant).map_or(0, |account| account.free_s);
+        self.free_seconds(common, tenant).saturating_sub(used.saturating_add(self.reserved_by(tenant).free_s))
     }
 
     /// How far the balance is beyond the credit limit.

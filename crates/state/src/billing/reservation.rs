@@ -112,10 +112,15 @@ impl Billing {
             .accounts
             .get(&tenant)
             .map(|one| one.balance.minus(one.books.added_tax.max(Money(0))).minus(one.elsewhere));
-        let reserved = self.with_added_tax(tenant, ChargeKind::Calls, self.reserved_by(tenant).credit);
+        let reserved = self.with_added_tax(tenant, ChargeKind::Calls, self.reserved_for_calls(tenant));
         let ordered =
             commerce.holds().get(&tenant).map(|held| self.with_added_tax(tenant, ChargeKind::OneTime, *held));
         funds.unwrap_or_default().plus(Money(credit)).minus(reserved).minus(ordered.unwrap_or_default())
+    }
+
+    /// The credit that active calls have reserved, and that nodes hold for calls without a quorum.
+    fn reserved_for_calls(&self, tenant: TenantId) -> Money {
+        self.reserved_by(tenant).credit.plus(self.held_by_nodes(tenant))
     }
 
     /// The least amount that any of the tenant's own spend limits leaves.
@@ -135,10 +140,15 @@ impl Billing {
         tenant: TenantId,
         terms: &AccountSettings,
     ) -> [(Money, Refusal); 5] {
+        // A node's allowance was reserved under all of these limits.
+        if let Some(lone) = common.lone() {
+            let left = lone.budget(tenant).minus(self.reserved_by(tenant).credit);
+            return std::array::from_fn(|_| (left, Refusal::NoCredit));
+        }
         // In a tenant's old cluster, its part of the credit is within the limits already.
         let is_shared = !common.is_moving(tenant) && !crate::moves::legacy::divides_only_credit(common);
         let elsewhere = self.accounts.get(&tenant).filter(|_| is_shared).map(|account| account.elsewhere);
-        let reserved = self.reserved_by(tenant).credit.plus(elsewhere.unwrap_or_default());
+        let reserved = self.reserved_for_calls(tenant).plus(elsewhere.unwrap_or_default());
         let spent = |of: fn(&Account) -> Period| self.accounts.get(&tenant).map(|account| of(account).spent);
         let (day, month) = (spent(|account| account.day), spent(|account| account.month));
         let SpendLimits { daily, monthly, .. } = terms.spend_limits;
@@ -171,7 +181,8 @@ impl Billing {
         };
         let used = self.reserved.iter().filter(|(_, usage)| usage.credit != Money(0));
         let reserved = used.filter(|(id, _)| pays(id)).map(|(_, usage)| usage.credit.0);
-        let reserved = Money(reserved.fold(0, i64::saturating_add));
+        let reserved =
+            Money(reserved.fold(0, i64::saturating_add)).plus(self.held_under_cap(&config.currency));
         let spent = self.provider_spend.get(&config.currency).copied().unwrap_or_default().at(common.time);
         [left(cap.daily, Some(spent.today), reserved), left(cap.monthly, Some(spent.this_month), reserved)]
     }
@@ -314,9 +325,7 @@ impl Billing {
     /// Allocates the remaining free minutes to open attempts, up to each one's paid duration.
     fn allocate_free_minutes(&self, common: &Common, former: &Call, call: &mut Call) {
         let Some(plan) = common.free_plan(call.tenant) else { return };
-        let used = self.accounts.get(&call.tenant).map_or(0, |account| account.free_s);
-        let reserved = self.reserved_by(call.tenant).free_s;
-        let mut left = self.free_seconds(common, call.tenant).saturating_sub(used.saturating_add(reserved));
+        let mut left = self.unused_free_seconds(common, call.tenant);
         for attempt in call.attempts.values_mut() {
             if common.is_own_trunk(&attempt.trunk) {
                 attempt.charge.iter_mut().for_each(|charge| charge.free_s = 0);

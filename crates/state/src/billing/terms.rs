@@ -75,6 +75,13 @@ pub struct AccountSettings {
     #[n(83, since = 5)]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub strict_classes: Option<bool>,
+    /// Survival allowance. The credit that each node may spend on calls while it has no quorum. The nodes reserve it
+    /// in advance, and together take at most about half of the available credit. If omitted, an existing account keeps
+    /// its setting, and a new one has none. Example: `"5.00"`.
+    #[n(84, since = 6)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub survival_allowance: Option<Money>,
 }
 
 /// The issuer, recipient and tax rate of a tenant's invoices.
@@ -292,6 +299,7 @@ impl Default for AccountSettings {
             invoices: None,
             inbound_rate_deck: None,
             strict_classes: None,
+            survival_allowance: None,
         }
     }
 }
@@ -312,6 +320,9 @@ impl AccountSettings {
         }
         if [daily, monthly, extension_daily].into_iter().flatten().any(|limit| limit < Money(0)) {
             return error(reason!(OutOfRange, "has a spend limit below zero"));
+        }
+        if self.survival_allowance.is_some_and(|allowance| allowance < Money(0)) {
+            return error(reason!(OutOfRange, "has a survival allowance below zero"));
         }
         self.guard.check("account")?;
         if self.allow.contains(&NumberClass::Stream) {

@@ -46,6 +46,7 @@ impl Command {
             | Command::LiftBan { .. }
             | Command::RegisterAddress(_)
             | Command::Alerts(_)
+            | Command::Survival(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)
@@ -103,6 +104,7 @@ impl Command {
             | Command::LiftBan { .. }
             | Command::RegisterAddress(_)
             | Command::Alerts(_)
+            | Command::Survival(_)
             | Command::SetTrunkRegistration { .. }
             | Command::JoinInteraction { .. }
             | Command::Commerce(_)

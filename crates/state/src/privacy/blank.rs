@@ -50,6 +50,13 @@ impl Person {
         blanker.has_changed
     }
 
+    /// Blanks a CDR that reaches the archive only after the erasure.
+    pub(crate) fn blank_cdr(&self, cdr: &mut Cdr) {
+        if cdr.tenant == self.tenant {
+            Blanker { person: self, has_changed: false }.cdr(cdr);
+        }
+    }
+
     /// Whether a word of an audit record, such as `acme/101` after `extension`, names the person.
     fn is_named_by(&self, noun: &str, word: &str) -> bool {
         let key = word.strip_prefix(self.tenant_name.as_str()).and_then(|rest| rest.strip_prefix('/'));

@@ -82,6 +82,7 @@ impl State {
         self.calls.reindex(&mut self.trunks);
         self.billing.clear_reservations();
         self.billing.reindex_sealed();
+        self.billing.reindex_allowances();
         self.queues.clear_index();
         self.recordings.clear_index();
         self.conferences = Default::default();

@@ -30,7 +30,7 @@ const ZERO: ClusterTime = ClusterTime(0);
 
 /// The tables that have no row of a tenant at its deletion.
 const WITHOUT_TENANT: [(&[u64], &str); 4] = [
-    (&[1, 2, 8, 9, 11, 62, 77, 83, 92, 93], "rows of nodes, hosts, streams and the account at a CA"),
+    (&[1, 2, 8, 9, 11, 62, 70, 71, 77, 83, 92, 93], "rows of nodes, hosts, streams and the account at a CA"),
     (&[14, 15, 53, 54, 73, 74, 75], "rows of the provider's trunks, currencies, gateways and alerts"),
     (
         &[22, 48, 65, 66, 76, 78, 79, 81, 86, 87, 97, 98, 99],
@@ -52,7 +52,7 @@ const NOT_RESTORED: [(&[u64], &str); 5] = [
     (&[3, 10, 46, 94], "phones register again"),
     (&[19, 36, 84, 91], "the restore of a resource makes or brings its row"),
     (&[30, 32, 39, 43, 44, 72, 95, 96], "pending work would be late, and its errors are outdated"),
-    (&[42, 59, 80, 85, 100], "the rows count for a short time"),
+    (&[42, 59, 80, 82, 85, 100], "the rows count for a short time"),
     (&[88, 89], "the trash itself"),
 ];
 
@@ -108,6 +108,9 @@ fn fill_phones(state: &mut State) {
     let failure = AuthFailure { report, node: NodeId(1), since: ZERO, last: ZERO };
     state.registrations.edit().failures.insert((from, user), failure);
     state.line_tests.edit().by_id.insert("a".into(), Arc::new(LineTest { owner: ID, ..LineTest::default() }));
+    let allowance = crate::billing::NodeAllowance { amount: Money(1), cap: String::new() };
+    state.billing.edit().allowances.insert((ID, NodeId(1)), allowance);
+    state.billing.reindex_allowances();
     state.emergency.edit().calls.0.insert((ID, CallId(1)), Default::default());
     state.emergency.edit().addresses.insert((ID, "+441".into()), Default::default());
     state.queues.edit().agents.insert((ID, "101".into()), Default::default());

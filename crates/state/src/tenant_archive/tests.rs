@@ -14,7 +14,7 @@ const STAYING_TABLES: [(&[u64], &str); 9] = [
     (&[76, 79], "the rows of a bundle travel like those in the state"),
     (&[73, 74, 75, 83, 92, 93], "each cluster has its own alerts, and its own account at a CA"),
     (
-        &[1, 2, 6, 7, 8, 9, 11, 62, 65, 66, 77, 78, 86, 87, 97, 98, 99],
+        &[1, 2, 6, 7, 8, 9, 11, 62, 65, 66, 70, 71, 77, 78, 82, 86, 87, 97, 98, 99],
         "rows of nodes, hosts, streams, buckets, imports and moves",
     ),
     (

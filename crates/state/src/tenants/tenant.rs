@@ -434,6 +434,8 @@ impl Resource for Tenant {
         }
         if let Some(terms) = &mut self.account {
             terms.strict_classes = terms.strict_classes.or_else(|| former?.account.as_ref()?.strict_classes);
+            let allowance = terms.survival_allowance.or_else(|| former?.account.as_ref()?.survival_allowance);
+            terms.survival_allowance = allowance.filter(|allowance| !allowance.is_zero());
         }
         if let Some(invoices) = self.account.as_mut().and_then(|terms| terms.invoices.as_mut()) {
             invoices.complete_taxes(former.and_then(|former| former.account.as_ref()?.invoices.as_ref()));

@@ -496,6 +496,7 @@ pub(super) fn for_proposer(mut command: Command, by: NodeId, incarnation: Incarn
         | Command::Trash(_)
         | Command::Import(_)
         | Command::Move(_)
+        | Command::Survival(_)
         | Command::Unbind { .. }
         | Command::Checkpoint { .. }
         | Command::EndCall { .. }

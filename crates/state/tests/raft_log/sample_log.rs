@@ -240,7 +240,7 @@ fn refused() -> Command {
     Command::RefuseCall { node_epoch: NodeEpoch(1), refused }
 }
 
-fn salvaged() -> Cdr {
+pub(crate) fn salvaged() -> Cdr {
     Cdr {
         id: format!("{}-1", CallId(77)),
         interaction: InteractionId(77),

@@ -1,13 +1,17 @@
 //! A sample log for state machine version 6.
 
+use std::sync::Arc;
+
 use serde_json::json;
 use tandem_state::alerts::log::{AlertAction, AlertRecord, Threshold};
 use tandem_state::alerts::{Alert, AlertKind};
+use tandem_state::billing::money::Money;
 use tandem_state::config::{ConfigChange, Location, Number, NumberTarget, Tenant, Trunk};
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
-use tandem_state::{Batch, ClusterTime, Command, NodeRecord, Proposal, State, TenantId};
+use tandem_state::survival::{EndedCall, Serial, SurvivalAction};
+use tandem_state::{Batch, ClusterTime, Command, Incarnation, NodeId, NodeRecord, Proposal, State, TenantId};
 
-use crate::sample_log::{genesis, node, node_proposal, renew};
+use crate::sample_log::{genesis, node, node_proposal, renew, salvaged};
 
 fn raise() -> Vec<Proposal> {
     let upgraded = |id| Command::NodeStarted { node: NodeRecord { apply_version: 6, ..node(id) } };
@@ -76,9 +80,23 @@ fn alerts() -> impl Iterator<Item = Command> {
     actions.into_iter().map(|action| Command::Alerts(Box::new(action)))
 }
 
+fn survival() -> impl Iterator<Item = Command> {
+    let serial = |number| Serial { incarnation: Incarnation(1), number };
+    let call = EndedCall { serial: serial(1), cdrs: vec![Arc::new(salvaged())] };
+    let report = SurvivalAction::Report(NodeId(1), vec![call]);
+    let actions = [
+        SurvivalAction::Allow(true),
+        SurvivalAction::Reserve(serial(1), vec![(TenantId(1), Money(1_000_000))]),
+        report.clone(),
+        report,
+        SurvivalAction::Release(NodeId(3)),
+    ];
+    actions.into_iter().map(Command::from)
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    let commands = emergency().into_iter().chain(alerts());
+    let commands = emergency().into_iter().chain(alerts()).chain(survival());
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }

@@ -20,6 +20,8 @@ pub struct DialogId(pub u128);
 const UNREPLICATED_MARK: u128 = 0xa10e;
 /// The same for a dialog of an emergency call that began with a quorum.
 const EMERGENCY_MARK: u128 = 0xe112;
+/// The same for a dialog of a call in the node's private copy of the state.
+const LONE_MARK: u128 = 0x501e;
 const MARK_MASK: u128 = 0xffff;
 
 impl DialogId {
@@ -27,28 +29,43 @@ impl DialogId {
     /// the dialog, with or without a lease.
     #[must_use]
     pub fn unreplicated(self) -> DialogId {
-        DialogId(self.0 & !MARK_MASK | UNREPLICATED_MARK)
+        self.marked(UNREPLICATED_MARK)
     }
 
     pub fn is_unreplicated(self) -> bool {
-        self.0 & MARK_MASK == UNREPLICATED_MARK
+        self.0 & MARK_MASK == UNREPLICATED_MARK || self.is_lone()
+    }
+
+    /// Marks the ID as that of an unreplicated call which never enters the log, such as one of survival mode.
+    #[must_use]
+    pub fn lone(self) -> DialogId {
+        self.marked(LONE_MARK)
+    }
+
+    pub fn is_lone(self) -> bool {
+        self.0 & MARK_MASK == LONE_MARK
+    }
+
+    /// No mark replaces that of a lone call, by which its messages find it.
+    fn marked(self, mark: u128) -> DialogId {
+        if self.is_lone() { self } else { DialogId(self.0 & !MARK_MASK | mark) }
     }
 
     /// Marks the ID as that of an emergency call that began with a quorum. Its node can connect the call without a
     /// lease, although another node may take it over.
     #[must_use]
     pub fn emergency(self) -> DialogId {
-        DialogId(self.0 & !MARK_MASK | EMERGENCY_MARK)
+        self.marked(EMERGENCY_MARK)
     }
 
-    /// Whether the dialog belongs to an emergency call, replicated or not.
-    pub fn is_emergency(self) -> bool {
+    /// Whether the dialog outlasts its node's lease: it is unreplicated, or belongs to an emergency call.
+    pub fn outlasts_lease(self) -> bool {
         self.is_unreplicated() || self.0 & MARK_MASK == EMERGENCY_MARK
     }
 
     /// Flips one bit if the ID happens to carry a mark.
     pub(crate) fn replicated(self) -> DialogId {
-        DialogId(self.0 ^ u128::from(self.is_emergency()))
+        DialogId(self.0 ^ u128::from(self.outlasts_lease()))
     }
 
     pub fn of_tag(tag: &str) -> Option<DialogId> {

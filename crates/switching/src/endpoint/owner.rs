@@ -61,13 +61,14 @@ impl Endpoint {
     pub(super) fn follow_lease(&mut self, ctx: &NodeContext<'_>) {
         let Some(epoch) = ctx.lease.epoch else { return };
         if self.epoch.is_some_and(|former| former != epoch) {
-            let refused = self.refuse_orphaned_invites(ctx, |dialog| !dialog.is_emergency());
-            let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.is_emergency());
+            let refused = self.refuse_orphaned_invites(ctx, |dialog| !dialog.outlasts_lease());
+            let is_lost = |dialog: Option<DialogId>| dialog.is_some_and(|dialog| !dialog.outlasts_lease());
             self.table.abandon(|branch| is_lost(DialogId::of_branch(branch)));
             self.table
                 .abandon_invites(|tag| is_lost(DialogId::of_tag(tag).filter(|id| !refused.contains(id))));
-            let (kept, lost) =
-                std::mem::take(&mut self.invites).into_iter().partition(|(_, dialog)| dialog.is_emergency());
+            let (kept, lost) = std::mem::take(&mut self.invites)
+                .into_iter()
+                .partition(|(_, dialog)| dialog.outlasts_lease());
             self.invites = kept;
             let lost: BTreeMap<ServerKey, DialogId> = lost;
             lost.keys().for_each(|key| self.table.forget(key));

@@ -233,7 +233,8 @@ impl Relay {
 impl Endpoint {
     /// Forwards the message if it is a moved tenant's. Returns false if this cluster has to handle it.
     pub(super) fn relay(&mut self, ctx: &NodeContext<'_>, flow: &Flow, message: &Message) -> bool {
-        if ctx.view.moves.departures().is_empty() || !ctx.lease.is_valid || is_loopback_flow(flow) {
+        let may_relay = ctx.lease.is_valid && ctx.view.lone().is_none();
+        if ctx.view.moves.departures().is_empty() || !may_relay || is_loopback_flow(flow) {
             return false;
         }
         if message.is_response() {

@@ -34,7 +34,7 @@ pub(crate) fn not_ready_response(ctx: &NodeContext<'_>) -> Answer {
 fn is_accepted_while_fenced(ctx: &NodeContext<'_>, request: &Message, flow: &Flow) -> bool {
     let is_prack = matches!(request.method(), Method::Prack);
     match DialogId::of_incoming(request) {
-        Some(dialog) => dialog.is_unreplicated() || (dialog.is_emergency() && is_prack),
+        Some(dialog) => dialog.is_unreplicated() || (dialog.outlasts_lease() && is_prack),
         None => requests::is_emergency_invite(ctx, request, flow),
     }
 }

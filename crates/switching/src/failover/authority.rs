@@ -2,7 +2,7 @@
 //! rules immediately before the system call.
 //!
 //! A node without a lease is *fenced*: it sends no requests, and no final responses except 503 and the 200 to a BYE.
-//! Emergency calls made without a quorum are exempt: they are not replicated, so no other node ever signals for them.
+//! Calls that began without a quorum are exempt: they are not replicated, so no other node ever signals for them.
 //! Other emergency calls may send what connects them, but nothing that could break a successor's copy of the call. A
 //! blocked message is dropped as on a lossy link. Its sender retransmits it, or has given up by the time the node has a
 //! lease again.
@@ -80,18 +80,24 @@ fn header<'a>(message: &'a [u8], name: Header<'_>) -> Option<&'a str> {
 /// Whether a node may still send a message of a call that it owned `under` a lease. A node with a later lease has lost
 /// all its calls, except emergency calls that it connected by itself.
 pub fn may_send_under_lease(lease: Lease, under: NodeEpoch, message: &Message) -> bool {
-    lease.is_current(under) || DialogId::of_outgoing(message).is_some_and(DialogId::is_emergency)
+    lease.is_current(under) || DialogId::of_outgoing(message).is_some_and(DialogId::outlasts_lease)
 }
 
 /// Whether a fenced node may send this message: a provisional response, 503, the 200 to a BYE, any message of an
-/// unreplicated emergency call, or one that connects another emergency call. Challenges pass, because an emergency
+/// unreplicated call, or one that connects another emergency call. Challenges pass, because an emergency
 /// caller is authenticated too.
 pub fn may_send_while_fenced(message: &[u8]) -> bool {
     let is_challenge = message.starts_with(b"SIP/2.0 401") || message.starts_with(b"SIP/2.0 407");
     let is_exempt = |dialog: DialogId| {
-        dialog.is_unreplicated() || (dialog.is_emergency() && is_safe_beside_successor(message))
+        dialog.is_unreplicated() || (dialog.outlasts_lease() && is_safe_beside_successor(message))
     };
     is_challenge || dialog_of(message).is_some_and(is_exempt) || is_harmless_response(message)
+}
+
+/// Whether a node in survival mode may send this message. It also serves registrations, pings and keep-alives, which
+/// name no dialog. It never acts on a dialog of the log.
+pub fn may_send_in_survival(message: &[u8]) -> bool {
+    dialog_of(message).is_none() || may_send_while_fenced(message)
 }
 
 /// The local dialog that an outgoing message names.
@@ -181,6 +187,20 @@ mod tests {
     }
 
     #[test]
+    fn survival_mode_adds_registrations_and_pings_but_nothing_in_a_dialog_of_the_log() {
+        let logged = DialogId((1 << 64) | 7);
+        for (dialog, may) in [(logged, false), (logged.lone(), true), (logged.lone().emergency(), true)] {
+            let ok = format!("SIP/2.0 200 OK\r\nTo: <sip:1@a>;tag={dialog}\r\nCSeq: 7 INVITE\r\n\r\n");
+            assert_eq!(may_send_in_survival(ok.as_bytes()), may);
+            for method in ["INVITE", "BYE", "CANCEL", "ACK", "NOTIFY"] {
+                assert_eq!(may_send_in_survival(&request(method, &dialog.branch(1, ""), 1)), may, "{method}");
+            }
+        }
+        assert!(may_send_in_survival(&response("200", "REGISTER")));
+        assert!(may_send_in_survival(&request("OPTIONS", "z9hG4bKping", 1)));
+    }
+
+    #[test]
     fn a_fenced_node_connects_a_replicated_emergency_call_but_does_not_fail_it() {
         let dialog = DialogId((1 << 64) | 7).emergency();
         let may_send = |start: &str, more: &str| {
@@ -198,7 +218,7 @@ mod tests {
         assert!(may_send("INVITE sip:a SIP/2.0", "To: <sip:112@a>"), "the next carrier is tried");
         assert!(may_send("BYE sip:a SIP/2.0", "Reason: Q.850;cause=16"));
         assert!(!may_send("BYE sip:a SIP/2.0", "Reason: Q.850;cause=102;text=\"No media\""));
-        assert!(!dialog.is_unreplicated() && !dialog.replicated().is_emergency());
+        assert!(!dialog.is_unreplicated() && !dialog.replicated().outlasts_lease());
     }
 
     #[test]

@@ -90,9 +90,11 @@ pub fn is_complete(chunks: &Chunks) -> bool {
 }
 
 /// Whether the recording is too old to be stored automatically. Its idempotency key has expired, so a recording that
-/// was deleted long ago would reappear.
+/// was deleted long ago would reappear. The audio of survival mode is on one node only, and waits for a quorum however
+/// long that takes.
 pub fn is_outdated(state: &State, metadata: &StoredAudio) -> bool {
-    state.time.since_ms(metadata.call_and_start().1) >= KEY_KEPT_MS
+    let (call, start) = metadata.call_and_start();
+    state.time.since_ms(start) >= KEY_KEPT_MS && !crate::survival::is_lone_call(call)
 }
 
 /// Whether the recording's call has ended, so that no node will continue it.

@@ -22,7 +22,7 @@ use super::{Output, RequestHandler};
 use crate::call::{self, Call, EndId, FlowPosition, Pickup, Setup, SetupTarget, dialled_did};
 use crate::context::NodeContext;
 use crate::endpoint::dialog::DialogId;
-use crate::endpoint::{Request, relay};
+use crate::endpoint::{Request, not_ready_response, relay};
 use crate::features::linked_calls;
 use crate::features::scheduled_call::Originate;
 
@@ -34,6 +34,7 @@ use crate::routing::caller_id::{self, Caller};
 use crate::routing::feature_codes::{self, FeatureCode};
 use crate::routing::trunks::{self, InboundCall, TrunkLine};
 use crate::routing::{self, Route, diversion, fallback, pbx, rating};
+use crate::survival;
 
 /// An admitted call that still needs a media session.
 #[derive(Debug, Clone)]
@@ -185,7 +186,8 @@ impl RequestHandler {
         {
             return self.on_pickup_code(ctx, code, user, request.clone());
         }
-        match self.route_extension_call(ctx, &user, &dialled, &request) {
+        let routed = self.route_extension_call(ctx, &user, &dialled, &request);
+        match survival::announce_refusal(ctx, (user.tenant, &user.party.number), routed) {
             Ok(route) => self.accept_call(ctx, user, route, request, None),
             Err((to, cause)) => {
                 let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some()
@@ -299,6 +301,9 @@ impl RequestHandler {
         let refused = is_blocked.then_some(Cause::CallerBlocked).or(is_full.then_some(Cause::LimitReached));
         // The emergency service must get through, whatever the tenant's limits and credit are.
         let callback = routing::emergency::callback(ctx.view, user.tenant, &called);
+        if trunk.is_some() && survival::is_better_served_elsewhere(ctx, user.tenant, &called) {
+            return self.answer(request, not_ready_response(ctx));
+        }
         let is_excused = |cause: &Cause| callback.is_some() && *cause != Cause::NodeShutdown;
         let refused = refused.or_else(|| {
             // An on-net call goes on with one that this node has already, and can try no other node.
@@ -413,6 +418,10 @@ impl RequestHandler {
     ) -> Option<Cause> {
         if ctx.local.calls() >= self.config.calls_max {
             return Some(Cause::Internal);
+        }
+        // A node that is alone cannot tell which cluster has the tenant by now.
+        if ctx.view.lone().is_some() && ctx.view.is_moving(tenant) {
+            return Some(Cause::NodeLost);
         }
         let pbx = caller.and_then(|(_, extension)| extension);
         if pbx.is_some_and(|pbx| {

@@ -39,15 +39,15 @@ pub(crate) async fn healthz(api: Shared) -> JsonResponse<Health> {
 
 /// Check readiness
 ///
-/// Succeeds if the node can take calls and the cluster has a quorum. Otherwise it returns 503 with the reason. No token
-/// is required.
+/// Succeeds if the node can take calls: with a quorum, or in survival mode. Otherwise it returns 503 with the reason.
+/// No token is required.
 #[utoipa::path(get, path = "/readyz", tag = "health", security(()), responses((status = 200, body = Health)))]
 pub(crate) async fn readyz(api: Shared) -> Result<JsonResponse<Health>, Problem> {
     if api.is_stopping() {
         return Err(Problem::unavailable("the node is stopping"));
     }
     api.switch.readiness().map_err(Problem::unavailable)?;
-    if !api.cluster.has_quorum() {
+    if !api.cluster.has_quorum() && !api.cluster.is_surviving() {
         return Err(Problem::unavailable("the cluster has no quorum"));
     }
     Ok(JsonResponse::ok(api.cluster.view().position, Health { status: "ok" }))

@@ -5,11 +5,12 @@ mod payments;
 use std::collections::BTreeMap;
 
 use serde::Deserialize;
-use tandem_state::{Cdr, Command, LedgerEntry, Record, Refusal, TenantId};
+use tandem_state::survival::{EndedCall, SurvivalAction};
+use tandem_state::{Cdr, Command, LedgerEntry, Record, Refusal, Reply, TenantId};
 use utoipa::ToSchema;
 
 use crate::api::Api;
-use crate::change::{JsonRequest, internal_key};
+use crate::change::{JsonRequest, execute, internal_key};
 use crate::problem::Problem;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
@@ -19,6 +20,8 @@ use crate::views::SalvageView;
 
 /// Maximum number of CDRs, and of payments, per request.
 const RECORDS_MAX: usize = 256;
+/// The calls of a journal in one command.
+const REPORTED_MAX: usize = 20;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(salvage), Access::OPERATOR, BodyLimit::Bulk, ListKind::No);
@@ -39,6 +42,13 @@ pub(crate) struct SalvageBody {
     /// here. Example: `{"1": "acme"}`.
     #[serde(default)]
     tenants: BTreeMap<String, String>,
+    /// Journal. Up to 256 calls from the node's journal of survival mode, in the same form and in their order.
+    /// Example: `[]`.
+    #[serde(default)]
+    journal: Vec<String>,
+    /// Node. The ID of the node, which `journal` needs. Example: `"5f0c9d1e2b3a4c77"`.
+    #[serde(default)]
+    node: String,
 }
 
 /// Import salvaged CDRs and payments
@@ -64,6 +74,10 @@ pub(crate) async fn salvage(
             false => import_if_new(&api, session, cdr, &mut report).await?,
         }
     }
+    let mut calls = decode::<EndedCall>("journal", &body.journal)?;
+    let foreign = calls.extract_if(.., |call| call.cdrs.iter().any(|cdr| is_other(cdr.tenant)));
+    report.of_no_tenant.extend(foreign.flat_map(|call| call.cdrs).map(|cdr| cdr.id.clone()));
+    import_journal(&api, session, &body.node, calls, &mut report).await?;
     for entry in entries {
         let tenant =
             name_there(entry.tenant).cloned().unwrap_or_else(|| session.view.tenant_name(entry.tenant));
@@ -86,6 +100,25 @@ fn decode<T: Record>(field: &'static str, texts: &[String]) -> Result<Vec<T>, Pr
         .enumerate()
         .map(|(at, text)| tandem_cluster::salvaged_from_text(text).ok_or_else(|| invalid(at)))
         .collect()
+}
+
+/// Books the calls as their node would, so that they stay single even if that node reports them later.
+async fn import_journal(
+    api: &Api,
+    session: &Session,
+    node: &str,
+    calls: Vec<EndedCall>,
+    report: &mut SalvageView,
+) -> Result<(), Problem> {
+    for some in calls.chunks(REPORTED_MAX) {
+        let node =
+            node.parse().map_err(|_| Problem::invalid("node", "a journal needs the ID of its node"))?;
+        let done = execute(api, session, None, SurvivalAction::Report(node, some.to_vec()).into()).await?;
+        let new = if let Reply::Ended(count) = done.reply { u64::from(count) } else { 0 };
+        report.imported += new;
+        report.known += some.iter().map(|call| call.cdrs.len() as u64).sum::<u64>().saturating_sub(new);
+    }
+    Ok(())
 }
 
 async fn import_if_new(

@@ -31,6 +31,9 @@ pub struct AccountView {
     /// Held by orders. Credit that pending orders have reserved for their set-up fees. Example: `"2.00"`.
     #[serde(default)]
     pub held: String,
+    /// Held for outages. Credit that the nodes have reserved for calls in survival mode. Example: `"15.00"`.
+    #[serde(default)]
+    pub survival_reserved: String,
     /// Standing. Whether the tenant is active, restricted, suspended or terminated.
     #[serde(default)]
     pub standing: Standing,
@@ -51,6 +54,7 @@ impl AccountView {
             spent_today: account.day.spent.to_string(),
             spent_this_month: account.month.spent.to_string(),
             held: state.commerce.holds().get(&id).copied().unwrap_or_default().to_string(),
+            survival_reserved: state.billing.held_by_nodes(id).to_string(),
             standing: state.commerce.standing(&state.common, id),
         })
     }

@@ -184,6 +184,9 @@ pub struct MemberView {
     /// Example: `"7 % of the media timers were late by 20 ms or more"`.
     #[serde(default)]
     pub audio_alarm: Option<String>,
+    /// Survival mode. The node has no quorum, and connects calls by itself. Example: `false`.
+    #[serde(default)]
+    pub survival: bool,
     /// Join progress. How far the node has caught up. `null` unless it is joining.
     #[serde(default)]
     pub joining: Option<JoiningView>,
@@ -306,6 +309,7 @@ impl From<NodeStatus> for MemberView {
             storage: variant_name(node.storage),
             storage_error: node.storage_error,
             audio_alarm: node.audio_alarm,
+            survival: node.survival,
             joining: node.joining.map(|at| JoiningView { step: variant_name(at.step), percent: at.percent }),
             refused: node.refused,
             drain_reason: node.drain_reason,

@@ -253,6 +253,11 @@ impl FlowPosition {
         FlowPosition::built_in(SET, SET, setting.into())
     }
 
+    /// Whether this is the flow of a feature code that sets something.
+    pub(crate) fn changes_setting(&self) -> bool {
+        self.flow.name == SET
+    }
+
     /// A flow that answers a feature code with a prompt, and changes nothing.
     pub(crate) fn announcement(prompt: &str) -> Option<FlowPosition> {
         FlowPosition::built_in(SET, SET, Play { prompt: prompt.to_owned().into() }.into())

@@ -95,6 +95,9 @@ pub(super) fn route_outbound(
             position: None,
         });
     }
+    if !is_free && crate::survival::bars(ctx, tenant, rated) {
+        return Err(NoRoute { to, cause: Cause::Forbidden });
+    }
     match trunk_target(ctx, (tenant, payer), caller, external, rated) {
         Ok(target) => {
             Ok(Route { direction: CallDirection::Outbound, to, targets: vec![target], position: None })
