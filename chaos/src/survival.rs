@@ -82,7 +82,8 @@ pub fn run(seed: u64, mutant: Mutant) -> Result<Report, String> {
     let lost = simulation.repair();
     for _ in 0..CALM_STEPS {
         simulation.step(false)?;
-        if simulation.is_settled() {
+        if simulation.is_settled() && lost.iter().all(|node| simulation.log.state().nodes.is_down(node.id()))
+        {
             break;
         }
     }
