@@ -1,24 +1,26 @@
-"""A demo cluster of three nodes, and the faults of its node n1."""
+"""A demo cluster of three nodes, and its faults."""
 
 import asyncio
 import json
 import os
 import signal
+import socket
 import subprocess
 import urllib.request
-from contextlib import contextmanager, suppress
+from contextlib import asynccontextmanager, contextmanager, suppress
 from pathlib import Path
 
 import process
 from checks import Failure, expect, until
-from network import CLUSTER_NAME, NODES
+from network import CLUSTER_NAME, NODES, SITES, unplugged
 
 SUBNET = "127.0.10"
+LOOPBACKS = {name: f"{SUBNET}.{number}" for number, name in enumerate(NODES, 1)}
 # The demo keeps a configuration file that exists. This one adds a public address, a host name and a certificate.
 CONFIG = """
 [node]
 name = "{name}"
-site = "east"
+site = "{site}"
 data = "data"
 [cluster]
 listen = "{loopback}:7400"
@@ -36,7 +38,7 @@ ports = "20000-29999"
 certificate = "cert.pem"
 key = "key.pem"
 """
-# n2 outlives every fault.
+# n2 outlives every fault but the loss of its site.
 API = f"http://{SUBNET}.2:8080"
 
 
@@ -44,12 +46,15 @@ class Cluster:
     def __init__(self, program, folder, authority):
         self.program, self.folder, self.authority = program, folder, authority
         self.demo = self.token = None
+        self.sites = dict.fromkeys(NODES, "east")
 
     async def start(self, apply_file):
-        for number, (name, address) in enumerate(NODES.items(), 1):
+        for name, address in NODES.items():
             host = f"{name}.{CLUSTER_NAME}"
             self.authority.issue(self.folder / name, f"DNS:{host}", f"DNS:{CLUSTER_NAME}")
-            config = CONFIG.format(name=name, loopback=f"{SUBNET}.{number}", address=address, host=host)
+            config = CONFIG.format(
+                name=name, site=self.sites[name], loopback=LOOPBACKS[name], address=address, host=host
+            )
             (self.folder / name / "tandem.toml").write_text(config)
         file, screen = self.folder / "apply.json", self.folder / "screen"
         file.write_text(json.dumps(apply_file, indent=2))
@@ -67,13 +72,22 @@ class Cluster:
             self.demo.terminate()
             self.demo.wait()
 
-    def items(self, resource):
-        request = urllib.request.Request(f"{API}/v1/{resource}", headers={"Authorization": f"Bearer {self.token}"})
+    def request(self, resource, body=None):
+        """A GET, or with a body a POST."""
+        headers = {"Authorization": f"Bearer {self.token}", "Content-Type": "application/json"}
+        request = urllib.request.Request(f"{API}/v1/{resource}", body and json.dumps(body).encode(), headers)
         try:
             with urllib.request.urlopen(request, timeout=10) as response:
-                return json.load(response)["items"]
+                return json.load(response)
         except OSError as error:
-            raise Failure(f"GET /v1/{resource}: {error}") from error
+            raise Failure(f"{request.get_method()} /v1/{resource}: {error}") from error
+
+    def items(self, resource):
+        return self.request(resource)["items"]
+
+    def provisioning_file(self, secret, name):
+        with urllib.request.urlopen(f"{API}/provision/{secret}/{name}", timeout=10) as response:
+            return response.read().decode()
 
     def nodes_with_calls(self):
         return {call["node"] for call in self.items("calls")}
@@ -106,6 +120,39 @@ class Cluster:
             yield
         finally:
             self.signal(processes, signal.SIGCONT)
+
+    @asynccontextmanager
+    async def without_power(self, site):
+        """The nodes are frozen until the power returns, because a killed process would close its connections."""
+        names = SITES[site]
+        processes = [pid for name in names for pid in self.processes(name)]
+        with unplugged([address for name in names for address in (NODES[name], LOOPBACKS[name])]):
+            self.signal(processes, signal.SIGSTOP)
+            yield
+            self.signal(processes, signal.SIGKILL)
+            await until(lambda: not any(map(self.processes, names)), f"site {site} has not stopped")
+        for name in names:
+            command = [self.program, "node", "run", "--config", self.folder / name / "tandem.toml"]
+            process.start(command, self.folder / name / "restarted.log")
+
+    @asynccontextmanager
+    async def cut_off(self, site):
+        """Cuts only the cluster's own connections. All come from 127.0.0.1, so nftables cannot tell them apart."""
+        for name in SITES[site]:
+            for peer in NODES.keys() - SITES[site]:
+                self.inject(name, f"cut {peer}")
+        yield
+        for name in SITES[site]:
+            self.inject(name, "heal")
+
+    def inject(self, name, fault):
+        path = self.folder / name / "data/faults.sock"
+        expect(path.exists(), "the program is not a test build, and has no fault injection")
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.connect(str(path))
+            connection.sendall(f"{fault}\n".encode())
+            response = connection.makefile().readline().strip()
+        expect(response == "done", f"{name} refuses `{fault}`: {response}")
 
     def processes(self, name):
         """The node's watchdog and worker. /proc has only the test's own processes."""

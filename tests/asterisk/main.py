@@ -13,6 +13,7 @@ import failover
 import network
 import old_system
 import options
+import survival
 from checks import Report
 from lab import Lab
 
@@ -28,6 +29,9 @@ SCENARIOS = {
     # The calls of both groups at once would starve the nodes on two busy cores.
     **{name: partial(failover.run, *fault, failover.public_peers) for name, fault in FAULTS.items()},
     **{f"nat-{name}": partial(failover.run, *fault, failover.peers_behind_nat) for name, fault in FAULTS.items()},
+    "lose-east": partial(survival.run, Cluster.without_power, "east"),
+    "lose-west": partial(survival.run, Cluster.without_power, "west"),
+    "cut-sites": partial(survival.run, Cluster.cut_off, "west"),
     "options": options.run,
     "old-pjsip": partial(old_system.run, "PJSIP"),
     "old-chan_sip": partial(old_system.run, "chan_sip"),

@@ -1,9 +1,11 @@
 """The test's network: a bridge with the nodes' addresses and DNS, and a namespace for each further machine."""
 
 import subprocess
+from contextlib import contextmanager
 from dataclasses import dataclass
 
 NODES = {"n1": "192.0.2.1", "n2": "192.0.2.2", "n3": "192.0.2.3"}
+SITES = {"east": ("n1", "n2"), "west": ("n3",)}
 # The name of the SRV records. Each node's own name is below it.
 CLUSTER_NAME = "sip.example.net"
 NAME_SERVER = "192.0.2.14"
@@ -36,6 +38,17 @@ def serve_names():
             records.append(f"--srv-host={service}.{CLUSTER_NAME},{host},{port},{priority}")
     options = ["--conf-file=/dev/null", "--pid-file=", "--no-resolv", "--no-hosts", "--local=/#/"]
     subprocess.run(["dnsmasq", *options, *records], check=True)
+
+
+@contextmanager
+def unplugged(addresses):
+    """Drops all packets for these local addresses, without a reset or an ICMP error."""
+    rule = f"type filter hook input priority filter; ip daddr {{ {', '.join(addresses)} }} drop;"
+    shell(f"nft 'table ip unplugged {{ chain input {{ {rule} }}; }}'")
+    try:
+        yield
+    finally:
+        shell("nft delete table ip unplugged")
 
 
 @dataclass

@@ -27,11 +27,17 @@ class Phones:
         (self.asterisk.folder / "page.tif").write_bytes(tiff.page())
         await self.manager.connect(self.asterisk.machine.address)
 
-    async def dial(self, endpoint, uri, while_answering=nullcontext):
-        """Returns the caller and the callee. `while_answering` makes a context in which the callee answers."""
-        identifier, events, rung = f"caller-{next(self.ids)}", self.manager.events, self.watch("Rings")
+    async def dial(self, endpoint, uri, while_answering=nullcontext, rings=None):
+        """Returns the caller and the callee. `while_answering` makes a context in which the callee answers.
+
+        `rings` is the number at which the callee rings. With it, other calls can be set up at the same time.
+        """
+        identifier, events, all_rung = f"caller-{next(self.ids)}", self.manager.events, self.watch("Rings")
         place = {"Context": "steps", "Exten": "talk", "Priority": 1}
         how = {"ChannelId": identifier, "CallerID": CALLER_ID, "Timeout": LIMIT_S * 1000, "Async": "yes"}
+
+        def rung():
+            return [event for event in all_rung() if rings in (None, event["Exten"])]
 
         def results():
             return of(events["OriginateResponse"], identifier)
