@@ -57,6 +57,7 @@ const KINDS: Record<Alert["kind"], [title: string, target: Target]> = {
   emergency_call_flood: ["Many emergency calls", ofTenant("emergency")],
   emergency_address_unregistered: ["Emergency address not registered", ofTenant("numbers")],
   no_quorum: ["No quorum", cluster],
+  survival_mode: ["Survival mode", cluster],
   no_node_ready: ["No node accepts calls", cluster],
   node_down: ["Node down", cluster],
   public_address_unreachable: ["Public address unreachable", cluster],

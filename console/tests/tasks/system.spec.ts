@@ -81,6 +81,43 @@ test("an operator holds the state machine version, and raises it after a warning
   expect(await stored()).toMatchObject({ held: false });
 });
 
+test("an operator turns survival mode off and on", async ({ page, api, logIn }) => {
+  const section = page.getByRole("region", { name: "Survival mode" });
+  await api.post("/v1/cluster/survival", { enabled: true });
+  await logIn("operator", { path: "/cluster" });
+  await expect(section.getByRole("row", { name: "n1" })).toContainText("Standby");
+  for (const name of ["Turn off", "Turn on"]) {
+    await section.getByRole("button", { name }).click();
+    await page.getByRole("dialog").getByRole("button", { name }).click();
+    await expect(section.getByRole("button", { name })).toBeHidden();
+    expect(await api.get("/v1/cluster/survival")).toMatchObject({ enabled: name === "Turn on" });
+  }
+});
+
+test("the cluster page shows a node in survival mode, and warns before a release", async ({ page, api, logIn }) => {
+  const section = page.getByRole("region", { name: "Survival mode" });
+  const cluster = await api.get<Schemas["StatusView"]>("/v1/cluster");
+  const members = cluster.nodes.map((node) => ({ ...node, survival: node.name === "n1" }));
+  const allowances = [{ currency: "GBP", amount: "15.00", tenants: 3 }];
+  const nodes: Schemas["NodeSurvivalView"][] = [
+    { name: "n1", id: "01", state: "active", calls: 2, waiting_cdrs: 7, allowances },
+    { name: "n9", id: "09", state: "removed", calls: 0, waiting_cdrs: 0, allowances },
+  ];
+  await page.route("**/v1/cluster", (route) => route.fulfill({ json: { ...cluster, nodes: members } }));
+  await page.route("**/v1/cluster/survival{,/release}", (route) => route.fulfill({ json: { enabled: true, nodes } }));
+  await logIn("operator", { path: "/cluster" });
+  await expect(page.getByText("Survival mode connects calls at n1")).toBeVisible();
+  await expect(page.getByRole("group", { name: "Node n1" })).toContainText("Survival mode");
+  const cells = section.getByRole("row", { name: "n1" }).getByRole("cell");
+  await expect(cells).toHaveText(["n1", "Active", "2", "7", "£15.00 (3 customers)", ""]);
+
+  await section.getByRole("button", { name: "Release" }).click();
+  await expect(page.getByRole("dialog")).toContainText("can be overspent");
+  const released = page.waitForRequest("**/v1/cluster/survival/release");
+  await page.getByRole("dialog").getByRole("button", { name: "Release" }).click();
+  expect((await released).postDataJSON()).toEqual({ node: "09" });
+});
+
 test("the cluster page explains a skipped downtime, and clocks that differ", async ({ page, logIn }) => {
   const [now, later] = ["2030-01-01T12:00:00Z", "2030-01-05T12:00:00Z"];
   const section = page.getByRole("region", { name: "Cluster time" });

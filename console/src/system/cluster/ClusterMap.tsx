@@ -14,6 +14,7 @@ const TONES: Record<string, Tone> = { up: "good", down: "bad", draining: "warnin
 
 /** Without a quorum, the responding node cannot know whether the others are up. */
 export function NodeState({ node, cluster }: { node: Member; cluster: Cluster }) {
+  if (node.survival) return <StatusBadge tone="warning">Survival mode</StatusBadge>;
   if (!cluster.quorum && node.raft === "unreachable") return <StatusBadge tone="bad">Unreachable</StatusBadge>;
   if (!cluster.quorum) return <StatusBadge tone="warning">No quorum</StatusBadge>;
   const progress = node.joining ? `, ${node.joining.percent}% of the ${node.joining.step}` : "";
@@ -35,8 +36,9 @@ interface Props {
 function NodeCard({ node, cluster, children }: Props & { node: Member }) {
   const calls = cluster.nodes.reduce((sum, one) => sum + one.calls, 0);
   const load = `${plural(node.calls, "call")}, ${plural(node.registrations, "registration")}`;
+  const state = node.survival ? "survival" : node.state;
   return (
-    <Stack gap={8} className={classes.node} data-state={node.state} role="group" aria-label={`Node ${node.name}`}>
+    <Stack gap={8} className={classes.node} data-state={state} role="group" aria-label={`Node ${node.name}`}>
       <Group gap={6}>
         <Server size={16} />
         <Text fw={600} size="sm" mr="auto">

@@ -9,6 +9,7 @@ import { ClusterTime } from "./ClusterTime";
 import { ClusterVersion } from "./ClusterVersion";
 import { NodeDetails } from "./NodeDetails";
 import { PhoneFailover } from "./PhoneFailover";
+import { SurvivalMode } from "./SurvivalMode";
 
 /** The causes of calls that neither party wanted to end. */
 const FAULTS = ["node_lost", "node_shutdown", "no_media", "internal"];
@@ -48,8 +49,22 @@ function Summary({ cluster: { nodes, quorum, leader } }: { cluster: Cluster }) {
         tone={faults ? "warning" : undefined}
         hint="By a node failure or media timeout"
       />
-      <Replicas />
+      {quorum ? <Replicas /> : <Stat label="Replicas" value={null} hint="The comparison needs a quorum" />}
     </StatGrid>
+  );
+}
+
+function QuorumAlert({ cluster: { nodes, quorum } }: { cluster: Cluster }) {
+  const survivors = nodes.filter(({ survival }) => survival).map(({ name }) => name);
+  if (quorum && survivors.length === 0) return null;
+  const title = quorum ? "A node has no quorum" : "The cluster has no quorum";
+  return (
+    <Alert color="red" icon={<TriangleAlert size={18} />} title={title}>
+      {survivors.length > 0
+        ? `Survival mode connects calls at ${survivors.join(", ")}, but refuses changes and international calls. `
+        : "It refuses changes, and new calls except emergency calls. "}
+      Start the missing nodes, or restore the network between them.
+    </Alert>
   );
 }
 
@@ -64,16 +79,12 @@ export default function ClusterPage() {
       <Loaded query={query}>
         {(cluster) => (
           <>
-            {!cluster.quorum && (
-              <Alert color="red" icon={<TriangleAlert size={18} />} title="The cluster has no quorum">
-                It refuses changes, and new calls except emergency calls. Start the missing nodes, or restore the
-                network between them.
-              </Alert>
-            )}
+            <QuorumAlert cluster={cluster} />
             <Summary cluster={cluster} />
             <Section title="Sites and nodes">
               <ClusterMap cluster={cluster}>{(node) => <NodeDetails node={node} cluster={cluster} />}</ClusterMap>
             </Section>
+            <SurvivalMode hasQuorum={cluster.quorum} />
           </>
         )}
       </Loaded>

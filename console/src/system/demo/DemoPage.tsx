@@ -32,10 +32,11 @@ function Node({ node, hasQuorum, run }: { node: Member; hasQuorum: boolean; run:
     </Button>
   );
   const color = hasQuorum ? `var(--tone-${state === "down" ? "bad" : "good"})` : undefined;
+  const stateAlone = node.survival ? "in survival mode" : "unknown";
   return (
     <Stack gap="xs" className={classes.node} data-state={hasQuorum ? state : undefined}>
       <Group justify="space-between">
-        <Title order={3} c={color}>{`${name} is ${hasQuorum ? state : "unknown"}`}</Title>
+        <Title order={3} c={color}>{`${name} is ${hasQuorum ? state : stateAlone}`}</Title>
         <Text size="xs" c="dimmed">
           {plural(node.calls, "call")}
         </Text>
@@ -57,6 +58,7 @@ export default function DemoPage() {
   const isOwn = ({ tenant, from, to }: Schemas["CallView"]) =>
     tenant === session.tenant && [from, to].includes(session.phone?.extension ?? "");
   const call = calls?.find(isOwn) ?? calls?.[0];
+  const survivor = cluster.data?.nodes.find(({ survival }) => survival);
   const { mutate: run, error } = useMutation({ mutationFn: (path: string) => control(session, path) });
   return (
     <Page
@@ -82,8 +84,10 @@ export default function DemoPage() {
       <ErrorAlert error={error} />
       {cluster.data?.quorum === false && (
         <Alert color="yellow" title="The cluster has no quorum">
-          Two of three nodes are down. The calls of the remaining node continue, but no new call starts until you start
-          another node.
+          Two of three nodes are down.{" "}
+          {survivor
+            ? `Node ${survivor.name} connects calls in survival mode. It refuses changes until you start another node.`
+            : "The calls of the remaining node continue, but it takes no new call outside survival mode."}
         </Alert>
       )}
       <Section title="Nodes" description="A killed node's ports close at once. A frozen node only stops responding.">
