@@ -223,6 +223,27 @@ test("an operator tops up, refunds, adjusts and limits an account", async ({ pag
   expect(await accountOf(tenant)).toMatchObject({ balance: "120.00" });
 });
 
+test("a survival allowance is reserved, outlasts a save, and is removed", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant({ currency: "GBP", account: { balance: "100", rate_deck: await makeDeck() } });
+  const save = async (label: string, value: string) => {
+    await field(page, label).fill(value);
+    const saved = page.waitForResponse((response) => response.request().method() === "PUT");
+    await press(page, "Save");
+    const { account }: Schemas["Tenant"] = await (await saved).json();
+    await page.reload();
+    return account?.survival_allowance;
+  };
+  await logIn("operator", { path: `/t/${tenant}/settings` });
+  for (const nothing of ["0", ""]) {
+    expect(await save("Survival allowance", "2")).toBe("2.00");
+    expect(await save("Survival allowance", nothing)).toBeUndefined();
+  }
+  await save("Survival allowance", "5");
+  expect(await save("Per day", "50")).toBe("5.00");
+  await page.goto(`/t/${tenant}`);
+  await expect(page.getByRole("group", { name: "Balance" })).toContainText("£15.00 reserved for outages");
+});
+
 test("an administrator creates, uses and revokes an API token", async ({ page, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   await logIn("tenant_admin", { tenant });

@@ -61,6 +61,8 @@ function Figures({ customer, account }: { customer: Customer; account?: Account 
   const terms = [
     Number(account?.credit_limit) > 0 && t("Credit limit {amount}", { amount: money(account?.credit_limit) }),
     Number(account?.reserved) > 0 && t("{amount} reserved for live calls", { amount: money(account?.reserved) }),
+    Number(account?.survival_reserved) > 0 &&
+      t("{amount} reserved for outages", { amount: money(account?.survival_reserved) }),
   ];
   const tone = account && balanceTone(account, customer);
   return (

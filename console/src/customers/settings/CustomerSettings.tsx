@@ -28,6 +28,7 @@ function errorsOf({ account, dial_rules: rules, domain, isDomainConfirmed }: Val
     ...invoiceErrors(account?.invoices),
     "account.credit_limit": amountError(account?.credit_limit),
     "account.warn_below": amountError(account?.warn_below, { signed: true }),
+    "account.survival_allowance": amountError(account?.survival_allowance),
     ...fraudErrors({ account }),
   };
 }
@@ -55,7 +56,12 @@ function SettingsForm({ tenant, saved }: { tenant: string; saved: Customer }) {
     draft: `customer/${tenant}`,
     validate: (values) => errorsOf(values, saved),
     onSubmit: (values) => {
-      const body: Values = { ...values, ...outboundBody(values), isDomainConfirmed: undefined };
+      // The server keeps an allowance that is omitted, so an emptied one is sent as 0.
+      const account = values.account && {
+        ...values.account,
+        survival_allowance: values.account.survival_allowance ?? "0",
+      };
+      const body: Values = { ...values, account, ...outboundBody(values), isDomainConfirmed: undefined };
       return api.put("/v1/tenants/{tenant}", { path: { tenant }, body });
     },
     success: t("Settings saved"),

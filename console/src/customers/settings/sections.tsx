@@ -91,6 +91,13 @@ export function AccountSection(props: SectionProps) {
               placeholder={t("Off")}
             />
           </FieldRow>
+          <MoneyField
+            name="account.survival_allowance"
+            label={t("Survival allowance")}
+            description={t("Credit that each node reserves for calls during an outage. 0 removes it.")}
+            currency={currency}
+            placeholder={t("Off")}
+          />
           <SelectField
             clearable
             name="account.inbound_rate_deck"

@@ -36,6 +36,8 @@ function Figures({ customer, unpaid, preview }: FigureProps) {
     isPositive(account?.credit_limit) &&
       t("Credit limit {amount}", { amount: formatAmount(account?.credit_limit, currency) }),
     isPositive(account?.held) && t("{amount} reserved for orders", { amount: formatAmount(account?.held, currency) }),
+    isPositive(account?.survival_reserved) &&
+      t("{amount} reserved for outages", { amount: formatAmount(account?.survival_reserved, currency) }),
   ];
   const [nextDue] = unpaid?.map(({ due }) => due).sort() ?? [];
   return (
