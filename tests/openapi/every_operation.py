@@ -33,6 +33,7 @@ SCENARIOS = [
     resources.lists,
     resources.reports,
     resources.csv_files,
+    nodes.survival,
     resources.configuration,
     resources.examples,
     resources.rate_import,

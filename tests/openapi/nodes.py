@@ -68,6 +68,17 @@ def version(api: Api) -> None:
     assert {node["supported"] for node in raised["nodes"]} == {raised["active"]}
 
 
+def survival(api: Api) -> None:
+    """The demo has no lost node, so the release must return a problem."""
+    assert api.call("post_cluster_survival", body={"enabled": True})["enabled"]
+    eventually("allowances", lambda: all(node["allowances"] for node in api.call("get_cluster_survival")["nodes"]))
+    assert {node["state"] for node in api.call("get_cluster_survival")["nodes"]} == {"standby"}
+    api.call("post_cluster_survival_release", body={"node": "n3"}, refused=409)
+    # Later scenarios spend the credit that the nodes hold.
+    assert not api.call("post_cluster_survival", body={"enabled": False})["enabled"]
+    eventually("their return", lambda: api.call("get_tenants_tenant_account", TENANT)["survival_reserved"] == "0.00")
+
+
 def maintenance(api: Api) -> None:
     assert api.call("post_cluster_backup", body=api.example("Backup")).payload.read()
     api.call("post_cluster_salvage", body={"cdrs": []})
