@@ -175,6 +175,7 @@ def carrier_bill(api: Api) -> None:
 def billing(api: Api) -> None:
     number = api.items("get_tenants_tenant_invoices", TENANT)[0]["number"]
     api.call("get_tenants_tenant_invoices_number", TENANT, number)
+    api.call("get_invoices_number", number)
     assert api.call("get_tenants_tenant_invoices_number_pdf", TENANT, number).payload.read(4) == b"%PDF"
     api.call("post_tenants_tenant_ledger", TENANT, body=api.example("EntryBody", "cdr"))
     api.call("post_tenants_tenant_charges", TENANT, body=api.example("ChargeBody", "product"))
@@ -196,5 +197,6 @@ def desk_phones(api: Api) -> None:
     api.call("post_tenants_tenant_devices", TENANT, body=rows, vendor="yealink", model="t54w")
     token = api.call("post_tokens", body={"device": "00:15:65:aa:bb:01"})["token"]
     assert "104" in api.call("get_provision_secret_file", token, "001565aabb01.cfg")
+    api.call("get_tenants_tenant_devices_key_admin_password", TENANT, "00:15:65:aa:bb:01")
     token = api.call("post_tokens", body={"device": "00:00:5e:00:53:02"})["token"]
     assert "<?xml" in api.call("get_provision_secret_file", token, "snomD785-00005E005302.htm")
