@@ -84,7 +84,7 @@ fuzz: ## fuzz the SIP, SDP, RTCP, UDPTL, SMPP, vCard and XLSX parsers (FUZZ_SECO
 bench: build ## benchmarks beside Kamailio, rtpengine, etcd and SQLite, into docs/internals/benchmarks.md (BENCH_QUICK=1: a short run)
 	@tests/tools/bench.sh
 	@tests/tools/browser.sh
-	$(CARGO) build --release -p tandem -p tandem-test-phones --bin tandem-phones
+	$(CARGO) build --release -p tandem -p tandem-test-phones -p tandem-chaos-process --bin tandem-phones --bin tandem-chaos
 	$(CARGO) build --release -p tandem-test-phones -p tandem-cluster -p tandem-media --features tandem-test-phones/bench --example etcd_commits --example commits --example failover --example storage --example age --example sessions --example streams
 	$(CARGO) build --release -p tandem-api --example reports
 	@tests/bench/run.sh

@@ -39,6 +39,7 @@ pub(crate) struct Config {
     pub(crate) cluster: SocketAddr,
     /// How long this node's lease lasts without a renewal.
     pub(crate) lease: Duration,
+    pub(crate) has_fast_detection: bool,
     pub(crate) sip_udp: Vec<SocketAddr>,
     pub(crate) sip_tcp: Vec<SocketAddr>,
     pub(crate) sip_tls: Vec<SocketAddr>,
@@ -217,6 +218,7 @@ impl Config {
             },
             cluster: cluster.listen,
             lease: cluster.lease_ms.map_or(Timing::default().lease, Duration::from_millis),
+            has_fast_detection: cluster.fast_detection,
             sip_udp: sip.udp,
             sip_tcp: sip.tcp,
             sip_tls: sip.tls,

@@ -691,6 +691,7 @@ const NODES: &[Metric] = &[
         "Renewals of this node's lease that were still not applied when the next one was due.",
     ),
     gauge("tandem_node_epoch", "This node's lease epoch, which increases each time that its lease ends."),
+    counter("tandem_fast_detections_total", "Times that this node and a second observer have found a node silent."),
     counter(
         "tandem_death_notices_total",
         "Exit notices that this node received from another node's watchdog, reporting that the node's \

@@ -273,7 +273,11 @@ pub(crate) fn node_config(config: &Config) -> NodeConfig {
         version: env!("CARGO_PKG_VERSION").to_owned(),
         holds_version: std::env::var("TANDEM_HOLD_VERSION")
             .is_ok_and(|value| !matches!(value.as_str(), "" | "0")),
-        timing: Timing { lease: config.lease, ..Timing::default() },
+        timing: Timing {
+            lease: config.lease,
+            has_fast_detection: config.has_fast_detection,
+            ..Timing::default()
+        },
     }
 }
 

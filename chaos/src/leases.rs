@@ -23,6 +23,8 @@ pub struct Options {
     pub mutant: Mutant,
     /// The faults to inject.
     pub faults: Faults,
+    /// Most processes send beats to observers, and a few are of a release that knows none.
+    pub has_fast_detection: bool,
 }
 
 /// A set of faults.
@@ -38,7 +40,7 @@ pub enum Faults {
 
 impl Default for Options {
     fn default() -> Self {
-        Options { length_ms: 30_000, mutant: Mutant::None, faults: Faults::All }
+        Options { length_ms: 30_000, mutant: Mutant::None, faults: Faults::All, has_fast_detection: false }
     }
 }
 
@@ -53,6 +55,8 @@ pub struct Report {
     pub downs: usize,
     /// Nodes declared down because their lease expired.
     pub expired: usize,
+    /// Expiries that two observers have proposed.
+    pub observed: usize,
     /// Leader elections.
     pub elections: usize,
     /// How often a running node's lease lapsed by its own clock.

@@ -77,7 +77,7 @@ pub struct Failure {
 /// Runs one seed.
 pub fn run(seed: u64, options: Options) -> Result<Report, Failure> {
     let leases =
-        leases::Options { length_ms: options.length_ms, mutant: leases::Mutant::None, faults: Faults::All };
+        leases::Options { length_ms: options.length_ms, faults: Faults::All, ..leases::Options::default() };
     let world = World::new(seed, leases, Calls::new(options.mutant)).run();
     let (_, work) = world.map_err(|message| Failure { seed, message })?;
     Ok(Report { owner_messages: work.observer.owner_messages, ..work.report })

@@ -75,6 +75,8 @@ pub struct Timing {
     pub lease_renew: Duration,
     /// How long peers wait beyond a node's lease before they declare it down.
     pub lease_margin: Duration,
+    /// The node lets two observers end its lease when they have not heard it for 600 ms.
+    pub has_fast_detection: bool,
     /// How long a leader outside the site with most voters waits before it transfers leadership there.
     pub preferred_site_after: Duration,
     /// A proposal without an answer becomes [`crate::ProposeError::Unknown`] after this.
@@ -111,6 +113,7 @@ impl Default for Timing {
             lease: Duration::from_millis(1800),
             lease_renew: Duration::from_millis(400),
             lease_margin: Duration::from_millis(200),
+            has_fast_detection: false,
             preferred_site_after: Duration::from_secs(30),
             propose_deadline: Duration::from_secs(10),
             propose_retry: Duration::from_millis(1500),

@@ -72,6 +72,10 @@ pub(crate) enum Method {
     SentAlerts,
     /// Holds the state machine version, or ends the hold.
     HoldVersion,
+    /// A beat of fast detection. The answer is a promise.
+    Beat,
+    /// Asks an observer whether a holder is silent.
+    IsSilent,
 }
 
 impl Method {
@@ -102,11 +106,13 @@ impl Method {
             Method::ReplaceCa => 22,
             Method::SentAlerts => 24,
             Method::HoldVersion => 25,
+            Method::Beat => 26,
+            Method::IsSilent => 27,
         }
     }
 
     pub(crate) fn of(byte: u8) -> Option<Method> {
-        const ALL: [Method; 25] = [
+        const ALL: [Method; 27] = [
             Method::Append,
             Method::Vote,
             Method::PreVote,
@@ -132,6 +138,8 @@ impl Method {
             Method::ReplaceCa,
             Method::SentAlerts,
             Method::HoldVersion,
+            Method::Beat,
+            Method::IsSilent,
         ];
         ALL.into_iter().find(|method| method.byte() == byte)
     }
@@ -144,6 +152,8 @@ impl Method {
             | Method::PreVote
             | Method::Transfer
             | Method::Lease
+            | Method::Beat
+            | Method::IsSilent
             | Method::LeaderLost
             | Method::ProcessExited => Lane::Raft,
             _ => Lane::Application,

@@ -61,6 +61,10 @@ pub(super) struct ClusterTable {
     pub(super) listen: SocketAddr,
     /// How long the node may act without a renewal of its lease. Type: integer, 1800 to 15000. Default: `1800`.
     pub(super) lease_ms: Option<u64>,
+    /// [Fast detection](../internals/failover.md#fast-detection): the other nodes take over this node's calls when they
+    /// have not heard it for 600 ms, whatever `lease_ms` is. It needs a second full voter at this site. Leave it off
+    /// on a machine that can stall that long. Type: boolean. Default: `false`.
+    pub(super) fast_detection: bool,
 }
 
 /// At least one list must have an entry. Each list has its own default, so write `tcp = []` to turn TCP off. A witness
@@ -283,7 +287,7 @@ fn local(port: u16) -> SocketAddr {
 
 impl Default for ClusterTable {
     fn default() -> Self {
-        ClusterTable { listen: local(7400), lease_ms: None }
+        ClusterTable { listen: local(7400), lease_ms: None, fast_detection: false }
     }
 }
 

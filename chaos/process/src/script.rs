@@ -30,6 +30,9 @@ pub(crate) struct Script {
     /// The one-way delay of cluster traffic between sites, for the whole run.
     #[serde(default)]
     pub(crate) site_delay_ms: u32,
+    /// Sets `cluster.fast_detection` on all nodes.
+    #[serde(default)]
+    pub(crate) fast_detection: bool,
     /// Puts the nodes behind a cloud's 1:1 NAT, which takes this long to move a service address.
     #[serde(default)]
     pub(crate) cloud_move_ms: Option<u32>,

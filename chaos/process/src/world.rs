@@ -34,6 +34,7 @@ pub(crate) struct World {
     layout: Layout,
     /// The one-way delay between sites.
     site_delay_ms: u32,
+    has_fast_detection: bool,
     nodes: [Mutex<Node>; 3],
 }
 
@@ -83,6 +84,7 @@ impl World {
             cloud_move_ms,
             layout,
             site_delay_ms,
+            has_fast_detection: script.fast_detection,
             nodes,
         };
         for index in 0..3 {
@@ -172,6 +174,8 @@ impl World {
         let (name, host) = (self.name(index), self.network_mode.node(index));
         let site = self.layout.site(index).name();
         let (first, last) = RTP_PORTS;
+        // An older release does not know the key.
+        let fast = if self.has_fast_detection { "fast_detection = true\n" } else { "" };
         fs::create_dir_all(self.folder(index))?;
         let service = format!(
             "[service]\naddresses = [\"{}\"]\ninterface = \"eth0\"\n",
@@ -179,7 +183,7 @@ impl World {
         );
         let text = format!(
             "[node]\nname = \"{name}\"\nsite = \"{site}\"\ndata = \"data\"\n\
-             [cluster]\nlisten = \"{host}:7400\"\n\
+             [cluster]\nlisten = \"{host}:7400\"\n{fast}\
              [api]\nlisten = \"{host}:8080\"\n"
         );
         let telephony = format!(

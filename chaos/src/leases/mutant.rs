@@ -15,6 +15,12 @@ pub enum Mutant {
     ExpiryWithoutCompareAndSet,
     /// The leader treats an entry as committed as soon as it has written it.
     AcknowledgedBeforeSync,
+    /// An observer expires a lease without asking the other one.
+    OneObserver,
+    /// An observer expires a lease although a beat has come since it asked.
+    ObserversAtTwoTimes,
+    /// A promise counts from its arrival, instead of from the sending of its beat.
+    PromiseFromItsArrival,
 }
 
 impl Mutant {

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use tandem_state::nodes::lease::{AppliedLease, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher};
+use tandem_state::nodes::lease::{
+    AppliedLease, Beat, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher, Observer, Suspicion,
+};
 use tandem_state::{Applied, Batch, Command, Incarnation, NodeId, State};
 
 use super::Mutant;
@@ -27,6 +29,11 @@ pub(crate) struct Node {
     /// Incremented whenever the timer is set. A timer of an older generation is ignored.
     pub(crate) timer_generation: u64,
     pub(crate) held_lease: bool,
+    /// The process ignores the messages of fast detection.
+    pub(crate) is_old_release: bool,
+    /// It is set to send beats.
+    pub(crate) beats: bool,
+    pub(crate) observer: Observer,
     holder: LeaseHolder,
     watcher: LeaseWatcher,
     /// The clock's value at the start of the simulation. `speed_ppm` is its rate in parts per million.
@@ -53,6 +60,9 @@ impl Node {
             state,
             timer_generation: 0,
             held_lease: false,
+            is_old_release: false,
+            beats: false,
+            observer: Observer::new(id, boot_ms),
             holder: LeaseHolder::new(TERMS.lease_ms, TERMS.renew_ms),
             watcher: LeaseWatcher::new(id, TERMS.margin_ms),
             boot_ms,
@@ -88,6 +98,7 @@ impl Node {
         (self.up, self.paused_until_ms, self.held_lease) = (true, 0, false);
         self.holder = LeaseHolder::new(TERMS.lease_ms, TERMS.renew_ms);
         self.watcher = LeaseWatcher::new(self.id, TERMS.margin_ms);
+        self.observer = Observer::new(self.id, self.clock(real_ms));
         self.same_as.clear();
         self.from_reply = None;
         self.sync_lease_machines(real_ms);
@@ -149,8 +160,24 @@ impl Node {
         let renewal = self.holder.handle_timeout(now_ms).map(|command| self.mutate_renewal(command));
         let expiries = self.watcher.handle_timeout(now_ms).into_iter().map(Command::from);
         let commands = renewal.into_iter().chain(expiries).collect();
-        let next = self.holder.poll_timeout().into_iter().chain(self.watcher.poll_timeout()).min();
+        let timeouts =
+            [self.holder.poll_timeout(), self.watcher.poll_timeout(), self.observer.poll_timeout()];
+        let next = timeouts.into_iter().flatten().min();
         (commands, next.map(|at_ms| at_ms.saturating_sub(now_ms)))
+    }
+
+    pub(crate) fn suspects(&mut self, real_ms: u64) -> Vec<Suspicion> {
+        self.observer.suspects(self.clock(real_ms), &self.state)
+    }
+
+    pub(crate) fn beat(&mut self, real_ms: u64, wanted: Option<[NodeId; 2]>) -> Option<Beat> {
+        self.holder.beat(self.clock(real_ms), self.incarnation, wanted)
+    }
+
+    pub(crate) fn on_promise(&mut self, real_ms: u64, observer: NodeId, sent_ms: u64) {
+        let now_ms = self.clock(real_ms);
+        let sent_ms = if self.mutant == Mutant::PromiseFromItsArrival { now_ms } else { sent_ms };
+        self.holder.promised(now_ms, observer, sent_ms);
     }
 
     fn mutate_renewal(&mut self, mut command: Command) -> Command {

@@ -14,6 +14,7 @@ fn run_all_seeds(options: Options) -> Report {
         sum.renewals += report.renewals;
         sum.downs += report.downs;
         sum.expired += report.expired;
+        sum.observed += report.observed;
         sum.elections += report.elections;
         sum.lapses += report.lapses;
     }
@@ -29,10 +30,19 @@ fn no_lease_overlaps_its_successor_under_any_fault() {
 }
 
 #[test]
+fn no_lease_overlaps_its_successor_with_fast_detection() {
+    let sum = run_all_seeds(Options { has_fast_detection: true, ..Options::default() });
+    assert!(seed_from_env().is_some() || sum.observed >= scaled(300), "too few early expiries: {sum:?}");
+}
+
+#[test]
 fn elections_and_a_slow_log_fence_no_healthy_node() {
-    let sum = run_all_seeds(Options { faults: Faults::Elections, ..Options::default() });
-    assert_eq!((sum.expired, sum.lapses), (0, 0));
-    assert!(seed_from_env().is_some() || sum.elections > scaled(1_000), "{sum:?}");
+    for has_fast_detection in [false, true] {
+        let sum =
+            run_all_seeds(Options { faults: Faults::Elections, has_fast_detection, ..Options::default() });
+        assert_eq!((sum.expired, sum.lapses), (0, 0));
+        assert!(seed_from_env().is_some() || sum.elections > scaled(1_000), "{sum:?}");
+    }
 }
 
 #[test]
@@ -51,8 +61,12 @@ fn a_seed_repeats_exactly() {
 
 /// Asserts that one of the normal seeds detects the mutant.
 fn assert_caught(mutant: Mutant) {
+    assert_caught_with(Options { mutant, ..Options::default() });
+}
+
+fn assert_caught_with(options @ Options { mutant, .. }: Options) {
     for seed in 1..=SEEDS {
-        if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
+        if let Err(failure) = run(seed, options) {
             println!("{mutant:?} is caught by seed {seed}: {}", failure.message);
             assert!(failure.message.contains("holds lease epoch"), "{}", failure.message);
             return;
@@ -79,4 +93,11 @@ fn an_expiry_without_compare_and_set_is_caught() {
 #[test]
 fn a_leader_that_acknowledges_before_it_synced_is_caught() {
     assert_caught(Mutant::AcknowledgedBeforeSync);
+}
+
+#[test]
+fn each_planted_bug_of_fast_detection_is_caught() {
+    for mutant in [Mutant::OneObserver, Mutant::PromiseFromItsArrival, Mutant::ObserversAtTwoTimes] {
+        assert_caught_with(Options { mutant, has_fast_detection: true, ..Options::default() });
+    }
 }

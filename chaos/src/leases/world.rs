@@ -3,6 +3,7 @@
 
 mod checks;
 mod faults;
+mod observers;
 mod work;
 
 use std::collections::BTreeMap;
@@ -44,6 +45,8 @@ pub(crate) enum SimEvent<H> {
     Announce(NodeId, Incarnation),
     /// A random fault is injected.
     Fault,
+    /// A message of fast detection from one process reaches another.
+    Fast((NodeId, Incarnation), (NodeId, Incarnation), observers::Message),
     /// An event of the [`Work`].
     Work(H),
 }
@@ -58,6 +61,7 @@ pub(crate) struct World<W: Work> {
     pub(crate) nodes: BTreeMap<NodeId, Node>,
     pub(crate) work: W,
     leadership: Leadership,
+    links: observers::Links,
     pub(crate) log: Vec<Batch>,
     /// The result of each entry on the first replica that applied it.
     pub(crate) results: Vec<Applied>,
@@ -86,6 +90,7 @@ impl<W: Work> World<W> {
             nodes,
             work,
             leadership: Leadership::default(),
+            links: observers::Links::default(),
             log,
             results,
             seq: OWN_SEQ,
@@ -138,6 +143,7 @@ impl<W: Work> World<W> {
             SimEvent::Work(work) => return W::dispatch(self, work),
             SimEvent::Announce(id, incarnation) => self.announce(id, incarnation),
             SimEvent::Fault => self.fault(),
+            SimEvent::Fast(from, to, message) => self.receive(from, to, message),
         }
         Ok(())
     }
@@ -162,11 +168,13 @@ impl<W: Work> World<W> {
             let (left, look) = (node.paused_until_ms - now_ms, SimEvent::Timer(id, incarnation, generation));
             return self.schedule(left, left, look);
         }
+        let suspects = node.suspects(now_ms);
         let (commands, wait_ms) = node.poll_due(now_ms);
         let span = wait_ms.map_or(100, |wait_ms| node.real_span(wait_ms).min(100));
         for command in commands {
             self.send_own(id, command);
         }
+        suspects.into_iter().for_each(|suspicion| self.ask_other_observer(id, suspicion));
         self.schedule(span, span + 5, SimEvent::Timer(id, incarnation, generation));
     }
 
@@ -248,6 +256,9 @@ impl<W: Work> World<W> {
         self.node(id).restart(now_ms);
         let incarnation = self.node(id).incarnation;
         W::started(self, id);
+        if self.options.has_fast_detection {
+            self.start_beats(id);
+        }
         self.schedule(1, 50, SimEvent::Announce(id, incarnation));
         self.schedule(1, 20, SimEvent::Advance(id));
         self.wake(id, 5);

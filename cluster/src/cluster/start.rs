@@ -205,6 +205,7 @@ pub(crate) async fn start(config: NodeConfig) -> Result<Running, StartError> {
     tasks::critical(&node, "proposals", propose::forward(Arc::clone(&node), Lane::Others, queued.others));
     tasks::critical(&node, "call-proposals", propose::forward(Arc::clone(&node), Lane::Calls, queued.calls));
     tasks::critical(&node, "lease", lease::run(Arc::clone(&node)));
+    tasks::critical(&node, "beats", lease::fast::beat(Arc::clone(&node)));
     tasks::critical(&node, "superseded", lease::leave_when_superseded(Arc::clone(&node)));
     tasks::critical(&node, "election-pacing", slow_disk::pace_elections(Arc::clone(&node)));
     tasks::restarted(&node, "raft-leader", leader::run);

@@ -115,6 +115,14 @@ impl Node {
         }
     }
 
+    /// Reports a node that both its observers have found silent, if it is the leader.
+    pub(crate) fn report_silent(self: &Arc<Node>, silent: NodeId) {
+        if let Some((leader, vote)) = self.followed_leader().filter(|(leader, _)| *leader == silent) {
+            let node = Arc::clone(self);
+            tokio::spawn(async move { node.report_leader_loss(leader, vote).await });
+        }
+    }
+
     async fn report_leader_loss(self: &Arc<Node>, leader: NodeId, vote: Vote) {
         let report = LossReport { vote: vote.into(), last_log: self.metrics().last_log_index.unwrap_or(0) };
         self.loss_reports.with(|reports| reports.add(self.id(), report));

@@ -4,12 +4,16 @@
 //! Apply updates the machines before it publishes a view, so an epoch change ends the lease before any reader can see
 //! the new epoch. Everything that acts for the node checks a [`Lease`] first.
 
+pub(crate) mod fast;
+
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use tandem_encoding::encode;
-use tandem_state::nodes::lease::{AppliedLease, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher};
+use tandem_state::nodes::lease::{
+    AppliedLease, LeaseHolder, LeaseTiming, LeaseValidity, LeaseWatcher, Observer, Suspicion,
+};
 use tandem_state::tables::OrdMap;
 use tandem_state::{
     Command, DiskProgress, Incarnation, LeaseRecord, NodeEpoch, NodeId, NodeRecord, Origin, Principal,
@@ -71,6 +75,7 @@ pub(crate) struct Leases {
 struct Machines {
     holder: LeaseHolder,
     watcher: LeaseWatcher,
+    observer: Observer,
     /// The tables that the machines last processed.
     seen: Option<SeenTables>,
     leader: Option<NodeId>,
@@ -91,6 +96,7 @@ type SeenTables = (u16, OrdMap<NodeId, NodeRecord>, OrdMap<NodeId, LeaseRecord>)
 /// The commands to propose now, and the time until the next poll.
 pub(crate) struct Due {
     commands: Vec<Command>,
+    suspects: Vec<Suspicion>,
     wait: Duration,
 }
 
@@ -108,6 +114,7 @@ impl Leases {
         let machines = Machines {
             holder: LeaseHolder::new(terms.lease_ms, terms.renew_ms),
             watcher: LeaseWatcher::new(node, terms.margin_ms),
+            observer: Observer::new(node, boot_ms()),
             seen: None,
             leader: None,
             counted: (0, 0),
@@ -146,7 +153,7 @@ impl Leases {
 
     /// The commands that are due. The clock is read before anything is sent, because a renewal counts from that
     /// instant.
-    pub(crate) fn due(&self, leader: Option<NodeId>) -> Due {
+    pub(crate) fn due(&self, leader: Option<NodeId>, view: &State) -> Due {
         let mut machines = self.machines();
         let now_ms = boot_ms();
         if leader.is_some() && leader != machines.leader {
@@ -155,15 +162,21 @@ impl Leases {
         }
         let holds = machines.validity().is_valid(now_ms);
         machines.watcher.own_lease(now_ms, holds);
+        let mut suspects = machines.observer.suspects(now_ms, view);
+        suspects.retain(|_| holds);
         if machines.is_suspended {
-            return Due { commands: Vec::new(), wait: POLL_INTERVAL };
+            return Due { commands: Vec::new(), suspects, wait: POLL_INTERVAL };
         }
         let mut commands: Vec<Command> = machines.holder.handle_timeout(now_ms).into_iter().collect();
         commands.extend(machines.watcher.handle_timeout(now_ms).into_iter().map(Command::from));
-        let next = machines.holder.poll_timeout().into_iter().chain(machines.watcher.poll_timeout()).min();
+        let Machines { holder, watcher, observer, .. } = &*machines;
+        let next = [holder.poll_timeout(), watcher.poll_timeout(), observer.poll_timeout()]
+            .into_iter()
+            .flatten()
+            .min();
         let wait = next.map_or(POLL_INTERVAL, |at_ms| Duration::from_millis(at_ms.saturating_sub(now_ms)));
         self.publish(&mut machines);
-        Due { commands, wait: wait.min(POLL_INTERVAL) }
+        Due { commands, suspects, wait: wait.min(POLL_INTERVAL) }
     }
 
     /// Gives up the lease locally, and returns the command that ends it for the peers.
@@ -304,7 +317,10 @@ const RELEASE_TIMEOUT: Duration = Duration::from_millis(700);
 /// Renews this node's lease and expires the peers' leases, until the node stops.
 pub(crate) async fn run(node: Arc<Node>) {
     loop {
-        let due = node.shared.leases.due(node.leader_hint());
+        let due = node.shared.leases.due(node.leader_hint(), &node.shared.view.load());
+        for suspicion in due.suspects {
+            tokio::spawn(fast::examine(Arc::clone(&node), suspicion));
+        }
         for command in due.commands {
             tokio::spawn(send_command(Arc::clone(&node), command));
         }

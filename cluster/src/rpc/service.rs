@@ -221,6 +221,11 @@ impl Service for Node {
                 Method::Snapshot => self.snapshot_part(decode(&payload)?).await,
                 Method::Propose => self.proposals(decode(&payload)?, payload.len()).await,
                 Method::Lease => self.lease_proposal(from, decode(&payload)?).await,
+                Method::Beat => {
+                    self.shared.leases.on_beat(from, decode(&payload)?);
+                    Ok(Bytes::new())
+                }
+                Method::IsSilent => encode(&self.shared.leases.is_silent(decode(&payload)?)),
                 Method::ReadIndex => encode(&self.leader_read_index().await),
                 Method::LeaderLost => {
                     self.on_loss_report(from, decode(&payload)?);

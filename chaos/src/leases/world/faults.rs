@@ -37,7 +37,8 @@ impl<W: Work> World<W> {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
         let Some(id) = self.random.pick(&ids).copied() else { return };
         let now_ms = self.scheduler.now_ms();
-        match self.random.between(0, 9) {
+        match self.random.between(0, if self.options.has_fast_detection { 19 } else { 9 }) {
+            10.. => self.disturb_links(id),
             0 => self.crash(id),
             1 => self.shut_down(id),
             2..=4 => self.depose(),
@@ -58,7 +59,9 @@ impl<W: Work> World<W> {
         if self.leadership.leader() == Some(id) {
             self.depose();
         }
-        self.schedule(50, 6_000, SimEvent::Restart(id));
+        // A quick restart is what could make an observer forget its promise.
+        let most = if self.options.has_fast_detection && self.random.chance(500) { 100 } else { 6_000 };
+        self.schedule(50, most, SimEvent::Restart(id));
     }
 
     /// Pauses a node's process.

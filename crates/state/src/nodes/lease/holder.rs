@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use super::AUTHORITY_EARLY_MS;
+use super::undertaking::{Beat, Renewal, Undertaking};
 use crate::command::Command;
 use crate::ids::{Incarnation, NodeEpoch, NodeId};
 use crate::nodes::DiskProgress;
@@ -90,6 +91,7 @@ pub struct LeaseHolder {
     last_attempt: u64,
     due_ms: Option<u64>,
     has_left: bool,
+    undertaking: Undertaking,
     renewed: u64,
     missed: u64,
 }
@@ -106,6 +108,7 @@ impl LeaseHolder {
             last_attempt: 0,
             due_ms: None,
             has_left: false,
+            undertaking: Undertaking::default(),
             renewed: 0,
             missed: 0,
         }
@@ -203,10 +206,46 @@ impl LeaseHolder {
         self.sent.values().any(|sent| sent.committed && sent.at_ms.saturating_add(self.lease_ms) <= now_ms)
     }
 
+    fn renewal(&self) -> Renewal {
+        let attempt = if let AppliedLease::Leased { attempt, .. } = self.applied_lease { attempt } else { 0 };
+        Renewal { attempt, sent_ms: self.until_ms.unwrap_or(0).saturating_sub(self.lease_ms) }
+    }
+
+    /// Returns the next beat of fast detection, which counts from `now_ms`. `wanted` are the observers that the node
+    /// should have, if any.
+    pub fn beat(
+        &mut self,
+        now_ms: u64,
+        incarnation: Incarnation,
+        wanted: Option<[NodeId; 2]>,
+    ) -> Option<Beat> {
+        let (renewal, next) = (self.renewal(), self.last_attempt + 1);
+        let is_kept = self.undertaking.extend(now_ms, wanted, renewal, next);
+        // The first renewal beyond the undertaking frees the holder from it.
+        if !is_kept
+            && let Some(last) = self.undertaking.binds_until(renewal.attempt).filter(|last| *last >= next)
+        {
+            self.last_attempt = last;
+            self.retry_by(now_ms);
+        }
+        self.undertaking.beat(incarnation)
+    }
+
+    /// Notes an observer's answer to the beat that was sent at `sent_ms`.
+    pub fn promised(&mut self, now_ms: u64, observer: NodeId, sent_ms: u64) {
+        let ends_gap = self.undertaking.promised(now_ms, observer, sent_ms);
+        if ends_gap && self.undertaking.binds_until(self.renewal().attempt).is_some() {
+            self.retry_by(now_ms);
+        }
+    }
+
     pub fn validity(&self) -> LeaseValidity {
         match (self.applied_lease, self.until_ms) {
             _ if self.has_left => LeaseValidity::None,
-            (AppliedLease::Leased { epoch, .. }, Some(until_ms)) => LeaseValidity::Until { epoch, until_ms },
+            (AppliedLease::Leased { epoch, .. }, Some(until_ms)) => LeaseValidity::Until {
+                epoch,
+                until_ms: until_ms.min(self.undertaking.limit_ms(self.renewal())),
+            },
             (AppliedLease::Leased { .. }, None) | (AppliedLease::Unknown, _) => LeaseValidity::None,
         }
     }
