@@ -124,7 +124,7 @@ fn a_lone_node_connects_calls_within_its_allowance_and_books_each_once() {
     let mut ringing = bob.ring_incoming();
     talk_briefly(&mut provider.carrier, &mut inbound, &mut bob, &mut ringing);
     provider.assert_announced(&mut ann, "+442079460123");
-    provider.assert_announced(&mut ann, "*78");
+    provider.assert_announced(&mut ann, "*41");
     provider.call_out_and_hang_up(&mut ann);
     provider.assert_announced(&mut ann, NATIONAL);
 
