@@ -177,16 +177,21 @@ impl Simulation {
         if !self.is_settled() {
             return Err("a node still has its copy or a CDR, or the log has a call".to_owned());
         }
-        if let Some(node) = lost {
+        if let Some(node) = &lost {
             // An operator runs `tandem salvage` twice.
             let salvage = || SurvivalAction::Report(node.id(), node.read_disk().ended().collect());
-            for action in [salvage(), salvage(), SurvivalAction::Release(node.id())] {
+            for action in [salvage(), salvage()] {
                 self.log.operate(self.now, action.into()).map_err(|refusal| refusal.to_string())?;
             }
         }
         let _ = self.log.operate(self.now, SurvivalAction::Allow(false).into());
         for _ in 0..CALM_STEPS {
             self.step(false)?;
+            // A lost node's last request for an allowance may still be under way.
+            if let Some(node) = lost.as_ref().filter(|_| self.log.is_quiet()) {
+                let released = self.log.operate(self.now, SurvivalAction::Release(node.id()).into());
+                released.map_err(|refusal| refusal.to_string())?;
+            }
             if self.log.state().billing.allowances().is_empty() && self.log.is_quiet() {
                 self.log.state().check_invariants().map_err(|broken| broken.to_string())?;
                 let is_limit_reached = self.provider.check_limits(self.log.cdrs())?;
