@@ -43,8 +43,11 @@ fn assert_caught(mutant: Mutant, by: &[&str]) {
     for seed in 1..=SEEDS {
         if let Err(failure) = run(seed, Options { mutant, ..Options::default() }) {
             println!("{mutant:?} is caught by seed {seed}: {}", failure.message);
-            assert!(by.iter().any(|what| failure.message.contains(what)), "{}", failure.message);
-            return;
+            if by.iter().any(|what| failure.message.contains(what)) {
+                return;
+            }
+            // Another check has seen the harm first, which must be the mutant's.
+            assert_eq!(run(seed, Options::default()).err(), None);
         }
     }
     panic!("{mutant:?} survives {SEEDS} seeds")
