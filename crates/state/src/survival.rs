@@ -1,7 +1,7 @@
 //! Survival mode: a node without a quorum keeps connecting calls (decision 0170).
 //!
-//! The replicated part is small: the setting, the [allowances](crate::billing::NodeAllowance), and how far each node has
-//! reported. The rest belongs to one node, and [`Survivor`] holds it together:
+//! The replicated part is small: the setting, the [allowances](crate::billing::NodeAllowance), and how far each node
+//! has reported. The rest belongs to one node, and [`Survivor`] holds it together:
 //!
 //! - `mode` decides when the node takes calls alone;
 //! - `lone` is its private copy of the state, to which it applies the commands of those calls;

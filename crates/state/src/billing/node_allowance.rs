@@ -1,5 +1,5 @@
-//! The credit that a node may spend without a quorum. It is reserved like a call's, within the balance, the spend limits
-//! and the spend cap, so the rest of the cluster cannot spend it too.
+//! The credit that a node may spend without a quorum. It is reserved like a call's, within the balance, the spend
+//! limits and the spend cap, so the rest of the cluster cannot spend it too.
 
 use std::collections::BTreeMap;
 
