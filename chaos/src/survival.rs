@@ -17,7 +17,7 @@ use tandem_state::survival::SurvivalAction;
 use tandem_state::{ClusterTime, NodeId};
 
 use self::log::Log;
-use self::node::{Node, Power, Surroundings};
+use self::node::{Node, Power, StepInputs};
 use self::provider::Provider;
 use self::wire::Wire;
 use crate::world::Random;
@@ -43,7 +43,7 @@ pub enum Mutant {
     JournalsOnlyEnds,
 }
 
-/// What has happened in a run.
+/// Statistics of a run.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Report {
     /// The calls that nodes have connected alone.
@@ -138,7 +138,7 @@ impl Simulation {
             let peer_has_quorum = has_leases && self.random.chance(self.public_per_mille);
             let (log, wire, random) = (&mut self.log, &mut self.wire, &mut self.random);
             let has_quorum = majority.contains(&node.id());
-            node.step(Surroundings { now, has_quorum, peer_has_quorum, has_callers, log, wire, random })?;
+            node.step(StepInputs { now, has_quorum, peer_has_quorum, has_callers, log, wire, random })?;
         }
         let alone = self.nodes.iter().filter(|node| node.is_surviving(now)).count();
         self.divided_steps += u32::from(alone + usize::from(!majority.is_empty()) > 1);

@@ -34,7 +34,7 @@ const FEED_ITEMS: usize = 1_024;
 /// A call waits this long for the journal's disk, and then goes on without it.
 const DISK_WAIT: Duration = Duration::from_secs(2);
 
-/// What a node's probes have found at its peers' public addresses.
+/// The results of a node's probes at its peers' public addresses.
 #[derive(Debug, Clone, Default)]
 pub struct PublicPeers {
     /// The peers that respond.

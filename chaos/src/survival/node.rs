@@ -21,7 +21,7 @@ pub(super) enum Power {
     Off,
 }
 
-pub(super) struct Surroundings<'a> {
+pub(super) struct StepInputs<'a> {
     pub(super) now: ClusterTime,
     pub(super) has_quorum: bool,
     pub(super) peer_has_quorum: bool,
@@ -144,13 +144,13 @@ impl Node {
     }
 
     /// Commits a command, and waits until the view has it.
-    fn commit(&mut self, at: &mut Surroundings<'_>, command: Command) -> Outcome {
+    fn commit(&mut self, at: &mut StepInputs<'_>, command: Command) -> Outcome {
         let outcome = at.log.commit(at.now, self.proposal(command));
         self.view = at.log.state().clone();
         outcome
     }
 
-    pub(super) fn step(&mut self, mut at: Surroundings<'_>) -> Result<(), String> {
+    pub(super) fn step(&mut self, mut at: StepInputs<'_>) -> Result<(), String> {
         let (now, has_quorum, peer_has_quorum) = (at.now, at.has_quorum, at.peer_has_quorum);
         if has_quorum || now.since_ms(std::mem::replace(&mut self.last_run, now)) >= WAIT_MS / 2 {
             (self.alone_since, self.last_run) = (now, now);
@@ -174,7 +174,7 @@ impl Node {
         Ok(())
     }
 
-    fn renew(&mut self, at: &mut Surroundings<'_>) {
+    fn renew(&mut self, at: &mut StepInputs<'_>) {
         let known =
             |log: &Log, id| log.state().nodes.records().get(&id).map(|own| (own.incarnation, own.epoch));
         if known(at.log, self.id()).is_none_or(|(incarnation, _)| incarnation != self.origin.incarnation) {
@@ -206,7 +206,7 @@ impl Node {
         step.outcome.is_ok()
     }
 
-    fn run_lone_calls(&mut self, at: &mut Surroundings<'_>) {
+    fn run_lone_calls(&mut self, at: &mut StepInputs<'_>) {
         for call in self.lone_calls() {
             let Some(command) = next_command(&call, at.now, at.wire.hangs_up(call.id)) else { continue };
             if let (true, Command::EndCall { change, .. }) = (self.apply_alone(at.now, &command), &command) {
@@ -226,7 +226,7 @@ impl Node {
         }
     }
 
-    fn run_logged_calls(&mut self, at: &mut Surroundings<'_>) {
+    fn run_logged_calls(&mut self, at: &mut StepInputs<'_>) {
         for call in self.logged_calls() {
             let command = next_command(&call, at.now, at.wire.hangs_up(call.id));
             command.into_iter().for_each(|command| drop(self.commit(at, command)));
@@ -240,7 +240,7 @@ impl Node {
         }
     }
 
-    fn report(&mut self, at: &mut Surroundings<'_>) {
+    fn report(&mut self, at: &mut StepInputs<'_>) {
         let has_calls = self.survivor.journal().calls() > 0;
         let action = self.survivor.next_proposal(&self.view);
         if has_calls && (!self.is_disk_rewritten || at.random.chance(300)) {

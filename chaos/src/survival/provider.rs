@@ -157,7 +157,7 @@ pub(super) fn new_call(view: &State, random: &mut Random, owner: NodeId, start: 
     }
 }
 
-/// What the owner of a call does now: it ends the call when its time is up, or else tries to reserve more.
+/// The next command of a call's owner. It ends the call when its time is up, or else tries to reserve more.
 pub(super) fn next_command(call: &Call, now: ClusterTime, hangs_up: ClusterTime) -> Option<Command> {
     let attempt = call.attempts.values().next()?;
     let (answer, paid_s) = (attempt.answer?, attempt.charge.as_ref()?.paid_s);

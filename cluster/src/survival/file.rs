@@ -11,7 +11,7 @@ use crate::storage::segment::{SegmentError, frame, replace_file, sync_directory}
 use crate::version::read_stored;
 
 const FILE: &str = "survival-journal";
-/// The file is written anew when it has this many outdated records beyond as many as it needs.
+/// The file is rewritten when it has this many outdated records beyond as many as it needs.
 const OUTDATED_MAX: usize = 1_000;
 
 /// Reads the journal of a node that does not run. A record that a crash has torn is left out.
@@ -85,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_torn_record_is_left_out_and_the_next_process_writes_the_file_anew() {
+    fn a_torn_record_is_left_out_and_the_next_process_rewrites_the_file() {
         let folder = tempfile::tempdir().unwrap();
         let (data, path) = (folder.path(), folder.path().join(FILE));
         let serial = |number| Serial { incarnation: Incarnation(1), number };

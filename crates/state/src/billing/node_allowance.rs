@@ -31,7 +31,7 @@ fn cap_of(tenant: &Tenant) -> &str {
 }
 
 impl Cdr {
-    /// What the tenant and each reseller pay for a settled CDR.
+    /// The amounts that the tenant and each reseller pay for a settled CDR.
     pub fn costs(&self) -> impl Iterator<Item = (TenantId, Money)> {
         let resold =
             self.charge.iter().flat_map(Charge::reseller_charges).map(|one| (one.reseller, one.cost));

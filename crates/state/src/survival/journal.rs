@@ -123,7 +123,7 @@ impl Journal {
         self.per_tenant.get(&tenant).copied().unwrap_or(0) < CDRS_MAX.saturating_sub(self.cdrs)
     }
 
-    /// What each payer owes for the calls that wait.
+    /// The amounts that the payers owe for the calls that wait.
     pub(super) fn costs(&self) -> impl Iterator<Item = (TenantId, Money)> {
         self.ended.values().flatten().flat_map(|cdr| cdr.costs())
     }

@@ -25,10 +25,10 @@ use crate::tables::{OrdMap, State};
 /// The epoch under which a node acts in its copy.
 pub const LONE_EPOCH: NodeEpoch = NodeEpoch(1);
 
-/// What only a node's private copy of the state has.
+/// The data that only a node's private copy of the state has.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Lone {
-    /// What is left of each payer's allowance, including the part that active calls have reserved.
+    /// The rest of each payer's allowance, including the part that active calls have reserved.
     budgets: OrdMap<TenantId, Money>,
     /// The peers that respond at their public addresses.
     audible: BTreeSet<NodeId>,

@@ -8,7 +8,7 @@ pub const WAIT_MS: u64 = 10_000;
 /// A longer gap between two observations is a pause, after which the node knows nothing about its peers.
 const PAUSE_MS: u64 = 5_000;
 
-/// What a node knows about the cluster at one moment.
+/// A node's knowledge of the cluster at one moment.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct Situation {
     /// On a clock that also runs during a pause.
