@@ -16,7 +16,7 @@ use arc_swap::ArcSwap;
 use tandem_encoding::Record;
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::emergency::EmergencyCall;
-use tandem_state::survival::{JournalEntry, Situation, Survivor};
+use tandem_state::survival::{JournalEntry, Lone, Situation, Survivor};
 use tandem_state::{ClusterTime, Command, Incarnation, NodeId, State};
 use tokio::sync::broadcast;
 
@@ -89,7 +89,7 @@ impl Survival {
         Ok(Survival {
             machine: Mutex::new(Machine { survivor, unwritten: Vec::new() }),
             file: Mutex::new(JournalFile::of(data)),
-            view: ArcSwap::from_pointee(State::lone_and_empty()),
+            view: ArcSwap::from_pointee(Lone::empty_view()),
             feed: broadcast::Sender::new(FEED_ITEMS),
             has_copy: AtomicBool::new(false),
             on_until_ms: AtomicU64::new(0),
@@ -107,7 +107,7 @@ impl Survival {
     }
 
     fn publish(&self, survivor: &Survivor) {
-        self.view.store(Arc::new(survivor.view().map_or_else(State::lone_and_empty, State::clone)));
+        self.view.store(Arc::new(survivor.view().map_or_else(Lone::empty_view, State::clone)));
         self.has_copy.store(survivor.view().is_some(), Ordering::Relaxed);
     }
 

@@ -14,6 +14,7 @@ use tandem_sip::method::Method;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::config::AccountSettings;
 use tandem_state::emergency::EmergencyCall;
+use tandem_state::survival::Lone;
 use tandem_state::{
     Binding, CallDirection, CallId, Cause, Flow, NodeId, NumberClass, Party, State, TenantId,
 };
@@ -89,7 +90,7 @@ pub fn is_emergency_callback(
     flow: &Flow,
     invite: &Message,
 ) -> bool {
-    let view = view.clone().with_emergency_calls(unreported);
+    let view = Lone::with_emergency_calls(view.clone(), unreported);
     let call = trunks::identify_inbound(&view, flow.remote.ip(), invite).and_then(|inbound| inbound.call);
     call.is_some_and(|(user, called)| routing::emergency::callback(&view, user.tenant, &called).is_some())
 }

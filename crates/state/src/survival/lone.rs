@@ -42,24 +42,22 @@ impl Lone {
     pub fn is_audible(&self, node: NodeId) -> bool {
         self.audible.contains(&node)
     }
-}
 
-impl State {
     /// The view of a node that has no private copy at present.
-    pub fn lone_and_empty() -> State {
+    pub fn empty_view() -> State {
         let mut state = State::default();
         *state.common.lone_mut() = Some(Lone::default());
         state
     }
 
-    /// This view with the emergency calls that its node could not report yet.
+    /// A view with the emergency calls that its node could not report yet.
     #[must_use]
-    pub fn with_emergency_calls(mut self, calls: &[EmergencyCall]) -> State {
+    pub fn with_emergency_calls(mut view: State, calls: &[EmergencyCall]) -> State {
         let origin = &Origin { node: NodeId(0), incarnation: Incarnation(0), seq: 0, low_water: 0 };
-        let (principal, position, now) = (&Principal::Node(origin.node), self.position, self.time);
+        let (principal, position, now) = (&Principal::Node(origin.node), view.position, view.time);
         let mut step = ApplyStep { origin, principal, position, now, effects: Vec::new() };
-        calls.iter().for_each(|call| drop(crate::emergency::calls::apply_report(&mut self, &mut step, call)));
-        self
+        calls.iter().for_each(|call| drop(crate::emergency::calls::apply_report(&mut view, &mut step, call)));
+        view
     }
 }
 
