@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use tandem_cluster::{Cluster, Lease};
 use tandem_sip::message::Message;
 use tandem_state::config::{ConfigChange, ResourceTable};
-use tandem_state::{Command, NodeEpoch, NodeId, Outcome, Principal, TenantId};
+use tandem_state::{Command, NodeEpoch, NodeId, Outcome, Principal, Reply, TenantId};
 use tandem_switching::failover::authority::may_send_under_lease;
 use tandem_switching::{Now, context, proposal};
 
@@ -16,6 +16,8 @@ use crate::freezes::Stalls;
 
 /// The clock is read at least this often, so that an idle node does not look frozen.
 const CLOCK_INTERVAL: Duration = Duration::from_millis(250);
+/// While the log has not decided an extension, the node checks this often whether it can grant it.
+const OVERTIME_INTERVAL: Duration = Duration::from_millis(500);
 /// How many random numbers a thread fetches from the kernel with one system call.
 const RANDOM_BATCH: usize = 64;
 
@@ -93,6 +95,20 @@ impl LocalNode {
                 metrics::counter!("tandem_proposals_unknown_total").increment(1);
                 None
             }
+        }
+    }
+
+    /// Proposes to extend a call's reservation. A node that is cut off, or becomes so meanwhile, decides that alone.
+    pub(crate) async fn extend_reservation(&self, command: Command) -> Option<Outcome> {
+        let granted = async {
+            while !self.cluster.grant_overtime(&command) {
+                tokio::time::sleep(OVERTIME_INTERVAL).await;
+            }
+        };
+        tokio::select! {
+            biased;
+            () = granted => Some(Ok(Reply::Done)),
+            outcome = self.propose(command.clone()) => outcome,
         }
     }
 

@@ -250,6 +250,20 @@ impl Cluster {
         node.is_surviving()
     }
 
+    /// Grants a command that extends the reservation of a call of the log, if this node is cut off and its allowances
+    /// cover the time.
+    pub fn grant_overtime(&self, command: &Command) -> bool {
+        let (node, mut is_granted) = (self.node(), false);
+        if !self.is_alone() && !node.lease().holds() {
+            node.change_copy(|survivor, log, now| {
+                let is_new = survivor.grants_overtime() && survivor.open(log, now);
+                is_granted = survivor.grant_overtime(log, command);
+                is_new
+            });
+        }
+        is_granted
+    }
+
     /// The emergency calls of this node that the log may lack.
     pub fn unreported_emergency_calls(&self) -> Vec<EmergencyCall> {
         self.emergency_outbox().pending(|_| true)

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use tandem_state::Command;
 use tandem_switching::Call;
-use tandem_switching::call::{Awaited, EndId, Input, ResolveRequest, Shell};
+use tandem_switching::call::{Awaited, EndId, Input, Proposal, ResolveRequest, Shell};
 use tandem_switching::context::NodeContext;
 use tandem_switching::endpoint::dialog::DialogId;
 use tandem_switching::features::linked_calls;
@@ -60,7 +60,13 @@ impl Shell for CallShell<'_> {
         // The future is large, and spawning would move it several times.
         tokio::spawn(Box::pin(async move {
             let (faults, is_correct_pin) = (media_faults::codes(&command), mailbox::is_correct_pin(&command));
-            let proposal = std::pin::pin!(calls.node.propose(*command));
+            let is_extension = matches!(awaited, Awaited::Outcome(Proposal::Extend));
+            let proposal = std::pin::pin!(async {
+                match is_extension {
+                    true => Box::pin(calls.node.extend_reservation(*command)).await,
+                    false => calls.node.propose(*command).await,
+                }
+            });
             let outcome = calls.env.backlog.during(proposal).await;
             if let Some((is_correct, outcome)) = is_correct_pin.zip(outcome.as_ref()) {
                 mailbox::count_login(is_correct, outcome.is_err());

@@ -1,5 +1,5 @@
-//! While the node holds a lease: brings the journal's CDRs and the copy's bindings into the log, and keeps the node's
-//! allowances up to date.
+//! While the node holds a lease: brings the journal's CDRs, the copy's bindings and the calls' overtime into the log,
+//! and keeps the node's allowances up to date.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,8 +15,8 @@ const ROUND: Duration = Duration::from_millis(500);
 const LEASE_POLL: Duration = Duration::from_millis(20);
 /// The allowances are checked every so many rounds, because that visits all tenants.
 const ROUNDS_PER_CHECK: u64 = 8;
-/// The most bindings that are proposed at once.
-const BINDINGS_MAX: usize = 100;
+/// The most commands that are proposed at once.
+const COMMANDS_MAX: usize = 100;
 
 pub(crate) async fn run(node: Arc<Node>) {
     for round in (0_u64..).take_while(|_| node.identity.role == Role::Full) {
@@ -24,10 +24,12 @@ pub(crate) async fn run(node: Arc<Node>) {
         while !node.lease().holds() {
             tokio::time::sleep(LEASE_POLL).await;
         }
-        let bindings =
-            node.survival.machine().survivor.missing_bindings(&node.shared.view.load(), node.epoch());
-        for some in bindings.chunks(BINDINGS_MAX) {
-            join_all(some.iter().map(|bind| propose(&node, bind.clone()))).await;
+        let missing = {
+            let (survivor, log) = (&mut node.survival.machine().survivor, node.shared.view.load());
+            [survivor.missing_bindings(&log, node.epoch()), survivor.missing_reservations(&log)].concat()
+        };
+        for some in missing.chunks(COMMANDS_MAX) {
+            join_all(some.iter().map(|command| propose(&node, command.clone()))).await;
         }
         if round.is_multiple_of(ROUNDS_PER_CHECK) || node.survival_status().waiting_cdrs > 0 {
             while report(&node).await {}

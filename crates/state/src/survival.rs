@@ -6,13 +6,15 @@
 //! - `mode` decides when the node takes calls alone;
 //! - `lone` is its private copy of the state, to which it applies the commands of those calls;
 //! - `journal` keeps their CDRs until the log has them;
-//! - `keeper` reserves the credit that they may spend.
+//! - `keeper` reserves the credit that they may spend;
+//! - `overtime` lets the calls that were up before go on within that credit.
 
 mod journal;
 mod keeper;
 pub mod legacy;
 mod lone;
 mod mode;
+mod overtime;
 mod survivor;
 #[cfg(test)]
 mod tests;

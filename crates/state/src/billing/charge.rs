@@ -1,6 +1,8 @@
 //! Rating: the cost of each attempt, and the credit to reserve for it, with peak and off-peak prices, free minutes and
 //! resellers.
 
+use std::collections::BTreeMap;
+
 use tandem_encoding::Record;
 
 use super::Exposure;
@@ -186,6 +188,26 @@ impl Call {
     /// The free seconds reserved for this call.
     pub(crate) fn free_s(&self) -> u32 {
         self.attempts.values().fold(0, |sum, attempt| sum.saturating_add(attempt.free_s()))
+    }
+
+    /// Raises the paid seconds of these attempts.
+    pub(crate) fn extend_paid_time(&mut self, paid_s: &BTreeMap<u32, u32>) {
+        for (number, paid_s) in paid_s {
+            let charge = self.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
+            charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
+        }
+    }
+
+    /// Lowers the paid seconds to those that `former` has reserved. Returns whether any were higher.
+    pub(crate) fn limit_paid_time(&mut self, former: &Call) -> bool {
+        let mut was_higher = false;
+        for attempt in self.attempts.values_mut() {
+            let reserved = former.attempts.get(&attempt.number).and_then(|known| known.charge.as_ref());
+            let Some((charge, reserved)) = attempt.charge.as_mut().zip(reserved) else { continue };
+            was_higher |= charge.paid_s > reserved.paid_s;
+            (charge.paid_s, charge.free_s) = (reserved.paid_s, reserved.free_s);
+        }
+        was_higher
     }
 
     /// Each charged attempt's reservation, with its paying number.

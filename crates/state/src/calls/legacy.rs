@@ -69,6 +69,8 @@ crate::before_version! { 6:
     pub(super) fn blocks_last_ringer;
     /// The CDRs of an inbound call take the interaction of an older call that a transfer joins it to.
     pub(super) fn merges_inbound_calls;
+    /// A call that reports more paid time than its payers can afford ends at the time of the log entry.
+    pub(super) fn drops_unpaid_end;
 }
 
 /// The most legs and attempts of one call in this state machine version.

@@ -168,8 +168,13 @@ impl State {
         ignore_unconfirmed_answer(self, &mut call);
         change.timeline.iter().for_each(|timeline| call.timeline.merge(timeline));
         // The call ends anyway, and is not charged beyond its reservation.
-        if self.billing.check_credit(&self.common, &self.commerce, former, &mut call).is_err() {
-            call.attempts.clone_from(&former.attempts);
+        let is_paid =
+            |call: &mut Call| self.billing.check_credit(&self.common, &self.commerce, former, call).is_ok();
+        if !is_paid(&mut call) {
+            let has_overtime = !legacy::drops_unpaid_end(self) && call.limit_paid_time(former);
+            if !(has_overtime && is_paid(&mut call)) {
+                call.attempts.clone_from(&former.attempts);
+            }
         }
         if let Some(event) = change.event {
             step.event(Some(call.tenant), event_kind(event, call_info(&call)));
@@ -252,10 +257,7 @@ pub(crate) fn validate_change(
     }
     call.verification = call.verification.or(change.verification);
     call.inbound_rate = call.inbound_rate.take().or_else(|| change.inbound_rate.clone());
-    for (number, paid_s) in &change.paid_s {
-        let charge = call.attempts.get_mut(number).and_then(|attempt| attempt.charge.as_mut());
-        charge.into_iter().for_each(|charge| charge.paid_s = charge.paid_s.max(*paid_s));
-    }
+    call.extend_paid_time(&change.paid_s);
     check_pbx_channels(&state.common, &state.calls, former, &call)?;
     state.trunks.check_trunk_channels(&state.common, &state.calls, former, &call, &legs)?;
     state.billing.check_credit(&state.common, &state.commerce, former, &mut call)?;

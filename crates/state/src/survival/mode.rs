@@ -21,6 +21,13 @@ pub struct Situation {
     pub is_unfit: bool,
 }
 
+impl Situation {
+    /// Whether a fit node knows of no quorum anywhere.
+    pub(super) fn is_cut_off(self) -> bool {
+        !(self.has_lease || self.has_quorum || self.peer_has_quorum || self.is_unfit)
+    }
+}
+
 #[derive(Debug, Clone, Default)]
 pub(super) struct Mode {
     alone_ms: u64,

@@ -7,6 +7,7 @@ use super::journal::{CDRS_MAX, EndedCall, Journal, JournalEntry};
 use super::keeper::Keeper;
 use super::lone::LoneState;
 use super::mode::{Mode, Situation};
+use super::overtime::Overtime;
 use super::{Serial, SurvivalAction, legacy};
 use crate::billing::money::Money;
 use crate::bounds::DAY_MS;
@@ -38,7 +39,10 @@ pub struct Survivor {
     last: Serial,
     mode: Mode,
     is_on: bool,
+    /// The mode is on, or will be if nothing changes.
+    is_cut_off: bool,
     keeper: Keeper,
+    overtime: Overtime,
     journal: Journal,
     is_disk_failing: bool,
     lone: Option<LoneState>,
@@ -58,7 +62,9 @@ impl Survivor {
             last: Serial { incarnation, number: 0 },
             mode: Mode::default(),
             is_on: false,
+            is_cut_off: false,
             keeper: Keeper::new(node, incarnation),
+            overtime: Overtime::default(),
             journal,
             is_disk_failing: false,
             lone: None,
@@ -100,6 +106,7 @@ impl Survivor {
         let is_allowed = log.survival.is_allowed() && now.since_ms(log.time) < DAY_MS;
         self.mode.observe(situation, is_allowed);
         self.is_on = situation.now_ms < self.mode.on_until_ms();
+        self.is_cut_off = self.is_on || (is_allowed && situation.is_cut_off());
         self.audible = audible;
         let is_new = self.is_on && self.open(log, now);
         let Some(lone) = &mut self.lone else { return false };
@@ -116,7 +123,7 @@ impl Survivor {
         }
         self.journal.forget(log.survival.progress_of(self.node).reported);
         let mut budgets: OrdMap<TenantId, Money> = self.keeper.certain(log).collect();
-        for (payer, cost) in self.journal.costs() {
+        for (payer, cost) in self.journal.costs().chain(self.overtime.costs(log)) {
             budgets.get_mut(&payer).into_iter().for_each(|left| *left = left.minus(cost));
         }
         let own = (self.node, self.last.incarnation);
@@ -124,6 +131,30 @@ impl Survivor {
         lone.set_audible(self.audible.clone());
         (self.lone, self.logged_bindings) = (Some(lone), BTreeMap::new());
         true
+    }
+
+    /// Whether the node pays for its calls of the log. It does so before the mode begins, because a reservation may end
+    /// during that wait.
+    pub fn grants_overtime(&self) -> bool {
+        self.is_cut_off
+    }
+
+    /// Stands in for the log for a command that extends a call's reservation. Returns whether the call may go on for
+    /// that time. It needs an [open](Survivor::open) copy.
+    pub fn grant_overtime(&mut self, log: &State, command: &Command) -> bool {
+        let (Command::Checkpoint { call, epoch, change }, Some(lone)) = (command, &mut self.lone) else {
+            return false;
+        };
+        let is_own = |call: &&Call| self.is_cut_off && call.owner == self.node && call.epoch == *epoch;
+        let logged = log.calls.active().get(call).filter(is_own);
+        let costs = logged.and_then(|logged| self.overtime.grant(lone.state(), logged, &change.paid_s));
+        costs.iter().flatten().for_each(|(payer, cost)| lone.lower_budget(*payer, |left| left.minus(*cost)));
+        costs.is_some()
+    }
+
+    /// The commands that bring the granted overtime into the log.
+    pub fn missing_reservations(&mut self, log: &State) -> Vec<Command> {
+        self.overtime.missing_reservations(log)
     }
 
     /// Applies a command to the copy.
