@@ -37,6 +37,7 @@ use std::sync::Arc;
 
 use tandem_state::config::{Conference, NumberTarget, Queue, RingGroup};
 use tandem_state::numbers::dial_plan::is_short;
+use tandem_state::numbers::service;
 use tandem_state::{CallDirection, Cause, Flow, NodeId, Party, State, TenantId};
 
 use crate::call::FlowPosition;
@@ -149,6 +150,13 @@ impl Route {
     pub(crate) fn to_flow(to: Party, position: Option<FlowPosition>) -> Route {
         Route { direction: CallDirection::Internal, to, targets: Vec::new(), position }
     }
+}
+
+/// The direction of an extension's call that has no route.
+pub(crate) fn direction_of(view: &State, tenant: TenantId, number: &str) -> CallDirection {
+    let is_external =
+        external_number(view, tenant, number).is_some() || service::dialled(view, tenant, number).is_some();
+    if is_external { CallDirection::Outbound } else { CallDirection::Internal }
 }
 
 /// Whether Tandem offers SRTP to the phone of this extension on this flow.

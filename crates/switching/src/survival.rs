@@ -129,18 +129,18 @@ pub(crate) fn announce_refusal(
         route.direction == CallDirection::Outbound
             && lines.into_iter().any(|charge| refusal(charge).is_some())
     };
-    let to = match routed {
+    let (to, cause) = match routed {
         _ if ctx.view.lone().is_none() || !is_phone() => return routed,
-        Ok(route)
-            if is_unpaid(&route) || route.position.as_ref().is_some_and(FlowPosition::changes_setting) =>
-        {
-            route.to
+        Ok(route) if is_unpaid(&route) => (route.to, Cause::NoCredit),
+        Ok(route) if route.position.as_ref().is_some_and(FlowPosition::changes_setting) => {
+            (route.to, Cause::Forbidden)
         }
-        Err((to, Cause::Forbidden | Cause::NoCredit)) => to,
+        Err(refused @ (_, Cause::Forbidden | Cause::NoCredit)) => refused,
         _ => return routed,
     };
+    let direction = routing::direction_of(ctx.view, tenant, &to.number);
     let to = Party { name: "Refused in survival mode".to_owned(), ..to };
-    Ok(Route::to_flow(to, FlowPosition::announcement("not-possible")))
+    Ok(Route { direction, ..Route::to_flow(to, FlowPosition::refusal(cause)) })
 }
 
 /// Whether a carrier should try another node: the callee's phones are all out of this node's reach, and one of them

@@ -9,7 +9,7 @@ use super::leg::Stage;
 use super::legs::{Due, Legs};
 use super::signalling::info::InfoRelay;
 use super::signalling::reinvite::OfferAnswer;
-use super::{Call, Creation, Effect, Output, Phase, Proposal};
+use super::{Call, Creation, Effect, FlowPosition, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -134,8 +134,10 @@ impl Call {
             return;
         }
         let is_end_urgent = self.legs.would_ring_again();
-        if matches!(self.legs.caller.stage, Stage::Invited { .. }) {
-            // The caller never received a 200, so the call counts as unanswered.
+        let refusal = self.flow.position().and_then(FlowPosition::refused_with);
+        let cause = refusal.unwrap_or(cause);
+        if refusal.is_some() || matches!(self.legs.caller.stage, Stage::Invited { .. }) {
+            // The caller has received no 200, or only one for the refusal's prompt, so the call counts as unanswered.
             self.attempts.undo_answer();
         }
         if self.attempts.all().next().is_none() {

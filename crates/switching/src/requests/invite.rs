@@ -190,9 +190,7 @@ impl RequestHandler {
         match survival::announce_refusal(ctx, (user.tenant, &user.party.number), routed) {
             Ok(route) => self.accept_call(ctx, user, route, request, None),
             Err((to, cause)) => {
-                let is_external = routing::external_number(ctx.view, user.tenant, &to.number).is_some()
-                    || service::dialled(ctx.view, user.tenant, &to.number).is_some();
-                let direction = if is_external { CallDirection::Outbound } else { CallDirection::Internal };
+                let direction = routing::direction_of(ctx.view, user.tenant, &to.number);
                 self.reject_invite(ctx, request, &user, (direction, to, None), cause);
             }
         }

@@ -3,6 +3,7 @@
 
 mod directory;
 mod forwarding;
+mod refusal;
 mod request;
 mod ring_group;
 
