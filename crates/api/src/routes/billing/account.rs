@@ -20,7 +20,7 @@ use crate::change::{JsonRequest, WriteRequest, execute};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
-use crate::problem::Problem;
+use crate::problem::{ErrorCode, Problem};
 use crate::query::{Path, Query};
 use crate::response::{JsonResponse, NoContent};
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
@@ -162,7 +162,13 @@ pub(super) async fn post_entry(
     key: Option<IdempotencyKey>,
     (tenant, command): (TenantId, Command),
 ) -> Result<JsonResponse<NewLedgerEntryView>, Problem> {
-    let done = execute(api, session, key, command).await?;
+    let held = session.view.billing.held_by_nodes(tenant);
+    let hint = format!("the nodes hold {held} for survival mode, until `survival_allowance` is lowered");
+    let explain = |problem: Problem| match problem.code {
+        ErrorCode::InsufficientCredit if held > Money(0) => problem.append_detail(&hint),
+        _ => problem,
+    };
+    let done = execute(api, session, key, command).await.map_err(explain)?;
     let Reply::Entered(number, balance) = done.reply else { return Err(Problem::internal()) };
     let view = NewLedgerEntryView { id: format!("{tenant}-{number}"), balance: balance.to_string() };
     Ok(JsonResponse::created(done.position, view))
