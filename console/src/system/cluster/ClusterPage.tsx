@@ -88,7 +88,7 @@ export default function ClusterPage() {
           </>
         )}
       </Loaded>
-      <ClusterTime />
+      <ClusterTime hasQuorum={query.data?.quorum ?? true} />
       <ClusterVersion />
       <PhoneFailover />
       <Checkup />

@@ -34,11 +34,14 @@ function Offset({ clock, time }: { clock: string; time: Time }) {
 
 const isOff = ({ ahead_s }: Time) => Math.abs(ahead_s ?? 0) > IN_STEP_S;
 
-function problemsOf(time: Time): string[] {
+function problemsOf(time: Time, hasQuorum: boolean): string[] {
   const { clocks, unconfirmed_s } = time;
   const aheadS = time.ahead_s ?? 0;
   return [
-    !clocks && "No quorum of the nodes' clocks agrees, so cluster time cannot be set. Correct the clocks first.",
+    !clocks &&
+      (hasQuorum
+        ? "No quorum of the nodes' clocks agrees, so cluster time cannot be set. Correct the clocks first."
+        : "The comparison of the nodes' clocks needs a quorum."),
     isOff(time) &&
       `Cluster time is ${span(Math.abs(aheadS))} ${aheadS > 0 ? "ahead of" : "behind"} the nodes' clocks. ` +
         "Correct the clocks, or if they are right, set cluster time.",
@@ -85,7 +88,7 @@ function SetButton({ time }: { time: Time }) {
   );
 }
 
-export function ClusterTime() {
+export function ClusterTime({ hasQuorum }: { hasQuorum: boolean }) {
   const query = useGet(PATH, { every: 2_000 });
   return (
     <Section
@@ -96,7 +99,7 @@ export function ClusterTime() {
       <Loaded query={query}>
         {(time) => (
           <>
-            {problemsOf(time).map((problem, index) => (
+            {problemsOf(time, hasQuorum).map((problem, index) => (
               <Alert key={index} color="yellow" role="status" icon={<TriangleAlert size={18} />}>
                 {problem}
               </Alert>
