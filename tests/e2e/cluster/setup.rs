@@ -78,9 +78,11 @@ fn three_machines_become_a_cluster_by_answers_and_by_flags() {
     let net = subnet();
     let [n1, n2, n3] = [1, 2, 3].map(|host| Machine::new(net, host));
 
-    // Name (wrong at first), site, DNS name, address, public address, cluster address and e-mail address.
-    let answers = format!("new\nN 1\nn1\neast\n\n{}\n\n\nOps@example.net\n", n1.address);
+    // Name (wrong at first), site, DNS name, address, public address, cluster address, e-mail address, and
+    // survival mode.
+    let answers = format!("new\nN 1\nn1\neast\n\n{}\n\n\nOps@example.net\ny\n", n1.address);
     let said = n1.setup("", &answers, 0);
+    assert_eq!(n1.json("cluster survival")["enabled"], true, "{said}");
     assert!(said.contains("a name has 1 to 63") && said.contains("disk flush"), "{said}");
     assert!(word_with(&said, "#reset=").starts_with(&format!("http://{}:8080/", n1.address)), "{said}");
     let token_file = n1.home.join(".config/tandem/token");

@@ -1,5 +1,6 @@
 //! Survival mode with real processes. `chaos::survival` has the races, and `tests/asterisk` the loss of sites.
 
+use std::collections::BTreeSet;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -13,6 +14,7 @@ use crate::support::baresip::Baresip;
 use crate::support::carrier::{add_carrier, answer_next_call, deck, talk_briefly};
 use crate::support::demo::Demo;
 use crate::support::phone::{Call, Phone};
+use crate::support::talk::exchange_reinvite;
 use crate::support::{SOON, eventually, ivr, tone};
 
 const DID: &str = "+4930555102";
@@ -141,13 +143,96 @@ fn a_lone_node_connects_calls_within_its_allowance_and_books_each_once() {
     eventually(SOON, "both internal calls have one CDR", || {
         (provider.demo.cdrs(1, &ann.account, "102").len() == 2).then_some(())
     });
+    let cdrs = provider.demo.items(1, "/v1/cdrs");
+    let refused = cdrs.iter().filter(|cdr| cdr["to_name"] == "Refused in survival mode");
+    let refused = refused
+        .map(|cdr| format!("{} {} {}", cdr["direction"], cdr["status"], cdr["cause"]).replace('"', ""));
+    assert_eq!(
+        refused.collect::<BTreeSet<String>>(),
+        [
+            "outbound not_answered forbidden",
+            "internal not_answered forbidden",
+            "outbound not_answered no_credit"
+        ]
+        .map(str::to_owned)
+        .into()
+    );
     provider.await_part(1, 3, "/allowances/0/amount", &"1.00".into());
+    let debit = json!({"kind": "adjustment", "amount": "-99.00", "reason": "paid out"}).to_string();
+    let (_, problem) =
+        provider.demo.request(1, "POST", "/v1/tenants/acme/ledger", &debit).expect("a response");
+    assert!(problem.contains("the nodes hold 3.00 for survival mode"), "{problem}");
     provider.demo.await_registrations(1, &bob.account, 1);
     Phone::new(&provider.demo, &ann.account, 1)
         .try_call(&mut bob, SOON)
         .expect("the log has the registration");
     assert_eq!(provider.demo.json(1, &["cluster", "survival", "--off"])["enabled"], false);
     (1..=3).for_each(|node| provider.await_part(1, node, "/allowances", &json!([])));
+}
+
+#[test]
+fn charged_calls_that_were_up_outlast_their_reservations_within_the_allowance() {
+    let mut provider = Provider::with_allowance("1.50");
+    let [mut ann, mut bob] = ["101", "102"].map(|number| provider.phone(number));
+    // These phones send no audio, which only a held call survives.
+    let mut calls = [&mut ann, &mut bob].map(|phone| {
+        let (mut out, inc) = provider.call_out(phone);
+        provider.carrier.await_ack(&inc);
+        exchange_reinvite(phone, &mut out, &mut provider.carrier, &inc, "sendonly");
+        (out, inc)
+    });
+    let answered = Instant::now();
+    provider.lose_the_larger_site();
+    sleep(Duration::from_secs(64).saturating_sub(answered.elapsed()));
+    let mut carla = provider.phone("103");
+    provider.assert_announced(&mut carla, NATIONAL);
+    ann.hang_up(&mut calls[0].0);
+
+    [1, 2].into_iter().for_each(|node| provider.demo.restart(node));
+    assert_eq!(provider.await_balance(3, "98.80"), ["1.20"]);
+    provider.carrier.await_bye(&calls[0].1);
+    assert!(!bob.receives("BYE", SOON / 5), "the other call goes on");
+    bob.hang_up(&mut calls[1].0);
+    assert_eq!(provider.await_balance(3, "97.60"), ["1.20", "1.20"]);
+}
+
+#[test]
+fn a_lone_node_runs_schedules_queues_transfers_and_conferences() {
+    let provider = Provider::with_allowance("1.00");
+    let steps = json!({
+        "hours": {"schedule": {"open": ["Mon-Sun 00:00-24:00"]}, "then": {"open": "wait"}},
+        "wait": {"queue": "support"}});
+    let acme = json!({"name": "acme", "queues": [{"name": "support", "agents": ["102"]}], "rooms": [{"name": "board"}],
+        "flows": [{"name": "desk", "start": "hours", "steps": steps}],
+        "numbers": [{"number": "700", "to": {"flow": "desk"}}, {"number": "800", "to": {"room": "board"}}]});
+    let body = json!({"tenants": [acme]}).to_string();
+    let (status, response) = provider.demo.request(1, "POST", "/v1/config", &body).expect("a response");
+    assert_eq!(status, 200, "{response}");
+    provider.demo.await_applied();
+    provider.lose_the_larger_site();
+    let [mut ann, mut bob, mut carla] = ["101", "102", "103"].map(|number| provider.phone(number));
+
+    let mut out = ann.call("700");
+    ann.expect(&mut out, 200);
+    let mut inc = answer_next_call(&mut bob);
+    bob.await_ack(&inc);
+    bob.refer(&mut inc, &format!("<sip:103@{}>", carla.account.domain));
+    let taken = answer_next_call(&mut carla);
+    bob.await_refer_notify("SIP/2.0 200 ");
+    let bye = bob.await_request("BYE");
+    bob.reply(&bye, 200, "OK");
+    ann.hang_up(&mut out);
+    carla.await_bye(&taken);
+
+    let (demo, [a, b]) = (&provider.demo, ["104", "105"].map(|one| provider.demo.account_of("acme", one)));
+    let phones = [(&a, 5070, 700.0), (&b, 5080, 1_300.0)].map(|(account, port, hertz)| {
+        let phone = Baresip::start_at((demo.host(), port).into(), "udp", account, demo.sip(3).into(), hertz);
+        eventually(SOON, "the phone registers", || phone.log().contains("200 OK").then_some(()));
+        phone.command("dial", &format!("sip:800@{}", account.domain));
+        phone
+    });
+    recordings::hears(&phones[0], 1_300.0);
+    recordings::hears(&phones[1], 700.0);
 }
 
 #[test]
