@@ -1,6 +1,6 @@
 //! Fencing, checked just before a message is sent. A node signals for its calls only while it holds its lease. It sends
-//! no request that a later owner has superseded, and none for a call that is being handed over. The rules are in
-//! [`tandem_switching::failover::authority`].
+//! no request that a later owner or re-INVITE has superseded, and none for a call that is being handed over. The rules
+//! are in [`tandem_switching::failover::authority`].
 
 use std::sync::Arc;
 

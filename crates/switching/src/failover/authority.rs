@@ -24,6 +24,8 @@ pub struct RequestOrigin {
     pub leg: LegId,
     /// The call epoch in which the request was created.
     pub epoch: CallEpoch,
+    /// The CSeq number, if the request is an INVITE.
+    pub invite_cseq: Option<u32>,
 }
 
 /// The node that handles a message in this dialog: the call's owner or, if the call is not in the replicated state, the
@@ -64,7 +66,8 @@ pub fn request_origin(message: &[u8]) -> Option<RequestOrigin> {
     let via = header(message, Header::Via)?;
     let leg = DialogId::of_branch(parameter(via, "branch=")?)?.into();
     let number = header(message, Header::CSeq)?.split_whitespace().next()?.parse().ok()?;
-    Some(RequestOrigin { leg, epoch: call::epoch_of_cseq(number) })
+    let invite_cseq = message.starts_with(b"INVITE ").then_some(number);
+    Some(RequestOrigin { leg, epoch: call::epoch_of_cseq(number), invite_cseq })
 }
 
 /// The first value of a header that Tandem wrote itself, and that therefore has its full name and is on one line.
@@ -227,7 +230,8 @@ mod tests {
         let branch = format!("z9hG4bK{leg}-20001");
         for method in ["INVITE", "BYE", "INFO", "UPDATE"] {
             let parsed = request_origin(&request(method, &branch, 131_073));
-            assert_eq!(parsed, Some(RequestOrigin { leg, epoch: CallEpoch(2) }), "{method}");
+            let invite_cseq = (method == "INVITE").then_some(131_073);
+            assert_eq!(parsed, Some(RequestOrigin { leg, epoch: CallEpoch(2), invite_cseq }), "{method}");
         }
         for method in ["ACK", "CANCEL"] {
             assert_eq!(request_origin(&request(method, &branch, 131_073)), None, "{method}");
@@ -253,7 +257,7 @@ mod tests {
     fn a_request_of_an_earlier_epoch_is_outdated_unless_its_call_is_unknown() {
         let mut view = State::default();
         let (leg, id) = (LegId(0xb0), CallId(1));
-        let request_origin = |epoch| RequestOrigin { leg, epoch: CallEpoch(epoch) };
+        let request_origin = |epoch| RequestOrigin { leg, epoch: CallEpoch(epoch), invite_cseq: None };
         assert!(!is_outdated(&view, &request_origin(1)));
         fixture::add_call(&mut view, id, leg, NodeId(2), CallEpoch(2));
         assert!(is_outdated(&view, &request_origin(1)));

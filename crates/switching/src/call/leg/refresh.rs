@@ -24,6 +24,8 @@ pub(in crate::call) struct Refresh {
     unanswered_since_ms: Option<u64>,
     /// Since when the phone may have been sending its requests to a lost node.
     cut_off_at_ms: Option<u64>,
+    /// The CSeq number of the last one that was sent.
+    last_cseq: u32,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -126,6 +128,13 @@ impl Refresh {
     pub(in crate::call) fn on_sent(&mut self, now: Now, cseq: Option<u32>) {
         self.unanswered_since_ms.get_or_insert(now.steady_ms);
         self.stage = cseq.map_or(self.stage, |cseq| Stage::Sent { cseq });
+        self.last_cseq = cseq.unwrap_or(self.last_cseq);
+    }
+
+    /// Whether a later re-INVITE has replaced this one, which may still wait for its connection. It must not follow:
+    /// Asterisk rejects it, but keeps its SDP, and offers no audio from then on.
+    pub(in crate::call) fn has_overtaken(&self, cseq: u32) -> bool {
+        cseq < self.last_cseq
     }
 
     /// Returns whether it was optional. It stays so while the same offer is sent again.

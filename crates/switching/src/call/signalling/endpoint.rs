@@ -23,7 +23,8 @@ impl OwnsDialogs for Call {
     }
 
     fn blocks_request(&self, origin: &RequestOrigin) -> bool {
-        is_blocked_by_handover(self, origin)
+        let leg = self.legs.find_leg(origin.leg).zip(origin.invite_cseq);
+        is_blocked_by_handover(self, origin) || leg.is_some_and(|(leg, cseq)| leg.refresh.has_overtaken(cseq))
     }
 }
 

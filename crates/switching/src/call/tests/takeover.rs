@@ -1,8 +1,10 @@
 //! Tests of a takeover that depend on when the previous owner was last seen.
 
-use tandem_state::ClusterTime;
+use tandem_state::{CallEpoch, ClusterTime};
 
 use super::harness::Harness;
+use crate::endpoint::dialog::OwnsDialogs;
+use crate::failover::authority::RequestOrigin;
 
 /// Takes over, at 5 s, a call that was answered at 0.2 s. Returns the outputs.
 fn taken_over(harness: &mut Harness, last_seen_ms: u64, how: &str) -> String {
@@ -36,4 +38,18 @@ fn a_caller_that_lacks_an_old_200_gets_it_again_and_then_another_reinvite() {
     let later = harness.line("6100 wait").join("\n");
     let (_, after_200) = later.split_once("101 < SIP/2.0 200 OK").unwrap();
     assert!(after_200.contains("101 < INVITE") && !later.contains("BYE"), "{later}");
+}
+
+#[test]
+fn a_reinvite_that_has_not_left_is_withdrawn_when_the_phone_has_a_new_connection() {
+    let mut harness = Harness::new();
+    taken_over(&mut harness, 4_000, "proven");
+    let leg = harness.phones[harness.phone_at("102a")].leg;
+    let is_blocked = |harness: &Harness, cseq| {
+        let origin = RequestOrigin { leg, epoch: CallEpoch(2), invite_cseq: Some(cseq) };
+        harness.call.as_ref().unwrap().blocks_request(&origin)
+    };
+    assert!(!is_blocked(&harness, 131_073));
+    harness.register_again("102a");
+    assert_eq!([131_073, 131_074].map(|cseq| is_blocked(&harness, cseq)), [true, false]);
 }
