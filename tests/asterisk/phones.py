@@ -53,8 +53,11 @@ class Phones:
 
     async def answer(self, ringing, while_answering=nullcontext):
         callee = await self.phone(ringing, "the callee")
+        answered = callee.watch("Answered")
         async with while_answering():
             await callee.begin("answer")
+        # Asterisk loses a redirection that comes while it follows another.
+        await until(answered, "the callee does not answer")
         return callee
 
     async def phone(self, event, name):
