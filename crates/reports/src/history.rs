@@ -203,8 +203,9 @@ impl<'a> History<'a> {
         let detail = if is_connected || mailbox.is_some() { None } else { self.detail(&cdrs) };
         let is_served =
             is_service || matches!(detail, Some(OutcomeDetail::MailboxLogin | OutcomeDetail::Fax));
-        let is_refused =
-            detail == Some(OutcomeDetail::Blocked) || cdrs.iter().all(|cdr| self.is_refused_code(cdr));
+        let is_refused = detail == Some(OutcomeDetail::Blocked)
+            || cdrs.iter().all(|cdr| self.is_refused_code(cdr))
+            || is_failed_origination(&cdrs);
         let answered_by = is_connected.then(|| self.last_party(&cdrs, &talks, &from)).flatten();
         let outcome = match mailbox {
             _ if is_connected || is_served => CallOutcome::Answered,
@@ -275,8 +276,7 @@ impl<'a> History<'a> {
 
     /// Whether this attempt is a conversation with a person, or in a conference.
     fn is_talk(&self, cdr: &Cdr, all: &[Cdr]) -> bool {
-        // An originated call first rings its own caller.
-        if !is_answered(cdr) || (cdr.from.number == cdr.to.number && !cdr.to.number.is_empty()) {
+        if !is_answered(cdr) || rings_own_caller(cdr) {
             return false;
         }
         if let Some(timed) = with_timeline(all, cdr.call) {
@@ -406,6 +406,20 @@ fn is_call_flow(cdrs: &[Cdr], number: &str) -> bool {
 fn is_missed(cdr: &Cdr) -> bool {
     let is_phone_offline = cdr.cause == Cause::Unreachable && cdr.direction != CallDirection::Outbound;
     is_answered(cdr) || is_unanswered_cause(cdr.cause) || is_phone_offline
+}
+
+/// An originated call first rings its own caller.
+fn rings_own_caller(cdr: &Cdr) -> bool {
+    cdr.from.number == cdr.to.number && !cdr.to.number.is_empty()
+}
+
+/// Whether an originated call has found no phone of its caller, or each destination was refused.
+fn is_failed_origination(cdrs: &[Cdr]) -> bool {
+    let (own, onward): (Vec<&Cdr>, Vec<&Cdr>) = cdrs.iter().partition(|cdr| rings_own_caller(cdr));
+    match onward.is_empty() {
+        true => own.iter().all(|cdr| cdr.cause == Cause::NotRegistered),
+        false => !own.is_empty() && !onward.into_iter().any(is_missed),
+    }
 }
 
 /// The direction, the caller and the dialled number of a call.

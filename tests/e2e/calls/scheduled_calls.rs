@@ -278,3 +278,22 @@ fn an_outbound_call_needs_the_pin_and_repeated_failures_lock_it() {
     let refused = attacker.await_response(&mut out, 300);
     assert!(refused.status().is_some_and(|status| status >= 400), "{refused:?}");
 }
+
+#[test]
+fn a_click_to_call_that_cannot_be_made_has_failed_and_is_not_missed() {
+    let demo = Demo::start();
+    let [a, absent] = [(); 2].map(|()| demo.account());
+    let mut ann = Phone::registered(&demo, &a, 1);
+    demo.await_applied();
+    schedule(&demo, 1, "no-phone", &json!({"calls": absent.number, "to": {"number": a.number}}));
+    schedule(&demo, 1, "no-party", &json!({"calls": "778", "by": a.number, "to": {"number": a.number}}));
+    schedule(&demo, 1, "no-number", &json!({"calls": a.number, "to": {"number": "777"}}));
+    let mut called = ann.ring_incoming();
+    ann.answer(&mut called, 200, "OK");
+    ann.await_bye(&called);
+    let calls = eventually(Duration::from_secs(10), "the history has three calls", || {
+        Some(demo.items(1, "/v1/tenants/acme/interactions")).filter(|calls| calls.len() == 3)
+    });
+    assert!(calls.iter().all(|call| call["outcome"] == "failed"), "{calls:?}");
+    assert_eq!(demo.cdr(&a, "777")["cause"], "unknown_number");
+}

@@ -7,10 +7,10 @@ use std::sync::Arc;
 use tandem_callflow::{Forwarding, Span};
 use tandem_media::plan::EndId;
 use tandem_state::calls::{
-    DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason, VOICEMAIL_TARGET,
+    DIVERSIONS_MAX, Decision, DecisionKind, Diversion, DiversionReason, TRANSFER_FLOW, VOICEMAIL_TARGET,
 };
 use tandem_state::config::{CodeTable, Extension, Feature, VOICEMAIL};
-use tandem_state::{Cause, Party, TenantId};
+use tandem_state::{Cause, ORIGINATE_FLOW, Party, TenantId};
 
 use super::caller_id::Caller;
 use super::dial_plan::extension_behind;
@@ -113,6 +113,13 @@ impl Resolver<'_> {
             is_new
         });
         destinations
+    }
+
+    /// Whether the number was given for an extension's originated or transferred call. Elsewhere an unknown one counts
+    /// as unreachable, because a 404 would tell a carrier that the DID does not exist.
+    fn is_dialled_in_house(&self) -> bool {
+        [TRANSFER_FLOW, ORIGINATE_FLOW].contains(&self.request.flow.as_str())
+            && self.ctx.view.extension(self.tenant, &self.caller().number).is_some()
     }
 
     pub(super) fn resolve(&self, number: &str) -> Destination {
@@ -394,6 +401,9 @@ impl Resolver<'_> {
             Err(refused)
                 if external_number(view, tenant, called).is_some() || refused.cause == Cause::Busy =>
             {
+                Destination::failed(refused.to, refused.cause)
+            }
+            Err(refused) if refused.cause == Cause::UnknownNumber && self.is_dialled_in_house() => {
                 Destination::failed(refused.to, refused.cause)
             }
             Err(refused) => Destination::failed(refused.to, Cause::NotRegistered),
