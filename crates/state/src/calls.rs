@@ -166,6 +166,14 @@ impl Calls {
         count(self.legs_per_number.get(&row)) > count(links) + ringing.len() + calling.count()
     }
 
+    /// Whether the extension's phones ring, and are in no other call. This scans the tenant's calls.
+    pub fn only_rings(&self, common: &Common, tenant: TenantId, number: &str) -> bool {
+        let is_ringing = |leg: &LegRecord| leg.direction == LegDirection::Out && leg.answered.is_none();
+        let legs = self.of_tenant(tenant).flat_map(|call| &call.legs).filter_map(|id| self.legs.get(id));
+        let mut own = legs.filter(|leg| leg.party.number == number && leg.is_own_party());
+        self.has_leg(common, tenant, number) && own.all(is_ringing)
+    }
+
     /// Whether the number has more than one leg, as it does if it is in two calls.
     pub(crate) fn has_several_legs(&self, tenant: TenantId, number: &str) -> bool {
         self.legs_per_number.get(&(tenant, TextKey::from(number))).is_some_and(|legs| *legs > 1)

@@ -120,7 +120,12 @@ pub(crate) async fn set_state(
 }
 
 fn agent_view(view: &State, tenant: TenantId, extension: &str) -> AgentView {
-    let (state, since) = view.agent(tenant, extension);
+    let (state, since) = match view.agent(tenant, extension) {
+        (AgentState::Talking, _) if view.calls.only_rings(&view.common, tenant, extension) => {
+            (AgentState::Offered, ClusterTime::default())
+        }
+        known => known,
+    };
     let queues = view.all_of::<Queue>(tenant).filter(|queue| queue.has_agent(extension));
     let known = view.queues.agents().get(&(tenant, extension.to_owned()));
     let reason = match known.and_then(|agent| agent.absence.as_ref()) {
