@@ -42,23 +42,31 @@ impl PhoneTransport {
 
     /// The transport of a new tenant: TLS, if phones can verify every node.
     pub(crate) fn of_new_tenant(state: &State) -> Option<PhoneTransport> {
-        let is_trusted = |node: &NodeRecord| {
-            let name = (TenantId::PROVIDER, crate::certificates::normalize_name(&node.sip_advertise));
-            let certificate = state.certificates.by_name().get(&name);
-            node.sip_port(Transport::Tls).is_some()
-                && certificate.is_some_and(|one| one.valid(state.time).is_some())
-        };
         let mut nodes = full_nodes(state).peekable();
         let is_possible = !legacy::predates_phone_security(state) && nodes.peek().is_some();
-        (is_possible && nodes.all(is_trusted)).then_some(PhoneTransport::Tls)
+        (is_possible && nodes.all(|node| is_trusted(state, node))).then_some(PhoneTransport::Tls)
     }
 
-    /// The warning about a choice that no node can serve.
+    /// The warning about a choice with which phones may not connect.
     pub(crate) fn warning(choice: Option<Self>, state: &State) -> Option<&'static str> {
         let transport = choice?.transport()?;
-        let is_served = full_nodes(state).any(|node| node.sip_port(transport).is_some());
-        (!is_served).then_some("no node listens on this transport, so phones get the nodes' first one")
+        let serving = || full_nodes(state).filter(|node| node.sip_port(transport).is_some());
+        if serving().next().is_none() {
+            return Some("no node listens on this transport, so phones get the nodes' first one");
+        }
+        let is_doubtful = transport == Transport::Tls && !serving().all(|node| is_trusted(state, node));
+        is_doubtful.then_some(
+            "the cluster has no certificate for each node's name, so phones connect only if they trust those in the \
+             nodes' files",
+        )
     }
+}
+
+/// Whether a node serves TLS with a valid certificate of the cluster for its name.
+fn is_trusted(state: &State, node: &NodeRecord) -> bool {
+    let name = (TenantId::PROVIDER, crate::certificates::normalize_name(&node.sip_advertise));
+    let certificate = state.certificates.by_name().get(&name);
+    node.sip_port(Transport::Tls).is_some() && certificate.is_some_and(|one| one.valid(state.time).is_some())
 }
 
 fn full_nodes(state: &State) -> impl Iterator<Item = &NodeRecord> {
