@@ -8,6 +8,9 @@ use crate::cli::{Format, TokenScope};
 use crate::client::{Client, segment};
 use crate::output::{print, progress, show, table};
 
+/// Stands in for the role of a token that only fetches phones' configurations.
+const PROVISIONING: &str = "provisioning";
+
 pub(super) async fn create(
     client: Client,
     rights: TokenScope,
@@ -24,7 +27,9 @@ pub(super) async fn create(
     }
     let made: NewTokenView = client.post("/v1/tokens", &[], &body).await?;
     if format == Format::Table {
-        progress(&format!("token {} ({}); it is not shown again:", made.id, made.role));
+        let rights =
+            if provisioning || device.is_some() { PROVISIONING.to_owned() } else { made.role.to_string() };
+        progress(&format!("token {} ({rights}); it is not shown again:", made.id));
     }
     show(format, &made, |made| made.url.as_ref().unwrap_or(&made.token).clone() + "\n")
 }
@@ -36,7 +41,9 @@ pub(super) async fn list(client: Client, format: Format) -> anyhow::Result<()> {
         table(
             ["TOKEN", "ROLE", "TENANT", "CREATED"],
             rows.map(|token| {
-                [token.id, token.role.to_string(), token.tenant.unwrap_or_default(), token.created]
+                let rights =
+                    if token.provisioning { PROVISIONING.to_owned() } else { token.role.to_string() };
+                [token.id, rights, token.tenant.unwrap_or_default(), token.created]
             }),
         )
     })
