@@ -85,7 +85,9 @@ impl Switch {
 
     /// Explains how a call from a tenant's extension would be routed, without placing it.
     pub fn explain(&self, tenant: TenantId, from: &str, dialled: &str) -> Explanation {
-        self.handles.client.env.decide(|ctx| explain::explain(ctx, tenant, from, dialled))
+        let is_alone = self.handles.client.node.cluster.is_surviving();
+        let env = if is_alone { &self.lone.env } else { &self.handles.client.env };
+        env.decide(|ctx| explain::explain(ctx, tenant, from, dialled))
     }
 
     /// The local addresses of the SIP sockets for UDP.

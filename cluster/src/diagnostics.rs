@@ -8,3 +8,4 @@ pub(crate) mod sites;
 pub(crate) mod status;
 mod stir;
 pub(crate) mod survey;
+mod survival;

@@ -197,9 +197,14 @@ impl Node {
             _ => {}
         }
         let alert = || {
+            let own = self.shared.view.load().nodes.records().get(&self.id()).map(|own| own.incarnation);
+            let refused = match own == Some(self.record.incarnation) {
+                true => "international calls",
+                false => "all charged calls, because it has restarted and cannot trust its allowances",
+            };
             let message = format!(
-                "Node {name} has no quorum, and connects calls in survival mode. It refuses changes and international \
-                 calls, and stops 24 hours after its last quorum."
+                "Node {name} has no quorum, and connects calls in survival mode. It refuses changes and {refused}. It \
+                 stops 24 hours after its last quorum."
             );
             Alert::critical(AlertKind::SurvivalMode, name, message)
         };

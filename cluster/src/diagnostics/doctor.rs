@@ -114,6 +114,8 @@ impl Node {
         found.push(cluster_time(self.shared.now().0, wall_ms(), status.quorum));
         found.push(versions(&self.record.version, &answers, view.apply_version, self.version_hold.is_held()));
         found.push(self.lease_finding());
+        found.extend(self.fast_detection_finding());
+        found.extend(super::survival::finding(&view));
         found.extend(non_voting(&status.nodes));
         found.push(self.reconciliation.finding());
         found.extend(super::older_invoices::finding(&view));
@@ -144,6 +146,20 @@ impl Node {
         found
     }
 
+    /// `None` without the setting.
+    fn fast_detection_finding(&self) -> Option<Finding> {
+        const CHECK: &str = "fast detection";
+        (self.timing.has_fast_detection && !self.is_witness()).then(|| match self.wanted_observers() {
+            Some(_) => Finding::ok(CHECK, "two other voters observe this node"),
+            None => Finding::bad(
+                CHECK,
+                Level::Warning,
+                "it has no effect here: it needs two other voters that are up, and one of them a full node at this site",
+                "bring them back, or remove `cluster.fast_detection` on a node that is alone at its site",
+            ),
+        })
+    }
+
     fn lease_finding(&self) -> Finding {
         let lease = self.lease();
         match lease.holds() {
@@ -151,7 +167,10 @@ impl Node {
             false => Finding::bad(
                 "lease",
                 Level::Failure,
-                "this node holds no lease: it answers new calls and registrations with 503",
+                match self.is_surviving() {
+                    true => "this node holds no lease, and connects calls in survival mode",
+                    false => "this node holds no lease: it answers new calls and registrations with 503",
+                },
                 "the node must reach a quorum: check the other findings and the network between the nodes",
             ),
         }

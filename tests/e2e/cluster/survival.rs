@@ -121,6 +121,12 @@ fn a_lone_node_connects_calls_within_its_allowance_and_books_each_once() {
     assert_eq!(await_raised(&provider.demo, 3, AlertKind::SurvivalMode)["severity"], "critical");
     assert!(provider.demo.cli(3, &["cluster", "status"]).1.contains("n3: connects calls in survival mode"));
 
+    let explained = |to: &str| {
+        provider.demo.cli(3, &["explain", "call", "--tenant", "acme", "--from", "101", "--to", to]).1
+    };
+    assert!(explained(NATIONAL).contains("in survival mode") && !explained(NATIONAL).contains("refused"));
+    assert!(explained("+442079460123").contains("refused: forbidden"));
+
     ann.try_call(&mut bob, SOON).expect("an internal call");
     let mut inbound = provider.carrier.call_as("+4989123", &format!("sip:{DID}@{}", provider.demo.sip(3)));
     let mut ringing = bob.ring_incoming();

@@ -54,7 +54,7 @@ impl Leases {
 impl Node {
     /// Two other voters, of which the first can take over at this site. Beats between sites alone would be too late
     /// too often.
-    fn wanted_observers(&self) -> Option<[NodeId; 2]> {
+    pub(crate) fn wanted_observers(&self) -> Option<[NodeId; 2]> {
         let (view, membership) = (self.shared.view.load(), self.shared.membership.load());
         let voters = membership.membership().voter_ids().map(NodeId);
         let is_up = |id: &NodeId| *id != self.id() && !view.nodes.is_down(*id);

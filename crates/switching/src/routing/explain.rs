@@ -113,6 +113,11 @@ pub fn explain(ctx: &NodeContext<'_>, tenant: TenantId, from: &str, dialled: &st
         ));
         return Explanation::refused(steps, Cause::NodeLost, 503);
     }
+    if ctx.view.lone().is_some() && !is_emergency {
+        let limits =
+            "in survival mode: this node calls only national numbers, and its allowance is the credit";
+        steps.push(("node", limits.to_owned()));
+    }
     if let Some(outcome) = explain_pickup(ctx, &mut steps, tenant, from, dialled) {
         return Explanation { steps, outcome, members: Vec::new() };
     }
