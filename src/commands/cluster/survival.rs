@@ -28,7 +28,8 @@ fn render(survival: &SurvivalView) -> String {
     let nodes = survival.nodes.iter().map(|node| {
         let sums = node.allowances.iter().map(sum).collect::<Vec<_>>().join(", ");
         let sums = if sums.is_empty() { "none".to_owned() } else { sums };
-        [node.name.clone(), node.state.clone(), node.calls.to_string(), node.waiting_cdrs.to_string(), sums]
+        let count = |count: u64| if node.has_answered() { count.to_string() } else { "unknown".to_owned() };
+        [node.name.clone(), node.state.clone(), count(node.calls), count(node.waiting_cdrs), sums]
     });
     let state = match survival.enabled {
         true => "on: a node without a quorum keeps connecting calls",

@@ -24,7 +24,8 @@ pub struct NodeSurvivalView {
     pub state: String,
     /// Calls. The calls that began in the mode and are still up. No other node can take them over. Example: `0`.
     pub calls: u64,
-    /// Waiting CDRs. The CDRs in the node's journal that are not booked yet. Example: `0`.
+    /// Waiting CDRs. The CDRs in the node's journal that are not booked yet. Like `calls`, it is 0 for a node that
+    /// does not answer, whatever its journal has. Example: `0`.
     pub waiting_cdrs: u64,
     /// Allowances. The credit that is reserved for the node, by currency.
     pub allowances: Vec<AllowanceSumView>,
@@ -33,7 +34,12 @@ pub struct NodeSurvivalView {
 impl NodeSurvivalView {
     /// Whether the node holds allowances, and is not there to return them.
     pub fn may_be_released(&self) -> bool {
-        !self.allowances.is_empty() && matches!(self.state.as_str(), "unreachable" | "removed")
+        !self.allowances.is_empty() && !self.has_answered()
+    }
+
+    /// Otherwise its calls and CDRs are not known.
+    pub fn has_answered(&self) -> bool {
+        !matches!(self.state.as_str(), "unreachable" | "removed")
     }
 }
 
