@@ -195,7 +195,10 @@ impl Switch {
                 let _ = slot.send(call::Input::HangUp(Cause::NodeShutdown));
             }
         }
-        while ending.iter().flatten().any(|calls| calls.registry.len() > 0) && Instant::now() < until {
+        let node = &self.handles.client.node;
+        let is_booking = || node.lease.holds() && node.cluster.has_unbooked_calls();
+        let is_ending = || ending.iter().flatten().any(|calls| calls.registry.len() > 0);
+        while (is_ending() || is_booking()) && Instant::now() < until {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
         drain::wait_for_other_nodes(&self.handles.calls, until).await;

@@ -275,6 +275,27 @@ fn a_lone_node_runs_menus_takes_voicemail_and_records_calls() {
 }
 
 #[test]
+fn a_node_that_stops_with_a_quorum_first_books_the_calls_that_it_has_connected_alone() {
+    let mut provider = Provider::with_allowance("1.00");
+    provider.lose_the_larger_site();
+    let _call = provider.call_out(&mut provider.phone("101"));
+    [1, 2].into_iter().for_each(|node| provider.demo.restart(node));
+    provider.await_part(1, 3, "/state", &"standby".into());
+    provider.demo.signal(3, "-TERM");
+    assert_eq!(provider.await_balance(1, "99.40"), ["0.60"]);
+    provider.await_part(1, 3, "/state", &"unreachable".into());
+    assert!(provider.demo.cli(1, &["cluster", "survival"]).1.contains("unknown"));
+
+    let acme = json!({"name": "acme", "account": {"rate_deck": "retail", "survival_allowance": "0"}});
+    provider
+        .demo
+        .request(1, "POST", "/v1/config", &json!({"tenants": [acme]}).to_string())
+        .expect("a response");
+    let report = provider.demo.cli(1, &["doctor"]).1;
+    assert!(report.contains("no charged call without a quorum (1): acme"), "{report}");
+}
+
+#[test]
 fn the_journal_outlasts_a_crash_and_a_forced_quorum() {
     let mut provider = Provider::with_allowance("5.00");
     let id = provider.demo.json(3, &["cluster", "status"])["cluster_id"].as_str().expect("an ID").to_owned();
