@@ -128,6 +128,8 @@ impl Job for Reports {
             let waits = call.failure.is_some() && !call.is_notified && now.since_ms(call.at) < KEPT_MS;
             tasks.len() > before || is_kept || waits
         });
+        // A commit waits for the quorum, whose loss has its own alert.
+        tasks.retain(|task| task.to.is_some() || self.cluster.has_quorum());
         self.sent().retain(|(id, ..)| pending.iter().any(|call| call.id == *id));
         self.failed().retain(|id, _| pending.iter().any(|call| call.id == *id));
         self.cluster.alert_board().set("emergency calls", alerts(&view, pending.iter(), now));
