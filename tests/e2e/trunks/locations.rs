@@ -186,6 +186,8 @@ fn a_node_that_starts_without_a_quorum_routes_and_reports_an_emergency_call() {
         let calls = serde_json::from_str::<Value>(&body).ok()?["calls"].as_array()?.len();
         (calls == 2 && office.demo.items(3, "/v1/cdrs").len() == 2).then_some(())
     });
+    let cdrs = office.demo.items(3, "/v1/cdrs");
+    assert!(cdrs.iter().any(|cdr| cdr["status"] == "answered" && cdr["trunk"] == "psap"), "{cdrs:?}");
 }
 
 #[test]

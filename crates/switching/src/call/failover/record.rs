@@ -53,7 +53,10 @@ impl CallRecord<'_> {
             answer: self.attempts.current.answer.filter(|_| self.legs.info.is_emergency),
             end: self.attempts.current.end.as_ref().map(|end| end.at).filter(|_| self.legs.info.is_emergency),
             verification: self.legs.caller.verification(),
-            trunk: self.attempts.inbound_trunk(self.legs),
+            trunk: match self.legs.info.is_emergency {
+                true => self.attempts.current.trunk.clone(),
+                false => self.attempts.inbound_trunk(self.legs),
+            },
             dialled: self.legs.timeline.dialled().to_owned(),
         }
     }
