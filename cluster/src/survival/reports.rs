@@ -1,4 +1,4 @@
-//! While the node holds a lease: brings the journal's CDRs, the copy's bindings and the calls' overtime into the log,
+//! When the quorum has returned: brings the journal's CDRs, the copy's bindings and the calls' overtime into the log,
 //! and keeps the node's allowances up to date.
 
 use std::sync::Arc;
@@ -21,19 +21,36 @@ const COMMANDS_MAX: usize = 100;
 pub(crate) async fn run(node: Arc<Node>) {
     for round in (0_u64..).take_while(|_| node.identity.role == Role::Full) {
         tokio::time::sleep(ROUND).await;
-        while !node.lease().holds() {
-            tokio::time::sleep(LEASE_POLL).await;
-        }
-        let missing = {
-            let (survivor, log) = (&mut node.survival.machine().survivor, node.shared.view.load());
-            [survivor.missing_bindings(&log, node.epoch()), survivor.missing_reservations(&log)].concat()
-        };
-        for some in missing.chunks(COMMANDS_MAX) {
-            join_all(some.iter().map(|command| propose(&node, command.clone()))).await;
-        }
+        await_lease(&node).await;
+        let reservations = node.survival.machine().survivor.missing_reservations(&node.shared.view.load());
+        propose_all(&node, [missing_bindings(&node), reservations].concat()).await;
         if round.is_multiple_of(ROUNDS_PER_CHECK) || node.survival_status().waiting_cdrs > 0 {
             while report(&node).await {}
         }
+    }
+}
+
+/// The quorum returns a moment before the lease, so the bindings can be in the log when the first call needs them.
+async fn await_lease(node: &Arc<Node>) {
+    let mut had_quorum = true;
+    while !node.lease().holds() {
+        let has_quorum = node.has_quorum();
+        if has_quorum && !had_quorum {
+            propose_all(node, missing_bindings(node)).await;
+        } else {
+            tokio::time::sleep(LEASE_POLL).await;
+        }
+        had_quorum = has_quorum;
+    }
+}
+
+fn missing_bindings(node: &Node) -> Vec<Command> {
+    node.survival.machine().survivor.missing_bindings(&node.shared.view.load(), node.epoch())
+}
+
+async fn propose_all(node: &Arc<Node>, commands: Vec<Command>) {
+    for some in commands.chunks(COMMANDS_MAX) {
+        join_all(some.iter().map(|command| propose(node, command.clone()))).await;
     }
 }
 
