@@ -1,7 +1,9 @@
-//! Bank statements: CAMT.053 (ISO 20022), or a table as banks export it. Only incoming transfers are kept.
+//! Bank statements: CAMT.053 (ISO 20022), or a table as banks export it.
 
 mod amount;
 mod camt;
+mod columns;
+mod format;
 mod table;
 
 use jiff::civil::Date;
@@ -9,10 +11,10 @@ use tandem_state::billing::money::Money;
 use tandem_state::bounds::truncate;
 use tandem_state::commerce::bank::{BankCredit, NAME_MAX, TEXT_MAX};
 
-use crate::errors::ImportError;
+use crate::errors::{ImportError, excerpt};
 use crate::mapping::Mapping;
 use crate::report::Report;
-use crate::table::decode_text;
+use crate::table::{self as tables, Limits, decode_text};
 
 /// The most bytes of a statement.
 pub const BYTES_MAX: usize = 32 * 1024 * 1024;
@@ -27,6 +29,10 @@ pub struct Statement {
     pub credits: Vec<BankCredit>,
     /// The number of outgoing transactions.
     pub debits: usize,
+    /// The outgoing transactions that the bank marks as a reversal or a return. Their amounts are positive.
+    pub reversals: Vec<BankCredit>,
+    /// The other ones that could be read.
+    pub outgoing: Vec<BankCredit>,
     /// The number of transactions that the bank has not booked.
     pub pending: usize,
     pub report: Report,
@@ -34,15 +40,41 @@ pub struct Statement {
 
 /// Reads a statement. `currency` applies to a table that states none, and may be empty.
 pub fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<Statement, ImportError> {
-    match decode_text(bytes) {
-        Ok(text) if text.trim_start_matches('\u{feff}').trim_start().starts_with('<') => {
-            Ok(camt::read(&text)?)
-        }
-        _ => table::read(bytes, mapping, currency),
+    let is_xml = |text: &str| text.trim_start_matches('\u{feff}').trim_start().starts_with('<');
+    if let Some(text) = decode_text(bytes).ok().filter(|text| is_xml(text)) {
+        return Ok(camt::Parser::default().read(&text)?.finish());
     }
+    let files = tables::xml_files(bytes, BYTES_MAX)?;
+    if files.is_empty() || mapping.get("file").is_some_and(|name| files.iter().all(|(own, _)| own != name)) {
+        return table::read(bytes, mapping, currency);
+    }
+    let add = |parser: camt::Parser, (name, bytes): &(String, Vec<u8>)| {
+        decode_text(bytes)
+            .and_then(|text| parser.read(&text))
+            .map_err(|why| format!("{}: {why}", excerpt(name)))
+    };
+    let mut chosen = files.iter().filter(|(name, _)| mapping.get("file").is_none_or(|wanted| wanted == name));
+    Ok(chosen.try_fold(camt::Parser::default(), add)?.finish())
 }
 
-/// An incoming transfer as a file has it.
+/// Names the layout of a table by its header, so that a saved mapping finds the same bank's next statement. `None` for
+/// CAMT, and for a file with several tables.
+pub fn layout_name(bytes: &[u8]) -> Option<String> {
+    let is_header = |row: &tables::Row<'_>| !row.cells().any(columns::SCHEMA.is_data);
+    let widest = |table: &tables::Table| table.rows().take(tables::SAMPLE_ROWS).map(tables::Row::width).max();
+    let fit = |table: &tables::Table| widest(table).unwrap_or(0);
+    let table =
+        tables::Reader::read(bytes, &Mapping::default(), Limits::of_tenant(bytes.len()), &fit).ok()?;
+    let first = table.rows().position(|row| !is_header(&row) && row.filled_cells().count() > 2)?;
+    let header = table.rows().take(first).filter(is_header).max_by_key(|row| row.width());
+    let name = match header.filter(|row| row.width() > 1) {
+        Some(header) => header.cells().collect::<Vec<_>>().join("|").to_lowercase(),
+        None => format!("{} columns", table.row(first).map(|row| row.fields().unwrap_or(row.width()))?),
+    };
+    Some(truncate(&name, TEXT_MAX).to_owned())
+}
+
+/// A transaction as a file has it.
 struct Incoming<'a> {
     date: Date,
     value_date: Option<Date>,

@@ -13,9 +13,9 @@ pub use self::cells::{CallKey, Number};
 pub use self::compare::{Basis, Comparison, Difference, Kind, OwnCall, Rules, Sums, compare};
 pub use self::matching::MARGIN_MS;
 use crate::errors::{ImportError, RowErrors};
-use crate::layout::{Layout, Schema};
+use crate::layout::{Doubt, Layout, Schema, Words, is_among};
 use crate::mapping::Mapping;
-use crate::rates::{is_hundredth, is_money};
+use crate::rates::{amount, currency, is_hundredth, is_money};
 use crate::report::{Report, RowNotes};
 use crate::table::{Limits, Row};
 
@@ -26,10 +26,25 @@ enum Field {
     Date,
     Seconds,
     Minutes,
+    Milliseconds,
     Price,
     Currency,
+    Status,
     CallId,
 }
+
+const UTC: &str = "utc gmt";
+const STATUSES: Words = Words([
+    (
+        "answered",
+        "answered answer completed complete connected established success successful ok normalclearing 200",
+    ),
+    (
+        "unanswered",
+        "noanswer notanswered unanswered missed busy userbusy failed failure cancel cancelled canceled congestion \
+         rejected callrejected originatorcancel unavailable chanunavail",
+    ),
+]);
 
 const SCHEMA: Schema<Field> = Schema {
     fields: &[
@@ -38,20 +53,20 @@ const SCHEMA: Schema<Field> = Schema {
             "to",
             "to tonumber called callednumber numbercalled calledparty callee dialed dialled dialednumber \
              diallednumber numberdialed numberdialled destinationnumber terminatingnumber dst bnumber cld dnis \
-             zielrufnummer | destination number",
+             zielrufnummer telephonenumberdialled telephonenumberdialed | destination number",
         ),
         (
             Field::Start,
             "start",
-            "answer answertime answeredat connecttime connectedat | start starttime startedat callstart \
-             setuptime datetime timestamp startutc starttimeutc | time calltime uhrzeit",
+            "answer answertime answeredat answertimestamp connecttime connectedat | start starttime startedat \
+             callstart setuptime datetime timestamp starttimestamp | time calltime uhrzeit",
         ),
         (Field::Date, "date", "date calldate startdate datum"),
         (
             Field::Seconds,
             "seconds",
             "billsec billeds billedseconds billableseconds billedduration billableduration billingduration \
-             chargedseconds chargedduration | seconds secs duration durations durationsec durationsecs \
+             chargedseconds chargedduration billabletime | seconds secs duration durations durationsec durationsecs \
              durationseconds callduration dauer",
         ),
         (
@@ -59,19 +74,23 @@ const SCHEMA: Schema<Field> = Schema {
             "minutes",
             "billedminutes billableminutes | minutes mins durationmin durationminutes",
         ),
+        (Field::Milliseconds, "milliseconds", "billedms billmsec | durationms milliseconds"),
         (
             Field::Price,
             "price",
-            "cost callcost totalcost charge callcharge totalcharge amount chargedamount betrag kosten | price",
+            "cost callcost totalcost charge callcharge totalcharge amount chargedamount betrag kosten | total \
+             totalprice totalamount netamount salesprice | price",
         ),
         (Field::Currency, "currency", "currency priceunit"),
+        (Field::Status, "status", "status callstatus disposition"),
         (Field::CallId, "call_id", "sipcallid | callid"),
     ],
     keys: &[Field::To],
-    options: &["dates", "unit", "country", "strip"],
+    options: &["dates", "unit", "country", "strip", "decimal", "answered", "unanswered"],
     normalize: |header| {
         let words = header.split(|c: char| !c.is_ascii_alphanumeric());
-        words.filter(|word| !is_money(word) || is_hundredth(word)).collect::<String>().to_ascii_lowercase()
+        let is_kept = |word: &&str| (!is_money(word) || is_hundredth(word)) && !is_among(UTC, word);
+        words.filter(is_kept).collect::<String>().to_ascii_lowercase()
     },
     is_data: |cell| cell.bytes().filter(u8::is_ascii_digit).count() >= 8,
 };
@@ -113,6 +132,7 @@ pub fn read(
     drop(bytes);
     let sheet = Layout::of(&table, &SCHEMA, mapping)?;
     check_columns(&sheet)?;
+    sheet.refuse_doubts(|column| doubt(&sheet, column, currency))?;
     let formats = Formats::of(&sheet, currency, zone)?;
     let (mut errors, mut notes) = (RowErrors::default(), RowNotes::default());
     let mut calls = Vec::with_capacity(sheet.rows.len());
@@ -127,7 +147,8 @@ pub fn read(
         }
         match formats.call(&sheet, row) {
             Ok(Some(call)) => calls.push(call),
-            Ok(None) => notes.add("lines without seconds and price are left out as unanswered", line),
+            Ok(None) => notes
+                .add("free lines without seconds, or with such a status, are left out as unanswered", line),
             Err((field, cause)) => {
                 errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause)
             }
@@ -149,10 +170,32 @@ fn check_columns(sheet: &Sheet<'_>) -> Result<(), String> {
     let required: [(&str, &[Field]); 3] = [
         ("to", &[Field::To]),
         ("start", &[Field::Start, Field::Date]),
-        ("seconds", &[Field::Seconds, Field::Minutes]),
+        ("seconds", &[Field::Seconds, Field::Minutes, Field::Milliseconds]),
     ];
     let missing = required.into_iter().find(|(_, fields)| !fields.iter().any(|field| sheet.has(*field)));
     missing.map_or(Ok(()), |(name, _)| Err(sheet.missing(name)))
+}
+
+fn doubt<'a>(sheet: &Sheet<'a>, column: usize, own_currency: &str) -> Option<Doubt<'a>> {
+    let found = |(subject, field), test: &dyn Fn(&str) -> bool| {
+        Some(Doubt { row: sheet.first_with(column, test)?, subject, field })
+    };
+    // The first cell settles it for most columns, which matters with a million rows.
+    let first = sheet.values(column).next()?;
+    if STATUSES.known(first).is_some() && !sheet.has(Field::Status) {
+        return found(("whether a call counts", "status"), &|cell| STATUSES.known(cell) == Some(false));
+    }
+    if currency::meanings(first).is_some() && !sheet.has(Field::Currency) && !own_currency.is_empty() {
+        let has_only_currencies = sheet.has_only(column, |cell| currency::meanings(cell).is_some());
+        return found(("the currency", "currency"), &|cell| {
+            has_only_currencies && !currency::means(cell, own_currency)
+        });
+    }
+    // `Price` heads both the price of a call and that of a minute.
+    let is_vague = sheet.mapping.get("price").is_none() && is_among("price", &sheet.label_of(Field::Price));
+    let is_amount =
+        amount::is_number(first) && !sheet.header_has(column, "rate min minute minutes duration mos");
+    (is_vague && is_amount).then(|| found(("a price", "price"), &amount::is_fraction)).flatten()
 }
 
 fn is_total<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> bool {

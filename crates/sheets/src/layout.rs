@@ -1,5 +1,8 @@
 //! Finds the parts of a table: the header, the title and footer lines, and the field that each column holds.
 
+mod doubts;
+
+pub(crate) use self::doubts::{Doubt, Words, is_among};
 use crate::errors::{Examples, excerpt};
 use crate::mapping::Mapping;
 use crate::report::{ColumnReport, Report};
@@ -7,8 +10,10 @@ use crate::table::{Limits, Reader, Row, SAMPLE_ROWS, Table};
 
 /// The name in a mapping that skips a column.
 const IGNORE: &str = "ignore";
+/// The name in a mapping that leaves out rows.
+pub(crate) const SKIP: &str = "skip";
 /// The names in a mapping that the table reader interprets.
-const READER_OPTIONS: [&str; 4] = ["sheet", "file", "encoding", "struck"];
+const READER_OPTIONS: [&str; 5] = ["sheet", "file", "encoding", "struck", SKIP];
 
 /// The fields that an import looks for in a table.
 pub(crate) struct Schema<F: 'static> {
@@ -108,11 +113,23 @@ pub(crate) struct Layout<'a, F: 'static> {
     pub(crate) notes: Vec<String>,
     /// The values of fields in rows that have none.
     pub(crate) defaults: &'a [(F, String)],
+    /// Whether a cell can hold a field. A header is not believed if none of its cells can.
+    fits: fn(F, &str) -> bool,
 }
 
 impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     pub(crate) fn of(table: &'a Table, schema: &'a Schema<F>, mapping: &'a Mapping) -> Result<Self, String> {
-        let mut layout = Layout::as_mapped(table, schema, mapping)?;
+        Layout::checked(table, schema, mapping, |_, _| true)
+    }
+
+    /// The layout in which each guess from a header is checked against the cells.
+    pub(crate) fn checked(
+        table: &'a Table,
+        schema: &'a Schema<F>,
+        mapping: &'a Mapping,
+        fits: fn(F, &str) -> bool,
+    ) -> Result<Self, String> {
+        let mut layout = Layout { fits, ..Layout::as_mapped(table, schema, mapping)? };
         layout.recognize_headers()?;
         Ok(layout)
     }
@@ -136,7 +153,9 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         }
         let width = header.iter().chain(&rows).map(|row| row.width()).max().unwrap_or(0);
         let (roles, notes) = (vec![Role::Unknown; width], table.notes.clone());
-        let mut layout = Layout { schema, mapping, header, rows, remarks, roles, notes, defaults: &[] };
+        let mut layout =
+            Layout { schema, mapping, header, rows, remarks, roles, notes, defaults: &[], fits: |_, _| true };
+        layout.skip_rows()?;
         layout.apply_mapping()?;
         Ok(layout)
     }
@@ -146,22 +165,40 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
         fields.iter().try_for_each(|(field, name, _)| self.recognize(*field, name))
     }
 
+    /// Leaves out the rows that the mapping names by `COLUMN:TEXT`. That answers the question about the column.
+    fn skip_rows(&mut self) -> Result<(), String> {
+        for given in self.mapping.all(SKIP) {
+            let (wanted, text) =
+                given.split_once(':').ok_or("skip must be a column and a text, as in Status:Left")?;
+            let (column, mut skipped) = (self.only(wanted)?, Examples::default());
+            for row in self.rows.extract_if(.., |row| same_header(row.cell(column), text)) {
+                skipped.add(|| format!("line {}", row.line()));
+            }
+            self.notes
+                .extend((skipped.count > 0).then(|| format!("rows with {text:?} are left out: {skipped}")));
+            if self.schema.recognize(self.header_of(column)).is_none() {
+                self.assign(column, Role::Skipped);
+            }
+        }
+        Ok(())
+    }
+
+    /// The one column that a mapping means.
+    pub(crate) fn only(&self, wanted: &str) -> Result<usize, String> {
+        match self.find(wanted).as_slice() {
+            [] => Err(format!("no column is named {:?}; {}", excerpt(wanted), self.found())),
+            [column] => Ok(*column),
+            _ => Err(format!("several columns are named {:?}; use a column number", excerpt(wanted))),
+        }
+    }
+
     fn apply_mapping(&mut self) -> Result<(), String> {
-        for (_, wanted) in self.mapping.iter().filter(|(name, _)| *name == IGNORE) {
+        for wanted in self.mapping.all(IGNORE) {
             self.find(wanted).into_iter().for_each(|column| self.assign(column, Role::Skipped));
         }
         for (field, name, _) in self.schema.fields {
             let Some(wanted) = self.mapping.get(name) else { continue };
-            let column = match self.find(wanted).as_slice() {
-                [] => return Err(format!("no column is named {:?}; {}", excerpt(wanted), self.found())),
-                [column] => *column,
-                _ => {
-                    return Err(format!(
-                        "several columns are named {:?}; use a column number",
-                        excerpt(wanted)
-                    ));
-                }
-            };
+            let column = self.only(wanted)?;
             if matches!(self.roles.get(column), Some(Role::Read(_))) {
                 return Err(format!("the column {:?} is mapped to two fields", self.label(column)));
             }
@@ -187,8 +224,9 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
     fn recognize(&mut self, field: F, name: &str) -> Result<(), String> {
         let tier =
             |column: usize| self.schema.recognize(self.header_of(column)).filter(|(of, _)| *of == field);
-        let mut rivals: Vec<(usize, usize)> =
-            self.unknown().filter_map(|at| Some((tier(at)?.1, at))).collect();
+        let is_belied = |column: usize| self.has_only(column, |cell| !(self.fits)(field, cell));
+        let rivals = self.unknown().filter_map(|at| Some((tier(at)?.1, at)));
+        let mut rivals: Vec<(usize, usize)> = rivals.filter(|(_, at)| !is_belied(*at)).collect();
         rivals.sort_unstable();
         if self.column(field).is_some() {
             rivals.iter().for_each(|(_, column)| self.assign(*column, Role::Skipped));

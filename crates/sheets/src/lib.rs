@@ -8,6 +8,7 @@
 pub mod bank;
 pub mod carrier_cdrs;
 pub mod contacts;
+mod decimal;
 mod errors;
 mod layout;
 mod mapping;

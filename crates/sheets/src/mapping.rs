@@ -49,6 +49,11 @@ impl Mapping {
         self.0.iter().map(|(name, value)| (name.as_str(), value.as_str()))
     }
 
+    /// Each value that is given for a name.
+    pub(crate) fn all<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
+        self.iter().filter(move |(given, _)| *given == name).map(|(_, value)| value)
+    }
+
     /// The last value that is given for a name.
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
         self.0.iter().rfind(|(given, _)| given == name).map(|(_, value)| value.as_str())

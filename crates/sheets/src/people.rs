@@ -3,7 +3,7 @@
 use tandem_state::names::fold;
 
 use crate::errors::ImportError;
-use crate::layout::{Layout, Role, Schema};
+use crate::layout::{Doubt, Layout, SKIP, Schema, is_among};
 use crate::mapping::Mapping;
 use crate::phones;
 use crate::report::Report;
@@ -47,7 +47,7 @@ const SCHEMA: Schema<Field> = Schema {
             Field::Email,
             "email",
             "email emailaddress | mail mailaddress workemail emailadresse mailadresse courriel adresseemail \
-             adressemail correo correoelectronico",
+             adressemail correo correoelectronico | voicemailemail",
         ),
         (
             Field::Mac,
@@ -75,10 +75,19 @@ const SCHEMA: Schema<Field> = Schema {
     keys: &[Field::Extension, Field::Email],
     options: &[],
     normalize: |header| {
-        fold(header).replace("(optional)", "").replace(|c: char| !c.is_ascii_alphanumeric(), "")
+        let words = fold(header);
+        let words = words.split(|c: char| !c.is_ascii_alphanumeric());
+        words.filter(|word| !["optional", "required"].contains(word)).collect()
     },
     is_data: |cell| cell.contains('@') || is_extension(cell),
 };
+
+/// Words in the headers of columns whose addresses are not those with which the person logs in.
+const OTHER_ADDRESSES: &str = "manager supervisor assistant recovery personal private home alternate alternative \
+    secondary sip uri mailbox vorgesetzter";
+/// The statuses of people who should get no extension.
+const INACTIVE: &str = "inactive disabled suspended terminated left former deleted archived blocked retired inaktiv \
+    ausgeschieden";
 
 /// One row of a list. Values that the row omits are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -97,20 +106,20 @@ pub struct Person {
 /// Reads a list of people. The caller validates the values.
 pub fn read(bytes: &[u8], mapping: &Mapping, limits: Limits) -> Result<(Vec<Person>, Report), ImportError> {
     let table = SCHEMA.read(bytes, mapping, limits)?;
-    let mut layout = Layout::of(&table, &SCHEMA, mapping)?;
+    let mut layout = Layout::checked(&table, &SCHEMA, mapping, fits)?;
     infer_columns(&mut layout);
     let has_name =
         [Field::Name, Field::FirstName, Field::LastName].into_iter().any(|field| layout.has(field));
-    let required = [
-        ("extension", layout.has(Field::Extension)),
-        ("name", has_name),
-        ("email", layout.has(Field::Email)),
-    ];
+    let required = [("extension", layout.has(Field::Extension)), ("name", has_name)];
     if let Some((name, _)) = required.into_iter().find(|(_, is_found)| !is_found) {
         return Err(layout.missing(name).into());
     }
     if layout.rows.is_empty() {
         return Err("the file has no rows".to_owned().into());
+    }
+    layout.refuse_doubts(|column| doubt(&layout, column))?;
+    if !layout.has(Field::Email) {
+        layout.notes.push("the file has no e-mail addresses, so nobody gets a login".to_owned());
     }
     Ok((layout.rows.iter().map(|row| person(&layout, *row)).collect(), layout.report()))
 }
@@ -119,24 +128,58 @@ fn is_extension(cell: &str) -> bool {
     (2..=6).contains(&cell.len()) && cell.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// E-mail addresses show their column under any header. The other columns are inferred only if there is no header.
-fn infer_columns(layout: &mut Layout<'_, Field>) {
-    infer(layout, Field::Email, |cell| cell.contains('@'));
-    if layout.header.is_none() {
-        infer(layout, Field::Extension, is_extension);
-        infer(layout, Field::Name, |cell| !cell.contains(|c: char| c.is_ascii_digit()));
+/// `201@device` is a mailbox.
+fn is_address(cell: &str) -> bool {
+    cell.rsplit_once('@').is_some_and(|(_, domain)| domain.contains('.'))
+}
+
+/// `Employee` may head staff numbers, and `Mail` mailboxes.
+fn fits(field: Field, cell: &str) -> bool {
+    let count = |test: fn(&char) -> bool| cell.chars().filter(test).count();
+    match field {
+        Field::Name | Field::FirstName | Field::LastName => {
+            count(|c| c.is_alphabetic()) > count(char::is_ascii_digit) || cell.contains(' ')
+        }
+        Field::Email => is_address(cell),
+        _ => true,
     }
 }
 
-/// Gives a field to the only unknown column of which most cells fit.
-fn infer(layout: &mut Layout<'_, Field>, field: Field, fits: fn(&str) -> bool) {
-    let is_candidate = |column: &usize| {
-        2 * layout.values(*column).filter(|cell| fits(cell)).count() > layout.values(*column).count()
+/// E-mail addresses show their column under any header. The other columns are inferred only if there is no header.
+fn infer_columns(layout: &mut Layout<'_, Field>) {
+    let has_mostly = |layout: &Layout<'_, Field>, column: usize, test: fn(&str) -> bool| {
+        2 * layout.values(column).filter(|cell| test(cell)).count() > layout.values(column).count()
     };
-    let candidates: Vec<usize> = layout.unknown().filter(is_candidate).collect();
-    if let ([only], false) = (candidates.as_slice(), layout.has(field)) {
-        layout.assign(*only, Role::Read(field));
+    layout.infer(Field::Email, |all, at| {
+        has_mostly(all, at, is_address) && !all.header_has(at, OTHER_ADDRESSES)
+    });
+    if layout.header.is_none() {
+        layout.infer(Field::Extension, |all, at| has_mostly(all, at, is_extension));
+        layout.infer(Field::Name, |all, at| {
+            has_mostly(all, at, |cell| !cell.contains(|c: char| c.is_ascii_digit()))
+        });
     }
+}
+
+fn doubt<'a>(layout: &Layout<'a, Field>, column: usize) -> Option<Doubt<'a>> {
+    let address = layout.first_with(column, is_address).filter(|_| !layout.has(Field::Email));
+    let login = address.map(|row| Doubt { row, subject: "who gets a login", field: "email" });
+    // `Number` may head staff numbers too.
+    let is_vague =
+        layout.mapping.get("extension").is_none() && is_among("number", &layout.label_of(Field::Extension));
+    let other =
+        layout.first_with(column, is_extension).filter(|_| is_vague && layout.has_only(column, is_extension));
+    let extension = other.map(|row| Doubt { row, subject: "an extension", field: "extension" });
+    let has_left = |cell: &str| {
+        is_among(INACTIVE, cell)
+            || (is_among("no n false 0", cell)
+                && is_among("active enabled accountenabled", layout.header_of(column)))
+            || (is_among("yes y true 1", cell) && is_among(INACTIVE, layout.header_of(column)))
+    };
+    let subject = "who is imported";
+    login
+        .or(extension)
+        .or_else(|| Some(Doubt { row: layout.first_with(column, has_left)?, subject, field: SKIP }))
 }
 
 fn person<'a>(layout: &Layout<'a, Field>, row: Row<'a>) -> Person {
@@ -235,6 +278,37 @@ mod tests {
         ] {
             assert_eq!(rows(text).as_deref(), Ok("201/Jörg Müller/j@a.example"), "{text}");
         }
+    }
+
+    #[test]
+    fn a_header_is_believed_only_if_its_cells_fit() {
+        for (text, expected) in [
+            ("extension,name,mailbox,voicemail_email\n201,Ann Lee,201@default,\n", "201/Ann Lee/"),
+            ("Ext,Name,Mail\n201,Ann Lee,201@default\n", "201/Ann Lee/"),
+            ("Employee #,First name,Last name,Ext\nE1042,Ann,Lee,201\n", "201/Ann Lee/"),
+            (
+                "Name [Required],Email [Required],Recovery Email,Ext\nAnn Lee,a@a.example,a@b.example,201\n",
+                "201/Ann Lee/a@a.example",
+            ),
+        ] {
+            assert_eq!(rows(text).as_deref(), Ok(expected), "{text}");
+        }
+    }
+
+    #[test]
+    fn an_unread_column_that_could_change_who_is_imported_is_asked_about() {
+        for (text, question) in [
+            ("Ext,Name,Manager\n201,Ann,boss@a.example\n", "who gets a login"),
+            ("Number,Name,Desk\n1042,Ann,201\n", "--map extension=\"Desk\""),
+            ("Ext,Name,Status\n201,Ann,Active\n202,Bob,Left\n", "--map skip=\"Status:Left\""),
+            ("Ext,Name,Enabled\n201,Ann,TRUE\n202,Bob,FALSE\n", "--map skip=\"Enabled:FALSE\""),
+            ("Ext,Name\n201,#REF!\n202,Bob\n", "a spreadsheet's error"),
+        ] {
+            assert!(rows(text).is_err_and(|why| why.contains(question)), "{text}: {:?}", rows(text));
+        }
+        let (file, map) =
+            (b"Ext,Name,Status\n201,Ann,Active\n202,Bob,Left\n", Mapping::parse("skip=Status:Left"));
+        assert_eq!(read(file, &map.unwrap(), Limits::OPERATOR).unwrap().0.len(), 1);
     }
 
     #[test]

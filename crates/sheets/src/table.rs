@@ -8,6 +8,7 @@ mod workbook;
 
 use std::collections::BTreeMap;
 
+pub(crate) use self::archive::xml_files;
 pub use self::limits::Limits;
 use crate::errors::excerpt;
 use crate::mapping::Mapping;

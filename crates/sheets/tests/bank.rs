@@ -104,3 +104,122 @@ fn a_table_that_can_be_read_in_two_ways_needs_a_mapping() {
     assert_eq!(lines(&statement), ["2027-01-02|2027-01-02|1000.00 USD|||17"]);
     assert!(try_read("Date,Memo,Amount\n2027-01-02,17,28,45\n", "").unwrap_err().contains("more columns"));
 }
+
+const PAID: &str = "2027-01-14|2027-01-14|28.45 USD|||R-17";
+
+/// Each file has the one receipt [`PAID`]. It is refused with the question, if there is one, until it has the mapping.
+fn assert_one_receipt(cases: &[(&str, &str, &str)]) {
+    for (file, question, map) in cases {
+        if !question.is_empty() {
+            let refusal = try_read(file, "").map(|statement| lines(&statement));
+            assert!(refusal.as_ref().is_err_and(|why| why.contains(question)), "{file}: {refusal:?}");
+        }
+        assert_eq!(
+            try_read(file, map).map(|statement| lines(&statement)),
+            Ok(vec![PAID.to_owned()]),
+            "{file}"
+        );
+    }
+}
+
+#[test]
+fn an_unsigned_debit_never_becomes_a_receipt() {
+    let with = |header: &str, [incoming, outgoing]: [&str; 2]| {
+        format!(
+            "Date,Memo,Amount,{header}\n2027-01-14,R-17,28.45,{incoming}\n2027-01-15,Rent,9.00,{outgoing}\n"
+        )
+    };
+    let sums = with("D/K", ["K", "D"]) + "2027-01-31,Turnover,28.45,K\n";
+    assert_one_receipt(&[
+        (&sums, "", ""),
+        (&with("Type", ["Deposit", "Withdrawal"]), "", ""),
+        (
+            &with("Rodzaj", ["Ma", "Wn"]),
+            "--map direction=\"Rodzaj\"",
+            "direction=Rodzaj,incoming=Ma,outgoing=Wn",
+        ),
+        (&with("Type", ["Transfer", "Card"]), "an amount's sign", "incoming=Transfer,outgoing=Card"),
+        (&with("Dr/Cr", ["CR", "XX"]), "--map outgoing=\"XX\"", "outgoing=XX"),
+        (&with("Dr/Cr", ["CR", ""]), "is empty", "outgoing=\"\""),
+        (&with("Balance", ["128.45", "119.45"]), "contradicts the sign", "skip=Memo:Rent"),
+    ]);
+}
+
+#[test]
+fn a_status_that_is_not_known_as_booked_books_nothing() {
+    let with = |header: &str, status: &str| {
+        format!("Date,Memo,Amount,{header}\n2027-01-14,R-17,28.45,Completed\n2027-01-15,R-18,9.00,{status}\n")
+    };
+    assert_one_receipt(&[
+        (&with("Status", "Rejected"), "", ""),
+        (&with("Status", "Returned"), "", ""),
+        (&with("Status", "In review"), "--map unbooked=\"In review\"", "unbooked=In review"),
+        (&with("Outcome", "Failed"), "whether a transfer is booked", "status=Outcome"),
+    ]);
+}
+
+#[test]
+fn the_currency_is_the_files_and_an_unclear_one_is_asked_for() {
+    let read = |header: &str, amount: &str, given: &str| {
+        let file = format!("Date;Memo;{header}\n2027-01-14;R-17;{amount}\n");
+        let statement =
+            bank::read(file.as_bytes(), &Mapping::default(), given).map_err(|error| error.to_string())?;
+        Ok::<_, String>(statement.credits[0].currency.clone())
+    };
+    for (header, amount, given, currency) in [
+        ("Amount (SEK)", "28.45", "EUR", "SEK"),
+        ("Amount (GEL)", "28.45", "EUR", "GEL"),
+        ("Crédit euros", "28,45", "GBP", "EUR"),
+        ("Betrag in CHF", "28.45", "EUR", "CHF"),
+        ("Amount", "$28.45", "CAD", "CAD"),
+        ("Amount", "C$28.45", "USD", "CAD"),
+        ("Amount", "28,45 kr", "NOK", "NOK"),
+    ] {
+        assert_eq!(read(header, amount, given).as_deref(), Ok(currency), "{header} {amount}");
+    }
+    for (header, amount, question) in [
+        ("Amount", "$28.45", "--currency USD"),
+        ("Amount;Unit", "28.45;PLN", "could change the currency"),
+        ("Amount (EUR);Currency", "28.45;USD", "differs from the currency"),
+        ("Amount (cents)", "2845", "--map unit=cents"),
+        ("Amount", "#VALUE!", "line 2, column Amount"),
+        ("Amount", "see note 3", "is not an amount"),
+    ] {
+        let refusal = read(header, amount, "EUR");
+        assert!(refusal.as_ref().is_err_and(|why| why.contains(question)), "{header} {amount}: {refusal:?}");
+    }
+}
+
+#[test]
+fn a_text_may_be_in_numbered_columns_and_a_file_may_lack_its_header() {
+    assert_one_receipt(&[
+        ("Buchungstag;VWZ1;VWZ2;Betrag\n14.01.2027;;R-17;28,45\n", "", ""),
+        ("Date,Note,Amount (cents)\n2027-01-14,R-17,2845\n", "unit=cents", "unit=cents,more_text=Note"),
+    ]);
+    let statement = try_read("01/14/2027,28.45,*,ACME R-17\n01/15/2027,-9.00,*,RENT\n", "").unwrap();
+    assert_eq!(lines(&statement), ["2027-01-14|2027-01-14|28.45 USD|||ACME R-17"]);
+}
+
+#[test]
+fn an_archive_of_daily_statements_is_one_statement_with_its_reversals() {
+    let first = entry("28.45", "CRDT", "BOOK", "");
+    let reversal = entry("28.45", "DBIT", "BOOK", "").replace("<Sts>", "<RvslInd>true</RvslInd><Sts>");
+    let second = first.clone() + &entry("5", "CRDT", "BOOK", "") + &reversal;
+    let mut zip = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
+    for (name, entries) in [("2.xml", &second), ("1.xml", &first)] {
+        zip.start_file(name, zip::write::SimpleFileOptions::default()).unwrap();
+        std::io::Write::write_all(&mut zip, camt(&[entries]).as_bytes()).unwrap();
+    }
+    let statement = bank::read(&zip.finish().unwrap().into_inner(), &Mapping::default(), "").unwrap();
+    assert_eq!((statement.credits.len(), statement.reversals.len(), statement.debits), (2, 1, 1));
+}
+
+#[test]
+fn the_statements_of_one_bank_have_one_layout_name() {
+    let name = |file: &str| bank::layout_name(file.as_bytes());
+    let january = name("Account 1;January\nTag;Text;Summe\n14.01.2027;R-17;28,45\n");
+    assert_eq!(january.as_deref(), Some("tag|text|summe"));
+    assert_eq!(name("Account 1;February\nTag;Text;Summe\n02.02.2027;R-18;9,00\n"), january);
+    assert_eq!(name("01/14/2027,28.45,R-17\n").as_deref(), Some("3 columns"));
+    assert_eq!(name(&camt(&[""])), None);
+}

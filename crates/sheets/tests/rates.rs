@@ -389,3 +389,28 @@ fn errors_are_grouped_by_cause() {
         ("code,rate,increment,connect\n44,1,60,\n33,0.1", "", "line 3, column increment: is missing"),
     ]);
 }
+
+#[test]
+fn us_codes_a_ban_and_local_callers_are_understood_or_asked_about() {
+    assert_rates(&[
+        ("Prefix,Rate,Forbidden\n34,0.01,N\n34803,0.9,Y\n", "", "+34 0.01, +34803 barred"),
+        ("Prefix,Rate,Mobile\n34,0.01,N\n346,0.02,Y\n", "", "+34 0.01, +346 0.02"),
+    ]);
+    let listed = |text: &str, map: &str| list(&read(text, map).unwrap().first.rates);
+    let us = listed("Code,Inter,Intra\n415555,0.004,0.006\n1202555,0.003,0.005\n", "");
+    assert!(us.contains("+1415555 0.004") && us.contains("+1202555 0.003") && !us.contains("+415"), "{us}");
+    let by_origin = |group: &str| format!("Prefix,Origin,Rate\n3531,,0.03\n3531,{group},0.01\n");
+    let expected = listed(&by_origin("353"), "");
+    assert_eq!(listed(&by_origin("Local"), ""), expected);
+    assert_eq!(listed(&by_origin("Inland"), "group=Inland: local"), expected);
+
+    let codes: String = (301..=330).map(|area| format!("{area}555,0.01\n")).collect();
+    assert_refused(&[
+        (
+            "Prefix,Rate,Interdit\n34,0.01,N\n34803,0.9,Y\n",
+            "",
+            "\"Interdit\" is not read but could change a price",
+        ),
+        (&format!("Prefix,Rate\n{codes}"), "", "--map npa=\"Prefix\""),
+    ]);
+}

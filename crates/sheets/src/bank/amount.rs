@@ -3,28 +3,39 @@
 use tandem_state::billing::currency::decimals;
 use tandem_state::billing::money::Money;
 
-const NOT_AN_AMOUNT: &str = "is not an amount such as 28.45";
-const AMBIGUOUS: &str =
-    "may have a decimal mark or a thousands separator; use --map decimal=point or --map decimal=comma";
+use crate::decimal::AMBIGUOUS;
+use crate::layout::Words;
 
-/// Whether a word says that a transaction is incoming. `None` if it says neither.
-pub(super) fn is_credit_mark(word: &str) -> Option<bool> {
-    match word.to_lowercase().as_str() {
-        "c" | "cr" | "crdt" | "credit" | "crédit" | "h" | "haben" | "bij" | "in" | "eingang" | "+" => {
-            Some(true)
-        }
-        "d" | "dr" | "db" | "dbit" | "debit" | "débit" | "s" | "soll" | "af" | "out" | "ausgang" | "-" => {
-            Some(false)
-        }
-        _ => None,
-    }
-}
+const NOT_AN_AMOUNT: &str = "is not an amount such as 28.45";
+
+/// The words that say which way a transaction goes.
+pub(super) const DIRECTIONS: Words = Words([
+    (
+        "incoming",
+        "c cr crdt credit crédit k kredit h haben bij in eingang gutschrift deposit incoming inflow received receipt \
+         moneyin paidin abono +",
+    ),
+    (
+        "outgoing",
+        "d dr db dbit debit débit debet s soll af out ausgang belastung lastschrift withdrawal outgoing outflow sent \
+         moneyout paidout cargo",
+    ),
+]);
 
 /// The digits and marks of a cell, and whether the text around them makes it negative.
 fn split(cell: &str) -> Option<(String, bool)> {
     let start = cell.find(|c: char| c.is_ascii_digit())?;
     let end = cell.rfind(|c: char| c.is_ascii_digit())? + 1;
     let (before, after) = (cell.get(..start)?, cell.get(end..)?);
+    // Text such as `#DIV/0!` or `Invoice 17` has digits too.
+    let is_mark =
+        |word: &str| word.len() <= 3 || DIRECTIONS.known(word).is_some() || crate::rates::is_money(word);
+    let is_decoration = |text: &&str| {
+        !text.contains(['#', '!', '/', '%', ':']) && text.split(|c: char| !c.is_alphabetic()).all(is_mark)
+    };
+    if ![before, after].iter().all(is_decoration) {
+        return None;
+    }
     let mut number: String =
         cell.get(start..end)?.chars().filter(|c| !c.is_whitespace() && !"'’".contains(*c)).collect();
     // `.50` has no leading zero, and `Fr.50` no decimal mark.
@@ -32,19 +43,15 @@ fn split(cell: &str) -> Option<(String, bool)> {
         number = format!("0{}{number}", before.get(sign.len()..)?);
     }
     let has_minus = [before, after].iter().any(|text| text.contains(['-', '−', '–', '(']));
-    let is_debit = after.split_whitespace().any(|word| is_credit_mark(word) == Some(false));
+    let is_debit = after.split_whitespace().any(|word| DIRECTIONS.known(word) == Some(false));
     Some((number, has_minus || is_debit))
 }
 
-/// The decimal mark, if the cell leaves no doubt about it.
-pub(super) fn revealed_mark(cell: &str) -> Option<char> {
-    let (number, _) = split(cell)?;
-    let (whole, places) = number.rsplit_once(['.', ','])?;
-    let (last, other) = if number.get(whole.len()..)?.starts_with('.') { ('.', ',') } else { (',', '.') };
-    if whole.contains(last) {
-        return Some(other);
-    }
-    (places.len() != 3 || whole.contains(other) || whole.len() > 3 || whole == "0").then_some(last)
+/// Whether a cell is an amount, and if so whether it is negative.
+pub(super) fn is_negative(cell: &str) -> Option<bool> {
+    split(cell)
+        .filter(|(number, _)| number.chars().all(|c| c.is_ascii_digit() || ".,".contains(c)))
+        .map(|(_, is)| is)
 }
 
 /// Parses a cell of a file whose decimal mark is `mark`, if that is known.
@@ -69,6 +76,7 @@ pub(super) fn parse(cell: &str, mark: Option<char>, currency: &str) -> Result<Mo
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::decimal::revealed_mark;
 
     #[test]
     fn amounts_are_read_with_their_signs_and_separators() {

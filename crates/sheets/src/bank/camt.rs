@@ -88,8 +88,9 @@ impl Element {
     }
 }
 
+/// Reads the files of one import, whose statements can overlap.
 #[derive(Default)]
-struct Parser {
+pub(super) struct Parser {
     /// The elements that are open, from the root.
     open: Vec<Element>,
     elements: usize,
@@ -105,30 +106,35 @@ fn malformed(error: impl std::fmt::Display) -> String {
     format!("the file is not valid XML: {error}")
 }
 
-pub(super) fn read(text: &str) -> Result<Statement, String> {
-    let (mut reader, mut parser) = (quick_xml::Reader::from_str(text), Parser::default());
-    reader.config_mut().expand_empty_elements = true;
-    loop {
-        match reader.read_event().map_err(malformed)? {
-            Event::Start(start) => parser.start(Element::of(&start))?,
-            Event::End(_) => parser.end()?,
-            Event::Text(text) => parser.add_text(&text),
-            Event::CData(text) => parser.add_text(&text),
-            Event::GeneralRef(name) => match name.resolve_char_ref().map_err(malformed)? {
-                Some(character) => parser.add_text(character.encode_utf8(&mut [0; 4])),
-                None => parser.add_text(resolve_predefined_entity(&name).unwrap_or_default()),
-            },
-            Event::Eof if !parser.open.is_empty() => return Err(malformed("it is truncated")),
-            Event::Eof if parser.statements == 0 => {
-                return Err("the XML file has no bank statement; export it as CAMT.053".to_owned());
+impl Parser {
+    pub(super) fn read(mut self, text: &str) -> Result<Parser, String> {
+        let (mut reader, earlier) = (quick_xml::Reader::from_str(text), self.statements);
+        reader.config_mut().expand_empty_elements = true;
+        (self.elements, self.entries) = (0, 0);
+        loop {
+            match reader.read_event().map_err(malformed)? {
+                Event::Start(start) => self.start(Element::of(&start))?,
+                Event::End(_) => self.end()?,
+                Event::Text(text) => self.add_text(&text),
+                Event::CData(text) => self.add_text(&text),
+                Event::GeneralRef(name) => match name.resolve_char_ref().map_err(malformed)? {
+                    Some(character) => self.add_text(character.encode_utf8(&mut [0; 4])),
+                    None => self.add_text(resolve_predefined_entity(&name).unwrap_or_default()),
+                },
+                Event::Eof if !self.open.is_empty() => return Err(malformed("it is truncated")),
+                Event::Eof if self.statements == earlier => {
+                    return Err("the XML file has no bank statement; export it as CAMT.053".to_owned());
+                }
+                Event::Eof => return Ok(self),
+                _ => {}
             }
-            Event::Eof => return Ok(parser.result),
-            _ => {}
         }
     }
-}
 
-impl Parser {
+    pub(super) fn finish(self) -> Statement {
+        self.result
+    }
+
     fn start(&mut self, element: Element) -> Result<(), String> {
         self.elements += 1;
         self.open.push(element);
@@ -165,7 +171,7 @@ impl Parser {
 
     fn add_entry(&mut self, entry: &Element, account: &str) -> Result<(), String> {
         match (entry.text_at(&["Sts/Cd", "Sts"]), entry.text_at(&["CdtDbtInd"])) {
-            ("BOOK" | "", "DBIT") => self.result.debits += 1,
+            ("BOOK" | "", "DBIT") => self.add_debit(entry, account),
             ("BOOK" | "", "CRDT") => {
                 credits_of(entry, account)?.into_iter().for_each(|one| self.add_credit(one))
             }
@@ -178,6 +184,17 @@ impl Parser {
             return Err(format!("the file exceeds the limit of {CREDITS_MAX} incoming transfers"));
         }
         Ok(())
+    }
+
+    /// A debit only helps to spot a returned transfer, so its faults refuse no file.
+    fn add_debit(&mut self, entry: &Element, account: &str) {
+        let is_reversal = matches!(entry.text_at(&["RvslInd"]), "true" | "1")
+            || !entry.all("NtryDtls/TxDtls/RtrInf").is_empty();
+        let Statement { debits, reversals, outgoing, .. } = &mut self.result;
+        *debits += 1;
+        let list = if is_reversal { reversals } else { outgoing };
+        let room = CREDITS_MAX.saturating_sub(list.len());
+        list.extend(credits_of(entry, account).into_iter().flatten().take(room));
     }
 
     fn add_credit(&mut self, credit: BankCredit) {
@@ -214,8 +231,8 @@ fn credits_of(entry: &Element, account: &str) -> Result<Vec<BankCredit>, String>
     let (details, reference) =
         (entry.all("NtryDtls/TxDtls"), real_reference(entry.text_at(&["AcctSvcrRef"])));
     let part = |one: &&Element| {
-        let is_credit = one.text_at(&["CdtDbtInd"]) != "DBIT";
-        one.amount().filter(|(_, of)| is_credit && *of == currency).map(|(part, _)| part)
+        let is_same_way = ["", entry.text_at(&["CdtDbtInd"])].contains(&one.text_at(&["CdtDbtInd"]));
+        one.amount().filter(|(_, of)| is_same_way && *of == currency).map(|(part, _)| part)
     };
     let parts: Vec<Money> = details.iter().filter_map(part).collect();
     if parts.len() < details.len().max(2) || parts.iter().copied().sum::<Money>() != amount {

@@ -9,7 +9,8 @@ use jiff::tz::TimeZone;
 use tandem_state::ClusterTime;
 use tandem_state::billing::money::Money;
 
-use super::{BilledCall, Field, Sheet};
+use super::{BilledCall, Field, STATUSES, Sheet, UTC};
+use crate::decimal;
 use crate::errors::excerpt;
 use crate::rates::date::{self, Bound, Order};
 use crate::rates::{amount, currency};
@@ -64,7 +65,10 @@ pub(super) struct Formats<'a> {
     amounts: amount::Format<'a>,
     /// Every price is written as a debit, with a minus sign.
     is_negated: bool,
-    in_minutes: bool,
+    /// The field that has the calls' lengths, and its unit.
+    length: (Field, u64),
+    /// `None` if no price or length shows it.
+    decimal_mark: Option<char>,
     /// The calling code of national numbers.
     country: &'a str,
     /// The tech prefix in front of each number.
@@ -82,32 +86,38 @@ impl<'a> Formats<'a> {
         if country.len() > 3 || !country.bytes().all(|byte| byte.is_ascii_digit()) {
             return Err(format!("country must be a calling code such as 44, not {:?}", excerpt(country)));
         }
-        let in_cents = match mapping.get("unit") {
-            None => false,
-            Some("cents") => true,
-            Some(other) => return Err(format!("unit must be cents, not {:?}", excerpt(other))),
-        };
         let header = sheet.label_of(Field::Price);
+        let in_cents = currency::is_in_cents(mapping, &header)?;
         if let Some(other) = currency::named_in(&header).find(|name| !currency::means(name, currency)) {
             return Err(format!("the prices are in {other}, but the trunk's rate deck is in {currency}"));
         }
         let prices = || sheet.rows.iter().map(|row| sheet.cell(*row, Field::Price));
         let has_decimal_comma = prices().any(amount::shows_decimal_comma);
+        // A file that has several is read by the seconds, unless the mapping names another.
+        let lengths = [(Field::Minutes, "minutes", 60_000), (Field::Milliseconds, "milliseconds", 1)];
+        let is_chosen = |(field, name, _): &(Field, &str, u64)| {
+            mapping.get(name).is_some() || (sheet.has(*field) && !sheet.has(Field::Seconds))
+        };
+        let length =
+            lengths.into_iter().rfind(is_chosen).map_or((Field::Seconds, 1_000), |(of, _, ms)| (of, ms));
+        let numbers = prices().chain(sheet.rows.iter().map(|row| sheet.cell(*row, length.0)));
+        let decimal_mark = decimal::mark_of(mapping, numbers)?;
+        let is_in_utc = |field| sheet.column(field).is_some_and(|column| sheet.header_has(column, UTC));
         Ok(Formats {
             zone,
-            is_utc: *zone == TimeZone::UTC,
+            is_utc: *zone == TimeZone::UTC || is_in_utc(Field::Start) || is_in_utc(Field::Date),
             order: date_order(sheet)?,
             amounts: amount::Format { currency, has_decimal_comma, in_cents, has_marked_cents: false },
             is_negated: prices()
                 .all(|cell| cell.starts_with('-') || !cell.contains(|c| matches!(c, '1'..='9'))),
-            // A file that has both columns is read by the finer one, unless the mapping names the other.
-            in_minutes: !sheet.has(Field::Seconds) || mapping.get("minutes").is_some(),
+            length,
+            decimal_mark,
             country,
             strip: mapping.get("strip").unwrap_or_default(),
         })
     }
 
-    /// The call of a row, or `None` if it has neither seconds nor a price.
+    /// The call of a row, or `None` if it is free and was not answered.
     pub(super) fn call(
         &self,
         sheet: &Sheet<'a>,
@@ -115,11 +125,19 @@ impl<'a> Formats<'a> {
     ) -> Result<Option<BilledCall>, (Field, String)> {
         let cell = |field: Field| sheet.cell(row, field);
         let fault = |field: Field, cause: &str| (field, cause.to_owned());
-        let (length, unit_s) = if self.in_minutes { (Field::Minutes, 60) } else { (Field::Seconds, 1) };
-        let seconds = duration(cell(length), unit_s)
+        let (length, unit_ms) = self.length;
+        let written =
+            decimal::without_groups(cell(length), self.decimal_mark).map_err(|cause| fault(length, cause))?;
+        let seconds = duration(&written, unit_ms)
             .ok_or_else(|| fault(length, "is not a duration such as 65 or 0:01:05"))?;
         let price = self.price(cell(Field::Price)).map_err(|cause| (Field::Price, cause))?;
-        if seconds == 0 && price == Money(0) {
+        let is_answered = || match cell(Field::Status) {
+            "" => Ok(true),
+            word => {
+                STATUSES.read(sheet.mapping, word).ok_or_else(|| (Field::Status, STATUSES.question(word)))
+            }
+        };
+        if price == Money(0) && (seconds == 0 || !is_answered()?) {
             return Ok(None);
         }
         let (named, own) = (cell(Field::Currency), self.amounts.currency);
@@ -179,7 +197,9 @@ impl<'a> Formats<'a> {
     }
 
     fn whole_time(&self, text: &str) -> Option<ClusterTime> {
-        let Some((_, after_hour)) = text.split_once(':') else { return unix_time(text) };
+        let Some((_, after_hour)) = text.split_once(':') else {
+            return with_separators(text).map_or_else(|| unix_time(text), |text| self.whole_time(&text));
+        };
         let time = date::parse(text, self.order, Bound::Start)?;
         // Only UTC and GMT have a T.
         if self.is_utc || after_hour.contains(['+', '-', 'Z', 'z', 'T', 't']) {
@@ -188,6 +208,15 @@ impl<'a> Formats<'a> {
         let clock = TimeZone::UTC.to_datetime(Timestamp::from_millisecond(i64::try_from(time.0).ok()?).ok()?);
         u64::try_from(self.zone.to_timestamp(clock).ok()?.as_millisecond()).ok().map(ClusterTime)
     }
+}
+
+/// The usual form of `20261014130005` or `20261014T130005Z`.
+fn with_separators(text: &str) -> Option<String> {
+    let (date, time) = text.split_at_checked(8)?;
+    let (time, zone) = time.trim_start_matches(['T', ' ']).split_at_checked(6)?;
+    let is_digits = date.bytes().chain(time.bytes()).all(|byte| byte.is_ascii_digit());
+    let (hour, minute, second) = (time.get(..2)?, time.get(2..4)?, time.get(4..)?);
+    is_digits.then(|| format!("{date} {hour}:{minute}:{second}{zone}"))
 }
 
 /// Seconds or milliseconds since 1970.
@@ -227,7 +256,7 @@ fn date_order(sheet: &Sheet<'_>) -> Result<Order, String> {
 }
 
 /// Parses `1:05`, `0:01:05`, or a decimal number of units, to the nearest second. An empty cell is zero.
-fn duration(cell: &str, unit_s: u64) -> Option<u32> {
+fn duration(cell: &str, unit_ms: u64) -> Option<u32> {
     if cell.is_empty() {
         return Some(0);
     }
@@ -236,7 +265,7 @@ fn duration(cell: &str, unit_s: u64) -> Option<u32> {
     let units = whole.split(':').try_fold(0, add)?;
     let mut places = fraction.chars().chain(std::iter::repeat('0')).take(3);
     let thousandths = places.try_fold(0_u64, |sum, c| Some(sum * 10 + u64::from(c.to_digit(10)?)))?;
-    let unit_s = if whole.contains(':') { 1 } else { unit_s };
-    let ms = units.checked_mul(1_000)?.checked_add(thousandths)?.checked_mul(unit_s)?;
-    u32::try_from(ms.checked_add(500)? / 1_000).ok()
+    let unit_ms = if whole.contains(':') { 1_000 } else { unit_ms };
+    let us = units.checked_mul(1_000)?.checked_add(thousandths)?.checked_mul(unit_ms)?;
+    u32::try_from(us.checked_add(500_000)? / 1_000_000).ok()
 }

@@ -39,6 +39,17 @@ fn one_call_is_read_in_the_forms_that_carriers_write() {
             "to,start,seconds,cost\n442079460000,2026-11-22 14:00:00,65,0.013\n442079460001,2026-11-22 14:00:00,0,0\nTotal,,65,0.013\n",
             "",
         ),
+        ("To,Start,Duration,Price,Total\n442079460000,20261122140000,65,0.012,0.013\n", ""),
+        (
+            "To,Start,Duration (ms),Cost\n442079460000,\"Sun, 22 Nov 2026 13:00:00 +0000\",\"65,020\",0.013\n",
+            "",
+        ),
+        ("To,Start Timestamp (UTC),Billable time,Cost\n442079460000,2026-11-22 13:00:00,65,0.013\n", ""),
+        (
+            "To,Start,Status,Seconds,Cost\n442079460000,1795352400,x,65,0.013\n\
+             442079460000,1795352500,No answer,25,0\n",
+            "",
+        ),
     ];
     for (file, map) in files {
         let (to, price) = (Number::of(LONDON), Money(13_000));
@@ -64,6 +75,22 @@ fn a_file_that_could_be_misread_is_refused() {
     }
     let dollars = bill("to,start,seconds,Cost USD\n442079460000,1795352400,65,0.01\n", "").unwrap_err();
     assert!(dollars.to_string().contains("the prices are in USD"), "{dollars}");
+}
+
+#[test]
+fn a_column_or_a_word_that_could_change_a_call_is_asked_about() {
+    for (columns, cells, question, answer, seconds) in [
+        ("Seconds", "\"1,860\"", "--map decimal=point", "decimal=point", 1_860),
+        ("Seconds,Price,Debit", "65,0.012,0.013", "--map price=\"Debit\"", "price=Debit", 65),
+        ("Seconds,Cost,Unit", "65,0.013,EUR", "could change the currency", "ignore=Unit", 65),
+        ("Seconds,Result", "65,BUSY", "--map status=\"Result\"", "status=Result,answered=busy", 65),
+        ("Seconds,Status", "65,Verbunden", "--map answered=\"Verbunden\"", "answered=Verbunden", 65),
+    ] {
+        let file = format!("To,Start,{columns}\n442079460000,1795352400,{cells}\n");
+        let refusal = bill(&file, "").unwrap_err().to_string();
+        assert!(refusal.contains(question), "{file}: {refusal}");
+        assert_eq!(bill(&file, answer).unwrap().calls[0].seconds, seconds, "{file}");
+    }
 }
 
 /// A call at 60/60 and 0.012 a minute, which rings for five seconds.

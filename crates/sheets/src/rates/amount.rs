@@ -31,12 +31,12 @@ fn bare_number(cell: &str) -> Option<&str> {
     (is_plain && millionths(number.trim_start_matches('-'), true, 0).is_ok()).then_some(number)
 }
 
-pub(super) fn is_number(cell: &str) -> bool {
+pub(crate) fn is_number(cell: &str) -> bool {
     bare_number(cell).is_some()
 }
 
 /// Whether a cell is a number with decimal places.
-pub(super) fn is_fraction(cell: &str) -> bool {
+pub(crate) fn is_fraction(cell: &str) -> bool {
     bare_number(cell).is_some_and(|number| number.contains(['.', ',', 'e', 'E']))
 }
 

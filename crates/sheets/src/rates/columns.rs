@@ -1,5 +1,7 @@
 //! The columns of a rate sheet: their usual headers, and the decisions that need the values of a whole column.
 
+use std::collections::BTreeSet;
+
 use super::{amount, currency, prefix, prices};
 use crate::errors::{Examples, excerpt};
 use crate::layout::{Layout, Role, Schema};
@@ -88,7 +90,7 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
         (Field::Indeterminate, "indeterminate", ""),
         (Field::Eea, "eea", ""),
         (Field::Jurisdiction, "jurisdiction", "jurisdiction"),
-        (Field::Barred, "barred", "barred blocked"),
+        (Field::Barred, "barred", "barred blocked forbidden prohibited gesperrt"),
         // `assign_name` recognises its other headers.
         (Field::Name, "name", ""),
         (Field::NewRate, "new_rate", "newrate newprice newratemin newratepermin newrateperminute futurerate"),
@@ -170,8 +172,8 @@ fn normalize(header: &str) -> String {
 pub(super) fn settle(sheet: &mut Sheet<'_>) -> Result<(), String> {
     leave_out_totals(sheet);
     if sheet.header.is_none() {
-        infer(sheet, Field::Prefix, prefix::is_prefix);
-        infer(sheet, Field::PerMinute, amount::is_fraction);
+        sheet.infer(Field::Prefix, |sheet, column| sheet.values(column).any(prefix::is_prefix));
+        sheet.infer(Field::PerMinute, |sheet, column| sheet.values(column).any(amount::is_fraction));
     }
     if !SCHEMA.keys.iter().any(|key| sheet.has(*key)) {
         return Err(sheet.missing("prefix"));
@@ -229,14 +231,6 @@ pub(super) fn assign_name(sheet: &mut Sheet<'_>) {
     }
 }
 
-/// In a sheet without a header, gives a field to the only column whose values can be that field.
-fn infer(sheet: &mut Sheet<'_>, field: Field, fits: fn(&str) -> bool) {
-    let found: Vec<usize> = sheet.unknown().filter(|column| sheet.values(*column).any(fits)).collect();
-    if let ([only], false) = (found.as_slice(), sheet.has(field)) {
-        sheet.assign(*only, Role::Read(field));
-    }
-}
-
 fn reassign(sheet: &mut Sheet<'_>, field: Field, role: Role<Field>) {
     if let Some(column) = sheet.column(field) {
         sheet.assign(column, role);
@@ -245,6 +239,7 @@ fn reassign(sheet: &mut Sheet<'_>, field: Field, role: Role<Field>) {
 
 /// Decides which columns make up the prefix.
 fn settle_prefix(sheet: &mut Sheet<'_>) -> Result<(), String> {
+    settle_north_american(sheet)?;
     if let Some(country) = sheet.column(Field::Country) {
         if normalize(sheet.header_of(country)) == "npa" {
             return Err(
@@ -273,6 +268,38 @@ fn settle_prefix(sheet: &mut Sheet<'_>) -> Result<(), String> {
         }
         _ => Ok(()),
     }
+}
+
+/// US carriers write the area code and the exchange, without the country code, under headers such as `Prefix`.
+fn settle_north_american(sheet: &mut Sheet<'_>) -> Result<(), String> {
+    /// Fewer codes may well be six digits each in an international sheet.
+    const TELLING_ROWS: usize = 20;
+    let is_alone = !sheet.has(Field::Country) && !sheet.has(Field::Npa);
+    let Some(column) = sheet.column(Field::Prefix).filter(|_| is_alone) else { return Ok(()) };
+    let is_code = |cell: &str| prefix::north_american(cell, "").is_ok();
+    let lacks_country = |cell: &str| !cell.starts_with(['+', '1']);
+    if !sheet.has_only(column, is_code) || !sheet.values(column).any(lacks_country) {
+        return Ok(());
+    }
+    let label = sheet.label(column);
+    if [Field::Interstate, Field::Intrastate, Field::Jurisdiction].into_iter().any(|field| sheet.has(field)) {
+        sheet.assign(column, Role::Read(Field::Npa));
+        sheet.notes.push(format!("the sheet has prices by US jurisdiction, so +1 is put before {label:?}"));
+        return Ok(());
+    }
+    let is_exchange =
+        |cell: &str| cell.len() == 6 && cell.as_bytes().get(3).is_some_and(|first| *first >= b'2');
+    let areas: BTreeSet<Option<&str>> = sheet.values(column).map(|cell| cell.get(..3)).collect();
+    if areas.len() >= TELLING_ROWS
+        && sheet.has_only(column, is_exchange)
+        && sheet.mapping.get("prefix").is_none()
+    {
+        return Err(format!(
+            "{label:?} may hold North American codes without +1; if it does, use --map npa={label:?}, and otherwise \
+             --map prefix={label:?}"
+        ));
+    }
+    Ok(())
 }
 
 /// Next to a country code, a column such as `Code` holds either whole prefixes or area codes.

@@ -3,6 +3,7 @@
 use super::columns::{Field, MONEY_FIELDS, Sheet, words};
 use super::remarks::Remark;
 use crate::errors::{LISTED_MAX, excerpt};
+use crate::mapping::Mapping;
 
 /// The ISO 4217 codes that are recognised in text. Codes that are also common words, such as ALL, are missing.
 const CODES: &str = "USD EUR GBP CHF JPY CNY CAD AUD NZD SGD HKD SEK NOK DKK ISK PLN CZK HUF RON BGN RSD UAH RUB TRY \
@@ -44,7 +45,7 @@ const HUNDREDTHS: [(&str, &str); 10] = [
 ];
 
 /// The currencies that a sign, name or code can mean, separated by spaces.
-pub(super) fn meanings(word: &str) -> Option<&'static str> {
+pub(crate) fn meanings(word: &str) -> Option<&'static str> {
     let named = NAMES.iter().find(|(name, _)| name.eq_ignore_ascii_case(word)).map(|(_, codes)| *codes);
     named.or_else(|| CODES.split(' ').find(|code| code.eq_ignore_ascii_case(word)))
 }
@@ -85,6 +86,17 @@ pub(crate) fn named_in(text: &str) -> impl Iterator<Item = &str> {
 
 fn hundredths_in(text: &str) -> Option<(&'static str, &'static str)> {
     tokens(text).find_map(|token| HUNDREDTHS.into_iter().find(|(name, _)| name.eq_ignore_ascii_case(token)))
+}
+
+/// Whether the amounts under this header are in hundredths. Only the mapping can say so, and it must if the header
+/// does.
+pub(crate) fn is_in_cents(mapping: &Mapping, header: &str) -> Result<bool, String> {
+    match (mapping.get("unit"), hundredths_in(header)) {
+        (None, Some((name, _))) => Err(format!("the column {header:?} {}", unit_fault(name, "the currency"))),
+        (None | Some("whole"), _) => Ok(false),
+        (Some("cents" | "pence"), _) => Ok(true),
+        (Some(other), _) => Err(format!("unit must be cents, pence or whole, not {:?}", excerpt(other))),
+    }
 }
 
 /// The refusals for headers and titles that name another currency or unit than the deck's.

@@ -6,6 +6,7 @@ use tandem_state::ClusterTime;
 
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
+const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 const DAY_MS: u64 = 24 * 3_600_000;
 
 /// The order of day and month in a date such as `01/03/2027`.
@@ -53,7 +54,11 @@ pub(crate) fn parse(cell: &str, order: Order, bound: Bound) -> Option<ClusterTim
 }
 
 pub(crate) fn day(text: &str, order: Order) -> Option<Date> {
-    let mut split = text.split(['-', '/', '.', ',', ' ']).filter(|part| !part.is_empty());
+    let is_weekday = |part: &&str| {
+        part.get(..3).is_some_and(|start| WEEKDAYS.iter().any(|day| day.eq_ignore_ascii_case(start)))
+    };
+    let mut split =
+        text.split(['-', '/', '.', ',', ' ']).filter(|part| !part.is_empty()).skip_while(is_weekday);
     let parts = match [split.next(), split.next(), split.next(), split.next()] {
         [Some(all), None, ..] if all.len() == 8 => [all.get(..4)?, all.get(4..6)?, all.get(6..)?],
         [Some(first), Some(second), Some(third), None] => [first, second, third],

@@ -1,6 +1,6 @@
 //! The callers that a row applies to, as sheets write them: `33, 49`, `EEA`, or the name of a group.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use tandem_state::billing::rates::ORIGINS_MAX;
@@ -16,6 +16,8 @@ const EEA: &str = "30 31 32 33 34 351 352 353 354 356 357 358 359 36 370 371 372
 /// Compared without spaces and punctuation.
 const EVERYONE: [&str; 11] =
     ["", "all", "any", "default", "other", "others", "row", "restofworld", "noneea", "noneu", "outsideeea"];
+/// The names for the callers in the destination's own country.
+const LOCAL: [&str; 4] = ["local", "domestic", "national", "incountry"];
 
 /// Sorted E.164 prefixes, which the rows of a sheet share. Empty for all callers.
 pub(super) type Origins = Rc<[String]>;
@@ -24,6 +26,8 @@ pub(super) type Origins = Rc<[String]>;
 pub(super) struct OriginReader<'a> {
     /// The groups of the mapping, and the EEA.
     groups: BTreeMap<String, Origins>,
+    /// The names of the groups that depend on the destination.
+    local: BTreeSet<String>,
     cells: BTreeMap<&'a str, Option<Origins>>,
 }
 
@@ -32,7 +36,13 @@ impl<'a> OriginReader<'a> {
         let eea = prefixes(EEA).unwrap_or_default();
         let mut groups = BTreeMap::from(["eea", "eu"].map(|name| (name.to_owned(), Rc::clone(&eea))));
         groups.extend(EVERYONE.map(|name| (name.to_owned(), Origins::default())));
-        for (_, group) in mapping.iter().filter(|(key, _)| *key == "group") {
+        let mut local = BTreeSet::from(LOCAL.map(str::to_owned));
+        for group in mapping.all("group") {
+            if let Some((name, _)) = group.rsplit_once(':').filter(|(_, list)| plain(list) == "local") {
+                groups.remove(&plain(name));
+                local.insert(plain(name));
+                continue;
+            }
             let read = group.rsplit_once(':').and_then(|(name, list)| Some((plain(name), prefixes(list)?)));
             let bad = || {
                 format!(
@@ -42,16 +52,18 @@ impl<'a> OriginReader<'a> {
             };
             groups.extend([read.ok_or_else(bad)?]);
         }
-        Ok(OriginReader { groups, cells: BTreeMap::new() })
+        Ok(OriginReader { groups, local, cells: BTreeMap::new() })
     }
 
-    /// `None` if the cell names a group that is unknown.
-    pub(super) fn read(&mut self, cell: &'a str) -> Option<Origins> {
+    /// The callers of a row for the prefix `destination`. `None` if the cell names a group that is unknown.
+    pub(super) fn read(&mut self, cell: &'a str, destination: &str) -> Option<Origins> {
         let groups = &self.groups;
-        self.cells
-            .entry(cell)
-            .or_insert_with(|| groups.get(&plain(cell)).cloned().or_else(|| prefixes(cell)))
-            .clone()
+        let fixed = || groups.get(&plain(cell)).cloned().or_else(|| prefixes(cell));
+        self.cells.entry(cell).or_insert_with(fixed).clone().or_else(|| {
+            self.local
+                .contains(&plain(cell))
+                .then(|| [format!("+{}", prefix::country_code(destination))].into())
+        })
     }
 }
 

@@ -89,13 +89,17 @@ fn range_ends(item: &str) -> Parsed<Option<(String, String)>> {
     if low.len() != high.len() || low >= high || low.get(..1) != high.get(..1) {
         return Ok(None);
     }
-    let country_digits = match low.get(..2).unwrap_or_default() {
+    if country_code(&low) == country_code(&high) { Ok(Some((low, high))) } else { Err(NOT_A_RANGE) }
+}
+
+/// The calling code with which a prefix begins.
+pub(super) fn country_code(digits: &str) -> &str {
+    let length = match digits.get(..2).unwrap_or(digits) {
         start if start.starts_with(['1', '7']) => 1,
         start if LONG_COUNTRY_CODES.contains(start) => 3,
         _ => 2,
     };
-    let is_one_country = low.get(..country_digits) == high.get(..country_digits);
-    if is_one_country { Ok(Some((low, high))) } else { Err(NOT_A_RANGE) }
+    digits.get(..length).unwrap_or(digits)
 }
 
 fn expand(low: &str, high: &str, into: &mut Vec<String>) -> Parsed<()> {

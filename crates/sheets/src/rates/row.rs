@@ -85,13 +85,8 @@ struct Price {
 
 impl<'a, 'b> RowReader<'a, 'b> {
     fn new(sheet: &'a Sheet<'a>, target: Target<'a>, notes: &'b mut RowNotes) -> Result<Self, String> {
-        let in_cents = match sheet.mapping.get("unit") {
-            None | Some("whole") => false,
-            Some("cents" | "pence") => true,
-            Some(other) => {
-                return Err(format!("unit must be cents, pence or whole, not {:?}", excerpt(other)));
-            }
-        };
+        // `currency::check` has asked about the headers.
+        let in_cents = currency::is_in_cents(sheet.mapping, "")?;
         let amounts =
             || MONEY_FIELDS.iter().filter_map(|field| sheet.column(*field)).flat_map(|at| sheet.values(at));
         let has_decimal_comma = amounts().any(amount::shows_decimal_comma);
@@ -116,21 +111,23 @@ impl<'a, 'b> RowReader<'a, 'b> {
         let (line, name) = (row.line(), truncate(self.sheet.cell(row, Field::Name), RATE_NAME_MAX));
         for Price { field, jurisdiction, rate } in prices {
             let cell = if field == Field::Eea { "EEA" } else { self.sheet.cell(row, Field::Origin) };
-            let (origin, origins) = self.origin(cell);
             let old_price = old_price.filter(|_| [Field::PerMinute, Field::NewRate].contains(&field));
-            entries.extend(prefixes.iter().map(|digits| Entry {
-                prefix: digits.parse().unwrap_or_default(),
-                origins: origins.clone(),
-                jurisdiction,
-                name,
-                line,
-                origin,
-                since,
-                is_since_unclear,
-                until,
-                rate: rate.clone(),
-                old_price,
-            }));
+            for digits in &prefixes {
+                let (origin, origins) = self.origin(cell, digits);
+                entries.push(Entry {
+                    prefix: digits.parse().unwrap_or_default(),
+                    origins,
+                    jurisdiction,
+                    name,
+                    line,
+                    origin,
+                    since,
+                    is_since_unclear,
+                    until,
+                    rate: rate.clone(),
+                    old_price,
+                });
+            }
         }
         Ok(())
     }
@@ -318,17 +315,18 @@ impl<'a, 'b> RowReader<'a, 'b> {
 
     /// How well a cell of origins suits the deck's callers, and the origins of its rate. If the mapping names the
     /// callers, the deck gets their prices alone, without conditions.
-    fn origin(&mut self, cell: &'a str) -> (Origin, Origins) {
-        let (callers, written): (&String, Vec<String>) = match (&self.callers, self.origins.read(cell)) {
-            (None, None) => return (Origin::Unknown, Origins::default()),
-            (Some(callers), None) => {
-                (callers, cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).collect())
-            }
-            (Some(callers), Some(origins)) if !origins.is_empty() => {
-                (callers, origins.iter().map(|origin| prefix::digits(origin)).collect())
-            }
-            (_, Some(origins)) => return (Origin::Any, origins),
-        };
+    fn origin(&mut self, cell: &'a str, destination: &str) -> (Origin, Origins) {
+        let (callers, written): (&String, Vec<String>) =
+            match (&self.callers, self.origins.read(cell, destination)) {
+                (None, None) => return (Origin::Unknown, Origins::default()),
+                (Some(callers), None) => {
+                    (callers, cell.split([',', ';', '|', ' ', '\n']).map(prefix::digits).collect())
+                }
+                (Some(callers), Some(origins)) if !origins.is_empty() => {
+                    (callers, origins.iter().map(|origin| prefix::digits(origin)).collect())
+                }
+                (_, Some(origins)) => return (Origin::Any, origins),
+            };
         let matching =
             written.iter().filter(|digits| !digits.is_empty() && callers.starts_with(digits.as_str()));
         (matching.map(String::len).max().map_or(Origin::Other, Origin::Own), Origins::default())

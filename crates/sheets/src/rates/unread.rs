@@ -3,7 +3,7 @@
 use super::columns::{Field, Sheet, words};
 use super::date::{self, Bound, Order};
 use super::{amount, prefix, status};
-use crate::errors::{LISTED_MAX, excerpt};
+use crate::layout::{Doubt, is_among};
 use crate::table::Row;
 
 /// Words in the headers of columns whose numbers describe a row without changing its price.
@@ -20,28 +20,21 @@ const RESTRICTING: &str =
 const NUMBERING: &str = "country area city prefix cc npa nxx block ndc";
 /// Words in the headers of columns in which "no" withdraws a row.
 const ENABLING: &str = "active enabled available allowed supported";
+/// Words in the headers of columns in which "yes" only describes a row.
+const CLASSIFYING: &str = "mobile fixed landline geographic new changed change cli ncli fax sms";
 
 /// One refusal for each such column.
 pub(super) fn check(sheet: &Sheet<'_>) -> impl Iterator<Item = String> {
-    // Cells beyond the header are a fault of their row.
-    let width = sheet.header.and_then(Row::fields).unwrap_or(usize::MAX);
-    let refusals = sheet.unknown().filter(move |column| *column < width).filter_map(|column| {
-        let (row, label) = (first_relevant_row(sheet, column)?, sheet.label(column));
-        Some(format!(
-            "the column {label:?} is not read but could change a price (line {}: {:?}); map it with --map \
-             FIELD={label:?}, or skip it with --map ignore={label:?}",
-            row.line(),
-            excerpt(row.cell(column))
-        ))
-    });
-    refusals.take(LISTED_MAX)
+    sheet.questions(|column| {
+        Some(Doubt { row: first_relevant_row(sheet, column)?, subject: "a price", field: "FIELD" })
+    })
 }
 
 fn first_relevant_row<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Row<'a>> {
     let header: Vec<String> = words(sheet.header_of(column)).collect();
     let has = |list: &str| list.split(' ').any(|key| header.iter().any(|word| word == key));
     let (is_descriptive, is_restricting) = (has(DESCRIPTIVE), has(RESTRICTING));
-    let (is_numbering, is_enabling) = (has(NUMBERING), has(ENABLING));
+    let (is_numbering, is_enabling, is_classifying) = (has(NUMBERING), has(ENABLING), has(CLASSIFYING));
     let is_pricing =
         header.is_empty() || PRICING.split(' ').any(|key| header.iter().any(|word| word.starts_with(key)));
     let is_relevant = |row: &&Row<'a>| match row.cell(column) {
@@ -49,6 +42,7 @@ fn first_relevant_row<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Row<'a>> {
         cell if status::is_withdrawn(cell) => true,
         cell if is_nothing(cell) => is_enabling,
         _ if is_descriptive => false,
+        cell if is_among("y yes true x", cell) => !is_enabling && !is_classifying,
         cell if is_restricting => {
             !words(cell).all(|word| ["per", "min", "minute", "minutes"].contains(&word.as_str()))
         }

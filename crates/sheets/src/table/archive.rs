@@ -4,7 +4,8 @@ use std::io::{self, Cursor, Read, Write};
 
 use zip::ZipArchive;
 
-use super::{Parts, Reader, SAMPLE_ROWS, Table};
+use super::{Limits, Parts, Reader, SAMPLE_ROWS, Table};
+use crate::mapping::Mapping;
 
 /// The most files in an archive or a workbook.
 const FILES_MAX: usize = 1_000;
@@ -39,6 +40,28 @@ fn unreadable(error: impl std::fmt::Display) -> String {
 fn is_table(name: &str) -> bool {
     let lower = name.to_ascii_lowercase();
     !name.starts_with("__MACOSX/") && TABLE_SUFFIXES.iter().any(|suffix| lower.ends_with(suffix))
+}
+
+/// The XML files of an archive, by their names, with at most `bytes_max` bytes in all. A workbook has none.
+pub(crate) fn xml_files(bytes: &[u8], bytes_max: usize) -> Result<Vec<(String, Vec<u8>)>, String> {
+    if !is_zip(bytes) || is_workbook(bytes)? {
+        return Ok(Vec::new());
+    }
+    let (mut archive, mut files) = (open(bytes)?, Vec::new());
+    let limits = Limits { unpacked_file: bytes_max, unpacked: bytes_max, ..Limits::OPERATOR };
+    let mut reader = Reader { mapping: &Mapping::default(), fit: &|_| 0, budget: bytes_max, limits };
+    let all = names(&archive);
+    // OpenDocument files are archives of XML too.
+    let is_document = all.iter().any(|name| name == "mimetype");
+    for (at, name) in all.into_iter().enumerate() {
+        if !is_document && !name.starts_with("__MACOSX/") && name.to_ascii_lowercase().ends_with(".xml") {
+            let mut unpacked = Vec::new();
+            reader.unpack(&mut archive, at, bytes_max, &mut unpacked)?;
+            files.push((name, unpacked));
+        }
+    }
+    files.sort();
+    Ok(files)
 }
 
 /// Counts the lines that have a letter or a digit, and that end outside quotes. A table has at least as many rows.
@@ -143,7 +166,7 @@ impl Reader<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{BYTES_MAX, Limits, Mapping};
+    use crate::BYTES_MAX;
 
     #[test]
     fn a_file_that_unpacks_to_more_than_it_declares_stops_at_the_limit() {
