@@ -1,15 +1,30 @@
 //! Decides what an import does with each incoming transfer: it is known, or pays invoices, or is left for staff.
 
+mod payers;
+mod reversals;
+
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use jiff::civil::Date;
+use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::{BankCredit, BankTransfer, NewTransfer, PARTS_MAX, TransferPart};
-use tandem_state::config::Invoice;
-use tandem_state::{State, TenantId};
+use tandem_state::commerce::{Payment, PaymentMethod};
+use tandem_state::config::{Invoice, Issuer};
+use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
-use super::invoice_numbers::{InvoiceNumbers, plain};
+use self::payers::Payers;
+pub use self::reversals::Debits;
+use self::reversals::Reversals;
+use super::invoice_numbers::{InvoiceNumbers, Named, plain};
+
+/// Staff and the bank date one transfer at most this many days apart.
+const SLACK_DAYS: i64 = 4;
+/// Staff enter a transfer without a value date at most this many days after it.
+const ENTRY_DAYS: i64 = 14;
 
 /// The reason why a transfer is not booked automatically.
 ///
@@ -17,8 +32,13 @@ use super::invoice_numbers::{InvoiceNumbers, plain};
 /// - `other_amount`: its amount is not that of the invoices that it names.
 /// - `other_currency`: the invoice has another currency.
 /// - `already_paid`: nothing of the invoice is unpaid.
-/// - `already_entered`: staff have entered a transfer with its bank reference.
+/// - `already_entered`: staff have entered a transfer with its amount, and its bank reference or about its date.
 /// - `possible_duplicate`: the tenant has a transfer of that day and amount from an earlier file, which this one lacks.
+/// - `other_payer`: it has the name of another customer with unpaid invoices, or has only a short number and not the
+///   customer's name.
+/// - `other_payee`: it went to the bank account of another issuer than the invoice's.
+/// - `before_invoice`: it has only a short number, and is older than that invoice.
+/// - `reversed`: a debit of the same statement takes it back.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum UnmatchedReason {
@@ -28,6 +48,10 @@ pub enum UnmatchedReason {
     AlreadyPaid,
     AlreadyEntered,
     PossibleDuplicate,
+    OtherPayer,
+    OtherPayee,
+    BeforeInvoice,
+    Reversed,
 }
 
 /// Why a transfer is left for staff, and the first invoice that it names.
@@ -42,6 +66,7 @@ pub struct Matcher<'a> {
     state: &'a State,
     owner: TenantId,
     numbers: InvoiceNumbers<'a>,
+    payers: OnceCell<Payers>,
     /// The unpaid invoices of the tenants that this import pays for, oldest first, after its earlier transfers.
     unpaid: BTreeMap<TenantId, Vec<(&'a str, Money)>>,
 }
@@ -49,7 +74,13 @@ pub struct Matcher<'a> {
 impl<'a> Matcher<'a> {
     /// `owner` is a reseller, or the provider.
     pub fn new(state: &'a State, owner: TenantId) -> Matcher<'a> {
-        Matcher { state, owner, numbers: InvoiceNumbers::new(state), unpaid: BTreeMap::new() }
+        Matcher {
+            state,
+            owner,
+            numbers: InvoiceNumbers::new(state),
+            payers: OnceCell::new(),
+            unpaid: BTreeMap::new(),
+        }
     }
 
     fn unpaid_of(&self, tenant: TenantId) -> Vec<(&'a str, Money)> {
@@ -78,24 +109,81 @@ impl<'a> Matcher<'a> {
         [invoice.total.rounded(&invoice.currency), earlier.plus(self.open(invoice)), all].contains(&amount)
     }
 
+    fn is_customer(&self, tenant: TenantId) -> bool {
+        !self.state.is_moving(tenant)
+            && self.state.tenant(tenant).is_some_and(|config| config.account.is_some())
+            && (self.owner == TenantId::PROVIDER || self.state.reseller(tenant) == Some(self.owner))
+    }
+
+    /// The fact that speaks against a transfer being for an invoice that its text names.
+    fn doubt(
+        &self,
+        Named { invoice, is_certain }: Named<'_>,
+        credit: &BankCredit,
+    ) -> Option<UnmatchedReason> {
+        let has_name =
+            |text: &str| self.state.tenant(invoice.tenant).is_some_and(|one| payers::names(text, one));
+        // A table without a column for the payer has the name in its text.
+        let is_payer = has_name(if credit.payer.is_empty() { &credit.text } else { &credit.payer });
+        let payers = || self.payers.get_or_init(|| Payers::of(self.state, |tenant| self.is_customer(tenant)));
+        if !is_payer && (!is_certain || payers().find(&credit.payer).is_some()) {
+            return Some(UnmatchedReason::OtherPayer);
+        }
+        let has_account =
+            |issuer: &&Issuer| !issuer.iban.is_empty() && plain(&issuer.iban) == plain(&credit.account);
+        let payees: Vec<&Issuer> =
+            self.state.all_of::<Issuer>(TenantId::PROVIDER).filter(has_account).collect();
+        if !payees.is_empty()
+            && !invoice.issuer.is_empty()
+            && payees.iter().all(|one| one.name != invoice.issuer)
+        {
+            return Some(UnmatchedReason::OtherPayee);
+        }
+        let is_early = days_between(&credit.date, &date_of(invoice.made)).is_some_and(|days| days > 1);
+        (is_early && !is_certain).then_some(UnmatchedReason::BeforeInvoice)
+    }
+
+    /// Whether staff may have entered this transfer by hand. They rarely have the bank's reference.
+    fn is_entered(&self, tenant: TenantId, credit: &BankCredit) -> bool {
+        let commerce = &self.state.commerce;
+        let same_reference = commerce.payment_with_reference(&self.state.common, tenant, &credit.reference);
+        let is_near = |payment: &Payment| match payment.request.value_date.as_str() {
+            "" => days_between(&credit.date, &date_of(payment.created))
+                .is_some_and(|days| (-SLACK_DAYS..=ENTRY_DAYS).contains(&days)),
+            date => days_between(&credit.date, date).is_some_and(|days| days.abs() <= SLACK_DAYS),
+        };
+        let is_imported = |payment: &Payment| {
+            let day = credit.date.parse::<Date>().unwrap_or_default();
+            let near = (-ENTRY_DAYS..=ENTRY_DAYS).map(|days| day.saturating_add(days.days()).to_string());
+            let mut transfers = near.flat_map(|date| commerce.transfers_on(self.owner, &date));
+            transfers.any(|(_, transfer)| transfer.payments.contains(&(tenant, payment.id)))
+        };
+        let is_twin = |payment: &Payment| {
+            let is_transfer =
+                payment.request.method == PaymentMethod::BankTransfer && !payment.credit().is_zero();
+            is_transfer
+                && payment.request.amount == credit.amount
+                && is_near(payment)
+                && !is_imported(payment)
+        };
+        same_reference.is_some_and(|payment| payment.request.amount == credit.amount)
+            || commerce.payments_of(tenant).any(is_twin)
+    }
+
     /// The payments that a transfer becomes.
     pub fn parts_of(&self, credit: &BankCredit) -> Result<Vec<TransferPart>, Unmatched<'a>> {
-        let (state, owner) = (self.state, self.owner);
-        let is_own = |invoice: &Invoice| {
-            invoice.corrects.is_empty()
-                && !state.is_moving(invoice.tenant)
-                && state.tenant(invoice.tenant).is_some_and(|config| config.account.is_some())
-                && (owner == TenantId::PROVIDER || state.reseller(invoice.tenant) == Some(owner))
-        };
-        let named = self.numbers.named_in(&credit.text, &is_own);
+        let state = self.state;
+        let is_own = |invoice: &Invoice| invoice.corrects.is_empty() && self.is_customer(invoice.tenant);
+        let found = self.numbers.named_in(&credit.text, &is_own);
+        let named: Vec<&Invoice> = found.iter().map(|one| one.invoice).collect();
         let unpaid: Vec<&Invoice> = named.iter().copied().filter(|one| self.open(one) > Money(0)).collect();
         let refuse = |reason| Err(Unmatched { reason, invoice: unpaid.first().or(named.first()).copied() });
         let is_foreign =
             |one: &&Invoice| state.billing.account_currency(&state.common, one.tenant) != credit.currency;
-        let is_entered = |one: &&Invoice| {
-            let payment = state.commerce.payment_with_reference(&state.common, one.tenant, &credit.reference);
-            payment.is_some_and(|payment| payment.request.amount == credit.amount)
-        };
+        let is_entered = |one: &&Invoice| self.is_entered(one.tenant, credit);
+        if let Some(reason) = found.iter().find_map(|one| self.doubt(*one, credit)) {
+            return refuse(reason);
+        }
         let part =
             |one: &Invoice, amount| TransferPart { tenant: one.tenant, invoice: one.number.clone(), amount };
         let open: Money = unpaid.iter().map(|one| self.open(one)).sum();
@@ -129,6 +217,17 @@ impl<'a> Matcher<'a> {
     }
 }
 
+/// The day in UTC.
+fn date_of(time: ClusterTime) -> String {
+    let time = i64::try_from(time.0).ok().and_then(|ms| Timestamp::from_millisecond(ms).ok());
+    time.unwrap_or_default().strftime("%F").to_string()
+}
+
+/// Negative if `later` is not.
+fn days_between(earlier: &str, later: &str) -> Option<i64> {
+    Some(later.parse::<Date>().ok()?.since(earlier.parse::<Date>().ok()?).ok()?.get_days().into())
+}
+
 /// The sealed invoices that these transfers may name. A [`Matcher`] needs a view that has them.
 pub fn sealed_invoices_in<'a>(state: &State, credits: impl Iterator<Item = &'a BankCredit>) -> Vec<String> {
     if state.billing.sealed().is_empty() {
@@ -145,10 +244,13 @@ pub struct Plan<'a> {
     pub new: Vec<(NewTransfer, Option<Unmatched<'a>>)>,
     /// The number of the others.
     pub known: usize,
+    /// The debits that take back a booked transfer of an earlier import, each with that one's date and number.
+    pub undone: Vec<(BankCredit, (String, u32))>,
 }
 
 impl<'a> Plan<'a> {
-    pub fn of(state: &'a State, owner: TenantId, credits: Vec<BankCredit>) -> Plan<'a> {
+    pub fn of(state: &'a State, owner: TenantId, credits: Vec<BankCredit>, debits: Debits) -> Plan<'a> {
+        let mut reversals = Reversals::of(debits);
         let (mut plan, mut matcher) = (Plan::default(), Matcher::new(state, owner));
         let mut days = BTreeMap::<String, Vec<BankCredit>>::new();
         for credit in credits {
@@ -165,12 +267,17 @@ impl<'a> Plan<'a> {
             let booked: BTreeSet<(TenantId, Money)> = payments.collect();
             plan.known += count - new.len();
             for (credit, number) in new.into_iter().zip(last.saturating_add(1)..) {
+                let hold = |reason, parts: &[TransferPart]| {
+                    let invoice = parts
+                        .first()
+                        .and_then(|part| state.find::<Invoice>(TenantId::PROVIDER, &part.invoice));
+                    (Vec::new(), Some(Unmatched { reason, invoice }))
+                };
+                let is_reversed = reversals.take(&credit).is_some();
                 let (parts, unmatched) = match matcher.parts_of(&credit) {
+                    found if is_reversed => hold(UnmatchedReason::Reversed, &found.unwrap_or_default()),
                     Ok(parts) if parts.iter().any(|part| booked.contains(&(part.tenant, credit.amount))) => {
-                        let invoice = parts
-                            .first()
-                            .and_then(|part| state.find::<Invoice>(TenantId::PROVIDER, &part.invoice));
-                        (Vec::new(), Some(Unmatched { reason: UnmatchedReason::PossibleDuplicate, invoice }))
+                        hold(UnmatchedReason::PossibleDuplicate, &parts)
                     }
                     Ok(parts) => (parts, None),
                     Err(unmatched) => (Vec::new(), Some(unmatched)),
@@ -179,7 +286,7 @@ impl<'a> Plan<'a> {
                 plan.new.push((NewTransfer { number, credit, parts }, unmatched));
             }
         }
-        plan
+        Plan { undone: reversals.of_booked(state, owner), ..plan }
     }
 }
 
@@ -217,11 +324,15 @@ fn pair(
 /// Whether no fact that both have differs. A table often lacks the reference and the account, and shortens names.
 fn can_be_same(one: &BankCredit, other: &BankCredit) -> bool {
     let agree = |one: &str, other: &str| one.is_empty() || other.is_empty() || one == other;
-    let is_same_payer = || {
-        let (one, other) = (plain(&one.payer), plain(&other.payer));
-        one.starts_with(&other) || other.starts_with(&one)
-    };
-    agree(&one.reference, &other.reference) && agree(&one.account, &other.account) && is_same_payer()
+    agree(&one.reference, &other.reference)
+        && agree(&one.account, &other.account)
+        && is_same_payer(one, other)
+}
+
+/// Also true if one has no payer.
+fn is_same_payer(one: &BankCredit, other: &BankCredit) -> bool {
+    let (one, other) = (plain(&one.payer), plain(&other.payer));
+    one.starts_with(&other) || other.starts_with(&one)
 }
 
 /// Finds the transfers that may be one that two files describe differently.

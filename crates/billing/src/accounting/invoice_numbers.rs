@@ -33,6 +33,14 @@ pub(super) fn plain(text: &str) -> String {
     text.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase).collect()
 }
 
+/// An invoice whose number is in a text.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Named<'a> {
+    pub(super) invoice: &'a Invoice,
+    /// The text has its prefix or all of its digits. A short number may be a month, as in `Phone bill 01 2027`.
+    pub(super) is_certain: bool,
+}
+
 pub(super) struct InvoiceNumbers<'a> {
     state: &'a State,
     /// The prefixes of the series in their plain and real forms, the longest first.
@@ -68,17 +76,17 @@ impl<'a> InvoiceNumbers<'a> {
     }
 
     /// The invoices that a text names and that pass the filter, each once.
-    pub(super) fn named_in(&self, text: &str, filter: &dyn Fn(&Invoice) -> bool) -> Vec<&'a Invoice> {
+    pub(super) fn named_in(&self, text: &str, filter: &dyn Fn(&Invoice) -> bool) -> Vec<Named<'a>> {
         // Banks break the text into lines, also within a number.
         let joined: String = text.split_whitespace().collect();
         let whole = runs(text).into_iter().filter_map(|run| self.invoice_of(run, filter));
-        let mut named: Vec<&Invoice> = whole.collect();
+        let mut named: Vec<Named<'a>> = whole.collect();
         if named.is_empty() {
             let long = runs(&joined).into_iter().filter(|(_, digits, _)| digits.len() >= DIGITS);
             named.extend(long.filter_map(|run| self.invoice_of(run, filter)));
         }
-        named.sort_by_key(|invoice| (invoice.made, invoice.number.clone()));
-        named.dedup_by_key(|invoice| invoice.number.clone());
+        named.sort_by_key(|one| (one.invoice.made, one.invoice.number.clone(), !one.is_certain));
+        named.dedup_by_key(|one| one.invoice.number.clone());
         named
     }
 
@@ -86,7 +94,7 @@ impl<'a> InvoiceNumbers<'a> {
         &self,
         (before, run, after): Run<'_>,
         filter: &dyn Fn(&Invoice) -> bool,
-    ) -> Option<&'a Invoice> {
+    ) -> Option<Named<'a>> {
         let mut next = after.chars();
         let is_date =
             next.next().is_some_and(|c| "./-".contains(c)) && next.next().is_some_and(|c| c.is_ascii_digit());
@@ -107,7 +115,7 @@ impl<'a> InvoiceNumbers<'a> {
         };
         let mut written = self.prefixes.iter().filter(|(plain, _)| is_written(plain.as_str()));
         if let Some(invoice) = written.find_map(|(_, prefix)| find(prefix)) {
-            return Some(invoice);
+            return Some(Named { invoice, is_certain: true });
         }
         let stands_alone = is_full && !before.ends_with(char::is_alphabetic);
         let is_all = plain_start.is_empty() && plain(after).is_empty();
@@ -115,7 +123,8 @@ impl<'a> InvoiceNumbers<'a> {
             return None;
         }
         let mut of_series = self.prefixes.iter().filter_map(|(_, prefix)| find(prefix));
-        find("").or_else(|| of_series.next().filter(|_| of_series.next().is_none()))
+        let invoice = find("").or_else(|| of_series.next().filter(|_| of_series.next().is_none()))?;
+        Some(Named { invoice, is_certain: is_full })
     }
 }
 

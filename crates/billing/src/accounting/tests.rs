@@ -6,10 +6,11 @@ use tandem_state::billing::money::Money;
 use tandem_state::billing::{LedgerSource, Receivable, TaxCategory, TaxSum};
 use tandem_state::bounds::DAY_MS;
 use tandem_state::commerce::bank::{BankCredit, BankTransfer};
-use tandem_state::config::{ConfigChange, Invoice, RateDeck, Tenant};
+use tandem_state::commerce::{NewPayment, PaymentMethod, TenantAction};
+use tandem_state::config::{ConfigChange, Invoice, Issuer, RateDeck, Tenant};
 use tandem_state::*;
 
-use super::bank::{Plan, UnmatchedReason};
+use super::bank::{Debits, Plan, UnmatchedReason};
 use super::journal::{Item, Journal, Ledger};
 use super::reports::{Aged, taxes};
 
@@ -99,6 +100,14 @@ fn a_journal_continues_after_any_of_its_items() {
     }
 }
 
+fn commit(state: &mut State, command: Command) {
+    let seq = state.position + 1;
+    let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq, low_water: 0 };
+    let proposals =
+        vec![Proposal { origin, principal: Principal::Node(NodeId(1)), idempotency: None, command }];
+    state.apply_unchecked(seq, &Batch { stamp: ClusterTime(1), proposals }).outcomes.remove(0).unwrap();
+}
+
 /// The tenant acme with unpaid invoices of these numbers and totals, due at time 0.
 fn owing(invoices: &[(&str, &str)]) -> State {
     let deck: RateDeck = serde_json::from_value(json!({"name": "retail", "currency": "EUR"})).unwrap();
@@ -107,10 +116,7 @@ fn owing(invoices: &[(&str, &str)]) -> State {
     let tenant: Tenant = serde_json::from_value(tenant).unwrap();
     let mut state = State::default().at_version(5);
     let changes = vec![ConfigChange::put("", deck), ConfigChange::tenant(tenant)];
-    let origin = Origin { node: NodeId(1), incarnation: Incarnation(1), seq: 1, low_water: 0 };
-    let (principal, command) = (Principal::Node(NodeId(1)), Command::Configure { changes });
-    let proposals = vec![Proposal { origin, principal, idempotency: None, command }];
-    state.apply(1, &Batch { stamp: ClusterTime(1), proposals }).outcomes.remove(0).unwrap();
+    commit(&mut state, Command::Configure { changes });
     for (nth, (number, total)) in (1..).zip(invoices) {
         let (number, total, currency) = (number.to_string(), money(total), "EUR".to_owned());
         let unpaid = Receivable { open: total, due: ClusterTime(0), attempts: 0 };
@@ -129,13 +135,20 @@ fn owing(invoices: &[(&str, &str)]) -> State {
 
 fn credit(amount: &str, text: &str) -> BankCredit {
     let (date, currency) = ("2027-01-05".to_owned(), "EUR".to_owned());
-    BankCredit { date, amount: money(amount), currency, text: text.into(), ..BankCredit::default() }
+    BankCredit {
+        date,
+        amount: money(amount),
+        currency,
+        text: text.into(),
+        payer: "ACME LTD".into(),
+        ..BankCredit::default()
+    }
 }
 
 /// The invoices that each new transfer pays, or the reason why it pays none.
 fn matches(state: &State, credits: Vec<BankCredit>) -> Vec<Result<String, UnmatchedReason>> {
     let mut found = Vec::new();
-    for (transfer, unmatched) in Plan::of(state, TenantId::PROVIDER, credits).new {
+    for (transfer, unmatched) in Plan::of(state, TenantId::PROVIDER, credits, Debits::default()).new {
         let invoices: Vec<String> = transfer.parts.into_iter().map(|part| part.invoice).collect();
         found.push(unmatched.map_or(Ok(invoices.join(" ")), |one| Err(one.reason)));
     }
@@ -169,9 +182,89 @@ fn a_transfer_is_matched_by_invoice_number_and_amount() {
     let twice = matches(&state, vec![credit("30", "18"), credit("10", "17")]);
     assert_eq!(twice, [Ok("00000018".to_owned()), Err(UnmatchedReason::AlreadyPaid)]);
     assert!(
-        Plan::of(&state, TenantId(9), vec![credit("10", "17")]).new[0].0.parts.is_empty(),
+        Plan::of(&state, TenantId(9), vec![credit("10", "17")], Debits::default()).new[0].0.parts.is_empty(),
         "another seller"
     );
+}
+
+#[test]
+fn a_short_number_needs_its_customers_name_and_a_whole_one_no_other_customers() {
+    let mut state = owing(&[("00000001", "10")]);
+    let other = json!({"name": "m-1", "display_name": "Müller & Söhne Bäckerei GmbH", "domain": "m.example",
+        "currency": "EUR", "account": {"rate_deck": "retail"}});
+    commit(
+        &mut state,
+        Command::Configure { changes: vec![ConfigChange::tenant(serde_json::from_value(other).unwrap())] },
+    );
+    let unpaid = Receivable { open: money("10"), due: ClusterTime(0), attempts: 0 };
+    state.billing.edit().receivables.insert((TenantId(2), "00000002".into()), unpaid);
+    for (payer, text, is_booked) in [
+        ("Acme Ltd.", "Phone bill 01 2027", true),
+        ("", "ACME invoice 1", true),
+        ("A parent company", "00000001", true),
+        ("Beta Ltd", "Phone bill 01 2027", false),
+        ("", "Invoice 1", false),
+        ("Acmeville Council", "Invoice 1", false),
+        ("MUELLER UND SOEHNE BAECKEREI", "00000001", false),
+    ] {
+        let expected = if is_booked { Ok("00000001".to_owned()) } else { Err(UnmatchedReason::OtherPayer) };
+        let transfer = BankCredit { payer: payer.into(), ..credit("10", text) };
+        assert_eq!(matches(&state, vec![transfer]), [expected], "{payer}: {text}");
+    }
+}
+
+#[test]
+fn a_transfer_to_another_issuer_or_from_before_its_invoice_is_left_to_staff() {
+    let mut state = owing(&[("00000001", "10")]);
+    let issuer = Issuer { name: "other".into(), iban: "DE02120300000000202051".into(), ..Issuer::default() };
+    let config = state.common.edit().0;
+    config.issuers.insert((TenantId::PROVIDER, "other".into()), Arc::new(issuer));
+    let row = (TenantId::PROVIDER, "00000001".to_owned());
+    let mut invoice = config.invoices.get(&row).unwrap().clone();
+    (invoice.issuer, invoice.made) = ("own".into(), ClusterTime(1_801_440_000_000));
+    config.invoices.insert(row, Arc::new(invoice));
+    let elsewhere = BankCredit { account: "DE02120300000000202051".into(), ..credit("10", "00000001") };
+    assert_eq!(matches(&state, vec![elsewhere]), [Err(UnmatchedReason::OtherPayee)]);
+    assert_eq!(matches(&state, vec![credit("10", "Invoice 1")]), [Err(UnmatchedReason::BeforeInvoice)]);
+}
+
+#[test]
+fn a_transfer_that_staff_have_entered_under_another_reference_is_not_booked_again() {
+    for (value_date, expected) in
+        [("2027-01-04", Err(UnmatchedReason::AlreadyEntered)), ("2026-12-05", Ok("00000001".to_owned()))]
+    {
+        let mut state = owing(&[]);
+        state.common.time = ClusterTime(1_799_280_000_000);
+        let (method, reference, value_date) =
+            (PaymentMethod::BankTransfer, "statement 52/3".into(), value_date.into());
+        let entered =
+            NewPayment { method, amount: money("5"), reference, value_date, ..NewPayment::default() };
+        commit(&mut state, commerce::Action::Tenant(ACME, TenantAction::StartPayment(entered)).into());
+        let mut owed = owing(&[("00000001", "5")]);
+        owed.commerce = state.commerce;
+        assert_eq!(matches(&owed, vec![credit("5", "00000001")]), [expected]);
+    }
+}
+
+#[test]
+fn a_debit_that_takes_a_transfer_back_holds_it_or_names_the_booked_one() {
+    let mut state = owing(&[("00000017", "10")]);
+    let debit = |text: &str| BankCredit { date: "2027-01-06".into(), ..credit("10", text) };
+    let reasons = |credits, debits| -> Vec<Option<UnmatchedReason>> {
+        let plan = Plan::of(&state, TenantId::PROVIDER, credits, debits);
+        plan.new.into_iter().map(|(_, unmatched)| unmatched.map(|one| one.reason)).collect()
+    };
+    let (paid, reversed) = (|| credit("10", "Invoice 17"), Some(UnmatchedReason::Reversed));
+    let marked = || Debits { reversals: vec![debit("Wrong account")], others: Vec::new() };
+    let unmarked = |text| Debits { reversals: Vec::new(), others: vec![debit(text)] };
+    assert_eq!(reasons(vec![paid(), paid()], marked()), [reversed, None]);
+    assert_eq!(reasons(vec![paid()], unmarked("RETURN Invoice 17")), [reversed]);
+    assert_eq!(reasons(vec![paid()], unmarked("Rent")), [None]);
+
+    let booked = BankTransfer { credit: paid(), payments: vec![(ACME, 1)], is_ignored: false };
+    state.commerce.edit().transfers.insert((TenantId::PROVIDER, "2027-01-05".into(), 1), Arc::new(booked));
+    let undone = Plan::of(&state, TenantId::PROVIDER, Vec::new(), marked()).undone;
+    assert_eq!(undone, [(debit("Wrong account"), ("2027-01-05".to_owned(), 1))]);
 }
 
 #[test]
@@ -191,7 +284,8 @@ fn a_stored_transfer_accounts_for_exactly_one_of_a_later_file() {
             let key = (TenantId::PROVIDER, transfer.credit.date.clone(), number);
             state.commerce.edit().transfers.insert(key, Arc::new(transfer));
         }
-        let plan = Plan::of(&state, TenantId::PROVIDER, file.iter().copied().map(with).collect());
+        let plan =
+            Plan::of(&state, TenantId::PROVIDER, file.iter().copied().map(with).collect(), Debits::default());
         let found: Vec<&str> = plan.new.iter().map(|(one, _)| one.credit.reference.as_str()).collect();
         assert_eq!((&found, plan.known), (&new, file.len() - new.len()), "{stored:?} {file:?}");
     }

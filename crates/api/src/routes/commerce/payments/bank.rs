@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::Deserialize;
-use tandem_billing::accounting::bank::{Lookalikes, Matcher, Plan};
+use tandem_billing::accounting::bank::{Debits, Lookalikes, Matcher, Plan};
 use tandem_cluster::InvoiceReader;
 use tandem_sheets::{ImportError, Mapping, bank};
 use tandem_state::billing::money::Money;
@@ -124,7 +124,7 @@ fn plan(
     statement: bank::Statement,
     now: ClusterTime,
 ) -> (BankImportView, Vec<NewTransfer>) {
-    let bank::Statement { credits, debits, pending, report, .. } = statement;
+    let bank::Statement { credits, debits, reversals, outgoing, pending, report } = statement;
     let ((first, last), mut notes) = (importable_dates(now), report.notes);
     let (credits, outside): (Vec<BankCredit>, Vec<BankCredit>) =
         credits.into_iter().partition(|one| (&first..=&last).contains(&&one.date));
@@ -135,7 +135,13 @@ fn plan(
             example.date
         ));
     }
-    let Plan { new, known } = Plan::of(state, owner, credits);
+    let Plan { new, known, undone } = Plan::of(state, owner, credits, Debits { reversals, others: outgoing });
+    notes.extend(undone.iter().take(SHOWN_MAX).map(|(debit, (date, number))| {
+        format!(
+            "the debit of {} {} on {} takes back the booked transfer {date}-{number}; refund its payments",
+            debit.amount, debit.currency, debit.date
+        )
+    }));
     let (mut left_over, mut matched, mut lookalikes) = (Vec::new(), Vec::new(), Lookalikes::default());
     for (NewTransfer { number, credit, parts }, unmatched) in &new {
         let similar = lookalikes.earlier(state, owner, *number, credit);
