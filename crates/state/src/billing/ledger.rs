@@ -8,7 +8,7 @@ use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{
     Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, EntryKind,
-    LedgerEntry, NewEntry, Treatment,
+    LedgerEntry, NewEntry, Treatment, refund_room,
 };
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
 use crate::config::{Common, Issuer};
@@ -78,6 +78,7 @@ impl State {
         {
             return Err(Refusal::NoCredit);
         }
+        refund_room::check(self, corrects.iter().map(|charge| (tenant, charge, requested.amount)))?;
         self.billing.start_books(&self.common, tenant);
         let settles = requested.kind != EntryKind::Refund && requested.amount > Money(0);
         let facts =
@@ -135,6 +136,9 @@ impl State {
                 return Err(invalid("amount", reason!(OutOfRange, "can't be {amount}")));
             }
         }
+        let refunds =
+            corrections.iter().filter_map(|one| Some((one.payer, one.corrects.as_ref()?, one.amount)));
+        refund_room::check(self, refunds)?;
         for Correction { payer, cdr, amount, corrects } in corrections {
             let entry = NewEntry {
                 kind: EntryKind::Call,

@@ -52,6 +52,11 @@ crate::before_version! { 5:
     pub fn bills_calls_by_start;
 }
 
+crate::before_version! { 6:
+    /// A call is refunded or re-rated in full, although a credit note or a write-off has cancelled its invoice.
+    pub(super) fn refunds_cancelled_calls;
+}
+
 impl CarrierCost {
     /// The cost as a CDR of this state machine version has it. Before 5, it does not say how it came about.
     pub(crate) fn in_version(self, version: u16) -> CarrierCost {

@@ -108,7 +108,7 @@ impl Billing {
         share.rounded(&invoice.currency).min(fee)
     }
 
-    fn cancelled(&self, common: &Common, invoice: &Invoice) -> Money {
+    pub(super) fn cancelled(&self, common: &Common, invoice: &Invoice) -> Money {
         common
             .credited(&invoice.number)
             .plus(self.written_off.get(&invoice.number).copied().unwrap_or_default())

@@ -266,6 +266,27 @@ fn a_change_of_time_zone_repeats_no_call_and_no_fee() {
 }
 
 #[test]
+fn a_call_is_refunded_only_as_far_as_a_write_off_has_left_its_invoice() {
+    let mut provider = Provider::open(6, taxed("20", "net"));
+    provider.call("6.00");
+    provider.bill_at("02-01T00");
+    let (invoice, amount) = (provider.invoice(0).number.clone(), Some(money("6.00")));
+    provider.run(Action::Ledger(ACME, LedgerAction::WriteOff { invoice, amount, reason: "disputed".into() }));
+    let call = provider.ledger.entries(ACME).iter().find(|one| one.entry.is_cost_of_call()).unwrap().clone();
+    let (cdr, corrects) = (call.entry.cdr.clone(), Corrected::of(&call));
+    assert_eq!(billing::RefundRoom::new(&provider.state).take(ACME, &corrects, money("5.40")), money("1.00"));
+    let refund = |amount: &str| {
+        let (amount, cdr, reason, corrects) = (money(amount), cdr.clone(), "wrong".into(), corrects.clone());
+        Action::Ledger(ACME, LedgerAction::RefundCall { amount, cdr, reason, corrects })
+    };
+    assert!(provider.try_run(refund("5.40")).is_err());
+    provider.rerate("1.00");
+    assert!(provider.try_run(refund("0.10")).is_err());
+    provider.bill_at("03-01T00");
+    assert_eq!(provider.balance(), "0.00");
+}
+
+#[test]
 fn each_charge_keeps_its_tax_and_a_correction_names_its_invoice() {
     let mut provider = Provider::open(5, taxed("20", "net"));
     provider.call("6.00");
