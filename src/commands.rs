@@ -278,11 +278,15 @@ fn run_account(command: AccountCommand) -> anyhow::Result<()> {
                 account::post(client, &tenant, ("write-offs", "booked the write-off"), &body, remote.format())
             });
         }
-        AccountCommand::Rerate { tenant, since, until, reason, dry_run, remote } => {
+        AccountCommand::Rerate { tenant, since, until, reason, dry_run, current_prices, remote } => {
             let since = cdrs::parse_time(Some(&since), "--since")?;
             let until = cdrs::parse_time(until.as_deref(), "--until")?;
-            let body =
+            let mut body =
                 serde_json::json!({"since": since, "until": until, "reason": reason, "dry_run": dry_run});
+            // A node of an earlier release refuses the field.
+            if current_prices && let Some(fields) = body.as_object_mut() {
+                fields.insert("prices".to_owned(), "current".into());
+            }
             return with_client(&remote, async |client| {
                 account::rerate(client, &tenant, &body, remote.format()).await
             });

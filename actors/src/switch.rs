@@ -111,9 +111,9 @@ impl Switch {
         }
     }
 
-    /// Re-rates a CDR with the current rate decks, for the tenant and each reseller above it.
-    pub fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
-        self.handles.client.env.decide(|ctx| rating::rerate(ctx, cdr))
+    /// Re-rates a CDR with the rate decks as of the time `version`, for the tenant and each reseller above it.
+    pub fn rerate(&self, cdr: &Cdr, version: tandem_state::ClusterTime) -> Option<Vec<(TenantId, Money)>> {
+        self.handles.client.env.decide(|ctx| rating::rerate(ctx, cdr, version))
     }
 
     /// Replaces a CDR's carrier cost with that of the rates that applied at its start. `call` reads all CDRs of its

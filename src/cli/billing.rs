@@ -53,7 +53,7 @@ pub(crate) enum AccountCommand {
         #[command(flatten)]
         remote: Remote,
     },
-    /// Re-rate past calls with the current rate decks, and correct the balance
+    /// Re-rate past calls after a rate deck was corrected, and correct the balance
     #[command(
         after_help = "Example:\n  tandem account rerate acme --since 2026-12-01 --reason 'wrong rate deck' --dry-run"
     )]
@@ -73,6 +73,9 @@ pub(crate) enum AccountCommand {
         /// Print the changes without making them
         #[arg(long)]
         dry_run: bool,
+        /// Use today's prices, and not the version that each rate deck had at the time of the call
+        #[arg(long)]
+        current_prices: bool,
         #[command(flatten)]
         remote: Remote,
     },

@@ -53,7 +53,19 @@ pub(super) async fn rerate(client: Client, tenant: &str, body: &Value, format: F
         let is_dry = body.get("dry_run") == Some(&Value::Bool(true));
         let verb = if is_dry { "would have" } else { "have" };
         let accounts: String = done.accounts.iter().map(format_rerated).collect();
-        let sum = format!("{} of {} calls {verb} a new price\n{accounts}", done.changed, done.calls);
+        let notes = [
+            (done.unpriced, "calls stay as they are, because their rate or its version is not known"),
+            (
+                done.reduced,
+                "credits are reduced, because a credit note or a write-off has cancelled their invoice",
+            ),
+        ];
+        let notes: String = notes
+            .iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(count, text)| format!("note: {count} {text}\n"))
+            .collect();
+        let sum = format!("{} of {} calls {verb} a new price\n{accounts}{notes}", done.changed, done.calls);
         if done.changes.is_empty() { sum } else { table(["CDR", "PAID BY", "BEFORE", "AFTER"], rows) + &sum }
     })
 }

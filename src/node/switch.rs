@@ -167,8 +167,8 @@ impl tandem_api::Switch for ApiAdapter {
         })
     }
 
-    fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
-        self.running.get()?.rerate(cdr)
+    fn rerate(&self, cdr: &Cdr, version: tandem_state::ClusterTime) -> Option<Vec<(TenantId, Money)>> {
+        self.running.get()?.rerate(cdr, version)
     }
 
     fn correct_carrier_cost(&self, cdr: &mut Cdr, call: &dyn Fn() -> Vec<Cdr>) {

@@ -85,8 +85,9 @@ pub trait Switch: Send + Sync {
         None
     }
 
-    /// Rates a CDR with the current rate decks, for the tenant and its reseller. `None` if the number has no rate.
-    fn rerate(&self, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>>;
+    /// Rates a CDR with the rate decks as of the time `version`, for the tenant and its reseller. `None` if its price
+    /// is not known.
+    fn rerate(&self, cdr: &Cdr, version: tandem_state::ClusterTime) -> Option<Vec<(TenantId, Money)>>;
 
     /// Replaces a CDR's carrier cost with that of the rates that applied at its start, as far as this node has loaded
     /// them. `call` reads all CDRs of its call.
@@ -166,7 +167,7 @@ impl Switch for NoSwitch {
         None
     }
 
-    fn rerate(&self, _cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+    fn rerate(&self, _cdr: &Cdr, _version: tandem_state::ClusterTime) -> Option<Vec<(TenantId, Money)>> {
         None
     }
 

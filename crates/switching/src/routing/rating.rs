@@ -177,7 +177,9 @@ pub(crate) fn inbound(
     call: RatedCall<'_>,
 ) -> Result<Option<Charge>, Cause> {
     let Some(config) = ctx.view.tenant(tenant).filter(|own| own.account.is_some()) else { return Ok(None) };
-    let price = |payer: TenantId| inbound_price(ctx, config, payer, call, ctx.now.cluster);
+    let price = |payer: TenantId| {
+        inbound_price(ctx, config, payer, call, PricedAt::current_rates(ctx, ctx.now.cluster))
+    };
     let reseller = ctx.view.reseller(tenant);
     let (own, wholesale) = (price(tenant)?, reseller.map_or(Ok(None), price)?);
     if own.is_none() && wholesale.is_none() {
@@ -205,10 +207,9 @@ fn inbound_price(
     tenant: &Tenant,
     payer: TenantId,
     call: RatedCall<'_>,
-    begins: ClusterTime,
+    at: PricedAt,
 ) -> Result<Option<Price>, Cause> {
     let deck = terms_of(ctx, payer).and_then(|terms| terms.inbound_rate_deck.as_deref());
-    let at = PricedAt::current_rates(ctx, begins);
     match deck.map_or(Ok(None), |deck| price_at(ctx, tenant, deck, call, at))? {
         Some(price) if price.rate.barred => Err(Cause::NoRate),
         price => Ok(price),
@@ -310,14 +311,17 @@ fn rated_call<'a>(ctx: &NodeContext<'a>, cdr: &'a Cdr) -> RatedCall<'a> {
     RatedCall { from: stored.or_else(present).unwrap_or_default(), to: &cdr.to.number }
 }
 
-/// Re-rates an answered call with the current rate decks, giving each payer's cost, so that a CDR's charge can be
-/// corrected. `None` if a deck has no rate for the number.
-pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>> {
+/// Re-rates an answered call with the versions that the rate decks had at the time `version`. Gives each payer's cost,
+/// so that a CDR's charge can be corrected. `None` if a deck has no rate for the number, or no longer has that version.
+pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr, version: ClusterTime) -> Option<Vec<(TenantId, Money)>> {
     let (config, charge, answer) = (ctx.view.tenant(cdr.tenant)?, cdr.charge.as_ref()?, cdr.answer?);
-    let seconds = cdr.billed_s.min(charge.paid_s);
-    let own = std::iter::once((cdr.tenant, charge.free_s));
-    let levels = own.chain(charge.reseller_charges().map(|level| (level.reseller, 0)));
-    let cost = |(payer, free_s): (TenantId, u32)| {
+    let (seconds, at) = (cdr.billed_s.min(charge.paid_s), PricedAt { begins: answer, version });
+    let own = std::iter::once((cdr.tenant, charge.free_s, charge));
+    let levels = own.chain(charge.reseller_charges().map(|level| (level.reseller, 0, &level.charge)));
+    let cost = |(payer, free_s, charged): (TenantId, u32, &Charge)| {
+        if is_version_dropped(ctx, charged, version) {
+            return None;
+        }
         if cdr.is_stream() {
             return Some((payer, Charge { free_s, ..ctx.view.stream_rate(payer) }.price(answer, seconds)?));
         }
@@ -327,9 +331,9 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>
         }
         let price = if charge.is_inbound() {
             let call = RatedCall { from: &cdr.from.number, to: &cdr.to.number };
-            inbound_price(ctx, config, payer, call, answer).ok()?.unwrap_or_default()
+            inbound_price(ctx, config, payer, call, at).ok()?.unwrap_or_default()
         } else {
-            let (deck, at) = (&terms_of(ctx, payer)?.rate_deck, PricedAt::current_rates(ctx, answer));
+            let deck = &terms_of(ctx, payer)?.rate_deck;
             let to = classed_number(
                 ctx.view,
                 cdr.tenant,
@@ -345,6 +349,18 @@ pub fn rerate(ctx: &NodeContext<'_>, cdr: &Cdr) -> Option<Vec<(TenantId, Money)>
         Some((payer, charge.price(answer, seconds)?))
     };
     levels.map(cost).collect()
+}
+
+/// Whether later imports may have displaced the version that has priced a call, so that the one before it would seem
+/// to apply at the time `version`.
+fn is_version_dropped(ctx: &NodeContext<'_>, charged: &Charge, version: ClusterTime) -> bool {
+    let deck = ctx.view.find::<RateDeck>(TenantId::PROVIDER, &charged.deck);
+    let names =
+        deck.into_iter().flat_map(|deck| deck.markup.iter().map(|markup| &markup.on).chain([&deck.name]));
+    let times = || names.clone().flat_map(|name| ctx.view.rate_tables(name)).map(|table| table.since);
+    charged.since > ClusterTime(0)
+        && !times().any(|since| (charged.since..=version).contains(&since))
+        && times().any(|since| since > version && since <= ctx.now.cluster)
 }
 
 /// Like [`current_price`], at other times.

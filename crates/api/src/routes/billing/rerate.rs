@@ -6,7 +6,7 @@ use std::time::Duration;
 use serde::Deserialize;
 use tandem_cluster::archive::{ArchiveError, CdrQuery};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{Corrected, legacy};
+use tandem_state::billing::{Corrected, RefundRoom, legacy};
 use tandem_state::bounds::CORRECTIONS_MAX;
 use tandem_state::{ClusterTime, Command, Correction, EntryKind, State, TenantId};
 use utoipa::ToSchema;
@@ -45,6 +45,21 @@ pub(crate) struct RerateBody {
     /// Dry run. Report the differences without posting them.
     #[serde(default)]
     dry_run: bool,
+    /// Prices. The versions of the rate decks that apply. If omitted, `at_call`.
+    #[serde(default)]
+    prices: RerateBasis,
+}
+
+/// The prices of a re-rating.
+///
+/// - `at_call`: each call gets the version of its own time. Backdate a corrected rate sheet first.
+/// - `current`: all calls get today's prices.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+enum RerateBasis {
+    #[default]
+    AtCall,
+    Current,
 }
 
 /// CDRs per read from the archive.
@@ -57,9 +72,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Re-rate a tenant's calls
 ///
-/// Rates the calls of a period again with the current rate decks, and credits or charges the difference to the tenant
-/// and its reseller. CDRs are not changed, and calls with a refund are skipped. Repeating the request posts nothing
-/// more. Only operators may do this.
+/// Rates the calls of a period again, and credits or charges the difference to the tenant and its reseller. CDRs are
+/// not changed, and calls with a refund are skipped. The credits for an invoice's calls are at most what its credit
+/// notes and write-offs have left. Repeating the request posts nothing more. Only operators may do this.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/rerate", tag = "money", params(("tenant" = String, Path)),
     request_body = RerateBody, responses((status = 200, body = RerateView)))]
 pub(crate) async fn rerate(
@@ -86,25 +101,31 @@ pub(crate) async fn rerate(
     for payer in &payers {
         await_ledger(&api, &session.view, *payer).await?;
     }
-    let (known, during) = (Api::clone(&api), (since, until));
-    let found = blocking(move || rated(&known, id, &payers, during)).await??;
-    let RerateResult { examined, changes } = found;
-    if changes.len() > CORRECTIONS_MAX {
+    let (known, during, prices) = (Api::clone(&api), (since, until), body.prices);
+    let found = blocking(move || rated(&known, id, &payers, during, prices)).await??;
+    let RerateResult { examined, unpriced, changes: wanted } = found;
+    if wanted.len() > CORRECTIONS_MAX {
         let why = format!("more than {CORRECTIONS_MAX} calls would change price; choose a shorter period");
         return Err(Problem::invalid("since", why));
     }
-    let view = rerate_view(&session.view, examined, &changes);
+    let (mut changes, mut old_rates, mut reduced) = (Vec::new(), OldRates::default(), 0);
+    let mut room = RefundRoom::new(&session.view);
+    for (mut correction, cost) in wanted {
+        correction.corrects = correction.corrects.filter(|_| !legacy::predates_books(&session.view));
+        let whole = correction.amount;
+        if let Some(charge) = &mut correction.corrects {
+            old_rates.complete(&api, &session.view, correction.payer, charge).await?;
+            correction.amount = room.take(correction.payer, charge, whole);
+        }
+        reduced += u64::from(correction.amount != whole);
+        let cost = cost.plus(whole.minus(correction.amount));
+        changes.extend((!correction.amount.is_zero()).then_some((correction, cost)));
+    }
+    let view = RerateView { unpriced, reduced, ..rerate_view(&session.view, examined, &changes) };
     if body.dry_run || changes.is_empty() {
         return Ok(session.respond(view));
     }
-    let (mut corrections, mut old_rates) = (Vec::new(), OldRates::default());
-    for (mut correction, _) in changes {
-        correction.corrects = correction.corrects.filter(|_| !legacy::predates_books(&session.view));
-        if let Some(charge) = &mut correction.corrects {
-            old_rates.complete(&api, &session.view, correction.payer, charge).await?;
-        }
-        corrections.push(correction);
-    }
+    let corrections = changes.into_iter().map(|(correction, _)| correction).collect();
     let command = Command::Rerate { tenant: id, after, corrections, reason: body.reason };
     let done = execute(&api, &session, key, command).await?;
     Ok(JsonResponse::ok(done.position, view))
@@ -129,6 +150,7 @@ pub(super) async fn await_ledger(api: &Api, view: &State, payer: TenantId) -> Re
 
 struct RerateResult {
     examined: u64,
+    unpriced: u64,
     /// Each correction, with the call's new cost.
     changes: Vec<(Correction, Money)>,
 }
@@ -138,6 +160,7 @@ fn rated(
     tenant: TenantId,
     payers: &[TenantId],
     (since, until): (ClusterTime, Option<ClusterTime>),
+    prices: RerateBasis,
 ) -> Result<RerateResult, ArchiveError> {
     let archive = api.cluster.archive();
     let mut charged: BTreeMap<(TenantId, String), (i64, Option<Corrected>)> = BTreeMap::new();
@@ -157,15 +180,19 @@ fn rated(
             }
         })?;
     }
-    let (mut rated, mut cursor) = (RerateResult { examined: 0, changes: Vec::new() }, None);
+    let (mut rated, mut cursor) = (RerateResult { examined: 0, unpriced: 0, changes: Vec::new() }, None);
     loop {
         let query = CdrQuery { tenant: Some(tenant), since: Some(since), until, cursor, limit: PAGE };
         let page = archive.cdrs(&query)?;
         let is_charged = |cdr: &&tandem_state::Cdr| cdr.charge.is_some() && cdr.answer.is_some();
         for cdr in page.items.iter().filter(is_charged).filter(|cdr| !cdr.lacks_destination()) {
             rated.examined += 1;
-            let levels = api.switch.rerate(cdr).unwrap_or_default();
-            for (payer, cost) in levels.into_iter().filter(|(payer, _)| payers.contains(payer)) {
+            // The call was priced a moment after its start, when a new version may have begun.
+            let own = cdr.start.max(cdr.charge.as_ref().map(|charge| charge.since).unwrap_or_default());
+            let levels =
+                api.switch.rerate(cdr, if prices == RerateBasis::Current { api.cluster.now() } else { own });
+            rated.unpriced += u64::from(levels.is_none());
+            for (payer, cost) in levels.into_iter().flatten().filter(|(payer, _)| payers.contains(payer)) {
                 let row = (payer, cdr.id.clone());
                 if refunded.contains(&row) {
                     continue;
@@ -195,6 +222,8 @@ fn rerate_view(view: &State, examined: u64, changes: &[(Correction, Money)]) -> 
     };
     RerateView {
         calls: examined,
+        unpriced: 0,
+        reduced: 0,
         changed: changes.iter().map(|(one, _)| &one.cdr).collect::<BTreeSet<_>>().len() as u64,
         difference: Money(sum).to_string(),
         accounts: RerateAccountView::of_all(view, changes.iter().map(|(one, _)| (one.payer, one.amount))),

@@ -123,6 +123,14 @@ pub struct RerateView {
     pub calls: u64,
     /// Calls changed. The number of calls whose price changed for the tenant or its reseller. Example: `37`.
     pub changed: u64,
+    /// Calls without a price. The calls that stay as they are, because a rate deck has no rate for them, or no longer
+    /// has the version of their time. Example: `2`.
+    #[serde(default)]
+    pub unpriced: u64,
+    /// Credits reduced. The credits that are smaller or omitted, because a credit note or a write-off has cancelled the
+    /// call's invoice. Example: `1`.
+    #[serde(default)]
+    pub reduced: u64,
     /// Difference. The total that is credited to the accounts. Negative if they are charged. Example: `"4.20"`.
     pub difference: String,
     /// Changes. The first 1,000 price changes.
