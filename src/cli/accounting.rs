@@ -115,7 +115,7 @@ pub(crate) enum BankCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct StatementArgs {
-    /// A CAMT.053, CSV or XLSX file
+    /// A CAMT.053, CSV or XLSX file, or a ZIP archive
     pub(crate) file: PathBuf,
     /// Show what the import would do, and book nothing
     #[arg(long)]
@@ -123,6 +123,9 @@ pub(crate) struct StatementArgs {
     /// Map a field to a column's header or number, such as text=Memo; can be repeated
     #[arg(long, value_name = "FIELD=COLUMN")]
     pub(crate) map: Vec<String>,
+    /// Remember the mapping for later tables with the same header; without --map, forget it
+    #[arg(long)]
+    pub(crate) save_map: bool,
     /// The currency of a table that states none
     #[arg(long, value_name = "CODE")]
     pub(crate) currency: Option<String>,

@@ -21,10 +21,14 @@ pub(crate) struct ReconcileArgs {
     pub(crate) trunk: String,
     /// The carrier's CDRs as CSV, XLSX or ZIP
     pub(crate) file: PathBuf,
-    /// Map a field to a column's header or number, or set an option. Fields: to, start, date, seconds, minutes, price,
-    /// currency, call_id, ignore. Options: country, strip, unit, dates, sheet, file, encoding
+    /// Map a field to a column's header or number, or set an option. Fields: to, start, date, seconds, minutes,
+    /// milliseconds, price, currency, status, call_id, ignore. Options: country, strip, unit, decimal, dates, answered,
+    /// unanswered, skip, sheet, file, encoding
     #[arg(long, value_name = "FIELD=HEADER")]
     pub(crate) map: Vec<String>,
+    /// Remember the mapping for the trunk's later files; without --map, forget it
+    #[arg(long)]
+    pub(crate) save_map: bool,
     /// The IANA time zone of the file's times that have no offset
     #[arg(long, value_name = "ZONE", default_value = "UTC")]
     pub(crate) timezone: String,

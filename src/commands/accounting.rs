@@ -130,11 +130,12 @@ fn act(remote: &Remote, id: &str, action: &str, body: &Value) -> anyhow::Result<
 
 async fn import(client: Client, args: &StatementArgs) -> anyhow::Result<()> {
     let (map, dry_run) = (args.map.join(","), args.dry_run.to_string());
-    let query = [
+    let mut query = vec![
         ("map", map.as_str()),
         ("dry_run", dry_run.as_str()),
         ("currency", args.currency.as_deref().unwrap_or_default()),
     ];
+    query.extend(args.save_map.then_some(("save_map", "true")));
     let result: Value = upload(&client, "/v1/bank-statements", &query, &args.file).await?;
     show(args.remote.format(), &result, |result| format_import(result, args.dry_run))
 }

@@ -28,6 +28,7 @@ pub(super) async fn run(client: Client, args: &ReconcileArgs) -> anyhow::Result<
         ("max_differences", limit.as_str()),
         ("skip", skip.as_str()),
     ];
+    query.extend(args.save_map.then_some(("save_map", "true")));
     query.extend(since.as_deref().map(|since| ("since", since)));
     query.extend(until.as_deref().map(|until| ("until", until)));
     let path = format!("/v1/trunks/{}/reconciliation", segment(&args.trunk));

@@ -46,6 +46,7 @@ mod response;
 mod route_table;
 mod router;
 mod routes;
+mod saved_mapping;
 mod server;
 mod session;
 mod shares;

@@ -168,3 +168,19 @@ async fn overlapping_statements_keep_each_transfer_once_and_staff_book_it_once()
     assert_eq!(counts(&import(&node, &token, "", &[transfer]).await), [1, 0], "a reseller has its own bank");
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_seller_keeps_its_own_mapping_for_a_banks_layout() {
+    let (node, token) = start().await;
+    let text = |result: Value| result["transfers"][0]["text"].clone();
+    import(&node, &token, "?map=ignore%3DReference&save_map=true&dry_run=true", &["Ann,first,1.00"]).await;
+    assert_eq!(
+        text(import(&node, &token, "", &["Ann,first,1.00"]).await),
+        "first",
+        "a dry run saves nothing"
+    );
+    import(&node, &token, "?map=ignore%3DReference&save_map=true", &["Ann,second,2.00"]).await;
+    assert_eq!(text(import(&node, &token, "", &["Ann,third,3.00"]).await), "");
+    assert_eq!(text(import(&node, &node.operator, "", &["Ann,third,3.00"]).await), "third");
+    node.stop().await;
+}

@@ -117,3 +117,22 @@ async fn a_reconciliation_may_take_longer_than_other_requests() {
     stream.read_to_string(&mut response).await.unwrap();
     assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_saved_mapping_reads_the_trunks_later_files_until_it_is_forgotten() {
+    let (node, cdrs) = with_calls().await;
+    let file = file(&cdrs).replace("Called number", "Ziel");
+    let status = async |trunk: &str, query: &str| node.reconcile(trunk, query, &file).await.status;
+    assert_eq!(
+        status("north", "map=to%3DNothing&save_map=true").await,
+        422,
+        "a refused mapping is not saved"
+    );
+    assert_eq!(status("north", "map=to%3DZiel&save_map=true").await, 200);
+    let later = node.reconcile("north", "", &file).await;
+    assert!(later.text.contains("the saved mapping applies: to=Ziel"), "{}", later.text);
+    assert_eq!(status("south", "").await, 422);
+    assert_eq!(node.reconcile("north", "save_map=true", &file.replace("Ziel", "To")).await.status, 200);
+    assert_eq!(status("north", "").await, 422);
+    node.stop().await;
+}

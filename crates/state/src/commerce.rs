@@ -12,6 +12,7 @@ pub(crate) mod cutover;
 pub(crate) mod dunning;
 mod event;
 mod freeze;
+mod import_map;
 pub mod legacy;
 mod order;
 pub(crate) mod payment;
@@ -96,6 +97,8 @@ subject_tables! {
             /// The imported bank transfers of the provider and of each reseller.
             50 transfers: OrdMap<bank::TransferKey, Arc<bank::BankTransfer>> =>
                 Owner::Key(|owner| (owner, String::new(), 0)),
+            /// The saved mappings of the provider and of each reseller, by the source of the files.
+            60 import_maps: OrdMap<(TenantId, String), Vec<String>> => Owner::Key(|owner| (owner, String::new())),
         }
         head {
             /// The last ID of an order, port order, payment or task.

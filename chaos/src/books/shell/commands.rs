@@ -42,7 +42,7 @@ commands! {
     }
     Action {
         generated: SignUp BillMonths Review BackfillInvoices Bank;
-        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault;
+        others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault SaveImportMap;
     }
     TenantAction {
         generated: PlaceOrder CancelOrder ReportDelivery SubmitPort UpdatePort StartPayment ReportPayment

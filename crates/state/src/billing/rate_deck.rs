@@ -282,7 +282,7 @@ impl RateDeck {
     }
 }
 
-fn check_import_map(pairs: &[String]) -> Result<(), ValidationError> {
+pub(crate) fn check_import_map(pairs: &[String]) -> Result<(), ValidationError> {
     let is_pair = |pair: &String| pair.contains('=') && pair.len() <= IMPORT_PAIR_BYTES_MAX;
     if pairs.len() <= IMPORT_MAP_MAX && pairs.iter().all(is_pair) {
         return Ok(());

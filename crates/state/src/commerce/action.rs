@@ -54,6 +54,9 @@ pub enum Action {
     /// Imports or assigns the bank transfers of a reseller, or those of `TenantId::PROVIDER`.
     #[n(87, since = 5)]
     Bank(#[n(1)] TenantId, #[n(2)] bank::BankAction),
+    /// Saves the mapping of such an owner for a source of files. An empty one removes it.
+    #[n(88, since = 6)]
+    SaveImportMap(#[n(1)] TenantId, #[n(2)] String, #[n(3)] Vec<String>),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -248,6 +251,9 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         Action::SignUp(signup) => return sign_up(state, step, signup).map(Reply::Placed),
         Action::Ledger(tenant, action) => return action.apply(state, step, *tenant),
         Action::Bank(owner, action) => action.apply(state, step, *owner)?,
+        Action::SaveImportMap(owner, source, pairs) => {
+            super::import_map::save(state, step, (*owner, source), pairs)?
+        }
         Action::BackfillInvoices(all) => complete_invoices(state, all)?,
         Action::AcknowledgeInvoiceFault(number) => acknowledge_fault(state, step, number)?,
         Action::BillMonths(bills) => bills.iter().try_for_each(|bill| bill_month(state, step, bill))?,

@@ -150,7 +150,10 @@ fn interception<'a>(
                 Some((tenant, Some(Late::Payment(tenant.name.clone(), *payment, report.clone()))))
             }
             Action::Tenant(_, TenantAction::Take(_)) => None,
-            Action::Tenant(id, _) | Action::Ledger(id, _) | Action::Bank(id, _) => refused(*id),
+            Action::Tenant(id, _)
+            | Action::Ledger(id, _)
+            | Action::Bank(id, _)
+            | Action::SaveImportMap(id, ..) => refused(*id),
             Action::BillMonths(bills) => bills.iter().find_map(|bill| refused(bill.tenant)),
             Action::SignUp(signup) => refused(state.tenant_by_name(&signup.tenant.reseller)?.0),
             _ => None,

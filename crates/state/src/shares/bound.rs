@@ -110,7 +110,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         18 | 20 | 48 | 79 => Bound::Rule("a tenant has one row for each day or invoice"),
         10 | 11 => Bound::Rule("failed authentications expire, and cause bans"),
         23 | 25 | 26 | 27 => Bound::Rule("a tenant has few pending orders, ports and payments"),
-        50 => Bound::Rule("only staff import them, and a reseller keeps a limited number"),
+        50 | 60 => Bound::Rule("only staff import them, and a reseller keeps a limited number"),
         40 => Bound::Rule("a tenant has at most CONVERSATIONS_MAX"),
         43 | 54 => Bound::Rule("a tenant queues at most QUEUED_PER_TENANT_MAX, and has a daily limit"),
         72 => Bound::Rule("only staff add them, and a reseller has a quota"),

@@ -182,6 +182,7 @@ fn fill_commerce(state: &mut State) {
     tables.payment_references.insert("pi_1".into(), (ID, 2));
     tables.ports.insert((ID, 3), Arc::new(port));
     tables.transfers.insert((ID, "2026-01-15".into(), 1), Default::default());
+    tables.import_maps.insert((ID, "bank".into()), vec!["text=Memo".into()]);
     tables.customers.insert(ID, Default::default());
     state.outbox.insert(Task::Commerce(Work::Mail(4, ID, Topic::ServiceRestored)), Default::default());
 }

@@ -6,6 +6,7 @@ use serde_json::json;
 use tandem_state::alerts::log::{AlertAction, AlertRecord, Threshold};
 use tandem_state::alerts::{Alert, AlertKind};
 use tandem_state::billing::money::Money;
+use tandem_state::commerce::Action;
 use tandem_state::config::{ConfigChange, Location, Number, NumberTarget, Tenant, Trunk};
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::survival::{EndedCall, Serial, SurvivalAction};
@@ -97,6 +98,7 @@ fn survival() -> impl Iterator<Item = Command> {
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
-    let commands = emergency().into_iter().chain(alerts()).chain(survival());
+    let map = Action::SaveImportMap(TenantId::PROVIDER, "trunk carrier".into(), vec!["to=B".into()]);
+    let commands = emergency().into_iter().chain(alerts()).chain(survival()).chain([map.into()]);
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }

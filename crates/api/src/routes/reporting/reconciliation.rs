@@ -7,7 +7,6 @@ use jiff::tz::TimeZone;
 use serde::Deserialize;
 use tandem_cluster::archive::ArchiveError;
 use tandem_sheets::carrier_cdrs::{self, Basis, Bill, CallKey, MARGIN_MS, Number, OwnCall, Rules, Sums};
-use tandem_sheets::{ImportError, Mapping};
 use tandem_state::billing::InboundUsage;
 use tandem_state::config::{RateDeck, Trunk};
 use tandem_state::{CallDirection, Cdr, ClusterTime, State, TenantId};
@@ -17,13 +16,14 @@ use super::cdrs::parse_time;
 use super::reports::time_zone;
 use crate::api::Api;
 use crate::carrier_costs;
-use crate::change::Upload;
+use crate::change::{Upload, execute};
 use crate::idempotency::Repeatable;
 use crate::problem::Problem;
 use crate::query::{Path, Query};
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
+use crate::saved_mapping::ChosenMapping;
 use crate::time::rfc3339;
 use crate::views::{CallDifferenceView, ImportColumnView, ReconciledSumsView, ReconciliationView};
 use crate::workers::abandonable;
@@ -53,9 +53,12 @@ enum Covered {
 #[into_params(parameter_in = Query)]
 pub(crate) struct ReconcileOptions {
     /// Comma-separated mappings of a field to a column's header or number, such as `to=B number,price=7`. The fields
-    /// are `to`, `start`, `date`, `seconds`, `minutes`, `price`, `currency` and `call_id`.
+    /// are `to`, `start`, `date`, `seconds`, `minutes`, `milliseconds`, `price`, `currency`, `status` and `call_id`.
     #[serde(default)]
     map: String,
+    /// Remember `map` for the trunk's later files, or with an empty one forget it.
+    #[serde(default)]
+    save_map: bool,
     /// The IANA time zone of the file's times that have no offset. The default is UTC.
     timezone: Option<String>,
     /// The calls that the file covers. The default is `outbound`.
@@ -81,7 +84,8 @@ pub(crate) struct ReconcileOptions {
 /// Reconcile a carrier's CDRs
 ///
 /// Compares a carrier's CDR file (CSV, XLSX or ZIP) with the answered calls of the trunk. Returns the calls that only
-/// one side has, those whose seconds or prices differ, and the sums of each destination. It changes nothing.
+/// one side has, those whose seconds or prices differ, and the sums of each destination. It changes nothing but
+/// the saved mapping.
 #[utoipa::path(post, path = "/v1/trunks/{key}/reconciliation", tag = "reports",
     params(("key" = String, Path), ReconcileOptions), request_body(content = String, content_type = "text/csv"),
     responses((status = 200, body = ReconciliationView)))]
@@ -92,9 +96,13 @@ pub(crate) async fn reconcile(
     Query(options): Query<ReconcileOptions>,
     Upload { session, bytes, .. }: Upload,
 ) -> Result<JsonResponse<ReconciliationView>, Problem> {
-    let job = Job::of(&session.view, trunk, &options)?;
-    let (api, view) = (Api::clone(&api), session.view.clone());
-    Ok(session.respond(abandonable(move |is_abandoned| job.run(&api, &view, bytes, is_abandoned)).await??))
+    let mut job = Job::of(&session.view, trunk, &options)?;
+    let (saving, known, view) = (job.chosen.saving.take(), Api::clone(&api), session.view.clone());
+    let result = abandonable(move |is_abandoned| job.run(&known, &view, bytes, is_abandoned)).await??;
+    match saving {
+        Some(command) => Ok(JsonResponse::ok(execute(&api, &session, None, command).await?.position, result)),
+        None => Ok(session.respond(result)),
+    }
 }
 
 /// A request whose options are valid.
@@ -102,7 +110,7 @@ struct Job {
     trunk: String,
     covered: Covered,
     currency: String,
-    mapping: Mapping,
+    chosen: ChosenMapping,
     zone: TimeZone,
     since: Option<ClusterTime>,
     until: Option<ClusterTime>,
@@ -129,11 +137,12 @@ impl Job {
                 format!("at most {DIFFERENCES_MAX} differences are listed at once; use skip for the rest");
             return Err(Problem::bad_parameter("max_differences", why));
         }
+        let source = (TenantId::PROVIDER, Some(format!("trunk {name}")));
         Ok(Job {
             currency: deck.map(|deck| deck.currency.clone()).unwrap_or_default(),
+            chosen: ChosenMapping::of(view, source, &options.map, options.save_map)?,
             trunk: name,
             covered,
-            mapping: Mapping::parse(&options.map).map_err(ImportError::from)?,
             zone: time_zone(options.timezone.as_deref())?,
             since,
             until,
@@ -150,8 +159,9 @@ impl Job {
         file: Vec<u8>,
         is_abandoned: &dyn Fn() -> bool,
     ) -> Result<ReconciliationView, Problem> {
-        let Bill { mut calls, has_prices, mut report } =
-            carrier_cdrs::read(file, &self.mapping, &self.currency, &self.zone, is_abandoned)?;
+        let bill = carrier_cdrs::read(file, &self.chosen.mapping, &self.currency, &self.zone, is_abandoned);
+        let Bill { mut calls, has_prices, mut report } = bill.map_err(|error| self.chosen.explain(error))?;
+        report.notes.extend(self.chosen.note.clone());
         let times = || calls.iter().map(|call| call.time);
         let (first, end) =
             (times().min().unwrap_or_default(), times().max().unwrap_or_default().plus_ms(1_000));

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::Deserialize;
 use tandem_billing::accounting::bank::{Debits, Lookalikes, Matcher, Plan};
 use tandem_cluster::InvoiceReader;
-use tandem_sheets::{ImportError, Mapping, bank};
+use tandem_sheets::bank;
 use tandem_state::billing::money::Money;
 use tandem_state::command::IdempotencyKey;
 use tandem_state::commerce::Action;
@@ -28,6 +28,7 @@ use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::audio::stored::unreadable;
 use crate::routes::{Shared, blocking};
+use crate::saved_mapping::ChosenMapping;
 use crate::session::Session;
 use crate::views::ImportColumnView;
 use crate::views::commerce::bank::{AssignedPart, AssignmentBody, BankImportView, BankTransferView};
@@ -58,6 +59,9 @@ pub(crate) struct StatementOptions {
     /// For a table: comma-separated mappings of a field to a column's header or number, such as `text=Memo,amount=4`.
     #[serde(default)]
     map: String,
+    /// Remember `map` for later tables with the same header, or with an empty one forget it. A dry run saves nothing.
+    #[serde(default)]
+    save_map: bool,
     /// The currency of a table that states none. If omitted, it is the one that all of the caller's customers have.
     #[serde(default)]
     #[param(example = "GBP")]
@@ -66,9 +70,10 @@ pub(crate) struct StatementOptions {
 
 /// Import a bank statement
 ///
-/// Reads CAMT.053, or a CSV or XLSX file as banks export it. An incoming transfer is booked if its text names unpaid
-/// invoices and its amount is theirs. The others are kept as `unassigned`. Transfers of earlier imports are skipped, so
-/// files may overlap, and an interrupted import can be repeated. A reseller imports for its own customers.
+/// Reads CAMT.053, a ZIP archive of such files, or a CSV or XLSX file as banks export it. An incoming transfer is
+/// booked if its text names unpaid invoices, its amount is theirs, and no other fact is against it. The others are kept
+/// as `unassigned`. Transfers of earlier imports are skipped, so files may overlap, and an interrupted import can be
+/// repeated. A reseller imports for its own customers.
 #[utoipa::path(post, path = "/v1/bank-statements", tag = "money", params(StatementOptions),
     request_body(content = String, content_type = "text/csv"), responses((status = 200, body = BankImportView)))]
 pub(crate) async fn import(
@@ -76,18 +81,24 @@ pub(crate) async fn import(
     Query(options): Query<StatementOptions>,
     Upload { session, bytes, .. }: Upload,
 ) -> Result<JsonResponse<BankImportView>, Problem> {
-    let StatementOptions { dry_run, map, currency } = options;
-    let mapping = Mapping::parse(&map).map_err(ImportError::from)?;
+    let StatementOptions { dry_run, map, save_map, currency } = options;
     let (state, owner, now) = (api.consistent_view().await?, owner_of(&session), api.cluster.now());
     let (mut position, invoices) = (state.position, api.cluster.invoices());
     let read = move || {
         let currency = if currency.is_empty() { only_currency(&state, owner) } else { currency };
-        let statement = bank::read(&bytes, &mapping, &currency)?;
+        let source = bank::layout_name(&bytes).map(|name| format!("bank {name}"));
+        let chosen = ChosenMapping::of(&state, (owner, source), &map, save_map)?;
+        let mut statement =
+            bank::read(&bytes, &chosen.mapping, &currency).map_err(|error| chosen.explain(error))?;
+        statement.report.notes.extend(chosen.note);
         let state = with_named_invoices(&invoices, &state, statement.credits.iter())?;
-        Ok::<_, Problem>(plan(&state, owner, statement, now))
+        Ok::<_, Problem>((plan(&state, owner, statement, now), chosen.saving))
     };
-    let (view, transfers) = blocking(read).await??;
+    let ((view, transfers), saving) = blocking(read).await??;
     if !dry_run {
+        if let Some(command) = saving {
+            position = execute(&api, &session, None, command).await?.position;
+        }
         // The commands take no idempotency key: a repetition is planned again, and has only what is still missing.
         for batch in transfers.chunks(IMPORTED_MAX) {
             let command = Action::Bank(owner, BankAction::Import(batch.to_vec())).into();
