@@ -19,6 +19,7 @@ test("an operator finds the calls that only the carrier's bill has", async ({ pa
     await expect(page.getByText("map it with the setting “Called number”")).toBeVisible();
 
     await page.getByRole("textbox", { name: "Called number" }).fill("Rufziel");
+    await page.getByRole("checkbox", { name: "Remember these settings" }).check();
     await page.getByRole("button", { name: "Compare" }).click();
     await expect(page.getByRole("group", { name: "Only at the carrier" })).toContainText("2");
     await expect(page.getByRole("group", { name: "Billed above the rates" })).toContainText("1.75");
@@ -27,6 +28,11 @@ test("an operator finds the calls that only the carrier's bill has", async ({ pa
     const saved = page.waitForEvent("download");
     await page.getByRole("button", { name: "Download CSV" }).click();
     expect((await saved).suggestedFilename()).toBe(`${trunk}-differences.csv`);
+
+    await page.reload();
+    await page.locator("input[type=file]").setInputFiles(file);
+    await page.getByRole("button", { name: "Compare" }).click();
+    await expect(page.getByText("The saved mapping applies")).toBeVisible();
   } finally {
     await api.delete(`/v1/trunks/${trunk}`);
   }

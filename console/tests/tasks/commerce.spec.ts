@@ -93,6 +93,7 @@ test("an operator imports a statement, assigns a transfer, and finds it in the j
 
   await press(page, "Import statement");
   await page.locator("input[type=file]").setInputFiles({ name: "statement.csv", mimeType: "text/csv", buffer });
+  await expect(page.getByText("Read as date=Date, payer=Name")).toBeVisible();
   await press(page, "Import 1 transfer");
   await expect(page.getByRole("dialog")).toBeHidden();
   const row = page.getByRole("row", { name: payer });

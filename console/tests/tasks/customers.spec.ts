@@ -215,6 +215,16 @@ test("an operator tops up, refunds, adjusts and limits an account", async ({ pag
   await expect(page.getByRole("row", { name: "Outage" })).toContainText("Refund");
   await expect(page.getByRole("row", { name: "Bank fee" })).toContainText("-£7.50");
 
+  await page.getByRole("button", { name: "Re-rate calls" }).click();
+  await page.getByLabel("Calls since").fill("2026-01-01");
+  await page.getByRole("textbox", { name: "Reason", exact: true }).fill("Wrong rate");
+  await page.getByRole("switch", { name: "Use today's prices" }).check();
+  const rerating = page.waitForRequest(/\/rerate$/);
+  await page.getByRole("button", { name: "Preview" }).click();
+  expect((await rerating).postDataJSON()).toMatchObject({ prices: "current", dry_run: true });
+  await expect(page.getByText("No price changes among 0 charged calls.")).toBeVisible();
+  await page.getByRole("button", { name: "Cancel" }).click();
+
   await openPage(page, "Account settings");
   await field(page, "Per day").fill("50.00");
   await press(page, "Save");

@@ -6,8 +6,8 @@ import { expect, openPage, test, unique } from "../fixtures.ts";
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).last();
 
-async function preview(page: Page, rows: string[]): Promise<void> {
-  const buffer = Buffer.from(["Ext.;Name;E-mail", ...rows].join("\r\n"));
+async function preview(page: Page, rows: string[], header = "Ext.;Name;E-mail"): Promise<void> {
+  const buffer = Buffer.from([header, ...rows].join("\r\n"));
   const file = { name: `${unique("staff")}.csv`, mimeType: "text/csv", buffer };
   await page.locator("input[type=file]").setInputFiles(file);
   await button(page, "Preview").click();
@@ -38,6 +38,17 @@ test("an import names each bad row, and shows a preview", async ({ page, api, ma
   await button(page, "Import 2 people").click();
   await expect(page.getByRole("heading", { name: "Imported 2 people" })).toBeVisible();
   expect(await api.get(`/v1/tenants/${tenant}/extensions/301`)).toMatchObject({ name: "Jörg Müller" });
+});
+
+test("an import asks about people who have left", async ({ page, makeTenant, logIn }) => {
+  const tenant = await makeTenant();
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+  await page.getByRole("link", { name: "Import people" }).click();
+  await preview(page, ["301;Ann Lee;Active", "302;Bob Ray;Left"], "Ext.;Name;Status");
+  await expect(page.getByText("could change who is imported")).toBeVisible();
+  await field(page, "Rows to leave out").fill("Status:Left");
+  await button(page, "Preview").click();
+  await expect(button(page, "Import 1 person")).toBeVisible();
 });
 
 test("an administrator renames the company, and the header shows the name", async ({ page, makeTenant, logIn }) => {

@@ -1,4 +1,4 @@
-import { FileInput, NumberInput, Select, SimpleGrid, TextInput } from "@mantine/core";
+import { Checkbox, FileInput, NumberInput, Select, SimpleGrid, TagsInput, TextInput } from "@mantine/core";
 import { Picker, Section } from "../../kit";
 import { CHOICES, valueOf, withOption } from "../import/mapping";
 import type { Bill, Direction } from "./comparison";
@@ -18,8 +18,10 @@ export const FIELDS: Record<string, string> = {
   date: "Date",
   seconds: "Seconds",
   minutes: "Minutes",
+  milliseconds: "Milliseconds",
   price: "Price",
   currency: "Currency",
+  status: "Call status",
   call_id: "SIP Call-ID",
 };
 
@@ -28,6 +30,14 @@ const OPTIONS = [
   { name: "strip", label: "Tech prefix", example: "99#" },
   { name: "sheet", label: "Worksheet", example: "Calls" },
   { name: "file", label: "File in the archive", example: "calls.csv" },
+];
+
+/** The options that can have several values. */
+const LISTS = [
+  { name: "ignore", label: "Columns to ignore", example: "Tax" },
+  { name: "skip", label: "Rows to leave out", example: "Type:SMS" },
+  { name: "answered", label: "Statuses of answered calls", example: "Done" },
+  { name: "unanswered", label: "Statuses of unanswered calls", example: "Lost" },
 ];
 
 interface Props {
@@ -86,7 +96,7 @@ export function BillForm({ bill, onChange }: Props) {
   );
 }
 
-export function ColumnsForm({ bill: { pairs }, onChange }: Props) {
+export function ColumnsForm({ bill: { pairs, savesMap }, onChange }: Props) {
   const set = (name: string, value: string | null) => onChange({ pairs: withOption(pairs, name, value) });
   const text = (name: string, label: string, placeholder: string) => (
     <TextInput
@@ -95,6 +105,16 @@ export function ColumnsForm({ bill: { pairs }, onChange }: Props) {
       placeholder={placeholder}
       value={valueOf(pairs, name) ?? ""}
       onChange={(event) => set(name, event.currentTarget.value)}
+    />
+  );
+  const list = ({ name, label, example }: (typeof LISTS)[number]) => (
+    <TagsInput
+      key={name}
+      label={label}
+      placeholder={example}
+      splitChars={[]}
+      value={pairs.flatMap((pair) => (pair[0] === name ? pair[1] : []))}
+      onChange={(all) => onChange({ pairs: withOption(pairs, name, null).concat(all.map((one) => [name, one])) })}
     />
   );
   const choice = (name: string, label: string, values: Record<string, string>) => (
@@ -113,24 +133,32 @@ export function ColumnsForm({ bill: { pairs }, onChange }: Props) {
         {Object.entries(FIELDS).map(([name, label]) => text(name, label, "Detect automatically"))}
         {OPTIONS.map(({ name, label, example }) => text(name, label, example))}
         {choice("dates", "Date order", CHOICES.dates?.values ?? {})}
-        {choice("unit", "Unit of amounts", { cents: "Amounts are cents" })}
+        {choice("unit", "Unit of amounts", CHOICES.unit?.values ?? {})}
+        {choice("decimal", "Decimal mark", { point: "Point, as in 1.5", comma: "Comma, as in 1,5" })}
+        {LISTS.map(list)}
       </SimpleGrid>
+      <Checkbox
+        label="Remember these settings for the trunk's later files"
+        checked={savesMap}
+        onChange={(event) => onChange({ savesMap: event.currentTarget.checked })}
+      />
     </Section>
   );
 }
 
 const ADVICE: Record<string, string> = {
   ...FIELDS,
-  ...Object.fromEntries(OPTIONS.map(({ name, label }) => [name, label])),
+  ...Object.fromEntries([...OPTIONS, ...LISTS].map(({ name, label }) => [name, label])),
   dates: "Date order",
   unit: "Unit of amounts",
+  decimal: "Decimal mark",
 };
 
 /** A server's message as a sentence, with the form's labels in place of command-line flags. */
 export function inWords(message: string): string {
   const text = message
     .replace(/^body:? /, "")
-    .replace(/--map dates=dmy or --map dates=mdy/, "--map dates=dmy")
+    .replace(/(--map (dates|decimal)=\w+) or --map \2=\w+/, "$1")
     .replace(/--map ([a-z_]+)=("(?:[^"\\]|\\.)*"|\w+)/g, (flag, name: string) =>
       name in ADVICE ? `the setting “${ADVICE[name]}”` : flag,
     );

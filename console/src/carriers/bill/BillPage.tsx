@@ -25,6 +25,7 @@ export default function BillPage() {
     until: "",
     tolerance: 1,
     pairs: [],
+    savesMap: false,
   });
   const [showsColumns, setShowsColumns] = useState(false);
   const { mutate, reset, data, error, variables, isPending } = useComparison();

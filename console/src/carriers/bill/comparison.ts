@@ -20,6 +20,7 @@ export interface Bill {
   until: string;
   tolerance: number;
   pairs: Pair[];
+  savesMap: boolean;
 }
 
 /** The most differences that one response can list. */
@@ -42,6 +43,7 @@ function compare(bill: Bill, limit: number, skip = 0) {
   const time = (local: string) => (local ? new Date(local).toISOString() : undefined);
   const query = {
     map: formatPairs(bill.pairs),
+    save_map: bill.savesMap && skip === 0,
     direction: bill.direction,
     timezone: bill.timezone,
     since: time(bill.since),

@@ -1,4 +1,4 @@
-import { Alert, Button, FileInput, Group, List, Modal, Stack, Text, TextInput } from "@mantine/core";
+import { Alert, Button, Checkbox, FileInput, Group, List, Modal, Stack, Text, TextInput } from "@mantine/core";
 import { useMutation } from "@tanstack/react-query";
 import { TriangleAlert, Upload } from "lucide-react";
 import { useState } from "react";
@@ -12,16 +12,19 @@ interface Statement {
   file: File;
   map: string;
   currency: string;
+  savesMap?: boolean;
 }
 
 const ROWS_SHOWN = 20;
 
-function send({ file, map, currency }: Statement, isPreview: boolean): Promise<Report> {
+function send({ file, map, currency, savesMap }: Statement, isPreview: boolean): Promise<Report> {
   const body = new Blob([file], { type: "application/octet-stream" });
-  return api.post("/v1/bank-statements", { query: { dry_run: isPreview, map, currency }, body });
+  return api.post("/v1/bank-statements", { query: { dry_run: isPreview, map, currency, save_map: savesMap }, body });
 }
 
-function Preview({ report: { booked, unassigned, known, debits, pending, transfers, notes } }: { report: Report }) {
+function Preview({ report }: { report: Report }) {
+  const { booked, unassigned, known, debits, pending, transfers, columns, notes } = report;
+  const read = columns.flatMap(({ number, header, field }) => (field ? `${field}=${header || number}` : []));
   const counts = Object.entries({
     "to book": booked,
     "left to assign": unassigned,
@@ -35,6 +38,11 @@ function Preview({ report: { booked, unassigned, known, debits, pending, transfe
       <Text size="sm" fw={600} role="status">
         {summary || "The file has no transfers to import."}
       </Text>
+      {read.length > 0 && (
+        <Text size="sm" c="dimmed">
+          Read as {read.join(", ")}
+        </Text>
+      )}
       {transfers.length > 0 && (
         <SimpleTable<Transfer>
           rows={transfers.slice(0, ROWS_SHOWN)}
@@ -60,6 +68,7 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
   const [file, setFile] = useState<File | null>(null);
   const [map, setMap] = useState("");
   const [currency, setCurrency] = useState("");
+  const [savesMap, setSavesMap] = useState(false);
   const preview = useMutation({ mutationFn: (statement: Statement) => send(statement, true) });
   const store = useMutation({
     mutationFn: (statement: Statement) => send(statement, false),
@@ -80,10 +89,10 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
       <Stack>
         <FileInput
           label="File"
-          description="CAMT.053, CSV or XLSX. Transfers of earlier imports are skipped, so files may overlap."
+          description="CAMT.053, CSV, XLSX or ZIP. Transfers of earlier imports are skipped, so files may overlap."
           placeholder="Choose a file"
           leftSection={<Upload size={15} />}
-          accept=".xml,.csv,.txt,.xlsx"
+          accept=".xml,.csv,.txt,.xlsx,.zip"
           value={file}
           onChange={check}
         />
@@ -108,6 +117,13 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
             </Button>
           </Group>
         )}
+        {map && (
+          <Checkbox
+            label="Remember the columns for files with this header"
+            checked={savesMap}
+            onChange={(event) => setSavesMap(event.currentTarget.checked)}
+          />
+        )}
         {preview.isPending && <Loading />}
         {preview.data && <Preview report={preview.data} />}
         <ErrorAlert error={preview.error ?? store.error} />
@@ -115,7 +131,11 @@ export function StatementDialog({ onClose }: { onClose: () => void }) {
           <Button variant="default" onClick={onClose}>
             Cancel
           </Button>
-          <Button disabled={count === 0} loading={store.isPending} onClick={() => previewed && store.mutate(previewed)}>
+          <Button
+            disabled={count === 0}
+            loading={store.isPending}
+            onClick={() => previewed && store.mutate({ ...previewed, savesMap: savesMap && map !== "" })}
+          >
             {count > 0 ? `Import ${plural(count, "transfer")}` : "Import"}
           </Button>
         </Group>

@@ -24,8 +24,12 @@ const REASONS: Record<Schemas["UnmatchedReason"], string> = {
   other_amount: "The invoice has another amount.",
   other_currency: "The invoice has another currency.",
   already_paid: "The invoice is paid already.",
-  already_entered: "A transfer with its bank reference was entered by hand.",
+  already_entered: "An equal transfer was entered by hand.",
   possible_duplicate: "The customer has an equal transfer of that day from an earlier file.",
+  other_payer: "The payer is not the invoice's customer.",
+  other_payee: "It went to the bank account of another issuer.",
+  before_invoice: "It is older than the invoice that it may name.",
+  reversed: "A debit of the statement takes it back.",
 };
 
 const SIMILAR = "An earlier transfer has the same date, amount and payer.";

@@ -3,7 +3,7 @@
 import { Alert, Text } from "@mantine/core";
 import { useState } from "react";
 import { type Schemas, api } from "../../api";
-import { FormDialog, TextField, formatMoney, plural, toast, useAction, useForm } from "../../kit";
+import { FormDialog, SwitchField, TextField, formatMoney, plural, toast, useAction, useForm } from "../../kit";
 import { useTenantNames } from "../../kit/names";
 
 function effect(account: Schemas["RerateAccountView"], who: string): string {
@@ -14,31 +14,47 @@ function effect(account: Schemas["RerateAccountView"], who: string): string {
   return over_credit_limit ? sum + warning : sum;
 }
 
-function summary({ calls, changed, accounts = [] }: Schemas["RerateView"], nameOf: (key: string) => string) {
-  if (changed === 0) return `No price changes among ${plural(calls, "charged call")}.`;
-  const effects = accounts.map((account) => effect(account, nameOf(account.tenant)));
-  return [`The price of ${changed} of ${plural(calls, "call")} changes.`, ...effects].join(" ");
+function summary(result: Schemas["RerateView"], nameOf: (key: string) => string) {
+  const { calls, changed, accounts = [], unpriced = 0, reduced = 0 } = result;
+  return [
+    changed === 0
+      ? `No price changes among ${plural(calls, "charged call")}.`
+      : `The price of ${changed} of ${plural(calls, "call")} changes.`,
+    ...accounts.map((account) => effect(account, nameOf(account.tenant))),
+    unpriced > 0 && `The rate decks have no price for ${plural(unpriced, "call")}.`,
+    reduced > 0 && `Credit notes or write-offs reduce ${plural(reduced, "credit")}.`,
+  ]
+    .filter(Boolean)
+    .join(" ");
+}
+
+interface Values {
+  day: string;
+  reason: string;
+  isCurrent: boolean;
 }
 
 export function RerateDialog({ tenant, onClose }: { tenant: string; onClose: () => void }) {
   const nameOf = useTenantNames();
-  const [preview, setPreview] = useState<{ day: string; result: Schemas["RerateView"] }>();
-  const send = ({ day, reason }: { day: string; reason: string }, isDryRun: boolean) => {
-    const body = { since: new Date(`${day}T00:00`).toISOString(), reason, dry_run: isDryRun };
+  const [preview, setPreview] = useState<{ of: Values; result: Schemas["RerateView"] }>();
+  const send = ({ day, reason, isCurrent }: Values, isDryRun: boolean) => {
+    const prices: Schemas["RerateBasis"] = isCurrent ? "current" : "at_call";
+    const body = { since: new Date(`${day}T00:00`).toISOString(), reason, prices, dry_run: isDryRun };
     return api.post("/v1/tenants/{tenant}/rerate", { path: { tenant }, body });
   };
   const form = useForm({
-    initial: { day: "", reason: "" },
+    initial: { day: "", reason: "", isCurrent: false },
     onSubmit: (values) => send(values, false),
     onSuccess: (result) => {
       toast.success(`${plural(result.changed, "call")} re-rated`);
       onClose();
     },
   });
-  const previewing = useAction(async () => ({ day: form.values.day, result: await send(form.values, true) }), {
+  const previewing = useAction(async () => ({ of: form.values, result: await send(form.values, true) }), {
     onSuccess: setPreview,
   });
-  const shown = preview?.day === form.values.day ? preview.result : undefined;
+  const { day, isCurrent } = form.values;
+  const shown = preview?.of.day === day && preview.of.isCurrent === isCurrent ? preview.result : undefined;
   const showPreview = async () => (form.check() ? previewing.run() : undefined);
   return (
     <FormDialog
@@ -48,11 +64,12 @@ export function RerateDialog({ tenant, onClose }: { tenant: string; onClose: () 
       onClose={onClose}
     >
       <Text size="sm" c="dimmed">
-        The calls are priced again with the current rate decks, for the customer and any reseller. The call records do
-        not change, and refunded calls are skipped.
+        Each call is priced again with the rates for its own time, for the customer and any reseller. Backdate a
+        corrected rate sheet first. The call records do not change, and refunded calls are skipped.
       </Text>
       <TextField name="day" type="date" label="Calls since" max="9999-12-31" required data-autofocus />
       <TextField name="reason" label="Reason" placeholder="Wrong mobile rate" required />
+      <SwitchField name="isCurrent" label="Use today's prices for all calls" />
       {shown && <Alert role="status">{summary(shown, nameOf)}</Alert>}
     </FormDialog>
   );

@@ -39,7 +39,7 @@ function ListFile({ onChange }: { onChange: (file: File | null) => void }): Reac
   return (
     <FileInput
       label={t("List of people")}
-      description={t("CSV or XLSX with extension, name and e-mail, and optionally MAC, model, DID and location.")}
+      description={t("CSV or XLSX with extension and name, and optionally e-mail, MAC, model, DID and location.")}
       placeholder={t("Choose a file")}
       leftSection={<Upload size={15} />}
       accept={TABLE_FILES}

@@ -58,6 +58,8 @@ export function ReadingHelp({ fields = FIELDS }: { fields?: Record<string, strin
             options={toOptions({ skip: t("Skip them"), read: t("Import them") })}
             clearable
           />
+          <TextField name="reader.ignore" label={t("Columns to ignore")} placeholder={t("Manager, Room")} />
+          <TextField name="reader.skip" label={t("Rows to leave out")} placeholder={t("Status:Left, Status:Retired")} />
         </FieldRow>
       </Section>
     </>

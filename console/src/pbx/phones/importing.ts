@@ -18,15 +18,16 @@ export interface ImportOptions {
   columns?: Record<string, string>;
   /** The header or number of each field's column, typed when the file could not be read. */
   typed?: Record<string, string | undefined>;
-  /** The table reader's options: `sheet`, `file`, `encoding` and `struck`. */
+  /** The table reader's options: `sheet`, `file`, `encoding`, `struck`, and the lists `ignore` and `skip`. */
   reader?: Record<string, string | undefined>;
 }
 
 export function mapping({ columns = {}, typed, reader }: ImportOptions): string {
   const chosen = Object.entries(columns).map(([column, field]) => [field, column]);
-  const written = Object.entries({ ...typed, ...reader }).filter(
-    ([name, value]) => value && !Object.values(columns).includes(name),
-  );
+  const written = Object.entries({ ...typed, ...reader }).flatMap(([name, value = ""]) => {
+    if (name === IGNORE || name === "skip") return value.split(",").flatMap((one) => (one.trim() ? [[name, one]] : []));
+    return value && !Object.values(columns).includes(name) ? [[name, value]] : [];
+  });
   return [...chosen, ...written].map((pair) => pair.join("=")).join(",");
 }
 
