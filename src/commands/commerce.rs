@@ -31,7 +31,7 @@ const SHARE: Fields = &[
 const OFFER: Fields = &["number", "locality", "product", "setup", "monthly", "currency", "in_stock"];
 const ORDER: Fields =
     &["id", "tenant", "created", "state", "setup", "monthly", "currency", "summary", "failure"];
-const TO_SHIP: Fields = &["id", "tenant", "finished", "summary", "shipment"];
+const TO_SHIP: Fields = &["id", "tenant", "finished", "summary", "mac", "address"];
 const ORDER_ITEM: Fields = &["kind", "title", "number", "mac", "setup", "monthly", "note"];
 const PORT: Fields = &["id", "tenant", "direction", "state", "foc", "supplier", "missing"];
 const PORT_NUMBER: Fields = &["number", "state", "foc", "reason"];
@@ -131,7 +131,10 @@ fn orders(command: OrdersCommand) -> anyhow::Result<()> {
             of.post("orders", &json!({"items": items, "delivery_address": address}), &ONE_ORDER)
         }
         OrdersCommand::KeepPlan(of) => of.post("subscriptions/keep-plan", &json!({}), &SUBSCRIPTIONS),
-        OrdersCommand::ToShip(remote) => list(&remote, "/v1/shipments", &[], usize::MAX, TO_SHIP),
+        OrdersCommand::ToShip(remote) => with_client(&remote, async |client| {
+            let found: List<Value> = client.list("/v1/shipments", &[], usize::MAX).await?;
+            show(remote.format(), &found, |found| packing_list(&found.items))
+        }),
         OrdersCommand::Ship { order, courier, tracking_number, tracking_url } => {
             let body =
                 json!({"courier": courier, "tracking_number": tracking_number, "tracking_url": tracking_url});
@@ -282,6 +285,22 @@ pub(super) fn rows(items: &[Value], fields: Fields) -> String {
     columns(head.iter().map(String::as_str).collect(), items.iter().map(row))
 }
 
+/// One row for each order, with the phones to pack and the address in the order of a label.
+fn packing_list(orders: &[Value]) -> String {
+    const LABEL: Fields = &["name", "street", "street_2", "postcode", "city", "region", "country"];
+    let row = |order: &Value| {
+        let macs = elements(order, "items").iter().filter_map(|item| item.get("mac")?.as_str());
+        let parts =
+            LABEL.iter().filter_map(|part| order.pointer(&format!("/shipment/address/{part}"))?.as_str());
+        let address = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ");
+        let mut row = order.as_object().cloned().unwrap_or_default();
+        row.insert("mac".to_owned(), macs.collect::<Vec<_>>().join(" ").into());
+        row.insert("address".to_owned(), address.into());
+        Value::Object(row)
+    };
+    rows(&orders.iter().map(row).collect::<Vec<_>>(), TO_SHIP)
+}
+
 /// Reads a request body from a YAML or JSON file.
 fn read_body(file: &Path) -> anyhow::Result<Value> {
     let bytes = std::fs::read(file).with_context(|| format!("cannot read {}", file.display()))?;
@@ -289,4 +308,18 @@ fn read_body(file: &Path) -> anyhow::Result<Value> {
     let text =
         text.map_err(|line| anyhow::anyhow!("{}, line {line}: save the file as UTF-8", file.display()))?;
     serde_saphyr::from_str(&text).with_context(|| format!("{} is not valid YAML", file.display()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_packing_list_has_each_phone_and_a_readable_address() {
+        let address =
+            json!({"city": "Leeds", "country": "GB", "name": "Acme", "region": "", "street": "1 High St"});
+        let items = json!([{"mac": "001565aabb01"}, {"mac": null}, {"mac": "001565aabb02"}]);
+        let list = packing_list(&[json!({"id": 7, "items": items, "shipment": {"address": address}})]);
+        assert!(list.contains("001565aabb01 001565aabb02  Acme, 1 High St, Leeds, GB"), "{list}");
+    }
 }
