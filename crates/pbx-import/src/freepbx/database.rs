@@ -266,5 +266,6 @@ pub(super) fn code_of(row: &Row) -> String {
 
 /// A setting of a device or trunk. A database has it in a table of settings, and a bulk CSV file in the object's row.
 pub(super) fn option<'a>(options: Option<&'a Section>, row: &'a Row, key: &str) -> &'a str {
-    options.map_or_else(|| row.get(key).trim(), |options| options.get(key))
+    // The bulk CSV file of old versions has a prefix before the settings of the device.
+    options.map_or_else(|| row.first(&[key, &format!("devinfo_{key}")]), |options| options.get(key))
 }

@@ -6,7 +6,7 @@ use crate::asterisk::conf::is_digits;
 use crate::asterisk::peers::{self, REALM};
 use crate::asterisk::voicemail::{self, InContext};
 use crate::model::{Action, Extension, Group, Login, Mailbox, Member, Pbx, Route, Strategy, Target, is_on};
-use crate::table::Row;
+use crate::table::{LOST, Row};
 
 /// The keys below `AMPUSER/NUMBER` that say which calls are recorded. A bulk CSV file has `_` for each `/`.
 pub(super) const RECORDING: [&str; 4] =
@@ -17,7 +17,8 @@ const RING_SECONDS: u32 = 15;
 pub(super) fn read(database: &Database<'_>, pbx: &mut Pbx) {
     for row in database.rows("users") {
         let mut extension = user(database, row);
-        let inline = (row.columns().has("tech") || row.columns().has("secret")).then_some(row);
+        let inline =
+            ["tech", "secret", "devinfo_secret"].iter().any(|one| row.columns().has(one)).then_some(row);
         for device in database.parts("devices", &extension.number, row.item).into_iter().chain(inline) {
             add_device(database, device, &mut extension);
         }
@@ -119,13 +120,15 @@ fn add_device(database: &Database<'_>, row: &Row, extension: &mut Extension) {
         || (get("media_encryption") == "sdes" && !is_on(get("media_encryption_optimistic")));
     extension.srtp = needs_srtp && (extension.srtp || extension.logins.len() <= 1);
     if !["", "from-internal"].contains(&get("context")) {
+        extension.no_pstn = true;
+        let effect = "so it calls every internal number, and no PSTN number until you change its `allow`";
         report.approximate(
             extension.item,
-            format!("The context {} does not limit what it dials.", get("context")),
+            format!("{LOST}: the context {} is not read, {effect}.", get("context")),
         );
     }
     if !get("permit").is_empty() && !get("permit").starts_with("0.0.0.0") {
-        report.approximate(extension.item, "It can register from any address.");
+        report.approximate(extension.item, format!("{LOST}: it can register from any address."));
     }
     if !row.get("emergency_cid").is_empty() {
         report.approximate(
