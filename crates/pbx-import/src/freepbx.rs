@@ -5,7 +5,7 @@
 mod backup;
 mod database;
 mod extensions;
-mod hours;
+pub(crate) mod hours;
 mod mysql;
 mod phones;
 mod php;

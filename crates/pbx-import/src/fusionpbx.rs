@@ -132,6 +132,7 @@ impl<'a> Domain<'a> {
             usual_country(self.rows("destinations").iter()),
             country.into(),
         ];
+        self.pbx.is_country_guessed = countries.iter().position(|code| !code.is_empty()) > Some(0);
         self.pbx.country = countries.into_iter().find(|code| !code.is_empty()).unwrap_or_default();
         let login = (
             self.setting("provision", "http_auth_username"),
@@ -148,6 +149,7 @@ impl<'a> Domain<'a> {
         self.read_destinations();
         self.read_gateways();
         self.read_dialplans();
+        self.bar_unknown_permissions();
         self.pbx
     }
 

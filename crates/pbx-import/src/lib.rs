@@ -13,6 +13,7 @@ mod freepbx;
 mod fusionpbx;
 pub mod load;
 pub mod model;
+mod pattern;
 pub mod report;
 pub mod table;
 #[cfg(test)]

@@ -4,7 +4,8 @@
 //! fits values into Tandem's ranges, and reports each change at the object's [`Item`]. An empty string or `None` means
 //! "not set". Times are in seconds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use jiff::civil::DateTime;
 
@@ -35,6 +36,8 @@ pub struct Pbx {
     pub language: String,
     /// A calling code without `+`. `--country` replaces it.
     pub country: String,
+    /// No setting states `country`.
+    pub is_country_guessed: bool,
     pub main_number: String,
     /// `freepbx`, `fusionpbx` or `3cx`. Empty for Tandem's own codes.
     pub code_preset: &'static str,
@@ -54,6 +57,10 @@ pub struct Pbx {
     pub dial_rules: Vec<DialRule>,
     /// The user name and password with which phones fetch their configuration from FusionPBX.
     pub provisioning: Option<(String, String)>,
+    /// The PSTN numbers that destinations have as the carrier gets them, so that no dial rule rewrites them.
+    pub carrier_numbers: BTreeSet<String>,
+    /// Warnings for the operator, such as why little was found.
+    pub warnings: Vec<String>,
 }
 
 /// Where a call goes.
@@ -112,6 +119,8 @@ pub struct Extension {
     pub forward_busy: Target,
     pub forward_no_answer: Target,
     pub forward_unreachable: Target,
+    /// The source states all three, so `None` does not stand for the mailbox.
+    pub has_all_forwards: bool,
     /// How long it rings before `forward_no_answer`.
     pub ring: Option<u32>,
     /// Set only while follow-me is on. It rings in place of the extension, which may be one of its members.
@@ -409,6 +418,10 @@ pub struct DialRule {
     pub trunks: Vec<String>,
     /// The pattern is an emergency number.
     pub emergency: bool,
+    /// The numbers of the extensions to which it applies. `None` for all.
+    pub only: Option<Rc<BTreeSet<String>>>,
+    /// It refuses the calls that it matches.
+    pub bars: bool,
 }
 
 /// Reads a switch such as `yes`, `true`, `t`, `on`, `enabled`, `checked` or `1`.

@@ -26,6 +26,8 @@ struct Entry {
     /// The reason, if it is not taken and has no `refusal`.
     otherwise: Option<&'static str>,
     whole: Item,
+    /// The objects whose differences are its own too.
+    sequels: Vec<Item>,
     /// The domain, whose tenant it has.
     owner: Item,
     is_hidden: bool,
@@ -74,6 +76,11 @@ impl Report {
         self.edit(part, |entry| entry.whole = whole);
     }
 
+    /// Says that `item` is not exact unless `other` is, as a line of a dialplan and the ring group that it makes.
+    pub(crate) fn depends_on(&self, item: Item, other: Item) {
+        self.edit(item, |entry| entry.sequels.push(other));
+    }
+
     /// Gives the reason for the case that nothing takes the object.
     pub fn unless_taken(&self, item: Item, why: &'static str) {
         self.edit(item, |entry| entry.otherwise = Some(why));
@@ -112,6 +119,10 @@ impl Report {
             let entry: &Entry = entry;
             let chain = || std::iter::successors(Some(entry), whole_of).take(DEPTH_MAX);
             let decisive = chain().find(|one| one.refusal.is_some() || one.target.is_some());
+            let sequels = entry.sequels.iter().filter_map(|one| entries.get(one.0.checked_sub(1)?));
+            let differing = sequels.filter(|one| one.refusal.is_some() || !one.notes.is_empty()).take(3);
+            let differing = differing.map(|one| format!("See the {} {}.", one.kind, one.source));
+            let notes: Vec<String> = entry.notes.iter().cloned().chain(differing).collect();
             let (result, target, note) = match decisive {
                 Some(Entry { refusal: Some(_), kind, source, .. }) if entry.refusal.is_none() => (
                     Outcome::NotTaken,
@@ -120,8 +131,8 @@ impl Report {
                 ),
                 Some(Entry { refusal: Some(why), .. }) => (Outcome::NotTaken, None, Some(why.clone())),
                 None => (Outcome::NotTaken, None, Some(entry.otherwise.unwrap_or(UNREAD).to_owned())),
-                Some(taken) if entry.notes.is_empty() => (Outcome::Exact, taken.target.clone(), None),
-                Some(taken) => (Outcome::Approximated, taken.target.clone(), Some(entry.notes.join(" "))),
+                Some(taken) if notes.is_empty() => (Outcome::Exact, taken.target.clone(), None),
+                Some(taken) => (Outcome::Approximated, taken.target.clone(), Some(notes.join(" "))),
             };
             let owners = chain().filter_map(|one| entries.get(one.owner.0.checked_sub(1)?));
             let tenant =

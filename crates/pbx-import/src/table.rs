@@ -11,15 +11,8 @@ use crate::report::{Item, Report};
 /// The words with which the report marks a lost restriction.
 pub const LOST: &str = "A restriction is lost";
 /// The settings that keep somebody from registering or calling.
-const RESTRICTIONS: [&str; 7] = [
-    "toll_allow",
-    "cidr",
-    "auth_acl",
-    "ivr_menu_pin_number",
-    "call_flow_pin_number",
-    "allowlanonly",
-    "pinprotect",
-];
+const RESTRICTIONS: [&str; 6] =
+    ["cidr", "auth_acl", "ivr_menu_pin_number", "call_flow_pin_number", "allowlanonly", "pinprotect"];
 
 /// The position of each column by its lower-case name, shared by the rows of a table.
 #[derive(Debug, Clone, Default)]

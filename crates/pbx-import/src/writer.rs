@@ -11,6 +11,7 @@ mod extensions;
 mod flows;
 mod hours;
 mod numbers;
+mod permissions;
 mod routes;
 #[cfg(test)]
 mod tests;
@@ -67,6 +68,11 @@ pub(crate) fn write(
     let is_alone = systems.len() == 1;
     for pbx in systems {
         let chosen = |option: &str, own: &str| if option.is_empty() { own } else { option }.to_owned();
+        if pbx.is_country_guessed && options.country.is_empty() {
+            let how =
+                format!("Its country code {} is that of most of the DIDs. Give --country.", pbx.country);
+            report.approximate(pbx.item, how);
+        }
         pbx.domain = chosen(&options.domain, &pbx.domain).to_ascii_lowercase();
         pbx.country = chosen(&options.country, &pbx.country).replace('+', "");
         pbx.timezone = chosen(&options.timezone, &pbx.timezone);
@@ -135,6 +141,7 @@ impl<'a> Writer<'a> {
         self.write_devices();
         self.write_trunks();
         self.write_settings();
+        self.warn_of_gaps();
         if self.tenant.missing_audio > 0 {
             let count = self.tenant.missing_audio;
             self.warn(&format!(
@@ -152,6 +159,34 @@ impl<'a> Writer<'a> {
         conversion.tenants.push(finished.tenant);
         conversion.trunks.extend(finished.trunks);
         Ok(())
+    }
+
+    /// Says what an office usually has, and this one lacks.
+    fn warn_of_gaps(&mut self) {
+        let pbx = self.pbx;
+        pbx.warnings.iter().for_each(|warning| self.warn(warning));
+        let taken = pbx.extensions.iter().filter(|one| self.draft.has(List::Extensions, &one.number)).count();
+        let (found, without_login) = (pbx.extensions.len(), self.tenant.without_login.len());
+        if found == 0 {
+            self.warn(
+                "it has no extension, because the files that were read define no SIP phone with a number",
+            );
+        } else if taken < found {
+            self.warn(&format!(
+                "extensions that are not taken: {} of {found}; the report says why",
+                found - taken
+            ));
+        }
+        if without_login > 0 {
+            self.warn(&format!(
+                "extensions without a login: {without_login} of {found}; their phones cannot register"
+            ));
+        }
+        if !pbx.trunks.is_empty() && !self.numbers.keys().any(|number| number.starts_with('+')) {
+            self.warn(
+                "it has a trunk but no DID, because no inbound route that is taken names a whole number",
+            );
+        }
     }
 
     fn begin(&mut self) -> std::result::Result<(), String> {

@@ -72,7 +72,7 @@ fn time_condition(database: &Database<'_>, row: &Row) -> Route {
 
 /// Reads `08:30-17:59|mon-fri|1-31|jan-dec`. Asterisk matches the whole last minute, and each field on its own, so
 /// `22:00-05:59|fri` is Friday's morning and Friday's night.
-pub(super) fn periods(text: &str) -> Option<Vec<Period>> {
+pub(crate) fn periods(text: &str) -> Option<Vec<Period>> {
     let [times, weekdays, days, months] = fields(text, '|');
     let days = Period {
         weekdays: set(weekdays, &WEEKDAYS, 7)?,

@@ -1,9 +1,12 @@
 //! Reads trunks and outbound routes.
 
+use std::rc::Rc;
+
 use super::database::{Database, option};
 use crate::asterisk::conf::{fields, is_digits};
 use crate::asterisk::peers;
 use crate::model::{DialRule, Pbx, Trunk};
+use crate::pattern::Pattern;
 use crate::table::Row;
 
 pub(super) fn read(database: &Database<'_>, pbx: &mut Pbx) {
@@ -106,13 +109,19 @@ fn pjsip_trunk(database: &Database<'_>, row: &Row) -> Trunk {
 fn rules(database: &Database<'_>, route: &Row) -> Vec<DialRule> {
     let (report, key) = (database.report, route.get("route_id"));
     report.describe(route.item, "outbound route", route.get("name"));
-    route.report_unused(report, &["time_group_id", "calendar_id", "calendar_group_id", "dest", "outcid"]);
+    route.report_unused(report, &["dest", "outcid"]);
     let pin_sets = database.rows_of("pinset_usage", key);
-    if !route.get("password").is_empty() || pin_sets.iter().any(|usage| usage.get("dispname") == "routing") {
-        report.approximate(
-            route.item,
-            "It asks for no PIN. Set `asks_pin` on the extensions, or require account codes.",
-        );
+    let has_pin =
+        !route.get("password").is_empty() || pin_sets.iter().any(|usage| usage.get("dispname") == "routing");
+    if has_pin {
+        let how = "It asks for no PIN, so no `allow` opens its numbers. Set `asks_pin` and `allow` on the extensions.";
+        report.approximate(route.item, how);
+    }
+    let times = ["time_group_id", "calendar_id", "calendar_group_id"];
+    let has_times = times.iter().any(|column| !["", "0"].contains(&route.get(column)));
+    if has_times {
+        report
+            .approximate(route.item, "Its times are not taken, so no extension's `allow` opens its numbers.");
     }
     let mut links = database.parts("outbound_route_trunks", key, route.item);
     links.sort_by_key(|link| link.number::<u32>("seq"));
@@ -122,9 +131,16 @@ fn rules(database: &Database<'_>, route: &Row) -> Vec<DialRule> {
     for row in database.rows_of("outbound_route_patterns", key) {
         let (prefix, rest) = (row.text("match_pattern_prefix"), row.text("match_pattern_pass"));
         report.describe(row.item, "dial pattern", &format!("{prefix}|{rest} of {}", route.get("name")));
+        let callers = Pattern::new(row.get("match_cid").trim().trim_start_matches('_'));
+        let only = (has_pin || has_times || !row.get("match_cid").is_empty()).then(|| {
+            let users = database.rows("users").iter().map(|user| user.text("extension"));
+            Rc::new(users.filter(|number| !has_pin && !has_times && callers.matches(number)).collect())
+        });
         if !row.get("match_cid").is_empty() {
-            report.reject(row.item, "It is only for some callers, and Tandem's rules are for all.");
-            continue;
+            report.approximate(
+                row.item,
+                "Its rule is for all callers, and the `allow` of the others limits them.",
+            );
         }
         report.part_of(route.item, row.item);
         let pattern = format!("{prefix}{rest}");
@@ -135,6 +151,8 @@ fn rules(database: &Database<'_>, route: &Row) -> Vec<DialRule> {
             strip: positions(&prefix),
             prepend: row.text("prepend_digits"),
             trunks: trunks.iter().map(|trunk| id_of(trunk)).collect(),
+            only,
+            bars: false,
         };
         if let Some(trunk) = trunks.first().filter(|_| rule.prepend.is_empty()) {
             add_trunk_pattern(database, trunk, &rest, &mut rule);

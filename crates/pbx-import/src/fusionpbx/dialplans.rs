@@ -1,6 +1,8 @@
 //! Reads destinations, gateways, and the dialplans that no other object has generated: time conditions, outbound
 //! routes, and those that only lead from one number to another.
 
+use std::rc::Rc;
+
 use serde_json::Value;
 
 use super::database::{is_off, whole};
@@ -227,6 +229,10 @@ impl<'a> Domain<'a> {
         };
         let to = self.target(row.item, &actions);
         if is_inbound {
+            if numbers.len() > 1 {
+                self.report
+                    .approximate(row.item, "Only the last of the numbers that it matches becomes a DID.");
+            }
             self.pbx.dids.extend(numbers.pop().map(|number| Did {
                 item: row.item,
                 number,
@@ -308,6 +314,14 @@ impl<'a> Domain<'a> {
         };
         let trunks: Vec<String> = bridges.iter().map(|(gateway, _)| name(gateway)).collect();
         let emergency = actions.iter().any(|(_, data)| data.contains("${emergency_caller_id_number}"));
+        let mut further = conditions.clone();
+        further.retain(|(field, _)| !["destination_number", "${user_exists}"].contains(field));
+        let has_pin = actions.iter().any(|(_, data)| data.contains("pin_number"));
+        let only = match (has_pin, further.is_empty()) {
+            (true, _) => Some(Rc::default()),
+            (false, true) => None,
+            (false, false) => Some(Rc::new(self.users_of(&further))),
+        };
         let rule = |one: &regex::Pattern| {
             let (prepend, strip) = match (sent.strip_suffix("$1"), sent.strip_suffix("${destination_number}"))
             {
@@ -323,6 +337,8 @@ impl<'a> Domain<'a> {
                 prepend: prepend.into(),
                 trunks,
                 emergency,
+                only: only.clone(),
+                bars: false,
             })
         };
         let Some(rules) = patterns.iter().map(rule).collect::<Option<Vec<DialRule>>>() else { return false };
@@ -330,10 +346,10 @@ impl<'a> Domain<'a> {
         self.report.describe(row.item, "outbound route", "");
         for (applies, how) in [
             (
-                conditions.iter().any(|(field, _)| !["destination_number", "${user_exists}"].contains(field)),
-                "Its further conditions, such as toll classes, are not taken: every extension can use it.",
+                !further.is_empty(),
+                "Its rule is for all. Only the `allow` of those with its toll class opens its numbers.",
             ),
-            (actions.iter().any(|(_, data)| data.contains("pin_number")), "It asks for no PIN."),
+            (has_pin, "It asks for no PIN, so no `allow` opens its numbers."),
             (actions.iter().any(|(application, _)| *application == "limit"), "It has no limit on calls."),
             (bridges.iter().any(|(_, other)| other != sent), "All its gateways get the first one's digits."),
             (patterns.iter().any(|one| one.is_wider), "It also takes longer numbers."),

@@ -1,14 +1,13 @@
 //! Reads extensions with their forwards and follow-me, mailboxes, and blocked callers.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Domain;
 use super::database::{is_off, whole};
 use crate::model::{Audio, Blocked, Extension, Group, Login, Mailbox, Member, Message, Target};
 use crate::table::Row;
 
-const UNUSED: [&str; 12] = [
-    "toll_allow",
+const UNUSED: [&str; 11] = [
     "cidr",
     "auth_acl",
     "emergency_caller_id_number",
@@ -37,6 +36,38 @@ impl Domain<'_> {
         let rows = self.enabled("extensions", "enabled");
         self.numbers = rows.iter().map(|row| (row.get("extension").trim(), number_of(row))).collect();
         self.pbx.extensions = rows.into_iter().map(|row| self.extension(row)).collect();
+    }
+
+    /// The extensions that meet all conditions of an outbound route. Only words of `toll_allow` can be met.
+    pub(super) fn users_of(&self, conditions: &[(&str, &str)]) -> BTreeSet<String> {
+        let meets = |row: &Row, (field, expression): &(&str, &str)| {
+            let word = expression.trim_start_matches(".*").trim_end_matches(".*");
+            let is_word =
+                !word.is_empty() && word.chars().all(|one| one.is_alphanumeric() || "-_".contains(one));
+            *field == "${toll_allow}" && is_word && row.get("toll_allow").contains(word)
+        };
+        let rows = self.rows("extensions").iter().filter(|row| conditions.iter().all(|one| meets(row, one)));
+        rows.map(|row| number_of(row).to_owned()).collect()
+    }
+
+    /// Bars the PSTN calls of the extensions whose limits are in dialplans that are not read.
+    pub(super) fn bar_unknown_permissions(&mut self) {
+        let rows: BTreeMap<_, &Row> = self.rows("extensions").iter().map(|row| (row.item, row)).collect();
+        for extension in &mut self.pbx.extensions {
+            let Some(row) = rows.get(&extension.item) else { continue };
+            let context = row.get("user_context");
+            let setting = if !["", "default", "${domain_name}", &self.pbx.domain].contains(&context) {
+                "user_context"
+            } else if self.pbx.dial_rules.is_empty() && !row.get("toll_allow").is_empty() {
+                "toll_allow"
+            } else {
+                continue;
+            };
+            extension.no_pstn = true;
+            let how =
+                format!("The routes for its {setting} are not taken, so its `allow` bars all PSTN calls.");
+            self.report.approximate(row.item, how);
+        }
     }
 
     fn extension(&self, row: &Row) -> Extension {

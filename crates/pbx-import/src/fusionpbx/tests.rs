@@ -143,7 +143,6 @@ fn audio_comes_from_the_dump_or_from_the_folders() {
 fn the_report_has_each_row_and_no_secret() {
     let all = converted();
     for (source, result, note) in [
-        ("ben (", Approximated, "A restriction is lost: toll_allow"),
         ("104 (", NotTaken, "disabled"),
         ("290 (", Approximated, "`pin` is not taken"),
         ("500 (", Approximated, "`104` does not exist"),

@@ -7,6 +7,7 @@ use super::xml::{self, Element};
 use super::{Backup, REALM};
 use crate::model::{Audio, Device, Extension, Key, Login, Mailbox, Message, Pbx, Target, is_on};
 use crate::report::{Item, Report};
+use crate::table::LOST;
 use crate::tree::audio_stem;
 
 const VENDORS: [&str; 6] = ["yealink", "grandstream", "snom", "poly", "cisco", "fanvil"];
@@ -30,7 +31,7 @@ pub(super) fn read(backup: &Backup<'_>, dn: &Element, item: Item, pbx: &mut Pbx)
         ..Extension::default()
     };
     if is_on(dn.property("ALLOW_LAN_ONLY")) {
-        report.approximate(item, "It can register from any address.");
+        report.approximate(item, format!("{LOST}: it can register from any address."));
     }
     add_forwards(backup, dn, &mut extension);
     pbx.extensions.push(extension);

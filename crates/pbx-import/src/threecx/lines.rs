@@ -1,5 +1,8 @@
 //! Reads trunks with their inbound rules, the office hours that those use, and outbound rules.
 
+use std::collections::BTreeSet;
+use std::rc::Rc;
+
 use jiff::ToSpan;
 use jiff::civil::Date;
 
@@ -225,10 +228,11 @@ pub(super) fn outbound_rules(backup: &Backup<'_>, pbx: &mut Pbx) {
         let rewrite = |route: &Element| {
             (route.text("StripDigits").parse().unwrap_or(0), route.text("Prepend").to_owned())
         };
-        let Some((strip, prepend)) = routes.first().map(|route| rewrite(route)) else {
-            report.reject(item, "It bars calls. Bar them with the account's or the extensions' `allow`.");
-            continue;
-        };
+        let (strip, prepend) = routes.first().map(|route| rewrite(route)).unwrap_or_default();
+        let bars = routes.is_empty();
+        if bars {
+            report.reject(item, "It bars calls, which only the extensions' `allow` does in Tandem.");
+        }
         let Some(patterns) = patterns(rule.text("Prefix"), rule.text("NumberLengthRanges")) else {
             report.reject(item, "Its prefixes or lengths cannot be written as patterns.");
             continue;
@@ -236,11 +240,18 @@ pub(super) fn outbound_rules(backup: &Backup<'_>, pbx: &mut Pbx) {
         if routes.iter().any(|route| rewrite(route) != (strip, prepend.clone())) {
             report.approximate(item, "All its trunks get the number as the first one does.");
         }
-        if !rule.all("DNRanges/*").is_empty()
-            || !rule.text("DNRanges").is_empty()
-            || !rule.all("DNGroups/*").is_empty()
-        {
-            report.approximate(item, "It applies to all extensions, and not only to some.");
+        let only = users_of(rule, bars, pbx).map(Rc::new);
+        if only.is_some() {
+            report.approximate(
+                item,
+                "Its rule is for all extensions, and the `allow` of the others limits them.",
+            );
+        }
+        if !rule.all("DNGroups/*").is_empty() {
+            report.approximate(
+                item,
+                "The members of its groups are not read, so no `allow` opens its numbers for them.",
+            );
         }
         let trunks: Vec<String> = routes.iter().map(|route| route.text("Gateway").to_owned()).collect();
         let rule = |pattern| DialRule {
@@ -250,14 +261,38 @@ pub(super) fn outbound_rules(backup: &Backup<'_>, pbx: &mut Pbx) {
             prepend: prepend.clone(),
             trunks: trunks.clone(),
             emergency: false,
+            only: only.clone(),
+            bars,
         };
         pbx.dial_rules.extend(patterns.into_iter().map(rule));
     }
 }
 
+/// The extensions to which a rule is limited. One whose groups are unknown opens nothing, and bars for all.
+fn users_of(rule: &Element, bars: bool, pbx: &Pbx) -> Option<BTreeSet<String>> {
+    let (listed, written) = (rule.all("DNRanges/*"), rule.text("DNRanges"));
+    let has_groups = !rule.all("DNGroups/*").is_empty();
+    if (has_groups && bars) || (!has_groups && listed.is_empty() && written.is_empty()) {
+        return None;
+    }
+    let listed = listed.into_iter().map(|range| {
+        ["From", "To"]
+            .map(|end| Some(range.attribute(end)).filter(|one| !one.is_empty()).unwrap_or(range.text(end)))
+    });
+    let ranges: Vec<[&str; 2]> = listed.chain(written.split(',').map(|range| fields(range, '-'))).collect();
+    let is_inside = |number: &String| {
+        let inside = |[from, to]: &[&str; 2]| {
+            let last = if to.is_empty() { from } else { to };
+            Some((from.parse::<u64>().ok()?..=last.parse().ok()?).contains(&number.parse().ok()?))
+        };
+        ranges.iter().any(|range| inside(range) == Some(true))
+    };
+    Some(pbx.extensions.iter().map(|one| one.number.clone()).filter(is_inside).collect())
+}
+
 /// Both are lists with ranges, such as the prefixes `0,2-8` and the lengths `7,10-11`.
 pub(super) fn patterns(prefixes: &str, lengths: &str) -> Option<Vec<String>> {
-    let mut sizes = std::collections::BTreeSet::new();
+    let mut sizes = BTreeSet::new();
     for range in lengths.split(',').map(str::trim).filter(|range| !range.is_empty()) {
         let (first, last) = range.split_once('-').unwrap_or((range, range));
         sizes.extend(first.trim().parse().ok()?..=last.trim().parse::<usize>().ok()?.min(LENGTH_MAX));

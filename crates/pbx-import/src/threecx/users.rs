@@ -19,6 +19,9 @@ pub(super) fn read(file: &str, text: &str, pbx: &mut Pbx, report: &Report) -> Re
         pbx.item,
         "The CSV file has no forwards, ring groups, queues, IVRs or trunks. A backup has them.",
     );
+    if rows.first().is_some_and(|row| !row.columns().has("authid")) {
+        pbx.warnings.push(format!("{file} has no column `AuthID`, so it brings no logins; import a backup"));
+    }
     rows.iter().for_each(|row| user(row, pbx, report));
     Ok(())
 }

@@ -20,9 +20,13 @@ fn is_weak(login: &Login) -> bool {
 impl Writer<'_> {
     /// All extensions exist before any gets a login, so that no login takes the number of a later extension.
     pub(super) fn write_extensions(&mut self) {
-        let mut written = Vec::new();
+        let (mut written, mut groups) = (Vec::new(), BTreeMap::new());
         for extension in &self.pbx.extensions {
-            let Extension { item, number, .. } = extension;
+            let Extension { item, number, pickup_group, .. } = extension;
+            let first = *groups.entry(slug(pickup_group)).or_insert(pickup_group);
+            if first != pickup_group && !pickup_group.is_empty() {
+                self.note(*item, format!("Its pickup group is merged with `{}`.", line(first, 40)));
+            }
             let is_own = |login: &&Login| {
                 login.username == *number && [&self.pbx.domain, ""].contains(&login.realm.as_str())
             };
@@ -181,7 +185,7 @@ impl Writer<'_> {
         let mut blocked: BTreeMap<&str, Vec<&Blocked>> = BTreeMap::new();
         let personal = pbx.blocklist.iter().filter(|one| !one.extension.is_empty());
         personal.for_each(|one| blocked.entry(&one.extension).or_default().push(one));
-        let mut seen = BTreeSet::new();
+        let (mut seen, mut permissions) = (BTreeSet::new(), self.permissions());
         for extension in &pbx.extensions {
             let Extension { item, number, .. } = extension;
             if !self.draft.has(List::Extensions, number) || !seen.insert(number) {
@@ -195,6 +199,17 @@ impl Writer<'_> {
             if mobile.is_empty() && !extension.mobile.is_empty() {
                 self.note(*item, "Its mobile number is not a complete phone number, and is left out.");
             }
+            for (what, written, read) in [
+                ("caller ID", &extension.caller_id, &caller_id),
+                ("mobile number", &extension.mobile, &mobile),
+            ] {
+                if !read.is_empty() && self.plan.is_guess(written, read) {
+                    self.note(
+                        *item,
+                        format!("Its {what} lacks the country's usual prefix, and is read as {read}."),
+                    );
+                }
+            }
             let mut speed_dials = Map::new();
             for (key, to) in &extension.speed_dials {
                 let to = self.number_of(*item, &self.resolve(*item, &Target::Number(to.clone())));
@@ -205,8 +220,8 @@ impl Writer<'_> {
             let fields = json!({
                 "caller_id": caller_id,
                 "mobile": mobile,
-                "allow": extension.no_pstn.then(|| json!([])),
-                "forward": self.forward(extension, with_voicemail.contains(number)),
+                "allow": permissions.remove(number.as_str()),
+                "forward": self.forward(extension, with_voicemail.contains(number) && !extension.has_all_forwards),
                 "speed_dials": speed_dials,
                 "refuses": callers.iter().collect::<BTreeSet<&String>>(),
             });

@@ -1,6 +1,6 @@
 //! Reads numbers as the source's users dial them, resolves destinations, and writes DIDs.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use tandem_state::config::{CodeTable, DialRules, Feature};
@@ -10,6 +10,7 @@ use super::draft::List;
 use super::flows::Flow;
 use super::{Writer, hash, line, sentence};
 use crate::model::{DialRule, Did, Pbx, Target};
+use crate::pattern::Pattern;
 use crate::report::Item;
 
 /// The calling codes of countries that dial no national prefix.
@@ -35,6 +36,7 @@ pub(super) enum Place {
 pub(super) struct Plan<'a> {
     pub(super) rules: Option<DialRules>,
     outbound: &'a [DialRule],
+    carrier_numbers: &'a BTreeSet<String>,
 }
 
 impl Plan<'_> {
@@ -53,8 +55,11 @@ impl Plan<'_> {
         let (country, international, national) = (pbx.country.clone(), international.into(), national.into());
         let rules =
             DialRules { country, international, national, emergency: Vec::new(), service_numbers: None };
-        let mut plan =
-            Plan { rules: Some(rules).filter(|_| !pbx.country.is_empty()), outbound: &pbx.dial_rules };
+        let mut plan = Plan {
+            rules: Some(rules).filter(|_| !pbx.country.is_empty()),
+            outbound: &pbx.dial_rules,
+            carrier_numbers: &pbx.carrier_numbers,
+        };
         // A list replaces the country's numbers, so it is written only if the source has further ones.
         let sent =
             pbx.dial_rules.iter().filter(|rule| rule.emergency).filter_map(|rule| sent(rule, &rule.pattern));
@@ -109,7 +114,7 @@ impl Plan<'_> {
     }
 
     /// Whether [`Plan::did`] has added a calling code or dropped a zero without a prefix that says so.
-    fn is_guess(&self, written: &str, number: &str) -> bool {
+    pub(super) fn is_guess(&self, written: &str, number: &str) -> bool {
         let digits = plain(written);
         let has_odd_zero = |rules: &DialRules| {
             rules.national.is_empty() && digits.starts_with('0') && !digits.starts_with(&rules.international)
@@ -126,7 +131,11 @@ impl Plan<'_> {
 
     /// Where the source's outbound routes sent a dialled number.
     fn outside(&self, dialled: &str) -> Option<String> {
-        let rule = self.outbound.iter().find(|rule| matches(&rule.pattern, dialled));
+        if self.carrier_numbers.contains(dialled) {
+            return self.public(dialled);
+        }
+        let rule =
+            self.outbound.iter().find(|rule| !rule.bars && Pattern::new(&rule.pattern).matches(dialled));
         let routed = rule.and_then(|rule| self.public(&sent(rule, dialled)?));
         routed.or_else(|| self.public(dialled)).or_else(|| rule.map(|_| dialled.to_owned()))
     }
@@ -135,40 +144,6 @@ impl Plan<'_> {
 /// The digits that a rule sends to the trunk.
 pub(super) fn sent(rule: &DialRule, dialled: &str) -> Option<String> {
     Some(format!("{}{}", rule.prepend, dialled.get(rule.strip..)?))
-}
-
-/// The characters that each position of an Asterisk pattern matches, and `.` or `!` if that ends it.
-pub(super) fn positions(pattern: &str) -> (Vec<String>, Option<char>) {
-    let (mut all, mut chars) = (Vec::new(), pattern.chars());
-    while let Some(one) = chars.next() {
-        all.push(match one.to_ascii_uppercase() {
-            '.' | '!' => return (all, Some(one)),
-            'X' => "0123456789".to_owned(),
-            'Z' => "123456789".to_owned(),
-            'N' => "23456789".to_owned(),
-            '[' => {
-                let set: Vec<char> = chars.by_ref().take_while(|one| *one != ']').collect();
-                let is_in = |key: &char| {
-                    set.contains(key)
-                        || set
-                            .windows(3)
-                            .any(|three| matches!(three, [from, '-', to] if (from..=to).contains(&key)))
-                };
-                "0123456789*#+".chars().filter(is_in).collect()
-            }
-            _ => one.to_string(),
-        });
-    }
-    (all, None)
-}
-
-fn matches(pattern: &str, dialled: &str) -> bool {
-    let (positions, rest) = positions(pattern);
-    let fits = match rest {
-        None => dialled.len() == positions.len(),
-        Some(rest) => dialled.len() >= positions.len() + usize::from(rest == '.'),
-    };
-    fits && positions.iter().zip(dialled.chars()).all(|(set, key)| set.contains(key))
 }
 
 fn plain(written: &str) -> String {
@@ -269,6 +244,7 @@ impl Writer<'_> {
         let number = format!("99999{digits}");
         match self.try_create(item, List::Numbers, json!({"number": number, "to": to}), json!({})) {
             Ok(_) => {
+                self.note(item, format!("A destination without a number gets the internal number {number}."));
                 self.numbers.insert(number.clone(), place.clone());
                 number
             }
@@ -317,7 +293,7 @@ impl Writer<'_> {
     }
 
     fn write_did(&mut self, number: &str, mut dids: Vec<&Did>) {
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = BTreeSet::new();
         dids.retain(|did| {
             let is_new = seen.insert(self.plan.caller(&did.caller));
             if !is_new {

@@ -142,6 +142,7 @@ fn a_trunk_gets_the_format_of_the_digits_that_its_rules_send() {
         ("0X.", 0, "", "national", ""),
         ("0Z.", 1, "44", "digits", "+44"),
         ("00X.", 2, "+", "e164", "+"),
+        ("00X.", 2, "", "digits", "+"),
         ("9X.", 1, "", "national", ""),
     ] {
         let all = written(|pbx, _| {

@@ -9,9 +9,10 @@ use std::net::IpAddr;
 use serde_json::{Value, json};
 
 use super::draft::List;
-use super::numbers::{is_digits, positions, sent};
+use super::numbers::{is_digits, sent};
 use super::{Writer, line, set, set_text};
 use crate::model::{DialRule, Trunk};
+use crate::pattern::Pattern;
 
 const RULES_MAX: usize = 200;
 /// A rule's result of up to this many digits goes to the tenant's own trunks as it is.
@@ -35,8 +36,14 @@ impl Writer<'_> {
     pub(super) fn write_trunks(&mut self) {
         let pbx = self.pbx;
         let forms: Vec<(&DialRule, Form)> =
-            pbx.dial_rules.iter().map(|rule| (rule, self.form(rule))).collect();
+            pbx.dial_rules.iter().filter(|rule| !rule.bars).map(|rule| (rule, self.form(rule))).collect();
         let mut names = BTreeMap::new();
+        let has_route = forms.iter().any(|(rule, form)| *form != Form::Short || self.is_emergency_rule(rule));
+        if !has_route && pbx.trunks.len() > 1 {
+            self.warn(
+                "no route says which of its trunks takes emergency calls; set `emergency_preferred` on one",
+            );
+        }
         for trunk in &pbx.trunks {
             let own: Vec<(&DialRule, Form)> =
                 forms.iter().filter(|(rule, _)| rule.trunks.contains(&trunk.id)).copied().collect();
@@ -46,10 +53,11 @@ impl Writer<'_> {
             while self.draft.has_trunk(&name) {
                 name = self.names.new_name(List::Trunks, &id, &pbx.tenant);
             }
-            if self.write_trunk(trunk, &name, &own) {
+            if self.write_trunk(trunk, &name, &own, !has_route && pbx.trunks.len() == 1) {
                 names.insert(&trunk.id, name);
             }
         }
+        self.note_hidden_rules(&forms);
         let mut rules = Vec::new();
         for (rule, form) in forms {
             let trunks: Vec<&String> = rule.trunks.iter().filter_map(|id| names.get(id)).collect();
@@ -76,7 +84,27 @@ impl Writer<'_> {
         }
         self.put_entries("outbound_rules", &rules, RULES_MAX);
         if let Some(prefix) = self.outside_prefix() {
+            self.note(
+                pbx.item,
+                format!("Its routes strip {prefix}, which becomes an optional `outside_prefix`."),
+            );
             self.update_tenant(pbx.item, json!({"outside_prefix": prefix}));
+        }
+    }
+
+    /// The source had rules for some extensions each, and Tandem's first match applies to all.
+    fn note_hidden_rules(&self, rules: &[(&DialRule, Form)]) {
+        let patterns: Vec<Pattern> = rules.iter().map(|(rule, _)| Pattern::new(&rule.pattern)).collect();
+        for ((rule, _), pattern) in rules.iter().zip(&patterns) {
+            let sample = pattern.sample();
+            let mut earlier = rules.iter().zip(&patterns).take(RULES_MAX);
+            let Some(((first, _), _)) = earlier.find(|(_, other)| other.covers(pattern)) else { continue };
+            if first.only != rule.only
+                && (&first.trunks, sent(first, &sample)) != (&rule.trunks, sent(rule, &sample))
+            {
+                let pattern = line(&first.pattern, 40);
+                self.note(rule.item, format!("The rule `{pattern}` of other extensions takes its calls."));
+            }
         }
     }
 
@@ -98,23 +126,25 @@ impl Writer<'_> {
     }
 
     fn form(&self, rule: &DialRule) -> Form {
-        let (positions, rest) = positions(&rule.pattern);
-        let is_open = positions.get(rule.strip).is_none_or(|keys| keys.len() > 1) && rule.prepend.is_empty();
-        let key = |keys: &String| keys.chars().find(|key| *key > '1').or(keys.chars().next());
-        let Some(mut number) = sent(rule, &positions.iter().filter_map(key).collect::<String>()) else {
-            return Form::Unknown;
-        };
-        if rest.is_some() {
+        let pattern = Pattern::new(&rule.pattern);
+        let is_open =
+            pattern.sets.get(rule.strip).is_none_or(|keys| keys.count_ones() > 1) && rule.prepend.is_empty();
+        let Some(mut number) = sent(rule, &pattern.sample()) else { return Form::Unknown };
+        if pattern.is_open {
             number = format!("{number:5<12}");
         }
         let rules = self.plan.rules.as_ref();
         let starts = |prefix: Option<&String>| {
             prefix.is_some_and(|prefix| !prefix.is_empty() && number.starts_with(prefix))
         };
+        let stripped: String = pattern.sample().chars().take(rule.strip).collect();
+        let strips_prefix =
+            stripped.ends_with('+') || rules.is_some_and(|rules| stripped.ends_with(&rules.international));
         match self.plan.public(&number) {
             _ if number.len() <= SHORT_MAX => Form::Short,
             _ if number.starts_with('+') => Form::Known("e164"),
-            _ if is_open && (rest.is_some() || number.len() > 10) => Form::Any,
+            _ if strips_prefix && rule.prepend.is_empty() => Form::Known("digits"),
+            _ if is_open && (pattern.is_open || number.len() > 10) => Form::Any,
             None => Form::Unknown,
             Some(_) if starts(rules.map(|rules| &rules.international)) => Form::Abroad,
             Some(_) if starts(rules.map(|rules| &rules.national)) => Form::Known("national"),
@@ -123,7 +153,18 @@ impl Writer<'_> {
         }
     }
 
-    fn write_trunk(&mut self, trunk: &Trunk, name: &str, rules: &[(&DialRule, Form)]) -> bool {
+    fn is_emergency_rule(&self, rule: &DialRule) -> bool {
+        rule.emergency || sent(rule, &rule.pattern).is_some_and(|to| self.plan.is_emergency(&to))
+    }
+
+    /// `is_last_resort`: no rule gives emergency calls a trunk, and this is the only one.
+    fn write_trunk(
+        &mut self,
+        trunk: &Trunk,
+        name: &str,
+        rules: &[(&DialRule, Form)],
+        is_last_resort: bool,
+    ) -> bool {
         let (item, country) = (trunk.item, &self.pbx.country);
         let transport = match trunk.transport.to_ascii_lowercase().as_str() {
             "" | "udp" => String::new(),
@@ -139,7 +180,7 @@ impl Writer<'_> {
         let host = trunk.host.parse::<IpAddr>().ok().or_else(|| trunk.host.rsplit_once(':')?.0.parse().ok());
         let mut sources = trunk.sources.clone();
         sources.extend(host.map(|host| host.to_string()).filter(|host| !trunk.sources.contains(host)));
-        if sources.is_empty() && !trunk.register {
+        if sources.is_empty() {
             self.note(item, "It takes no inbound calls until its `from` lists the carrier's addresses.");
         }
         let known = rules
@@ -160,9 +201,15 @@ impl Writer<'_> {
                 ),
             );
         }
-        let is_emergency = |rule: &DialRule| {
-            rule.emergency || sent(rule, &rule.pattern).is_some_and(|to| self.plan.is_emergency(&to))
-        };
+        if is_last_resort {
+            self.note(
+                item,
+                "No outbound route that is taken uses it. As the only trunk, it takes emergency calls.",
+            );
+        } else if rules.is_empty() {
+            self.note(item, "No outbound route that is taken uses it.");
+        }
+        let is_emergency = |rule: &DialRule| self.is_emergency_rule(rule);
         // The DIDs tell apart the calls of tenants that have the same carrier.
         let dids = self
             .numbers
@@ -192,7 +239,7 @@ impl Writer<'_> {
         set(
             &mut optional,
             "emergency_preferred",
-            Value::Bool(rules.iter().any(|(rule, _)| is_emergency(rule))),
+            Value::Bool(is_last_resort || rules.iter().any(|(rule, _)| is_emergency(rule))),
         );
         self.create(item, List::Trunks, required, optional)
     }
