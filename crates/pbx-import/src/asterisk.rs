@@ -5,22 +5,24 @@ mod dialplan;
 pub(crate) mod peers;
 mod pjsip;
 pub(crate) mod queues;
+mod rooms;
 mod sip;
 pub(crate) mod sounds;
+mod users;
 pub(crate) mod voicemail;
 
-use self::conf::Section;
 use self::dialplan::Dialplan;
+use self::dialplan::translation::{Sources, translate};
 use self::peers::Peers;
 use self::sounds::Sounds;
 use crate::error::{Error, Result};
-use crate::model::{Action, Conference, Pbx, Reading, Route};
-use crate::report::{Item, Report};
+use crate::model::{Pbx, Reading};
+use crate::report::Report;
 use crate::tree::Tree;
 
 /// The folder of the first of these files is the configuration folder.
-const MAIN_FILES: [&str; 5] =
-    ["pjsip.conf", "sip.conf", "pjsip_wizard.conf", "voicemail.conf", "queues.conf"];
+const MAIN_FILES: [&str; 6] =
+    ["pjsip.conf", "sip.conf", "pjsip_wizard.conf", "users.conf", "voicemail.conf", "queues.conf"];
 
 pub(crate) fn read(tree: &Tree, report: &Report) -> Result<Reading> {
     name_lone_file(tree)?;
@@ -29,27 +31,38 @@ pub(crate) fn read(tree: &Tree, report: &Report) -> Result<Reading> {
     let folder = folder.ok_or_else(unknown)?;
     let load = |name: &str| conf::load(tree, report, &folder, name);
     let mut pbx = Pbx { item: report.add("system", "Asterisk"), ..Pbx::default() };
-    let dialplan = Dialplan::read(load("extensions.conf"), report);
+    let contexts = load("extensions.conf").unwrap_or_else(|error| {
+        report.reject(report.add("dialplan", error.to_string()), "A damaged dialplan is not translated.");
+        Vec::new()
+    });
+    let mut dialplan = Dialplan::read(&contexts, pbx.item, report);
+    let has_dialplan = !dialplan.is_empty();
+    let users = users::with_defaults(&load("users.conf")?, &pbx, report);
+    if has_dialplan {
+        users::add_extens(&users, &mut dialplan, report);
+    }
 
     let mut peers = Peers::default();
-    pjsip::read(&load("pjsip.conf")?, &load("pjsip_wizard.conf")?, &mut peers, &mut pbx, report);
-    sip::read(&load("sip.conf")?, &mut peers, &mut pbx, report);
-    let mailboxes = voicemail::mailboxes(&load("voicemail.conf")?, pbx.item, report);
+    let (endpoints, wizards, friends) = (load("pjsip.conf")?, load("pjsip_wizard.conf")?, load("sip.conf")?);
+    dialplan.forget_variables_of([&endpoints, &wizards, &friends, &users].into_iter().flatten());
+    pjsip::read(&endpoints, &wizards, &mut peers, &mut pbx, report);
+    sip::read(&friends, &users, &mut peers, &mut pbx, report);
+    let mut mailboxes = voicemail::mailboxes(&load("voicemail.conf")?, pbx.item, report);
+    users::add_mailboxes(&users, &mut mailboxes, report);
     pbx.mailboxes = voicemail::with_spool(tree, mailboxes, report)?;
-    let numbers = peers.into_extensions(&dialplan, &mut pbx, report);
-
-    for section in load("queues.conf")?.iter().filter(|one| one.name != "general") {
-        report.describe(section.item, "queue", "");
-        report.approximate(section.item, "Its longest wait and the next destination are in the dialplan.");
-        let queue = queues::queue(section, &|device| numbers.get(device).cloned(), report);
-        let numbers = dialplan.numbers_of("queue", &section.name, section.item, report);
-        pbx.routes.push(route(section.item, "queue", &section.name, numbers, Action::Queue(queue)));
-    }
-    pbx.routes.extend(meetme_rooms(&load("meetme.conf")?, pbx.item, report));
-    pbx.routes.extend(confbridge_rooms(&load("confbridge.conf")?, &dialplan, report));
-
+    pbx.routes.extend(rooms::meetme(&load("meetme.conf")?, has_dialplan, pbx.item, report));
     let sounds = Sounds::new(tree);
     pbx.prompts = sounds.custom_prompts(report);
+    let (queues, profiles) = (load("queues.conf")?, load("confbridge.conf")?);
+    translate(
+        &dialplan,
+        peers,
+        &Sources { queues: &queues, profiles: &profiles, sounds: &sounds },
+        &mut pbx,
+        report,
+    );
+    pbx.warnings.extend(unread_sources(tree, &folder, has_dialplan));
+
     for section in load("musiconhold.conf")?.iter().filter(|one| one.name != "general") {
         report.describe(section.item, "music", "");
         let (mode, folder) = (section.get("mode"), section.get("directory"));
@@ -79,74 +92,26 @@ fn name_lone_file(tree: &Tree) -> Result<()> {
     name.map_or(Ok(()), |name| tree.store(name, &mut bytes.as_slice()))
 }
 
-fn route(item: Item, kind: &str, name: &str, numbers: Vec<String>, action: Action) -> Route {
-    Route { item, id: format!("{kind}-{name}"), name: name.to_owned(), numbers, action }
-}
-
-/// Reads the lines `conf => NUMBER,PIN,ADMINISTRATOR'S PIN`.
-fn meetme_rooms(sections: &[Section], system: Item, report: &Report) -> Vec<Route> {
-    let mut rooms = Vec::new();
-    for section in sections.iter().filter(|one| one.name == "rooms") {
-        report.part_of(section.item, system);
-        for entry in section.entries().filter(|one| one.key == "conf") {
-            let [number, pin, moderator_pin] = conf::fields(&entry.value, ',').map(str::to_owned);
-            let item = report.add("conference", format!("{number} ({})", entry.place));
-            let room = Conference { pin, moderator_pin, ..Conference::default() };
-            rooms.push(route(item, "conference", &number, vec![number.clone()], Action::Conference(room)));
+/// Says where phones and routes may be that the importer cannot see.
+fn unread_sources(tree: &Tree, folder: &str, has_dialplan: bool) -> Vec<String> {
+    let mut warnings = Vec::new();
+    if !has_dialplan {
+        let effect = "so it has no DID or outbound route, and what its phones may call is not known";
+        warnings.push(format!("the source has no readable extensions.conf, {effect}"));
+        let programs = ["extensions.ael", "extensions.lua"].into_iter();
+        let programs = programs.filter(|name| tree.has(&format!("{folder}{name}")));
+        warnings.extend(programs.map(|name| format!("{name} is not read")));
+    }
+    for name in ["extconfig.conf", "sorcery.conf"] {
+        let sections = conf::load(tree, &Report::default(), folder, name).unwrap_or_default();
+        let mut entries =
+            sections.iter().filter(|one| !one.name.starts_with("test_")).flat_map(|one| one.entries());
+        if let Some(entry) = entries.find(|one| name == "extconfig.conf" || one.value.starts_with("realtime"))
+        {
+            warnings.push(format!("{} names a realtime database, whose objects are not read", entry.place));
         }
     }
-    rooms
-}
-
-/// `confbridge.conf` has only profiles. A room exists because the dialplan says `ConfBridge(ROOM,BRIDGE,USER)`.
-fn confbridge_rooms(profiles: &[Section], dialplan: &Dialplan, report: &Report) -> Vec<Route> {
-    let mut rooms: Vec<Route> = Vec::new();
-    for call in dialplan.calls("confbridge") {
-        let [name, bridge, user] = conf::fields(&call.arguments, ',');
-        let name = if name == "${EXTEN}" { call.number.as_str() } else { name };
-        if name.is_empty() || name.contains('$') {
-            continue;
-        }
-        if !rooms.iter().any(|room| room.name == name) {
-            let item = report.add("conference", format!("{name} ({})", call.place));
-            report.approximate(
-                item,
-                "What the dialplan does before the room, such as asking for a PIN, is not taken.",
-            );
-            rooms.push(route(
-                item,
-                "conference",
-                name,
-                Vec::new(),
-                Action::Conference(Conference::default()),
-            ));
-        }
-        let Some(Route { item, numbers, action: Action::Conference(room), .. }) =
-            rooms.iter_mut().find(|room| room.name == name)
-        else {
-            continue;
-        };
-        numbers.extend(call.internal_number().filter(|number| !numbers.contains(number)));
-        for (kind, name) in [("bridge", bridge), ("user", user)] {
-            let name = if name.is_empty() { format!("default_{kind}") } else { name.to_owned() };
-            if let Some(profile) = profiles.iter().find(|one| one.name == name && one.get("type") == kind) {
-                report.part_of(profile.item, *item);
-                apply_profile(room, profile, report);
-            }
-        }
-    }
-    rooms
-}
-
-fn apply_profile(room: &mut Conference, profile: &Section, report: &Report) {
-    let pin = if profile.is_on("admin") { &mut room.moderator_pin } else { &mut room.pin };
-    if !profile.get("pin").is_empty() {
-        profile.get("pin").clone_into(pin);
-    }
-    room.most = profile.number("max_members").filter(|most| *most > 0).or(room.most);
-    room.record |= profile.is_on("record_conference");
-    room.announce_names |= profile.is_on("announce_join_leave");
-    profile.report_unused(report, &["startmuted", "wait_marked", "end_marked", "announcement", "timeout"]);
+    warnings
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ use std::rc::Rc;
 use crate::error::{Error, Result};
 use crate::model::is_on;
 use crate::report::{Item, Report};
+use crate::table::LOST;
 use crate::tree::Tree;
 
 /// Asterisk's own limit.
@@ -86,7 +87,14 @@ impl Section {
     /// Reports those of these settings without an equivalent that are in use.
     pub(crate) fn report_unused(&self, report: &Report, keys: &[&str]) {
         let is_used = |key: &&str| !["", "0", "no", "off", "false", "none"].contains(&self.get(key));
-        let used: Vec<&str> = keys.iter().copied().filter(is_used).collect();
+        let (restrictions, used): (Vec<&str>, Vec<&str>) = keys
+            .iter()
+            .copied()
+            .filter(is_used)
+            .partition(|key| ["acl", "permit", "contact_permit"].contains(key));
+        if !restrictions.is_empty() {
+            report.approximate(self.item, format!("{LOST}: {}.", restrictions.join(", ")));
+        }
         if !used.is_empty() {
             report.approximate(self.item, format!("These settings are not taken: {}.", used.join(", ")));
         }

@@ -1,10 +1,9 @@
 //! Turns the phones of both SIP drivers into extensions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use super::conf::{Section, fields, is_digits};
-use super::dialplan::Dialplan;
 use crate::model::{Extension, Login, Pbx, Trunk};
 use crate::report::{Item, Report};
 
@@ -19,6 +18,8 @@ pub(super) struct Phone {
     pub(super) name: String,
     /// Set if the configuration states the number.
     pub(super) number: String,
+    /// Where its calls start in the dialplan.
+    pub(super) context: String,
     pub(super) caller_id: String,
     /// Each as `BOX` or `BOX@CONTEXT`.
     pub(super) mailboxes: Vec<String>,
@@ -30,69 +31,57 @@ pub(super) struct Phone {
 #[derive(Default)]
 pub(super) struct Peers {
     pub(super) phones: Vec<Phone>,
+    /// The contexts in which the calls of trunks start.
+    pub(super) inbound: BTreeSet<String>,
 }
 
-impl Peers {
-    /// Phones with the same number become one extension. Returns the number of each phone by its name.
-    pub(super) fn into_extensions(
-        self,
-        dialplan: &Dialplan,
-        pbx: &mut Pbx,
-        report: &Report,
-    ) -> BTreeMap<String, String> {
-        let mut numbers = BTreeMap::new();
-        let mut extensions: BTreeMap<String, Extension> = BTreeMap::new();
-        let mut mailboxes: BTreeMap<_, _> =
-            pbx.mailboxes.iter_mut().map(|one| (one.number.clone(), one)).collect();
-        let mut watchers = Vec::new();
-        for phone in self.phones {
-            report.describe(phone.item, "extension", "");
-            let Some(number) = phone.number(dialplan) else {
-                let why = "Neither its name, a hint, its mailbox nor its caller ID has an extension number.";
-                report.reject(phone.item, why);
-                continue;
-            };
-            if phone.logins.is_empty() {
-                report.approximate(phone.item, "It has no password, and Tandem requires one.");
-            }
-            let others = phone.mailboxes.iter().map(|one| mailbox_number(one)).filter(|one| *one != number);
-            watchers.extend(others.map(|mailbox| (mailbox.to_owned(), number.clone(), phone.item)));
-            numbers.insert(phone.name.clone(), number.clone());
-            let new = || Extension { item: phone.item, number: number.clone(), ..Extension::default() };
-            let extension = extensions.entry(number.clone()).or_insert_with(new);
-            phone.add_to(extension, report);
+/// Phones with the same number become one extension. `numbers` has the number of each phone by its name.
+pub(super) fn add_extensions(
+    phones: Vec<Phone>,
+    numbers: &BTreeMap<String, String>,
+    pbx: &mut Pbx,
+    report: &Report,
+) {
+    let mut extensions: BTreeMap<String, Extension> = BTreeMap::new();
+    let mut mailboxes: BTreeMap<_, _> =
+        pbx.mailboxes.iter_mut().map(|one| (one.number.clone(), one)).collect();
+    let mut watchers = Vec::new();
+    for phone in phones {
+        report.describe(phone.item, "extension", "");
+        let Some(number) = numbers.get(&phone.name).cloned() else {
+            let why =
+                "Neither an exten, its name, its mailbox nor its caller ID has a free extension number.";
+            pbx.warnings.push(format!("the phone {} has no extension number, and is not taken", phone.name));
+            report.reject(phone.item, why);
+            continue;
+        };
+        if phone.logins.is_empty() {
+            report.approximate(phone.item, "It has no password, and Tandem requires one.");
         }
-        for (mailbox, number, item) in watchers {
-            match mailboxes.get_mut(&mailbox).filter(|_| !extensions.contains_key(&mailbox)) {
-                Some(shared) if shared.members.contains(&number) => {}
-                Some(shared) => shared.members.push(number),
-                None => {
-                    report.approximate(item, format!("Its MWI shows its own mailbox, and not {mailbox}."))
-                }
-            }
-        }
-        pbx.extensions.extend(extensions.into_values());
-        numbers
+        let others = phone.mailboxes.iter().map(|one| mailbox_number(one)).filter(|one| *one != number);
+        watchers.extend(others.map(|mailbox| (mailbox.to_owned(), number.clone(), phone.item)));
+        let new = || Extension { item: phone.item, number: number.clone(), ..Extension::default() };
+        let extension = extensions.entry(number.clone()).or_insert_with(new);
+        phone.add_to(extension, report);
     }
+    for (mailbox, number, item) in watchers {
+        match mailboxes.get_mut(&mailbox).filter(|_| !extensions.contains_key(&mailbox)) {
+            Some(shared) if shared.members.contains(&number) => {}
+            Some(shared) => shared.members.push(number),
+            None => report.approximate(item, format!("Its MWI shows its own mailbox, and not {mailbox}.")),
+        }
+    }
+    pbx.extensions.extend(extensions.into_values());
 }
 
 impl Phone {
-    fn number(&self, dialplan: &Dialplan) -> Option<String> {
-        let candidates = [
-            self.number.as_str(),
-            if self.name.len() <= 6 { &self.name } else { "" },
-            dialplan.number_of_device(&self.name).unwrap_or_default(),
-            Some(caller_id(&self.caller_id).1).filter(|number| number.len() <= 6).unwrap_or_default(),
-            self.mailboxes.first().map_or("", |mailbox| mailbox_number(mailbox)),
-            &self.name,
-        ];
-        candidates.into_iter().find(|one| is_digits(one)).map(str::to_owned)
-    }
-
     fn add_to(self, extension: &mut Extension, report: &Report) {
         extension.logins.extend(self.logins);
         if extension.item != self.item {
             report.part_of(self.item, extension.item);
+            let how =
+                format!("It shares the extension {} with another phone, and both ring.", extension.number);
+            [self.item, extension.item].into_iter().for_each(|item| report.approximate(item, how.as_str()));
             extension.srtp &= self.srtp;
             return;
         }
@@ -105,7 +94,7 @@ impl Phone {
     }
 }
 
-fn mailbox_number(mailbox: &str) -> &str {
+pub(super) fn mailbox_number(mailbox: &str) -> &str {
     let [number] = fields(mailbox, '@');
     number
 }

@@ -56,7 +56,10 @@ pub(super) fn read(
             contacts if endpoint.is_phone(!contacts.is_empty()) => {
                 peers.phones.push(objects.phone(&endpoint))
             }
-            contacts => pbx.trunks.push(objects.trunk(&endpoint, contacts)),
+            contacts => {
+                peers.inbound.insert(context_of(own));
+                pbx.trunks.push(objects.trunk(&endpoint, contacts));
+            }
         }
     }
     let mut registered = BTreeSet::new();
@@ -116,6 +119,7 @@ impl<'a> Objects<'a> {
             item: own.item,
             name: own.name.clone(),
             number: String::new(),
+            context: context_of(own),
             caller_id: own.get("callerid").to_owned(),
             mailboxes: mailboxes.map(str::to_owned).collect(),
             logins: endpoint.inbound_auths.iter().filter_map(|auth| self.login(auth)).collect(),
@@ -244,12 +248,17 @@ impl<'a> Objects<'a> {
         if sources.is_empty() {
             sources = peers::addresses(hosts.iter().filter_map(|host| host.split(':').next()));
         }
+        peers.inbound.insert(context_of(&own));
         pbx.trunks.push(Trunk {
             register: wizard.is_on("sends_registrations"),
             sources,
             ..self.trunk(&endpoint, &hosts)
         });
     }
+}
+
+fn context_of(endpoint: &Section) -> String {
+    Some(endpoint.get("context")).filter(|own| !own.is_empty()).unwrap_or("default").to_owned()
 }
 
 /// The host and port of a SIP URI, without the default port.

@@ -1,11 +1,31 @@
 //! Reads a queue in the settings of `queues.conf`.
 
+use std::collections::BTreeMap;
+
 use super::conf::{Section, fields, is_digits};
-use crate::model::{Queue, Strategy};
+use crate::model::{Action, Queue, Route, Strategy};
 use crate::report::Report;
 
 /// Asterisk's default for how long an agent rings.
 const RING_SECONDS: u32 = 15;
+
+/// The queues of `queues.conf`. The dialplan gives them their numbers, longest waits and overflows.
+pub(super) fn routes(
+    sections: &[Section],
+    numbers: &BTreeMap<String, String>,
+    report: &Report,
+) -> Vec<Route> {
+    let route = |section: &Section| {
+        report.describe(section.item, "queue", "");
+        let queue = queue(section, &|device| numbers.get(device).cloned(), report);
+        if queue.agents.is_empty() {
+            report.approximate(section.item, "It has no static members. Add the agents who log in to it.");
+        }
+        let (item, name) = (section.item, section.name.clone());
+        Route { item, id: format!("queue-{name}"), name, numbers: Vec::new(), action: Action::Queue(queue) }
+    };
+    sections.iter().filter(|one| one.name != "general").map(route).collect()
+}
 
 /// `number_of` gives the extension of a device by its name.
 pub(crate) fn queue(section: &Section, number_of: &dyn Fn(&str) -> Option<String>, report: &Report) -> Queue {
@@ -14,7 +34,8 @@ pub(crate) fn queue(section: &Section, number_of: &dyn Fn(&str) -> Option<String
     for entry in section.entries().filter(|one| one.key == "member") {
         let [interface, penalty] = fields(&entry.value, ',');
         match agent(interface, number_of) {
-            Some(number) if agents.iter().any(|(other, _)| *other == number) => {}
+            Some(number) if agents.iter().any(|(other, _)| *other == number) => report
+                .approximate(section.item, format!("Its members with the extension {number} are merged.")),
             Some(number) => agents.push((number, penalty.parse().unwrap_or(0))),
             None => report.approximate(section.item, format!("The member {interface} is no extension.")),
         }

@@ -45,7 +45,13 @@ fn pjsip_endpoints_become_extensions_with_their_logins() {
     assert_eq!(bob["password_digest"]["md5"], "0123456789abcdef0123456789abcdef");
     assert_eq!(conversion.resource("extensions", "103")["logins"], json!([login("cat", "office", "1234")]));
     assert_eq!(conversion.manifest.weak_passwords[0].login, "cat");
-    assert_report(&conversion, &[("[nameless]", NotTaken, "extension number"), ("[101]", Exact, "")]);
+    assert_report(
+        &conversion,
+        &[
+            ("[nameless]", NotTaken, "extension number"),
+            ("[101]", Approximated, "No phone's context has an exten"),
+        ],
+    );
 }
 
 #[test]
@@ -57,16 +63,13 @@ fn a_pjsip_trunk_is_joined_with_its_registration() {
 }
 
 #[test]
-fn queues_and_conferences_get_their_numbers_from_the_untranslated_dialplan() {
-    let conversion = convert(System::Asterisk, PJSIP);
+fn queues_and_conferences_get_their_numbers_from_the_dialplan() {
+    let conversion = convert(System::Asterisk, &PJSIP.replace("[internal]", "[default]"));
     let agents = json!([{"extension": "101", "tier": 0}, {"extension": "102", "tier": 1}]);
     assert_eq!(conversion.resource("queues", "queue-support")["agents"], agents);
     assert_eq!(conversion.resource("numbers", "500")["to"], json!({"queue": "queue-support"}));
     assert_eq!(conversion.resource("rooms", "conference-board")["pin"], "4711");
-    assert_report(
-        &conversion,
-        &[("[internal]", NotTaken, "not translated"), ("[support]", Approximated, "DAHDI/1")],
-    );
+    assert_report(&conversion, &[("600@default", Exact, ""), ("[support]", Approximated, "DAHDI/1")]);
 }
 
 #[test]
