@@ -18,6 +18,8 @@ pub mod report;
 pub mod table;
 #[cfg(test)]
 mod testing;
+#[cfg(test)]
+mod tests;
 mod threecx;
 pub mod tree;
 mod writer;
