@@ -10,7 +10,9 @@ from functools import partial
 from pathlib import Path
 
 import failover
+import imported
 import network
+import offices
 import old_system
 import options
 import survival
@@ -35,6 +37,7 @@ SCENARIOS = {
     "options": options.run,
     "old-pjsip": partial(old_system.run, "PJSIP"),
     "old-chan_sip": partial(old_system.run, "chan_sip"),
+    **{each.folder: partial(imported.run, each) for each in (offices.PLAIN, offices.SUBROUTINES, offices.USERS)},
 }
 
 
