@@ -70,10 +70,9 @@ pub(super) fn add_extens(users: &[Section], dialplan: &mut Dialplan, report: &Re
             (true, false) => format!("Gosub({name},stdexten(SIP/{name}))"),
             (true, true) => format!("Macro(stdexten,{name},SIP/{name})"),
         };
-        let other = Some(user.get("alternateexten")).filter(|other| !other.is_empty());
-        let lines = [format!("{name},hint,SIP/{name}"), format!("{name},1,{action}")];
-        let lines = lines.into_iter().chain(other.map(|other| format!("{other},1,Goto({name},1)")));
-        lines.for_each(|line| context.push("exten", &line, place(user)));
+        for line in [format!("{name},hint,SIP/{name}"), format!("{name},1,{action}")] {
+            context.push("exten", &line, place(user));
+        }
     }
     if context.entries().next().is_some() {
         dialplan.add(&context, report);

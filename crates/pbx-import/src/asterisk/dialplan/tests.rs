@@ -193,7 +193,7 @@ fn users_conf_gives_phones_mailboxes_and_their_extens() {
         testing::convert(System::Asterisk, &[("users.conf", users), ("extensions.conf", "[default]\n")]);
     let ann = all.resource("extensions", "6001");
     assert_eq!([&ann["name"], &ann["pin"], &ann["logins"][0]["username"]], ["Ann Lee", "2580", "6001"]);
-    assert_eq!(all.resource("numbers", "0")["to"], json!({"extension": "6002"}));
+    assert!(all.tenant(0)["numbers"][0].is_null(), "Asterisk 16 ignores `alternateexten`");
     assert_report(&all, &[("[6003]", NotTaken, "only SIP")]);
 }
 
