@@ -170,6 +170,10 @@ impl CallPorts {
             Effect::CloseMediaAfterHandover => self.lingers.store(true, Ordering::Relaxed),
             Effect::ForwardHangUp(cause) => self.forward_hangup(self.call, cause),
             Effect::HangUpConsultation(call) => self.hang_up(call, Cause::NormalClearing),
+            Effect::EndMonitoring(by) => {
+                let supervisor = self.calls.call(by).into_iter();
+                supervisor.for_each(|slot| slot.answer(call::Input::FlowEvent(Event::MonitoredCallEnded)));
+            }
             Effect::AvoidAddress(address) => self.calls.env.hops.avoid(address),
             Effect::Emergency(call) => self.calls.report_emergency(*call),
             Effect::Push(request) => crate::registrations::push::notify(&self.calls, slot, *request),

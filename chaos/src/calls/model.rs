@@ -149,7 +149,6 @@ impl Model {
     }
 
     fn take_step(&mut self, step: &Step) {
-        let participants = self.participants();
         let is_kill = matches!(step.fault, Some(Fault::Kill { .. }));
         let may_be_lost = match step.action {
             Action::Dial { .. }
@@ -192,13 +191,10 @@ impl Model {
             self.survive(fault);
         }
         if is_late {
-            self.lose_monitors();
             self.act(&step.action);
             self.settle();
         }
         self.run_timers();
-        self.lose_monitors();
-        self.close_rooms(&participants);
         self.note_last_callers(step);
         if is_kill {
             // A call that fails during a takeover may get any status.
@@ -246,6 +242,7 @@ impl Model {
             forwarders: Vec::new(),
             stands_for: Vec::new(),
             agent: None,
+            home: None,
         }
     }
 
@@ -261,8 +258,10 @@ impl Model {
     fn new_call(&mut self, tenant: Tenant, caller: Leg) -> Call {
         let caller =
             Leg { has_called_in: caller.extension().is_none() && caller.end != End::Nobody, ..caller };
+        let id = self.new_id();
         Call {
-            id: self.new_id(),
+            id,
+            home: Home { id, is_originated: caller.end == End::Nobody },
             tenant,
             payer: caller.extension().map_or(Payer::Tenant, Payer::Caller),
             caller,
@@ -277,7 +276,6 @@ impl Model {
             round: groups::Round::default(),
             via: None,
             transfer: None,
-            agents: Vec::new(),
             recording: Recording::default(),
             features: Features::default(),
         }
@@ -411,6 +409,7 @@ impl Model {
         }
         self.stop_ringing(call);
         self.answer_caller(call);
+        self.follow_transferor(call, &mut peer);
         self.complete_transfer(call);
         (call.stage, call.via) = (Stage::Talking(peer), None);
         let records = |of: Number| self.setup.has(&Setting::Record { of });
@@ -445,10 +444,23 @@ impl Model {
         call.is_answered = true;
     }
 
+    /// A transferor whose extension is in the call at another phone has not left it.
+    fn follow_transferor(&mut self, call: &mut Call, peer: &mut Leg) {
+        let Some(former) = call.transfer.as_mut().and_then(|transfer| transfer.leg.as_mut()) else { return };
+        let is_same =
+            |agent: &mut Number| peer.extension() == Some(*agent) || peer.stands_for.contains(agent);
+        peer.agent = peer.agent.or(former.agent.take_if(is_same));
+        for other in self.calls.values_mut() {
+            if let Stage::Monitor { leg, agent, .. } = &mut other.stage
+                && (*leg, Some(*agent)) == (former.id, peer.extension())
+            {
+                *leg = peer.id;
+            }
+        }
+    }
+
     fn complete_transfer(&mut self, call: &mut Call) {
-        self.allow_wrap_ups(call);
         if let Some(leg) = call.transfer.take().and_then(|transfer| transfer.leg) {
-            call.agents.extend(leg.agent.into_iter().chain(leg.agent.and(leg.extension())));
             self.notes.transferors.extend(leg.extension().map(|own| (own, call.id)));
             self.release(&leg, Failure::Unreachable);
         }
@@ -479,22 +491,18 @@ impl Model {
             self.end(call, why);
         } else if let Some(ring) = call.take_ring(leg) {
             self.notes.released.extend(ring.leg.extension());
-            self.allow_wrap_ups(call);
             // A party that hangs up in place of confirming declines the call.
             let has_answered = matches!(ring.confirmation, Confirmation::Pending(_));
             self.on_ring_failed(call, if has_answered { Failure::Declined } else { why });
         } else if let Some(transferor) = call.transfer.as_mut().and_then(|transfer| transfer.leg.take()) {
-            call.agents
-                .extend(transferor.agent.into_iter().chain(transferor.agent.and(transferor.extension())));
             self.release(&transferor, why);
-            self.allow_wrap_ups(call);
         }
     }
 
     fn end(&mut self, call: &mut Call, why: Failure) {
         self.close_offer(call, None);
+        self.leave_room(&call.stage);
         self.notes.has_carrier_ended |= matches!(call.caller.end, End::Link { via: Some(_), .. });
-        self.allow_wrap_ups(call);
         self.stop_ringing(call);
         call.legs().for_each(|leg| self.release(leg, why));
         self.notes
@@ -503,56 +511,24 @@ impl Model {
         call.stage = Stage::Over;
     }
 
-    /// Ends a supervisor's call with the call that it monitors. Returns whether there was one.
+    /// "When a participant leaves and no extension remains, the calls that Tandem has originated end."
+    fn leave_room(&mut self, stage: &Stage) {
+        let others =
+            self.calls.values().filter(|call| matches!(stage, Stage::Room(_)) && call.stage == *stage);
+        if others.clone().all(|call| call.caller.extension().is_none()) {
+            let originated = others.filter(|call| call.home.is_originated);
+            self.events.extend(originated.map(|call| Event::Leaves(call.caller.id, Failure::Unreachable)));
+        }
+    }
+
+    /// "Monitoring ends when the agent leaves the call." Returns whether it has ended for a supervisor.
     fn end_a_monitor(&mut self) -> bool {
         let is_over = |call: &&Call| match call.stage {
-            Stage::Monitor { call: Some(monitored), .. } => !self.calls.contains_key(&monitored),
+            Stage::Monitor { leg, .. } => self.call_of(leg).is_none(),
             _ => false,
         };
-        let over = self.calls.values().find(is_over).map(|call| call.id);
-        over.map(|id| self.change(id, |model, call| model.end(call, Failure::Unreachable))).is_some()
-    }
-
-    /// From here on, nothing is promised to the supervisors of this call.
-    fn detach_monitors(&mut self, of: Id) {
-        for other in self.calls.values_mut() {
-            if let Stage::Monitor { call, .. } = &mut other.stage {
-                call.take_if(|monitored| *monitored == of);
-            }
-        }
-    }
-
-    /// The calls in conferences.
-    fn participants(&self) -> Vec<(Id, Stage)> {
-        let calls = self.calls.values().filter(|call| matches!(call.stage, Stage::Room(_)));
-        calls.map(|call| (call.id, call.stage.clone())).collect()
-    }
-
-    /// "When a participant leaves and no extension remains, the calls that Tandem has originated end."
-    fn close_rooms(&mut self, before: &[(Id, Stage)]) {
-        let present = self.participants();
-        let has_left = !self.notes.released.is_empty() || before.iter().any(|one| !present.contains(one));
-        let is_left = |call: &&Call| {
-            let is_own = |other: &Call| other.stage == call.stage && other.caller.extension().is_some();
-            let is_originated = call.features.has("api-originate");
-            matches!(call.stage, Stage::Room(_)) && is_originated && !self.calls.values().any(is_own)
-        };
-        for id in self.calls.values().filter(is_left).map(|call| call.id).collect::<Vec<Id>>() {
-            if has_left && self.may() {
-                self.change(id, |model, call| model.end(call, Failure::Unreachable));
-                self.settle();
-            }
-        }
-    }
-
-    fn lose_monitors(&mut self) {
-        let detached =
-            self.calls.values().filter(|call| matches!(call.stage, Stage::Monitor { call: None, .. }));
-        for id in detached.map(|call| call.id).collect::<Vec<Id>>() {
-            if self.may() {
-                self.change(id, |model, call| model.end(call, Failure::Unreachable));
-                self.settle();
-            }
-        }
+        let supervisor = self.calls.values().find(is_over).map(|call| call.caller.id);
+        self.events.extend(supervisor.map(|leg| Event::Leaves(leg, Failure::Unreachable)));
+        supervisor.is_some()
     }
 }

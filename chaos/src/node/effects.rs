@@ -123,6 +123,10 @@ impl Node {
             }
             Effect::ForwardHangUp(cause) => Output::HangUp(call, cause),
             Effect::HangUpConsultation(other) => Output::HangUp(other, Cause::NormalClearing),
+            Effect::EndMonitoring(by) => {
+                let ended = Input::FlowEvent(tandem_callflow::Event::MonitoredCallEnded);
+                Output::Later(Wait::Nothing, Event::Input(by, None, Box::new(ended)))
+            }
             Effect::Emergency(report) => {
                 Output::Propose(Box::new(Command::Emergency(report)), Requester::Nobody)
             }

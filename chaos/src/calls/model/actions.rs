@@ -76,12 +76,10 @@ impl Model {
                 Action::Dial { to, .. } => self.dial(&mut call, to),
                 Action::ApiOriginate { from, to } => self.originate(&mut call, from, to),
                 Action::Monitor { of, .. } => {
-                    let monitored = self.conversation_of(of).map(|line| line.call.id);
-                    monitored
-                        .into_iter()
-                        .for_each(|id| self.change(id, |_, call| call.features.add("monitor")));
+                    let leg = self.conversation_of(of).map(|line| line.leg.id).unwrap_or_default();
+                    self.change_at(leg, |_, call| call.features.add("monitor"));
                     (call.is_answered, call.stage) =
-                        (true, Stage::Monitor { call: monitored, agent: of, mode: Mode::Listen });
+                        (true, Stage::Monitor { leg, agent: of, mode: Mode::Listen });
                 }
                 _ => {
                     (call.is_answered, call.stage, call.timer) =
@@ -131,7 +129,10 @@ impl Model {
             }
             Action::ApiMute { .. } => call.party_mut(leg).is_muted = true,
             Action::ApiUnmute { .. } => call.party_mut(leg).is_muted = false,
-            Action::ApiTransfer { to, .. } => self.transfer(call, leg, to),
+            Action::ApiTransfer { to, .. } => {
+                call.continue_with(leg);
+                self.transfer(call, leg, to)
+            }
             Action::ApiHangUp { .. } => self.end(call, Failure::Unreachable),
             Action::Dial { .. }
             | Action::Monitor { .. }
@@ -152,23 +153,20 @@ impl Model {
 
     fn transfer_peer(&mut self, call: &mut Call, transferor: Id, to: Target) {
         if let Some(transferee) = call.peer_of(transferor).map(|peer| peer.id) {
+            call.continue_with(transferor);
             self.transfer(call, transferee, to);
         }
     }
 
     /// Makes the transferee the caller. The other party, or the call flow, stays until the target answers.
     fn begin_transfer(&mut self, call: &mut Call, transferee: Id) {
-        self.detach_monitors(call.id);
+        self.leave_room(&call.stage);
         call.turn_to(transferee);
         (call.round, call.via) = (groups::Round::default(), None);
         let (leg, origin) = match std::mem::replace(&mut call.stage, Stage::Over) {
             Stage::Talking(peer) => (Some(peer), None),
             step => (None, Some(Box::new((step, call.history.diversions())))),
         };
-        let mut transferee = call.caller.clone();
-        self.keep_agent(call, &mut transferee);
-        call.caller = transferee;
-        call.agents.extend(leg.as_ref().and_then(|leg| leg.agent));
         let recalls = leg.as_ref().and_then(Leg::extension);
         // The forwards of a group's member are known only to the leg that they have led to.
         let forwarders = leg.iter().chain([&call.caller]).flat_map(|leg| &leg.forwarders);
@@ -178,6 +176,9 @@ impl Model {
         (call.history, call.redirector, call.caller.is_held) =
             (call.history.after_transfer(recalls), None, false);
         call.transfer = Some(Transfer { leg, recalls, origin, is_semi_attended: false });
+        let mut transferee = call.caller.clone();
+        self.follow_transferor(call, &mut transferee);
+        call.caller = transferee;
     }
 
     fn transfer(&mut self, call: &mut Call, transferee: Id, to: Target) {
@@ -191,12 +192,12 @@ impl Model {
         let transferee = call.peer_of(transferor).map(|peer| peer.id);
         let (Some((id, own)), Some(transferee)) = (second, transferee) else { return };
         let Some(mut second) = self.calls.remove(&id) else { return };
-        self.detach_monitors(id);
+        call.continue_with(transferor);
         self.begin_transfer(call, transferee);
+        second.continue_with(own);
         second.turn_to(own);
         self.release(&second.caller, Failure::Unreachable);
         call.features.merge(second.features);
-        call.agents.append(&mut second.agents);
         let (own, other) = (&mut call.recording, second.recording);
         own.is_by_rule |= other.is_by_rule;
         // A pause wins.
@@ -211,8 +212,8 @@ impl Model {
                 target.is_held = false;
                 if self.is_replaced(&target) {
                     target.stands_for.clear();
+                    target.home.take_if(|home| *home == second.home);
                 }
-                self.keep_agent(call, &mut target);
                 self.connect(call, target);
             }
             Stage::FreeSlot => self.dial(call, Target::Slot),
@@ -220,11 +221,13 @@ impl Model {
             step if second.is_answered => {
                 self.stop_ringing(&mut second);
                 self.complete_transfer(call);
+                self.leave_room(&step);
                 self.resume_step(call, step);
             }
             // "The target keeps ringing."
             stage => {
                 let timer = second.timer;
+                call.continue_in(Some(second.home));
                 (call.stage, call.rings, call.timer, call.failure) =
                     (stage, second.rings, timer, second.failure);
                 (call.history, call.payer, call.redirector) =
@@ -253,7 +256,9 @@ impl Model {
     /// Whether an attended transfer gives this party a new leg.
     fn is_replaced(&self, target: &Leg) -> bool {
         let replaces = |of: Party| of.extension().is_some() && !self.setup.has(&Setting::NoReplaces { of });
-        target.party().is_some_and(replaces) && !target.is_muted
+        let is_monitored = |call: &Call| matches!(call.stage, Stage::Monitor { leg, .. } if leg == target.id);
+        let keeps_leg = target.is_muted || target.agent.is_some() || self.calls.values().any(is_monitored);
+        target.party().is_some_and(replaces) && !keeps_leg
     }
 
     fn on_key(&mut self, call: &mut Call, leg: Id, key: u16) {
@@ -270,7 +275,8 @@ impl Model {
                 call.choose_in_menu();
                 self.dial(call, self.setup.menu_key(menu));
             }
-            &mut Stage::Monitor { call: Some(monitored), agent, .. } if key == 4 => {
+            &mut Stage::Monitor { leg: own, agent, .. } if key == 4 => {
+                let Some(monitored) = self.call_of(own).map(|call| call.id) else { return };
                 let mut parties = self
                     .calls
                     .get(&monitored)

@@ -43,6 +43,15 @@ pub(super) struct Leg {
     pub(super) stands_for: Vec<Number>,
     /// The agent for whom the party takes a queue's call.
     pub(super) agent: Option<Number>,
+    /// Set if the party's call may be another than [`Call::home`].
+    pub(super) home: Option<Home>,
+}
+
+/// One of the calls that attended transfers have joined. Each keeps its CDRs, its origin and its place in a queue.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Home {
+    pub(super) id: Id,
+    pub(super) is_originated: bool,
 }
 
 impl Leg {
@@ -145,9 +154,9 @@ pub(super) enum Stage {
     },
     /// A consultation call to the free parking slot.
     FreeSlot,
-    /// `call` is `None` once the agent's conversation has changed. The manual does not say what happens then.
+    /// `leg` is the agent's.
     Monitor {
-        call: Option<Id>,
+        leg: Id,
         agent: Number,
         mode: Mode,
     },
@@ -184,6 +193,8 @@ pub(super) struct Recording {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(super) struct Call {
     pub(super) id: Id,
+    /// The one of the joined calls that has made the last transfer, and so reaches its target.
+    pub(super) home: Home,
     pub(super) tenant: Tenant,
     /// The party that waits for the other: the caller, or the transferee.
     pub(super) caller: Leg,
@@ -201,9 +212,6 @@ pub(super) struct Call {
     pub(super) round: Round,
     pub(super) via: Option<Via>,
     pub(super) transfer: Option<Transfer>,
-    /// The agents who have taken the call and then been transferred themselves, or had it again. Their wrap-up may
-    /// begin whenever somebody leaves.
-    pub(super) agents: Vec<Number>,
     pub(super) recording: Recording,
     pub(super) features: Features,
 }
@@ -245,6 +253,22 @@ impl Call {
             Stage::Talking(peer) if peer.id == leg => peer,
             _ => &mut self.caller,
         }
+    }
+
+    /// Continues in another of the joined calls. The parties stay in theirs.
+    pub(super) fn continue_in(&mut self, home: Option<Home>) {
+        let peer = if let Stage::Talking(peer) = &mut self.stage { Some(peer) } else { None };
+        let transferor = self.transfer.as_mut().and_then(|transfer| transfer.leg.as_mut());
+        for leg in [Some(&mut self.caller), peer, transferor].into_iter().flatten() {
+            leg.home.get_or_insert(self.home);
+        }
+        self.home = home.unwrap_or(self.home);
+    }
+
+    /// Continues in the call of the party that makes a transfer, or that a program transfers.
+    pub(super) fn continue_with(&mut self, leg: Id) {
+        let home = self.party_mut(leg).home;
+        self.continue_in(home);
     }
 
     pub(super) fn take_ring(&mut self, leg: Id) -> Option<Ring> {

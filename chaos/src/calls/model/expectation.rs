@@ -131,36 +131,39 @@ impl Model {
                     self.calls.values().filter(|other| other.stage == call.stage && other.id != call.id);
                 others.flat_map(|other| input(&other.caller)).collect()
             }
-            Stage::Monitor { call: Some(id), .. } => {
-                let monitored = self.calls.get(id).filter(|call| bound == Bound::May || !self.has_hold(call));
-                monitored.into_iter().flat_map(Call::parties).flat_map(input).collect()
-            }
-            Stage::Monitor { call: None, agent, .. } if bound == Bound::May && self.talks(*agent) => {
-                Party::all().into_iter().collect()
-            }
+            Stage::Monitor { leg, .. } => match (self.monitored_conversation(*leg), bound) {
+                (Some(call), Bound::Must) if self.has_hold(call) => BTreeSet::new(),
+                (Some(call), _) => call.parties().flat_map(input).collect(),
+                (None, Bound::Must) => BTreeSet::new(),
+                // At most what the agent says and hears while the agent waits.
+                (None, Bound::May) => {
+                    let call = self.call_of(*leg).into_iter();
+                    let own = call.flat_map(|call| {
+                        call.parties().filter(|own| own.id == *leg).map(move |own| (call, own))
+                    });
+                    own.flat_map(|(call, own)| {
+                        [input(own), self.output(call, own, bound, links.saturating_sub(1))]
+                    })
+                    .flatten()
+                    .collect()
+                }
+            },
             _ => BTreeSet::new(),
         };
-        for (supervisor, monitored, agent, mode) in self.supervisors(call) {
+        for (supervisor, agent, mode) in self.supervisors(call) {
             let is_meant = mode == Mode::Barge || (mode == Mode::Whisper && leg.extension() == Some(agent));
-            if is_meant && (bound == Bound::May || (monitored.is_some() && !self.has_hold(call))) {
+            if is_meant && (bound == Bound::May || (call.peer().is_some() && !self.has_hold(call))) {
                 voices.extend(input(supervisor));
             }
         }
         voices
     }
 
-    fn talks(&self, extension: Number) -> bool {
-        let mut lines = self.calls.values().flat_map(|call| call.legs().map(|leg| call.line(leg)));
-        lines.any(|line| line.state != LineState::Ringing && line.leg.extension() == Some(extension))
-    }
-
-    /// The supervisors who monitor this call, or may.
-    fn supervisors<'a>(&'a self, of: &'a Call) -> impl Iterator<Item = (&'a Leg, Option<Id>, Number, Mode)> {
-        self.calls.values().filter(|other| other.tenant == of.tenant).filter_map(|other| match other.stage {
-            Stage::Monitor { call, agent, mode }
-                if call.map_or_else(|| self.talks(agent), |id| id == of.id) =>
-            {
-                Some((&other.caller, call, agent, mode))
+    /// The supervisors who monitor this call.
+    fn supervisors<'a>(&'a self, of: &'a Call) -> impl Iterator<Item = (&'a Leg, Number, Mode)> {
+        self.calls.values().filter_map(|other| match other.stage {
+            Stage::Monitor { leg, agent, mode } if of.parties().any(|own| own.id == leg) => {
+                Some((&other.caller, agent, mode))
             }
             _ => None,
         })
@@ -191,11 +194,8 @@ impl Model {
         };
         let voices = |bound| call.parties().flat_map(move |leg| self.input(leg, bound, LINKS_MAX));
         let barging = |bound| {
-            let is_meant = move |monitored: Option<Id>, mode| {
-                mode == Mode::Barge && (bound == Bound::May || monitored.is_some())
-            };
-            let barging =
-                self.supervisors(call).filter(move |(_, monitored, _, mode)| is_meant(*monitored, *mode));
+            let is_heard = bound == Bound::May || call.peer().is_some();
+            let barging = self.supervisors(call).filter(move |(.., mode)| is_heard && *mode == Mode::Barge);
             barging.flat_map(move |(leg, ..)| self.input(leg, bound, LINKS_MAX))
         };
         // A supervisor who barges in on two held parties talks to nobody.

@@ -159,6 +159,11 @@ impl Model {
         lines.next().filter(|line| line.is_conversation() && lines.next().is_none())
     }
 
+    /// The call in which the agent on this leg talks, unless a transfer is in progress.
+    pub(super) fn monitored_conversation(&self, leg: Id) -> Option<&Call> {
+        self.call_of(leg).filter(|call| call.peer().is_some())
+    }
+
     pub(super) fn controlled_line(&self, party: Party) -> Option<Line<'_>> {
         self.line(party, &[Connected, Holding]).filter(|line| line.is_settled() && line.call.rings.is_empty())
     }
@@ -240,7 +245,9 @@ impl Model {
             }
             Action::Press { by, key } => self.key_receiver(by).is_some_and(|line| match line.call.stage {
                 Stage::Menu(_) => key == 1,
-                Stage::Monitor { call, .. } => call.is_some() && (1..=4).contains(&key),
+                Stage::Monitor { leg, .. } => {
+                    (1..=3).contains(&key) || (key == 4 && self.monitored_conversation(leg).is_some())
+                }
                 _ => (1..=2).contains(&key) && line.call.rings.iter().any(|ring| ring.leg.id == line.leg.id),
             }),
             Action::DirectDial { by, of } => self.key_receiver(by).is_some_and(|line| {

@@ -29,6 +29,11 @@ impl Model {
 
     pub(super) fn join_queue(&mut self, call: &mut Call, number: Number) {
         call.features.add("queue");
+        // "An agent who is transferred to a queue is a caller there, so wrap-up begins at once."
+        if call.caller.home.is_none_or(|home| home == call.home) {
+            self.start_wrap_up(&call.caller);
+            call.caller.agent = None;
+        }
         call.stage = Stage::Queue { number, position: self.new_id(), offered: Vec::new() };
     }
 
@@ -142,17 +147,6 @@ impl Model {
     /// The party that took a queue's call leaves it.
     pub(super) fn start_wrap_up(&mut self, leg: &Leg) {
         leg.agent.into_iter().for_each(|agent| self.rest(agent, self.wrap_up(agent)));
-    }
-
-    /// The manual does not say when the wrap-up of an agent begins who stays in the call with somebody else.
-    pub(super) fn keep_agent(&mut self, call: &mut Call, leg: &mut Leg) {
-        call.agents.extend(leg.agent.into_iter().chain(leg.agent.and(leg.extension())));
-        leg.forwarders.extend(leg.agent.take());
-        self.allow_wrap_ups(call);
-    }
-
-    pub(super) fn allow_wrap_ups(&mut self, call: &Call) {
-        call.agents.iter().for_each(|agent| self.rest(*agent, self.wrap_up(*agent).or_never()));
     }
 
     fn wrap_up(&self, agent: Number) -> Timer {

@@ -207,7 +207,6 @@ impl Model {
         transfer.is_semi_attended = false;
         if let Some(transferor) = transfer.leg.take() {
             self.release(&transferor, Failure::Unreachable);
-            self.allow_wrap_ups(call);
         }
         if let Payer::Caller(by) = call.payer {
             call.payer = Payer::Transferor(by);

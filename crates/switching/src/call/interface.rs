@@ -266,6 +266,8 @@ pub enum Effect {
     ForwardHangUp(Cause),
     /// End this call, in which the transferor had reached the call flow that now has the transferee.
     HangUpConsultation(CallId),
+    /// Tell this supervisor's call that its agent has left. A call at another node finds out when it moves here.
+    EndMonitoring(CallId),
     /// This carrier address has failed: try other addresses first for a while.
     AvoidAddress(SocketAddr),
     /// Send a push notification, and reply with [`Input::Pushed`]. Report the phone's next registration with

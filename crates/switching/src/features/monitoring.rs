@@ -10,7 +10,7 @@ use crate::call::Monitoring;
 use crate::features::linked_calls;
 
 /// The call of extension `of`, if the user of extension `by` may monitor it. A supervisor who `resumes` a call gets
-/// no other.
+/// no other, and the agent may be waiting there after a transfer.
 pub(crate) fn monitor_target(
     state: &State,
     tenant: TenantId,
@@ -21,9 +21,15 @@ pub(crate) fn monitor_target(
     if !may_monitor(state, tenant, by, of) || by == Some(of) {
         return None;
     }
-    linked_calls::bridged_legs(state, tenant, of)
-        .find(|(call, _)| resumes.is_none_or(|id| id == call.id))
-        .map(|(call, leg)| MonitorTarget { call: call.id.0, leg: leg.id.0 })
+    let (call, leg) = match resumes {
+        Some(id) => state
+            .calls
+            .active()
+            .get(&id)
+            .and_then(|call| Some((call, linked_calls::own_leg(state, call, of)?))),
+        None => linked_calls::bridged_legs(state, tenant, of).next(),
+    }?;
+    Some(MonitorTarget { call: call.id.0, leg: leg.id.0 })
 }
 
 /// Monitoring needs the supervisor role or higher. A user who is limited to certain queues may monitor only their
@@ -67,10 +73,11 @@ pub(crate) fn supervisors_without_agent(state: &State, call: CallId) -> impl Ite
 /// How a call is monitored, in the most intrusive mode among its supervisors. `None` if it is not monitored.
 pub(crate) fn monitoring_of(state: &State, call: CallId) -> Option<Monitoring> {
     let (_, supervisor) = state.calls.monitors_of(call).max_by_key(|(_, supervisor)| supervisor.mode)?;
+    let supervisors = state.calls.monitors_of(call).map(|(by, one)| (by.id, one.agent.clone())).collect();
     let call = state.calls.active().get(&call)?;
     let queue = call.queued.as_ref().and_then(|queued| state.find::<Queue>(call.tenant, &queued.queue));
     let plays_beep = queue.is_some_and(|queue| queue.tells_agents);
-    Some(Monitoring { agent: supervisor.agent.clone(), mode: supervisor.mode, plays_beep })
+    Some(Monitoring { agent: supervisor.agent.clone(), mode: supervisor.mode, plays_beep, supervisors })
 }
 
 #[cfg(test)]

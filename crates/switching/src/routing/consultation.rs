@@ -3,11 +3,11 @@
 //! | The consultation call is | The transferee |
 //! |---|---|
 //! | connected to a tenant's phone | is offered to the phone with `Replaces`, or else joined by a linked call |
-//! | connected to another or a muted party, or ringing | is joined by a linked call ([`linked_calls`]) |
+//! | connected to another party (see also [`keeps_leg`]), or ringing | is joined by a linked call ([`linked_calls`]) |
 //! | answered by a call flow, queue, conference or voicemail | starts the same step, and the consultation call ends |
 
 use tandem_sip::name_addr::NameAddr;
-use tandem_state::{Call, CallId, CallPhase, Cause, LegRecord, Party, State};
+use tandem_state::{Call, CallId, CallPhase, Cause, LegRecord, Party, QueueStage, Queued, State};
 
 use super::targets::{Destination, Resolver};
 use super::{Target, sent_by};
@@ -80,8 +80,7 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
     let is_phone = other.trunk.is_empty() && !linked_calls::is_loopback_flow(&other.flow);
     // Teams takes no INVITE with `Replaces`.
     let is_phone = is_phone && super::teams::line_of_leg(ctx.view, call.tenant, other).is_none();
-    // A mute belongs to the party's leg, which a link keeps.
-    let is_phone = is_phone && !other.control().is_muted;
+    let is_phone = is_phone && !(link.is_some() && keeps_leg(ctx.view, call, other));
     let target = match ctx.view.extension(call.tenant, &other.party.number).filter(|_| is_phone) {
         Some(extension) => {
             let takes_tones = super::takes_tones(ctx.view, call.tenant, &extension.number, &other.flow);
@@ -95,6 +94,15 @@ fn connected(ctx: &NodeContext<'_>, call: &Call, leg: &LegRecord, by: CallId) ->
         None => link?,
     };
     Some(Destination::new(other.party.clone(), vec![target], None))
+}
+
+/// Whether the party would lose something with its call: a mute, a supervisor, or an agent's talk time and wrap-up.
+fn keeps_leg(view: &State, call: &Call, leg: &LegRecord) -> bool {
+    let is_agents =
+        |queued: &Queued| matches!(&queued.stage, QueueStage::Served(by, _) if leg.stands_for(by));
+    leg.control().is_muted
+        || call.queued.as_ref().is_some_and(is_agents)
+        || view.calls.monitors_of(call.id).any(|(_, session)| session.agent == leg.party.number)
 }
 
 /// The target that replaces this leg's dialog at its phone (RFC 3891).

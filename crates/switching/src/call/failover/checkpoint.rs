@@ -80,7 +80,10 @@ impl Call {
             Proposal::Ringing => {}
             Proposal::Reserve => self.on_reservation_outcome(now, outcome),
             Proposal::Extend => self.attempts.on_reservation_extended(outcome),
-            Proposal::Checkpoint => self.on_checkpoint_done(),
+            Proposal::Checkpoint => {
+                self.dismiss_supervisors();
+                self.on_checkpoint_done();
+            }
             Proposal::Answer => {
                 self.on_answer_outcome(now, outcome);
                 self.resume_deferred_offer(now);

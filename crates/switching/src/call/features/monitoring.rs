@@ -7,7 +7,7 @@ use tandem_state::{CallId, LegId};
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::Leg;
 use crate::call::media::plan::MediaPlanner;
-use crate::call::{Call, Phase};
+use crate::call::{Call, Effect, Phase};
 use crate::machine::Now;
 
 /// How a call is being monitored.
@@ -19,6 +19,8 @@ pub struct Monitoring {
     pub mode: MonitorMode,
     /// The agent hears a beep when monitoring starts.
     pub plays_beep: bool,
+    /// The call of each supervisor, with the agent that it monitors.
+    pub supervisors: Vec<(CallId, String)>,
 }
 
 impl Monitoring {
@@ -102,6 +104,15 @@ impl Call {
         }
         if matches!(self.legs.phase, Phase::Bridged { .. }) {
             self.set_media();
+        }
+    }
+
+    /// Ends the monitoring of the agents who have left. While the other party waits, no event shows that.
+    pub(in crate::call) fn dismiss_supervisors(&mut self) {
+        for (by, agent) in self.monitoring.iter().flat_map(|monitoring| &monitoring.supervisors) {
+            if !self.legs.confirmed_legs().any(|leg| leg.party.number == *agent && !leg.is_link()) {
+                self.legs.emit(Effect::EndMonitoring(*by));
+            }
         }
     }
 
