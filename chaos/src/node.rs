@@ -18,7 +18,7 @@ use tandem_state::{
     CallEpoch, CallId, Cause, ClusterTime, Command, FileHash, Flow, NodeId, Outcome, State, TenantId,
     Transport,
 };
-use tandem_switching::call::{Awaited, Effect, Input, ResolveRequest, Settings};
+use tandem_switching::call::{Awaited, Effect, Input, PRODUCT, ResolveRequest, Settings};
 use tandem_switching::context::{DecisionContext, Lease, Load, NodeContext};
 use tandem_switching::endpoint::dialog::{self, DialogId, OwnsDialogs};
 use tandem_switching::endpoint::{self, Endpoint};
@@ -187,7 +187,7 @@ impl Node {
             pacer_limits: Default::default(),
             calls_max: 1_000,
         };
-        let endpoint = Endpoint::new(settings.product.clone(), seed, 1);
+        let endpoint = Endpoint::new(PRODUCT.to_owned(), seed, 1);
         let handler = RequestHandler::new(config, now);
         let (own, rtp_ipv6) = (address_of(node), settings.rtp_ipv6);
         let udp = std::iter::once(own).chain(rtp_ipv6.map(|_| ipv6_of(own))).collect();

@@ -1,4 +1,4 @@
-//! `State` and `Call` stay small. New behaviour goes into a type with private state (decisions 0085 and 0087).
+//! `State`, `Call` and `Leg` stay small. New behaviour goes into a type with private state (decisions 0085 and 0087).
 
 use std::path::Path;
 
@@ -40,4 +40,19 @@ fn call_has_at_most_25_fields_and_150_methods() {
     let (fields, methods) =
         (members("crates/switching/src", "pub struct Call {").len(), methods("crates/switching/src", "Call"));
     assert!((1..=25).contains(&fields) && (1..=150).contains(&methods), "{fields} fields, {methods} methods");
+}
+
+/// A feature can write the open fields of a leg and of its parts, so those have a bound too (decision 0087).
+#[test]
+fn a_leg_has_at_most_26_fields_and_its_parts_keep_theirs_private() {
+    let open = |head: &str| {
+        let fields = members("crates/switching/src", head);
+        assert!(!fields.is_empty(), "{head}");
+        fields.iter().filter(|field| field.starts_with("pub")).count()
+    };
+    let fields = open("pub struct Leg {");
+    assert!(fields <= 26, "{fields} fields");
+    for part in ["Acks", "LegParty", "OwnInvite", "OwnSdp", "PeerPath", "PeerSdp", "Refresh", "Route"] {
+        assert_eq!(open(&format!("pub(in crate::call) struct {part} {{")), 0, "{part}");
+    }
 }

@@ -266,7 +266,7 @@ fn assemble(
     let binding_registry: Arc<Registry<Arc<BindingId>, RegistrationPorts>> = Arc::default();
     let registries: Vec<Arc<dyn Children>> = vec![call_registry.clone(), binding_registry.clone()];
     let supervision = Arc::new(Supervision::new(node.clone(), registries, config.fixtures));
-    let (endpoints, product) = (Arc::new(Endpoints::new()), settings.product.clone());
+    let (endpoints, product) = (Arc::new(Endpoints::new()), call::PRODUCT.to_owned());
     let env = Arc::new(Environment {
         backlog: Backlog::new(endpoints.clone()),
         node: node.clone(),

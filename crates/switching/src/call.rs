@@ -45,8 +45,8 @@ pub use media::webrtc::Handshake;
 pub use media::{has_unreadable_body, is_relayable, offers_other_family};
 pub use setup::{InterruptedCall, Setup, SetupTarget};
 pub use shell::{Awaited, Shell};
-pub use signalling::messages::epoch_of_cseq;
 pub(crate) use signalling::messages::{ALLOW, last_cseq, unsupported_option_tags};
+pub use signalling::messages::{PRODUCT, epoch_of_cseq};
 pub use signalling::push::PushRequest;
 pub(crate) use signalling::session_timer::{MIN_SE_S, is_session_interval_too_small};
 pub use signalling::stir::SigningOrder;
@@ -81,8 +81,6 @@ pub struct Settings {
     pub ring_ms: u64,
     /// The maximum call duration.
     pub duration_max_ms: u64,
-    /// The value of the `User-Agent` and `Server` headers.
-    pub product: String,
     /// The secret from which SRTP keys and ICE credentials are derived.
     pub secret: Secret,
     /// The fingerprint of the DTLS certificate for WebRTC, in its SDP form.
@@ -100,7 +98,6 @@ impl Default for Settings {
         Settings {
             ring_ms: 60_000,
             duration_max_ms: 12 * 3_600_000,
-            product: concat!("Tandem/", env!("CARGO_PKG_VERSION")).into(),
             secret: Secret::default(),
             fingerprint: "".into(),
             second_fingerprint: "".into(),
@@ -228,8 +225,7 @@ impl Call {
         }
         self.legs.info.start.shift_times(by_ms);
         self.attempts.all_mut().for_each(|attempt| attempt.shift_times(by_ms));
-        let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
-        legs.for_each(|leg| leg.answered.shift_times(by_ms));
+        self.legs.all_mut().for_each(|leg| leg.answered.shift_times(by_ms));
     }
 
     /// Carries out what the parts have asked for. The resulting outputs take the place of each request.
@@ -411,7 +407,7 @@ impl Machine for Call {
             Phase::Ending { retry_ms, .. } => retry_ms,
             Phase::AnsweringLocally { .. } | Phase::Answering { .. } | Phase::Over => None,
         };
-        let legs = std::iter::once(&self.legs.caller).chain(&self.legs.callees).filter_map(Leg::poll_timeout);
+        let legs = self.legs.all().filter_map(Leg::poll_timeout);
         let others = [
             self.flow.wake_ms(&self.legs),
             self.emergency.poll_timeout(),

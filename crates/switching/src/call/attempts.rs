@@ -56,7 +56,7 @@ impl Attempts {
             .all()
             .chain([&*self.current])
             .find(|attempt| attempt.by.is_none() && !attempt.trunk.is_empty());
-        let line = legs.caller.trunk_line.as_ref().filter(|_| legs.caller.direction == LegDirection::In);
+        let line = legs.caller.trunk().filter(|_| legs.caller.direction == LegDirection::In);
         let trunk = line.map(|line| &line.trunk).or(own.map(|attempt| &attempt.trunk));
         trunk
             .filter(|_| legs.info.direction == tandem_state::CallDirection::Inbound)
@@ -66,8 +66,7 @@ impl Attempts {
 
     /// Ends the attempt of a carrier's leg that has left the call. Another leg may have reached the same number.
     pub(super) fn end_of_carrier_leg(&mut self, legs: &Legs, now: Now, id: LegId) {
-        let leg =
-            legs.find_leg(id).filter(|leg| leg.trunk_line.is_some() && leg.direction == LegDirection::Out);
+        let leg = legs.find_leg(id).filter(|leg| leg.is_trunk() && leg.direction == LegDirection::Out);
         let Some((leg, answered)) = leg.and_then(|leg| Some((leg, leg.answered?))) else { return };
         let attempts = self.others.iter_mut().chain([&mut *self.current]);
         let own = attempts.filter(|attempt| attempt.to.number == leg.reached_number());
@@ -102,7 +101,7 @@ impl Attempts {
                 self.end_current(now.cluster, self.cause_of_replacement());
             }
             // Tandem originated this attempt, and its party is the caller.
-            None if legs.caller.direction == LegDirection::Out && legs.caller.party == self.current.to => {}
+            None if legs.caller.direction == LegDirection::Out && *legs.caller.party == self.current.to => {}
             None => {
                 let number = self.current.to.number.clone();
                 self.end_answered(legs, now.cluster, |to| to.number == number);
@@ -182,8 +181,7 @@ impl Attempts {
     /// Ends the answered attempts whose party matches. A charged attempt stays open while its trunk leg is up, whatever
     /// that leg is bridged to, because the carrier bills until then.
     pub(super) fn end_answered(&mut self, legs: &Legs, at: ClusterTime, is_match: impl Fn(&Party) -> bool) {
-        let legs = std::iter::once(&legs.caller).chain(&legs.callees);
-        let outside = legs.filter(|leg| leg.trunk_line.is_some() && leg.stage == Stage::Confirmed);
+        let outside = legs.all().filter(|leg| leg.is_trunk() && leg.stage == Stage::Confirmed);
         let outside: Vec<String> = outside.map(|leg| leg.reached_number().to_owned()).collect();
         let is_charged = |attempt: &Attempt| attempt.charge.is_some() && outside.contains(&attempt.to.number);
         let all = self.others.iter_mut().chain([&mut *self.current]);
@@ -324,7 +322,7 @@ impl Attempts {
     /// tenant's own trunk and the provider's, the attempt also gets a new charge, which must be reserved.
     pub(super) fn record_trunk(&mut self, legs: &mut Legs, id: LegId) {
         let Some(leg) = legs.leg_mut(id) else { return };
-        let Some((line, is_counted)) = leg.trunk_line.clone().map(|line| (line, leg.has_channel_limit))
+        let Some((line, is_counted)) = leg.trunk().cloned().map(|line| (line, leg.route.has_channel_limit()))
         else {
             return;
         };
@@ -343,7 +341,7 @@ impl Attempts {
 
     /// The attempt that a trunk leg belongs to.
     pub(super) fn of_trunk_leg(&mut self, legs: &mut Legs, id: LegId) -> Option<&mut Attempt> {
-        let leg = legs.leg_mut(id).filter(|leg| leg.trunk_line.is_some())?;
+        let leg = legs.leg_mut(id).filter(|leg| leg.is_trunk())?;
         let number = leg.party.number.clone();
         let is_match = |attempt: &&mut Attempt| attempt.end.is_none() && attempt.to.number == number;
         Some(self.others.iter_mut().rfind(is_match).unwrap_or(&mut *self.current))
@@ -361,7 +359,7 @@ impl Attempts {
     pub(super) fn record_post_dial_delay(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let invited_at_ms = legs.leg_mut(id).map_or(0, |leg| leg.invite.sent_at_ms());
         let waited = u32::try_from(now.steady_ms.saturating_sub(invited_at_ms)).unwrap_or(u32::MAX);
-        let line = legs.leg_mut(id).and_then(|leg| leg.trunk_line.clone());
+        let line = legs.leg_mut(id).and_then(|leg| leg.trunk().cloned());
         if let Some(carried) = self.response_of(legs, id) {
             carried.pdd_ms.get_or_insert(waited);
             line.iter().for_each(|line| line.record_rating(carried));

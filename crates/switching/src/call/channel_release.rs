@@ -30,7 +30,7 @@ impl ChannelRelease {
             return self.held.drain(..).rev().for_each(|output| legs.outputs.push_front(output));
         }
         let all = std::iter::once(&legs.caller).chain(&legs.callees);
-        for pbx in all.filter(|leg| leg.has_channel_limit && leg.trunk_line.is_none()) {
+        for pbx in all.filter(|leg| leg.route.has_channel_limit() && !leg.is_trunk()) {
             let is_for_pbx = |output: &Output| match output {
                 Output::Respond { message, .. } | Output::Request { message, .. } => {
                     message.call_id() == pbx.dialog.call_id
@@ -51,6 +51,6 @@ impl ChannelRelease {
 impl Call {
     /// Notes that the caller is a PBX with a channel limit.
     pub(crate) fn note_callers_channel_limit(&mut self) {
-        self.legs.caller.has_channel_limit = true;
+        self.legs.caller.route.note_channel_limit();
     }
 }

@@ -15,12 +15,12 @@ use super::legs::Legs;
 use super::{Call, Creation, Output, Proposal};
 use crate::machine::Now;
 use crate::refusal;
-use crate::routing::Target;
 
 impl Attempts {
     /// Requires a reservation for an attempt that is charged, or that needs a channel of a trunk with a channel limit.
     pub(super) fn require_reservation(&mut self, legs: &Legs, attempt: &Attempt) {
-        let has_channel_limit = |leg: &Leg| leg.has_channel_limit && leg.party.number == attempt.to.number;
+        let has_channel_limit =
+            |leg: &Leg| leg.route.has_channel_limit() && leg.party.number == attempt.to.number;
         if attempt.charge.is_some() || legs.callees.iter().any(has_channel_limit) {
             self.credit.require(attempt.number);
         }
@@ -126,8 +126,7 @@ impl Call {
         }
         let mut unroutable = Vec::new();
         for (id, request) in at_full {
-            let is_free = |next: &Target| next.trunk_line.as_ref().is_none_or(|line| line.trunk != *full);
-            self.legs.leg_mut(id).into_iter().for_each(|leg| leg.fallbacks.retain(is_free));
+            self.legs.leg_mut(id).into_iter().for_each(|leg| leg.route.skip(full));
             if !self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) {
                 unroutable.push((id, request));
             }

@@ -55,13 +55,13 @@ impl Leg {
     fn circumstances(&self, has_timed_out: bool) -> rtp::Circumstances {
         let is_readable = matches!(self.path.flow().transport, Transport::Udp | Transport::Tcp);
         let signalling = nat::Signalling {
-            sdp: self.media.remote.as_deref().unwrap_or_default(),
+            sdp: self.media.remote.text().unwrap_or_default(),
             source: self.path.flow().remote,
             is_readable,
             contact: &self.dialog.remote_target,
             call_id: if self.direction == LegDirection::In { &self.dialog.call_id } else { "" },
         };
-        let uses_ice = self.media.webrtc.is_some();
+        let uses_ice = self.is_webrtc();
         rtp::Circumstances {
             addressing: if uses_ice { nat::Addressing::Plausible } else { signalling.addressing() },
             codecs: offers::codec_names(self.media.local.text()),
@@ -72,7 +72,7 @@ impl Leg {
     }
 
     fn locate(&self, fault: MediaFault, is_callee: bool) -> MediaFault {
-        MediaFault { is_callee, is_carrier: self.trunk_line.is_some(), ..fault }
+        MediaFault { is_callee, is_carrier: self.is_trunk(), ..fault }
     }
 }
 
@@ -116,7 +116,7 @@ impl Diagnosis {
     fn judge_legs(&self, legs: &Legs, attempts: &Attempts) -> Vec<(u64, u32, MediaFault)> {
         let has_timed_out = has_ended_with(&attempts.current, Cause::NoMedia);
         let mut faults: Vec<(u64, u32, MediaFault)> = Vec::new();
-        for leg in std::iter::once(&legs.caller).chain(&legs.callees).filter(|leg| !leg.is_link()) {
+        for leg in legs.all().filter(|leg| !leg.is_link()) {
             let evidence = self.evidence.iter().find(|one| one.party == leg.evidence_key());
             let Some((evidence, (number, is_callee))) = evidence.zip(attempts.cdr_of(legs, leg)) else {
                 continue;

@@ -34,7 +34,7 @@ impl Legs {
     fn would_ring_again(&self) -> bool {
         let is_ringing = matches!(self.phase, Phase::Dialling { .. })
             && matches!(self.caller.stage, Stage::Invited { .. });
-        let has_had_media = self.callees.iter().any(|leg| leg.media.remote.is_some());
+        let has_had_media = self.callees.iter().any(|leg| leg.media.remote.is_known());
         is_ringing && self.info.replicates_invite && self.creation == Creation::Created && !has_had_media
     }
 

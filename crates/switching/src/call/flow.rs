@@ -34,7 +34,7 @@ use tandem_state::{CallId, Cause, LegId, LegRecord, NodeId, Party};
 use super::features::confirmation::name_recording_id;
 use super::features::monitoring::monitoring_conference;
 use super::leg::SignallingPath;
-use super::leg::{Hold, Leg, Stage};
+use super::leg::{Leg, Stage};
 use super::legs::Legs;
 use super::{Call, CheckpointState, Creation, Effect, Output, Phase};
 use crate::features::Request;
@@ -292,7 +292,7 @@ impl FlowRunner {
     pub(super) fn present_caller(&mut self, caller: &Leg) {
         self.running
             .iter_mut()
-            .for_each(|running| running.caller_identity = caller.identity(&running.domain));
+            .for_each(|running| running.caller_identity = caller.party.identity(&running.domain));
     }
 
     pub(super) fn rename_caller(&mut self, name: &str) {

@@ -3,35 +3,42 @@
 mod acks;
 mod invite;
 mod own_sdp;
+mod party;
 mod path;
+mod peer_sdp;
 mod refresh;
+mod route;
 
-use std::collections::VecDeque;
 use std::sync::Arc;
 
-use tandem_media::plan::EndId;
-use tandem_media::srtp::MasterKey;
-use tandem_sip::dialog::Dialog;
+use tandem_sip::dialog::{Dialog, DialogError};
 use tandem_sip::message::Message;
 use tandem_sip::transaction::ServerKey;
 use tandem_state::{Cause, ClusterTime, LegDirection, LegId, Party};
 
 use super::copy_on_write::CopyOnWrite;
 use super::features::confirmation::AnswerConfirmation;
-use super::media::SdpText;
+use super::media::LegMedia;
 use super::media::timeout::MediaPing;
+use super::setup::CSEQ_BLOCK;
 use super::signalling::abandoned_invite::AbandonedInvite;
-use super::signalling::challenge::Challenge;
 use super::signalling::messages::name_addr;
 use super::signalling::session_timer::SessionTimers;
-use crate::routing::Target;
+use super::{Output, Settings};
+use crate::endpoint::Request;
+use crate::endpoint::nat::request_flow;
+use crate::machine::Now;
 use crate::routing::trunks::TrunkLine;
+use crate::routing::{Target, caller_id};
 
 pub(super) use acks::{AckTimer, Origin};
 pub(super) use own_sdp::OwnSdp;
+pub(super) use party::LegParty;
 pub(super) use path::PeerPath;
 pub use path::SignallingPath;
+pub(super) use peer_sdp::PeerSdp;
 pub(super) use refresh::{RETRY_MS, Refresh};
+pub(super) use route::{Feature, Route};
 
 /// One leg of a call.
 #[derive(Debug, Clone)]
@@ -39,20 +46,10 @@ pub struct Leg {
     /// Unique in the cluster. Also the dialog's local tag and the user part of our Contact.
     pub id: LegId,
     pub(super) direction: LegDirection,
-    pub(super) party: Party,
-    /// The party withholds its caller ID.
-    pub(super) is_private: bool,
-    /// The peer's product name, from its INVITE or its 2xx.
-    pub(super) user_agent: String,
+    pub(super) party: LegParty,
     pub(super) connected: super::signalling::connected_line::ConnectedLine,
     pub(super) path: PeerPath,
-    /// Failover targets: other flows of the same phone, or other outbound routes.
-    pub(super) fallbacks: VecDeque<Target>,
-    /// The trunk, if the peer is a carrier.
-    pub(super) trunk_line: Option<Arc<TrunkLine>>,
-    pub(super) challenge: Option<Challenge>,
-    /// Set if the peer is an extension's user in Microsoft Teams.
-    pub(super) teams: Option<Arc<crate::routing::teams::TeamsLine>>,
+    pub(super) route: Route,
     /// Set if a push notification can wake the phone.
     pub(super) push: Option<super::signalling::push::PushWait>,
     /// Our earlier INVITEs that were abandoned for another target.
@@ -66,37 +63,20 @@ pub struct Leg {
     pub(super) dialog: CopyOnWrite<Dialog>,
     pub(super) stage: Stage,
     pub(super) media: LegMedia,
-    pub(super) hold: Hold,
     /// The effects of call control and of a handover.
     pub(super) control: tandem_state::calls::LegControl,
     pub(super) answered: Option<ClusterTime>,
     pub(super) acks: acks::Acks,
     /// The cause with which our INVITE failed.
     pub(super) failed: Option<Cause>,
-    /// The `Replaces` value: the dialog at the phone that this leg replaces.
-    pub(super) replaces: Option<String>,
     pub(super) confirmation: AnswerConfirmation,
     /// DTMF digits collected towards an in-call feature code.
     pub(super) dtmf: super::features::in_call_codes::DtmfCollector,
     /// The forwards that have led to this phone, and the one that follows if it does not answer.
     pub(super) forwards: Option<Arc<crate::routing::diversion::Forwards>>,
     pub(super) generated_dtmf: super::media::dtmf::GeneratedDtmf,
-    /// The offer in the peer's initial INVITE. A later SDP may list only the codec in use.
-    pub(super) first_offer: Option<SdpText>,
-    /// The SDP answer that an UPDATE in the early dialog has replaced.
-    pub(super) superseded_answer: Option<SdpText>,
-    /// The peer has a channel limit, so our INVITE waits until a channel is reserved in the Raft log.
-    pub(super) has_channel_limit: bool,
-    /// The INVITE requests auto-answer.
-    pub(super) is_intercom: bool,
-    /// The INVITE offers SRTP.
-    pub(super) wants_srtp: bool,
-    /// The INVITE offers Tandem's own codecs instead of the other leg's.
-    pub(super) offers_own_codecs: bool,
     /// The state of our reliable provisional responses, if the peer requires 100rel.
     pub(super) reliable_provisionals: Option<super::signalling::prack::ReliableProvisionals>,
-    /// The peer has asked for 100rel with a 421, so our INVITE requires it.
-    pub(super) wants_100rel: bool,
     pub(super) session: SessionTimers,
     /// The pending in-dialog OPTIONS ping.
     pub(super) pending_ping: Option<MediaPing>,
@@ -112,7 +92,6 @@ pub(super) enum Stage {
     },
     /// Our INVITE has no final response yet. CANCEL may be sent only after a provisional response (section 9.1).
     Inviting {
-        invite: Message,
         provisional: bool,
         cancel: Option<Cause>,
     },
@@ -128,34 +107,97 @@ pub(super) enum Stage {
     Over,
 }
 
-/// Whether the peer has put the call on hold (RFC 3264 section 8.4).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub(super) enum Hold {
-    #[default]
-    Active,
-    Held,
-}
-
-/// A leg's media end, and the SDP of both sides.
-#[derive(Debug, Clone)]
-pub(super) struct LegMedia {
-    pub(super) end: EndId,
-    /// The advertised address of the media end. `Leg::rtp_address` gives it in the party's address family.
-    pub(super) local_address: std::net::SocketAddr,
-    pub(super) families: super::media::family::Families,
-    pub(super) local: OwnSdp,
-    pub(super) remote: Option<SdpText>,
-    pub(super) codec: String,
-    /// The source of the party's RTP, if its signalling does not name that host.
-    pub(super) rtp_host: Option<std::net::IpAddr>,
-    pub(super) extra_streams: Vec<super::media::extra_streams::ExtraStream>,
-    /// Our SRTP master key, if the leg is encrypted.
-    pub(super) key: Option<MasterKey>,
-    /// Our ICE and DTLS state, if the peer is a WebRTC client.
-    pub(super) webrtc: Option<Box<super::media::webrtc::WebRtcState>>,
-}
-
 impl Leg {
+    pub(super) fn new(
+        id: LegId,
+        direction: LegDirection,
+        party: Party,
+        path: PeerPath,
+        route: Route,
+        dialog: Dialog,
+        media: LegMedia,
+    ) -> Leg {
+        Leg {
+            id,
+            direction,
+            party: LegParty::new(party, String::new()),
+            connected: Default::default(),
+            path,
+            route,
+            push: None,
+            abandoned_invites: Vec::new(),
+            pending_bye: None,
+            invite: Default::default(),
+            refresh: Default::default(),
+            switchover: None,
+            dialog: dialog.into(),
+            stage: Stage::Over,
+            media,
+            control: Default::default(),
+            answered: None,
+            acks: Default::default(),
+            failed: None,
+            confirmation: Default::default(),
+            dtmf: Default::default(),
+            forwards: None,
+            generated_dtmf: Default::default(),
+            reliable_provisionals: None,
+            session: Default::default(),
+            pending_ping: None,
+        }
+    }
+
+    /// The leg of a peer's INVITE. `sent_by` is the `host:port` under which the peer knows this node.
+    pub(super) fn invited(
+        id: LegId,
+        party: Party,
+        Request { key, message: invite, flow }: Request,
+        sent_by: String,
+        route: Route,
+        media: LegMedia,
+        settings: &Settings,
+    ) -> Result<Leg, DialogError> {
+        let dialog = Dialog { local_cseq: CSEQ_BLOCK, ..Dialog::uas(&invite, &id.to_string())? };
+        let path = PeerPath::new(request_flow(&flow, &invite, &dialog.remote_target), sent_by);
+        let mut leg = Leg::new(id, LegDirection::In, party, path, route, dialog, media);
+        leg.party.withhold_if(caller_id::requests_privacy(&invite));
+        leg.read_capabilities(&invite);
+        leg.take_first_offer(&invite, settings);
+        leg.stage = Stage::Invited { key, invite };
+        Ok(leg)
+    }
+
+    /// Notes the methods that the peer allows, and a phone's product name for the CDR.
+    pub(super) fn read_capabilities(&mut self, message: &Message) {
+        self.connected.read_allow(message);
+        if !self.is_trunk() {
+            self.party.read_user_agent(message);
+        }
+    }
+
+    /// Confirms the peer's INVITE, unless no 200 can be built. Returns the 200, which is retransmitted until its ACK.
+    pub(super) fn accept(&mut self, now: Now) -> Option<Output> {
+        let Stage::Invited { key, invite } = &self.stage else { return None };
+        let (key, message) = (key.clone(), self.response(invite, 200, None, self.media.local.text())?);
+        (self.stage, self.answered) = (Stage::Confirmed, Some(now.cluster));
+        self.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
+        Some(Output::Respond { key, message })
+    }
+
+    /// Set if the peer is a carrier.
+    pub(super) fn trunk(&self) -> Option<&Arc<TrunkLine>> {
+        self.route.trunk()
+    }
+
+    pub(super) fn is_trunk(&self) -> bool {
+        self.trunk().is_some()
+    }
+
+    /// Whether the peer has put the call on hold.
+    pub(super) fn holds(&self) -> bool {
+        self.media.remote.holds()
+    }
+
     pub(super) fn poll_timeout(&self) -> Option<u64> {
         let silent = self.awaits_response().then_some(self.invite.deadline_ms());
         let timers = [
@@ -189,45 +231,56 @@ impl Leg {
     /// Fails over to the phone's next flow (RFC 5626 section 5.3) or to the next outbound route. Returns false if there
     /// is none.
     pub(super) fn fail_over(&mut self) -> bool {
-        let Some(next) = self.fallbacks.pop_front() else { return false };
-        self.path = PeerPath::new(next.flow, next.sent_by);
-        (self.dialog.route_set, self.dialog.remote_target) = (next.path, next.contact);
-        (self.challenge, self.replaces, self.wants_srtp) = (None, next.replaces, next.srtp);
-        (self.has_channel_limit, self.wants_100rel) = (next.has_channel_limit, false);
-        self.offers_own_codecs = self.confirmation != AnswerConfirmation::NotRequired;
-        if let Some(line) = next.trunk_line {
-            self.set_trunk(line);
+        let Some(next) = self.route.advance() else { return false };
+        if self.confirmation != AnswerConfirmation::NotRequired {
+            self.route.add(Feature::OwnCodecs);
         }
+        self.address(&next);
         true
+    }
+
+    /// Sends the next INVITE to this target. For a carrier, From and To get the format that it expects.
+    pub(super) fn address(&mut self, target: &Target) {
+        self.path.turn_to(target.flow.clone(), target.sent_by.clone());
+        (self.dialog.route_set, self.dialog.remote_target) = (target.path.clone(), target.contact.clone());
+        if let Some(line) = &target.trunk_line {
+            self.dialog.local =
+                name_addr(&line.caller_id.caller.name, &line.caller_id.caller.uri, Some(self.id));
+            self.dialog.remote = name_addr("", &line.called, None);
+            self.session.offer();
+        }
+    }
+
+    /// Makes the callee confirm the call. The leg is first connected to Tandem, so it is offered Tandem's codecs.
+    pub(super) fn require_confirmation(&mut self) {
+        self.confirmation = AnswerConfirmation::Required;
+        self.route.add(Feature::OwnCodecs);
     }
 
     /// Puts the gateways that a carrier's 3xx names before the other routes. Returns false if there are none.
     pub(super) fn accept_redirect(&mut self, response: &Message) -> bool {
         let (flow, sent_by) = (self.path.flow().clone(), self.path.sent_by().to_owned());
         let plain = Target::new(flow, sent_by, self.dialog.remote_target.clone());
-        let (srtp, has_channel_limit) = (self.wants_srtp, self.has_channel_limit);
-        let tried = Target { trunk_line: self.trunk_line.clone(), srtp, has_channel_limit, ..plain };
+        let (srtp, has_channel_limit) = (self.route.has(Feature::Srtp), self.route.has_channel_limit());
+        let tried = Target { trunk_line: self.trunk().cloned(), srtp, has_channel_limit, ..plain };
         let targets = crate::routing::trunks::redirect_targets(&tried, &self.party.number, response);
         let has_any = !targets.is_empty();
-        targets.into_iter().rev().for_each(|target| self.fallbacks.push_front(target));
+        self.route.try_first(targets);
         has_any
     }
 
     pub(super) fn uses_trunk(&self, trunk: &str) -> bool {
-        self.trunk_line.as_ref().is_some_and(|line| line.trunk == trunk)
-    }
-
-    /// Assigns the trunk, and sets From and To in the format that its carrier expects.
-    pub(super) fn set_trunk(&mut self, line: Arc<TrunkLine>) {
-        self.dialog.local = name_addr(&line.caller_id.caller.name, &line.caller_id.caller.uri, Some(self.id));
-        self.dialog.remote = name_addr("", &line.called, None);
-        self.trunk_line = Some(line);
-        self.session.offer();
+        self.trunk().is_some_and(|line| line.trunk == trunk)
     }
 
     /// Whether the leg can still win the call: it is ringing or waits for answer confirmation.
     pub(super) fn is_open_attempt(&self) -> bool {
         self.may_answer() || self.awaits_confirmation()
+    }
+
+    /// Our INVITE, as long as the peer may answer it.
+    pub(super) fn pending_invite(&self) -> Option<&Message> {
+        self.invite.message().filter(|_| self.may_answer())
     }
 
     fn may_answer(&self) -> bool {
@@ -238,13 +291,8 @@ impl Leg {
     /// another route is available, or a phone rings instead of replacing its dialog.
     pub(super) fn awaits_response(&self) -> bool {
         let has_other_route =
-            self.trunk_line.is_some() && !self.fallbacks.is_empty() && !self.invite.is_ringing();
+            self.is_trunk() && !self.route.fallbacks().is_empty() && !self.invite.is_ringing();
         matches!(self.stage, Stage::Inviting { provisional: false, cancel: None, .. })
-            || ((has_other_route || self.is_replacing_at_phone()) && self.may_answer())
-    }
-
-    /// Whether our INVITE asks a phone to replace a dialog, with a linked call as the fallback.
-    pub(super) fn is_replacing_at_phone(&self) -> bool {
-        self.replaces.is_some() && !self.fallbacks.is_empty()
+            || ((has_other_route || self.route.is_replacing_at_phone()) && self.may_answer())
     }
 }

@@ -17,7 +17,7 @@ use super::failover::invites::HeldInvites;
 use super::media::extra_streams::SpareEnds;
 use super::signalling::carrier_rejection::CarrierRejection;
 use super::{Creation, Leg, Output, Phase, Settings};
-use crate::call::leg::{Hold, Stage};
+use crate::call::leg::Stage;
 use crate::call::{Effect, Ringing};
 use crate::machine::Now;
 
@@ -137,20 +137,25 @@ impl Legs {
         self.creation == Creation::Created && !matches!(self.phase, Phase::Ending { .. } | Phase::Over)
     }
 
-    /// The IDs of all legs, including those that have ended.
+    /// All legs, including those that have ended.
+    pub(super) fn all(&self) -> impl DoubleEndedIterator<Item = &Leg> {
+        std::iter::once(&self.caller).chain(&self.callees)
+    }
+
+    pub(super) fn all_mut(&mut self) -> impl Iterator<Item = &mut Leg> {
+        std::iter::once(&mut self.caller).chain(&mut self.callees)
+    }
+
     pub(in crate::call) fn leg_ids(&self) -> impl Iterator<Item = LegId> + '_ {
-        std::iter::once(self.caller.id).chain(self.callees.iter().map(|leg| leg.id))
+        self.all().map(|leg| leg.id)
     }
 
     pub(super) fn leg_mut(&mut self, id: LegId) -> Option<&mut Leg> {
-        if self.caller.id == id {
-            return Some(&mut self.caller);
-        }
-        self.callees.iter_mut().find(|leg| leg.id == id)
+        self.all_mut().find(|leg| leg.id == id)
     }
 
     pub(super) fn find_leg(&self, id: LegId) -> Option<&Leg> {
-        std::iter::once(&self.caller).chain(&self.callees).find(|leg| leg.id == id)
+        self.all().find(|leg| leg.id == id)
     }
 
     /// The leg that is bridged to `id`, once a callee has answered.
@@ -197,13 +202,11 @@ impl Legs {
 
     /// The legs that are confirmed or ringing.
     pub(in crate::call) fn legs_in_use(&self) -> impl Iterator<Item = &Leg> {
-        let legs = std::iter::once(&self.caller).chain(&self.callees);
-        legs.filter(|leg| matches!(leg.stage, Stage::Confirmed | Stage::Inviting { cancel: None, .. }))
+        self.all().filter(|leg| matches!(leg.stage, Stage::Confirmed | Stage::Inviting { cancel: None, .. }))
     }
 
     pub(in crate::call) fn confirmed_legs(&self) -> impl Iterator<Item = &Leg> {
-        let legs = std::iter::once(&self.caller).chain(&self.callees);
-        legs.filter(|leg| leg.stage == Stage::Confirmed)
+        self.all().filter(|leg| leg.stage == Stage::Confirmed)
     }
 
     pub(in crate::call) fn wait_for_targets(&mut self, now: Now, ring_ms: u64) {
@@ -241,9 +244,8 @@ impl Legs {
         status: u16,
         retry_after_s: Option<u32>,
     ) {
-        let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
-        let Some(message) = leg.response(request, status, retry_after_s, None, &product) else { return };
+        let Some(message) = leg.response(request, status, retry_after_s, None) else { return };
         self.emit(Output::Respond { key, message });
     }
 
@@ -254,24 +256,28 @@ impl Legs {
         method: &Method,
         body: Option<(&str, &str)>,
     ) -> Option<u32> {
-        let product = self.settings.product.clone();
         let leg = self.leg_mut(id)?;
-        let message = leg.request(method, body, None, &product)?;
-        let (cseq, flow) = (leg.dialog.local_cseq, leg.path.flow().clone());
-        self.emit(Output::Request { message, flow });
+        let (message, cseq) = (leg.request(method, body, None)?, leg.dialog.local_cseq);
+        self.send(id, Some(message));
         Some(cseq)
+    }
+
+    /// Starts the transaction of a request on the path of leg `id`, if the request could be built.
+    pub(in crate::call) fn send(&mut self, id: LegId, request: Option<Message>) {
+        let flow = self.find_leg(id).map(|leg| leg.path.flow().clone());
+        self.outputs.extend(request.zip(flow).map(|(message, flow)| Output::Request { message, flow }));
+    }
+
+    /// The same without a transaction, so that nothing is retransmitted.
+    pub(in crate::call) fn send_once(&mut self, id: LegId, message: Option<Message>) {
+        let flow = self.find_leg(id).map(|leg| leg.path.flow().clone());
+        self.outputs.extend(message.zip(flow).map(|(message, flow)| Effect::Send { message, flow }.into()));
     }
 
     /// Updates each leg's hold state from its remote SDP. Returns a note if the call was held or resumed.
     pub(in crate::call) fn update_hold(&mut self) -> Option<CallEvent> {
         let before = self.is_held();
-        let ids: Vec<LegId> = self.leg_ids().collect();
-        for id in ids {
-            if let Some(leg) = self.leg_mut(id) {
-                let held = leg.media.remote_sdp().is_some_and(tandem_sip::sdp::Sdp::is_hold);
-                leg.hold = if held { Hold::Held } else { Hold::Active };
-            }
-        }
+        self.all_mut().for_each(|leg| leg.media.remote.settle_hold());
         match (before, self.is_held()) {
             (false, true) => Some(CallEvent::Held),
             (true, false) => Some(CallEvent::Resumed),
@@ -280,7 +286,7 @@ impl Legs {
     }
 
     pub(in crate::call) fn is_held(&self) -> bool {
-        self.bridged_legs().any(|leg| leg.hold == Hold::Held || leg.control.is_on_hold)
+        self.bridged_legs().any(|leg| leg.holds() || leg.control.is_on_hold)
     }
 
     /// The caller, and its peer if it has one.

@@ -4,7 +4,8 @@ mod added_codecs;
 pub(super) mod dtmf;
 pub(super) mod early;
 pub(super) mod extra_streams;
-pub(super) mod family;
+mod family;
+mod leg_media;
 pub(super) mod plan;
 mod refused_offer;
 mod relayed_codecs;
@@ -15,7 +16,6 @@ pub(super) mod webrtc;
 
 use std::borrow::Cow;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
 
 use tandem_media::plan::{
     AudioSegment, Clip, Codec, EndPlan, MediaKind, MediaPlan, PayloadType, ProcessorPlan,
@@ -31,14 +31,14 @@ use tandem_state::LegDirection;
 use tandem_state::config::Network;
 
 pub use self::family::offers_other_family;
+pub(super) use self::leg_media::LegMedia;
 pub(super) use self::sdp_text::SdpText;
-use super::leg::{Hold, Leg, LegMedia, Stage};
+use super::leg::{Feature, Leg, PeerSdp, Stage};
 use super::legs::Legs;
 use super::media::plan::MediaPlanner;
 use super::signalling::messages;
-use super::{Call, Effect, Phase};
+use super::{Call, Effect, Phase, Settings};
 use crate::machine::Now;
-use crate::routing::trunks::TrunkLine;
 
 /// Whether an INVITE can be relayed: it has no SDP, or its SDP has an audio or T.38 stream that Tandem supports.
 pub fn is_relayable(invite: &Message) -> bool {
@@ -65,14 +65,41 @@ impl SdpText {
     }
 }
 
-impl LegMedia {
-    /// The peer's SDP, parsed.
-    pub(super) fn remote_sdp(&self) -> Option<&Sdp> {
-        self.remote.as_ref()?.parsed()
-    }
-}
-
 impl Leg {
+    /// Takes the offer of the peer's initial INVITE, without the codecs that its trunk does not allow.
+    pub(super) fn take_first_offer(&mut self, invite: &Message, settings: &Settings) {
+        let allowed = |offer: &SdpText| {
+            let (codecs, mut sdp) = (self.trunk_codecs()?, offer.parsed()?.clone());
+            let line = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at))?;
+            line.keep_codecs(codecs).then(|| sdp.to_string().into())
+        };
+        self.media.remote =
+            PeerSdp::offered(messages::sdp_body(invite).map(|offer| allowed(&offer).unwrap_or(offer)));
+        self.enable_srtp_if_offered(&settings.secret);
+        self.use_families(settings);
+        self.init_webrtc(settings);
+    }
+
+    /// Prepares the offer of an initial INVITE. The early media of an earlier INVITE says nothing about this one's.
+    pub(super) fn begin_offer(&mut self, settings: &Settings) {
+        self.media.remote = PeerSdp::default();
+        self.use_families_for_invite(settings);
+        self.init_webrtc(settings);
+        match self.route.has(Feature::Srtp) && !self.is_webrtc() {
+            true => self.generate_srtp_key(&settings.secret),
+            false => self.media.key = None,
+        }
+    }
+
+    /// Continues with the previous owner's SRTP key, because some phones reject a new key mid-call. This node sends a
+    /// different RTP stream, so no keystream is reused.
+    pub(super) fn restore_media(&mut self, settings: &Settings) {
+        let crypto = self.media.local.parsed().and_then(Sdp::audio).and_then(Media::crypto);
+        self.media.key = crypto.map(|crypto| MasterKey(crypto.key));
+        self.use_families(settings);
+        self.restore_webrtc(settings);
+    }
+
     /// Builds this leg's local SDP from the other leg's SDP `far`, with our address and `o=` line.
     pub(super) fn relay_sdp(&mut self, far: &SdpText) -> Option<SdpText> {
         let mut far = Cow::Borrowed(far.parsed()?);
@@ -83,8 +110,8 @@ impl Leg {
     /// The SDP to offer to targets that are dialled for this leg. A hold direction is reset to `sendrecv`, because it
     /// stems from a party that has left the call.
     pub(super) fn offer_for_targets(&self) -> Option<SdpText> {
-        let raw_sdp = self.media.remote.clone()?;
-        let Some(sdp) = self.media.remote_sdp() else { return Some(raw_sdp) };
+        let raw_sdp = self.media.remote.current()?;
+        let Some(sdp) = self.media.remote.parsed() else { return Some(raw_sdp) };
         let waits = |line: &Media| {
             line.own_direction().is_some_and(|media_direction| media_direction != Direction::SendRecv)
         };
@@ -100,7 +127,7 @@ impl Leg {
 
     /// Like `relay_sdp`, but as an answer whose `m=` lines match this leg's offer.
     pub(super) fn relay_answer(&mut self, far: &SdpText) -> Option<SdpText> {
-        let remote = self.media.remote.clone();
+        let remote = self.media.remote.current();
         let mut offer = remote.as_ref().and_then(SdpText::parsed).map(Cow::Borrowed);
         let mut far = Cow::Borrowed(far.parsed()?);
         offer.iter_mut().for_each(|offer| self.choose_audio_line(offer, &mut far));
@@ -144,7 +171,7 @@ impl Leg {
             answer.media.swap(accepted, chosen);
         }
         relay::keep_audio_line(offer.to_mut(), chosen);
-        self.media.remote = Some(offer.to_string().into());
+        self.media.remote.narrow(offer);
         if self.media.webrtc.is_none() && self.remote_crypto().is_none() {
             self.media.key = None;
         }
@@ -168,10 +195,7 @@ impl Leg {
     /// Builds the local SDP with Tandem's own codecs: an answer to this leg's offer, or an offer if there was none.
     /// Returns `None` if there is no common codec.
     pub(super) fn own_sdp(&mut self, preference: Preference) -> Option<SdpText> {
-        let offer = match &self.media.remote {
-            Some(offer) => Some(offer.parsed()?),
-            None => None,
-        };
+        let offer = if self.media.remote.is_known() { Some(self.media.remote.parsed()?) } else { None };
         let (session_id, version) = (self.media.local.session_id(), self.media.local.version());
         let local_address = self.rtp_address();
         let sdp = match offer {
@@ -190,7 +214,7 @@ impl Leg {
     /// The band of this leg's codec. Before the answer, it is the band of the first supported codec in the leg's offer.
     pub(super) fn band(&self) -> Preference {
         let offered = || {
-            let codecs = self.media.remote_sdp()?.audio()?.codecs();
+            let codecs = self.media.remote.parsed()?.audio()?.codecs();
             Some(Preference::Theirs.choose(&codecs)?.label())
         };
         let codec = if self.stage == Stage::Confirmed { self.negotiated_codec() } else { offered() };
@@ -213,7 +237,8 @@ impl Leg {
             // A session refresh must not interrupt a long fax.
             return self.renewed_offer();
         }
-        let before = std::mem::replace(&mut self.media.remote, offer);
+        let reoffered = self.media.remote.reoffered(offer);
+        let before = std::mem::replace(&mut self.media.remote, reoffered);
         let reply = accepts_t38.then(|| self.answer_t38()).flatten().or_else(|| self.own_sdp(preference));
         if reply.is_none() {
             self.media.remote = before;
@@ -237,12 +262,11 @@ impl Leg {
     }
 
     fn remote_crypto(&self) -> Option<Crypto> {
-        let raw_sdp = self.media.remote.as_ref().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"))?;
-        raw_sdp.parsed()?.audio()?.crypto()
+        self.media.remote.parsed()?.audio()?.crypto()
     }
 
     /// Derives a fresh SRTP key for the media that we send.
-    pub(super) fn generate_srtp_key(&mut self, secret: &Secret) {
+    fn generate_srtp_key(&mut self, secret: &Secret) {
         let (id, version, cseq) = (self.id.0, self.media.local.version(), self.dialog.local_cseq);
         let name = [&id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes()].concat();
         self.media.key = Some(secret.key(&name));
@@ -250,7 +274,8 @@ impl Leg {
 
     /// Enables SRTP if the peer offered it.
     pub(super) fn enable_srtp_if_offered(&mut self, secret: &Secret) {
-        if self.remote_crypto().is_some() || (self.wants_srtp && self.media.remote.is_none()) {
+        let is_wanted = self.route.has(Feature::Srtp) && !self.media.remote.is_known();
+        if self.media.key.is_none() && (is_wanted || self.remote_crypto().is_some()) {
             self.generate_srtp_key(secret);
         }
     }
@@ -258,9 +283,7 @@ impl Leg {
     /// Whether the peer answered our SRTP offer with plain RTP.
     pub(super) fn is_answered_without_srtp(&self) -> bool {
         match self.media.webrtc {
-            Some(_) => {
-                !self.media.remote.as_deref().is_some_and(|raw_sdp| raw_sdp.contains("\na=fingerprint:"))
-            }
+            Some(_) => !self.media.remote.text().is_some_and(|raw_sdp| raw_sdp.contains("\na=fingerprint:")),
             None => self.media.key.is_some() && self.remote_crypto().is_none(),
         }
     }
@@ -268,12 +291,12 @@ impl Leg {
     /// Whether a carrier answered with none of the offered audio codecs, or rejected all streams (RFC 3264 section 6).
     /// Such a call would be billed but have no audio.
     pub(super) fn is_answered_without_offered_codec(&self) -> bool {
-        self.trunk_line.is_some() && self.accepts_no_offered_codec()
+        self.is_trunk() && self.accepts_no_offered_codec()
     }
 
     /// Whether the party's SDP answer has none of the audio codecs of Tandem's offer.
     pub(super) fn accepts_no_offered_codec(&self) -> bool {
-        let Some((offer, answer)) = self.media.local.parsed().zip(self.media.remote_sdp()) else {
+        let Some((offer, answer)) = self.media.local.parsed().zip(self.media.remote.parsed()) else {
             return false;
         };
         let Some(offered) = offer.audio_agreed_with(Some(answer)) else { return false };
@@ -287,41 +310,21 @@ impl Leg {
             .any(|codec| ours.iter().any(|our| our.name.eq_ignore_ascii_case(&codec.name)))
     }
 
-    /// Restores the previous owner's SRTP key, because some phones reject a new key mid-call. This node sends a
-    /// different RTP stream, so no keystream is reused.
-    pub(super) fn restore_srtp_key(&mut self) {
-        let raw_sdp = self.media.local.text().filter(|raw_sdp| raw_sdp.contains("\na=crypto:"));
-        let crypto = raw_sdp.and_then(|raw_sdp| Sdp::parse(raw_sdp).ok()?.audio()?.crypto());
-        self.media.key = crypto.map(|crypto| MasterKey(crypto.key));
-    }
-
-    /// Removes the codecs that the trunk does not allow from a carrier's offer.
-    pub(super) fn filter_trunk_codecs(&mut self) {
-        let Some(rules) = self.trunk_line.as_ref().filter(|line| !line.codecs.is_empty()) else { return };
-        let Some(mut sdp) = self.media.remote.as_deref().and_then(|raw_sdp| Sdp::parse(raw_sdp).ok()) else {
-            return;
-        };
-        let line = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at));
-        if line.is_some_and(|line| line.keep_codecs(&rules.codecs)) {
-            self.media.remote = Some(sdp.to_string().into());
-        }
+    /// The codecs that the leg's trunk allows, unless it allows all.
+    fn trunk_codecs(&self) -> Option<&[String]> {
+        self.trunk().map(|line| line.codecs.as_slice()).filter(|codecs| !codecs.is_empty())
     }
 
     /// Whether the trunk allows none of the codecs in `offer`.
     pub(super) fn trunk_allows_no_codec(&self, offer: &str) -> bool {
-        let rules = self.trunk_line.as_ref().filter(|line| !line.codecs.is_empty());
-        let line = |rules: &Arc<TrunkLine>| {
-            Some(Sdp::parse(offer).ok()?.audio()?.clone().keep_codecs(&rules.codecs))
-        };
-        rules.and_then(line) == Some(false)
+        let keeps = |codecs| Some(Sdp::parse(offer).ok()?.audio()?.clone().keep_codecs(codecs));
+        self.trunk_codecs().and_then(keeps) == Some(false)
     }
 
     pub(super) fn set_local_sdp(&mut self, mut sdp: Sdp) -> SdpText {
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
             // If no allowed codec would remain, the line stays unchanged and the peer rejects it.
-            self.trunk_line.iter().filter(|line| !line.codecs.is_empty()).for_each(|rules| {
-                line.keep_codecs(&rules.codecs);
-            });
+            self.trunk_codecs().map(|codecs| line.keep_codecs(codecs));
             self.add_security_attributes(line);
             // Teams knows no `sendonly`. Its leg stays open during a hold, so that its user hears the music.
             if self.is_teams() && line.own_direction() == Some(Direction::SendOnly) {
@@ -339,9 +342,7 @@ impl Leg {
             // A further audio line is an alternative to the main one. An encrypted leg is offered no plain alternative,
             // and neither is a trunk with a codec list, which applies to the main line.
             if line.kind == "audio" {
-                let takes_any_codec = self.trunk_line.as_ref().is_none_or(|trunk| trunk.codecs.is_empty());
-                let is_plain = self.media.key.is_none() && self.media.webrtc.is_none();
-                return (is_plain && takes_any_codec).then_some(here.port());
+                return (!self.is_encrypted() && self.trunk_codecs().is_none()).then_some(here.port());
             }
             // WebRTC clients bundle all streams on one transport, on which Tandem carries only audio.
             let line = self
@@ -360,8 +361,8 @@ impl Leg {
 
     /// Whether the peer's SDP lists a primary codec of `other`.
     pub(in crate::call) fn shares_codec_with(&self, other: &str) -> bool {
-        let audio = |text: &str| Sdp::parse(text).ok()?.audio().cloned();
-        let lines = self.media.remote.as_deref().and_then(audio).zip(audio(other));
+        let other = Sdp::parse(other).ok();
+        let lines = self.media.remote.parsed().and_then(Sdp::audio).zip(other.as_ref().and_then(Sdp::audio));
         lines.is_some_and(|(own, other)| {
             other.codecs().iter().any(|codec| !codec.is_auxiliary() && own.payload_type_for(codec).is_some())
         })
@@ -385,7 +386,7 @@ impl Leg {
 
     /// Whether the peer has another payload type for a codec than our SDP has.
     fn has_renumbered_payload(&self) -> bool {
-        let remote = self.media.remote_sdp();
+        let remote = self.media.remote.parsed();
         let ours = self.media.local.parsed().and_then(|local| local.audio_agreed_with(remote));
         ours.zip(remote.and_then(Sdp::audio)).is_some_and(|(ours, theirs)| ours.is_renumbered_in(theirs))
     }
@@ -436,7 +437,7 @@ impl Leg {
     }
 
     pub(super) fn negotiated_payload(&self) -> Option<tandem_sip::sdp::Codec> {
-        let remote = self.media.remote_sdp();
+        let remote = self.media.remote.parsed();
         let line = self.media.local.parsed()?.audio_agreed_with(remote)?;
         let shared = remote.and_then(Sdp::audio).and_then(|theirs| line.first_codec_shared_with(theirs));
         shared.or_else(|| line.primary_codec())
@@ -491,7 +492,7 @@ impl Legs {
     /// Stores the codec that an SDP answer selected, on both legs.
     pub(super) fn store_codecs(&mut self) {
         let codec = match self.caller.stage {
-            Stage::Invited { .. } if self.caller.media.remote.is_none() => None,
+            Stage::Invited { .. } if !self.caller.media.remote.is_known() => None,
             _ => self.caller.negotiated_codec(),
         };
         let Some(codec) = codec else { return };

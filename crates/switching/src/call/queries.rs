@@ -41,7 +41,7 @@ impl Call {
 
     /// The legs whose CANCEL or BYE still awaits its response.
     pub fn legs_being_released(&self) -> impl Iterator<Item = &Leg> {
-        std::iter::once(&self.legs.caller).chain(&self.legs.callees).filter(|leg| leg.is_being_released())
+        self.legs.all().filter(|leg| leg.is_being_released())
     }
 
     /// The consultation call whose step this call has taken over.
@@ -60,9 +60,7 @@ impl Call {
 
     /// Whether a phone may have sent its BYE to a lost node.
     pub fn is_cut_off(&self) -> bool {
-        std::iter::once(&self.legs.caller)
-            .chain(&self.legs.callees)
-            .any(|leg| leg.refresh.cut_off_at_ms().is_some())
+        self.legs.all().any(|leg| leg.refresh.cut_off_at_ms().is_some())
     }
 
     /// The signing for this request, if it is the first INVITE of a leg on a signing trunk.

@@ -15,7 +15,7 @@ use crate::refusal;
 impl Legs {
     /// Releases a leg with a final response, CANCEL or BYE, depending on its stage.
     pub(super) fn release_leg(&mut self, attempts: &mut Attempts, now: Now, id: LegId, cause: Cause) {
-        let (product, direction) = (self.settings.product.clone(), self.info.direction);
+        let direction = self.info.direction;
         attempts.end_unconfirmed(self, now, id, cause);
         let is_held = attempts.credit.discard(id) || self.held_invites.discard(id);
         if is_held || self.find_leg(id).is_some_and(super::Leg::is_asleep) {
@@ -38,14 +38,13 @@ impl Legs {
                     direction,
                     if hides_target { Cause::Unreachable } else { cause },
                 );
-                let message = leg.response(&invite, answer.status, answer.retry_after_s, None, &product);
+                let message = leg.response(&invite, answer.status, answer.retry_after_s, None);
                 let flow = leg.path.flow().clone();
                 let rejection = self
                     .carrier_rejection
                     .as_ref()
                     .filter(|rejection| rejection.cause() == cause && !hides_target);
-                let message =
-                    rejection.map_or(message, |rejection| rejection.relayed_response(&invite, id, &product));
+                let message = rejection.map_or(message, |rejection| rejection.relayed_response(&invite, id));
                 match message {
                     Some(response) if attempts.has_found_no_way_out(self, cause) => {
                         let invite = Request { key, message: invite, flow };
@@ -56,8 +55,8 @@ impl Legs {
                 }
                 self.terminate_leg(id);
             }
-            Stage::Inviting { invite, provisional: false, .. } => {
-                leg.stage = Stage::Inviting { invite, provisional: false, cancel: Some(cause) };
+            Stage::Inviting { provisional: false, .. } => {
+                leg.stage = Stage::Inviting { provisional: false, cancel: Some(cause) };
             }
             Stage::Inviting { .. } => self.send_cancel(id, cause),
             Stage::Confirmed if leg.acks.is_required() => leg.stage = Stage::ByeAfterAck { cause },
@@ -73,26 +72,24 @@ impl Legs {
 
     /// Sends CANCEL. The target must have sent a provisional response (section 9.1).
     pub(super) fn send_cancel(&mut self, id: LegId, cause: Cause) {
-        let Some(leg) = self.leg_mut(id) else { return };
-        let Stage::Inviting { invite, .. } = &leg.stage else { return };
-        let Some(message) = super::signalling::messages::cancel(invite, cause) else { return };
+        let Some(leg) = self.leg_mut(id).filter(|leg| matches!(leg.stage, Stage::Inviting { .. })) else {
+            return;
+        };
+        let Some(message) = leg.invite.cancel(cause) else { return };
         leg.stage = Stage::Cancelling { cause };
-        let flow = leg.path.flow().clone();
-        self.emit(Output::Request { message, flow });
+        self.send(id, Some(message));
     }
 
     /// Sends BYE, which ends the leg whatever the response is.
     pub(super) fn send_bye(&mut self, id: LegId, cause: Cause) {
-        let (product, node) = (self.settings.product.clone(), self.info.node);
+        let node = self.info.node;
         let Some(leg) = self.leg_mut(id) else { return };
         let reason = super::signalling::messages::reason(cause);
-        let message = leg.request(&Method::Bye, None, Some(&reason), &product);
-        let flow = leg.path.flow().clone();
-        let may_repeat = leg.trunk_line.is_some() || (flow.is_connection() && flow.node != node);
+        let message = leg.request(&Method::Bye, None, Some(&reason));
+        let flow = leg.path.flow();
+        let may_repeat = leg.is_trunk() || (flow.is_connection() && flow.node != node);
         leg.pending_bye = (may_repeat && message.is_some()).then_some(cause);
-        if let Some(message) = message {
-            self.emit(Output::Request { message, flow });
-        }
+        self.send(id, message);
         self.terminate_leg(id);
     }
 
@@ -107,10 +104,8 @@ impl Legs {
         let (Stage::Cancelling { cause } | Stage::Inviting { cancel: Some(cause), .. }) = leg.stage else {
             return;
         };
-        let cancel =
-            leg.invite.message().and_then(|invite| super::signalling::messages::cancel(invite, cause));
-        let flow = leg.path.flow().clone();
-        cancel.into_iter().for_each(|message| self.emit(Effect::Send { message, flow: flow.clone() }));
+        let cancel = leg.invite.cancel(cause);
+        self.send_once(id, cancel);
     }
 
     /// Resends a challenged BYE with credentials: the carrier keeps billing until it gets an authenticated one.
@@ -120,7 +115,7 @@ impl Legs {
             return;
         };
         let Some(cause) = leg.pending_bye else { return };
-        if leg.accept_challenge(message) { self.send_bye(id, cause) } else { self.on_bye_completed(id) }
+        if leg.route.accept_challenge(message) { self.send_bye(id, cause) } else { self.on_bye_completed(id) }
     }
 
     pub(super) fn on_bye_completed(&mut self, id: LegId) {
@@ -174,7 +169,6 @@ impl Legs {
     }
 
     fn all_legs_terminated(&self) -> bool {
-        let mut legs = std::iter::once(&self.caller).chain(&self.callees);
-        legs.all(|leg| leg.is_over() && leg.pending_bye.is_none())
+        self.all().all(|leg| leg.is_over() && leg.pending_bye.is_none())
     }
 }

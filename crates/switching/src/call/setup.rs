@@ -19,15 +19,15 @@ use tandem_state::{
 use super::attempts::Attempts;
 use super::flow::position::FlowPosition;
 use super::flow::{FlowRunner, UNNUMBERED};
-use super::leg::SignallingPath;
-use super::leg::{Hold, Leg, LegMedia, Stage};
+use super::leg::{Leg, PeerPath, Route, SignallingPath};
 use super::legs::{CallInfo, Legs};
+use super::media::LegMedia;
 use super::signalling::connected_line::ConnectedLine;
 use super::signalling::dial::Dialling;
 use super::signalling::messages;
 use super::{Call, Creation, Output, Settings};
 use crate::context::NodeContext;
-use crate::endpoint::nat::request_flow;
+use crate::endpoint::Request;
 use crate::features::linked_calls;
 use crate::machine::Now;
 use crate::routing::Target;
@@ -152,7 +152,7 @@ impl Call {
             (record.epoch, Creation::Created, record.start);
         call.legs.timeline = record.timeline;
         call.attempts.restore_ringing(now, record.attempts, call.flow.is_running());
-        for leg in std::iter::once(&mut call.legs.caller).chain(&mut call.legs.callees) {
+        for leg in call.legs.all_mut() {
             leg.use_epoch_blocks(record.epoch);
         }
         let left_ms = record.program.path.last().map_or(0, |step| match &step.kind {
@@ -191,7 +191,7 @@ impl Call {
         let mut caller = caller_leg(&setup)?;
         if setup.originate_to.is_some() {
             // An originated call has no caller yet, so it makes no extension busy.
-            caller.party.number.clear();
+            caller.party.identify(Party { number: String::new(), ..setup.from.clone() });
         }
         caller.session.on_request(now, &setup.invite);
         let mut caller_identity = caller_id::of_caller(&setup.from, &setup.domain, &setup.invite);
@@ -202,8 +202,8 @@ impl Call {
             caller_identity.name = shown.unwrap_or(caller_identity.name);
         } else if caller.is_transfer_link() {
             // A consultation call is taken over after a semi-attended transfer, so its caller is the transferee.
-            caller.party = linked_calls::party(&setup.invite).unwrap_or_default();
-            caller_identity = caller.identity(&setup.domain);
+            caller.party.identify(linked_calls::party(&setup.invite).unwrap_or_default());
+            caller_identity = caller.party.identity(&setup.domain);
         }
         let callees =
             setup.targets.iter().map(|target| callee_leg(&caller_identity, &setup.domain, &setup.to, target));
@@ -294,33 +294,19 @@ impl Call {
 const RING_AGAIN_MIN_MS: u64 = 10_000;
 
 fn caller_leg(setup: &Setup) -> Result<Leg, DialogError> {
-    let mut dialog = Dialog::uas(&setup.invite, &setup.leg.to_string())?;
-    dialog.local_cseq = CSEQ_BLOCK;
-    let media = leg_media(setup.leg, EndId(0), setup.media);
-    let flow = request_flow(&setup.flow, &setup.invite, &dialog.remote_target);
-    let sent_by = setup.sent_by.clone();
-    let mut leg = leg(setup.leg, LegDirection::In, setup.from.clone(), flow, sent_by, dialog, media);
-    leg.trunk_line = setup.trunk_line.clone();
+    let Setup { leg: id, from, invite, key, flow, sent_by, settings, .. } = setup;
+    let request = Request { key: key.clone(), message: invite.clone(), flow: flow.clone() };
+    let route = Route::inbound(setup.trunk_line.clone(), setup.wants_srtp);
+    let media = LegMedia::new(*id, EndId(0), setup.media);
+    let mut leg = Leg::invited(*id, from.clone(), request, sent_by.clone(), route, media, settings)?;
     leg.control.label.clone_from(&setup.label);
-    leg.set_teams(setup.teams.clone());
-    leg.is_private = caller_id::requests_privacy(&setup.invite);
-    leg.connected.read_allow(&setup.invite);
-    leg.read_user_agent(&setup.invite);
-    leg.media.remote = messages::sdp_body(&setup.invite);
-    leg.filter_trunk_codecs();
-    leg.first_offer = leg.media.remote.clone();
-    leg.wants_srtp = setup.wants_srtp;
+    leg.path.set_teams(setup.teams.clone());
     leg.set_takes_tones(setup.takes_tones);
-    leg.enable_srtp_if_offered(&setup.settings.secret);
-    leg.use_families(&setup.settings);
-    leg.init_webrtc(&setup.settings);
-    leg.stage = Stage::Invited { key: setup.key.clone(), invite: setup.invite.clone() };
     if is_small_and_direct(&setup.invite, &leg.dialog) {
         return Ok(leg);
     }
-    let product = &setup.settings.product;
-    let answerable = leg.response(&setup.invite, 503, Some(u32::MAX), None, product).is_some();
-    let reachable = leg.clone().request(&Method::Bye, None, None, product).is_some();
+    let answerable = leg.response(&setup.invite, 503, Some(u32::MAX), None).is_some();
+    let reachable = leg.clone().request(&Method::Bye, None, None).is_some();
     if answerable && reachable { Ok(leg) } else { Err(DialogError::NoContact) }
 }
 
@@ -333,34 +319,28 @@ fn is_small_and_direct(invite: &Message, dialog: &Dialog) -> bool {
 }
 
 /// Builds the leg for a target. `caller_identity` is the caller ID to present.
-pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, target: &SetupTarget) -> Leg {
-    let called = format!("sip:{}@{domain}", to.number);
+pub(super) fn callee_leg(caller_identity: &Identity, domain: &str, to: &Party, setup: &SetupTarget) -> Leg {
+    let SetupTarget { leg: id, end, media, target } = setup;
     let dialog = Dialog {
-        call_id: format!("{}@{domain}", target.leg),
-        local: messages::name_addr(&caller_identity.name, &caller_identity.uri, Some(target.leg)),
-        remote: messages::name_addr("", &called, None),
-        route_set: target.target.path.clone(),
-        remote_target: target.target.contact.clone(),
+        call_id: format!("{id}@{domain}"),
+        local: messages::name_addr(&caller_identity.name, &caller_identity.uri, Some(*id)),
+        remote: messages::name_addr("", &format!("sip:{}@{domain}", to.number), None),
+        route_set: Vec::new(),
+        remote_target: String::new(),
         local_cseq: CSEQ_BLOCK,
         remote_cseq: None,
     };
-    let Target {
-        flow, sent_by, fallbacks, trunk_line, replaces, srtp, has_channel_limit, is_intercom, ..
-    } = target.target.clone();
-    let media = leg_media(target.leg, target.end, target.media);
-    let mut leg = leg(target.leg, LegDirection::Out, to.clone(), flow, sent_by, dialog, media);
-    (leg.fallbacks, leg.replaces, leg.wants_srtp, leg.has_channel_limit) =
-        (fallbacks.into(), replaces, srtp, has_channel_limit);
-    leg.is_intercom = is_intercom;
-    if target.target.is_pbx {
+    let (path, media) = (PeerPath::new(target.flow.clone(), String::new()), LegMedia::new(*id, *end, *media));
+    let mut leg = Leg::new(*id, LegDirection::Out, to.clone(), path, Route::to(target), dialog, media);
+    leg.address(target);
+    if target.is_pbx {
         leg.session.offer();
     }
-    leg.set_takes_tones(target.target.takes_tones);
-    leg.forwards.clone_from(&target.target.forwards);
-    leg.push = target.target.push.clone().map(super::signalling::push::PushWait::new);
-    target.target.teams.iter().for_each(|line| leg.address_teams(Arc::clone(line), caller_identity));
+    leg.set_takes_tones(target.takes_tones);
+    leg.forwards.clone_from(&target.forwards);
+    leg.push = target.push.clone().map(super::signalling::push::PushWait::new);
+    target.teams.iter().for_each(|line| leg.address_teams(Arc::clone(line), caller_identity));
     leg.connected = ConnectedLine::showing(caller_identity.clone());
-    trunk_line.into_iter().for_each(|trunk_line| leg.set_trunk(trunk_line));
     leg
 }
 
@@ -370,76 +350,6 @@ impl Leg {
     pub(super) fn use_epoch_blocks(&mut self, epoch: CallEpoch) {
         self.dialog.local_cseq = u32::try_from(epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         self.media.local.use_epoch(epoch.0);
-    }
-}
-
-pub(super) fn leg(
-    id: LegId,
-    direction: LegDirection,
-    party: Party,
-    flow: Flow,
-    sent_by: String,
-    dialog: Dialog,
-    media: LegMedia,
-) -> Leg {
-    Leg {
-        id,
-        direction,
-        party,
-        is_private: false,
-        user_agent: String::new(),
-        connected: Default::default(),
-        path: super::leg::PeerPath::new(flow, sent_by),
-        fallbacks: Default::default(),
-        trunk_line: None,
-        challenge: None,
-        teams: None,
-        push: None,
-        abandoned_invites: Vec::new(),
-        pending_bye: None,
-        refresh: Default::default(),
-        switchover: None,
-        dialog: dialog.into(),
-        stage: Stage::Over,
-        media,
-        hold: Hold::Active,
-        answered: None,
-        acks: Default::default(),
-        invite: Default::default(),
-        failed: None,
-        replaces: None,
-        confirmation: Default::default(),
-        dtmf: Default::default(),
-        forwards: None,
-        wants_srtp: false,
-        has_channel_limit: false,
-        is_intercom: false,
-        offers_own_codecs: false,
-        reliable_provisionals: None,
-        wants_100rel: false,
-        first_offer: None,
-        session: Default::default(),
-        pending_ping: None,
-        control: Default::default(),
-        generated_dtmf: Default::default(),
-        superseded_answer: None,
-    }
-}
-
-/// Derives the `o=` session ID from the leg ID. It is numeric and below 2^63, as some phones require.
-pub(super) fn leg_media(id: LegId, end: EndId, local_address: SocketAddr) -> LegMedia {
-    let session_id = u64::try_from(id.0 & u128::from(u64::MAX >> 1)).unwrap_or(1);
-    LegMedia {
-        end,
-        local_address,
-        local: super::leg::OwnSdp::new(session_id, 1, None),
-        remote: None,
-        codec: String::new(),
-        rtp_host: None,
-        families: Default::default(),
-        extra_streams: Vec::new(),
-        key: None,
-        webrtc: None,
     }
 }
 

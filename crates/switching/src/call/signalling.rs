@@ -3,7 +3,6 @@
 pub(super) mod abandoned_invite;
 pub(super) mod answer;
 pub(super) mod carrier_rejection;
-pub(super) mod challenge;
 pub(super) mod connected_line;
 pub(super) mod dial;
 mod dispatch;

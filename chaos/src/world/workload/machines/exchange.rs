@@ -78,12 +78,7 @@ impl SimulatedCall {
             spare_ends: Vec::new(),
             position: None,
             label: None,
-            settings: Settings {
-                ring_ms: 1_500,
-                duration_max_ms: 3_000,
-                product: "Tandem".to_owned(),
-                ..Settings::default()
-            },
+            settings: Settings { ring_ms: 1_500, duration_max_ms: 3_000, ..Settings::default() },
             is_emergency: false,
             replicates_invite: false,
             wants_srtp: false,

@@ -20,8 +20,7 @@ pub(super) fn codec_names(sdp: Option<&str>) -> String {
 /// The fault behind a 415, 488 or 606 to our offer. `is_plain_rejected`: the leg has also rejected plain RTP.
 pub(super) fn of_rejection(leg: &Leg, response: &Message, is_plain_rejected: bool) -> Option<MediaFault> {
     let offer = leg.media.local.text()?;
-    let is_encrypted = leg.media.key.is_some() || leg.media.webrtc.is_some();
-    let finding = rejection_finding(response, is_encrypted, is_plain_rejected);
+    let finding = rejection_finding(response, leg.is_encrypted(), is_plain_rejected);
     let fault = MediaFault::new(finding, response.status()?.into(), 0);
     Some(match finding {
         FaultFinding::CodecsRejected => fault.with_text(&codec_names(Some(offer))),
@@ -48,7 +47,7 @@ fn rejection_finding(response: &Message, is_encrypted: bool, is_plain_rejected: 
 
 /// The fault in a callee's SDP answer.
 pub(super) fn of_answer(leg: &Leg) -> Option<MediaFault> {
-    let answer = Sdp::parse(leg.media.remote.as_deref()?).ok()?;
+    let answer = leg.media.remote.parsed()?;
     let offered = || codec_names(leg.media.local.text());
     if leg.is_answered_without_srtp() && answer.audio().is_some() {
         return Some(MediaFault::new(FaultFinding::SrtpNotAnswered, 0, 0));
@@ -59,7 +58,7 @@ pub(super) fn of_answer(leg: &Leg) -> Option<MediaFault> {
 
 /// The fault of a caller whose offer Tandem itself had to answer.
 pub(super) fn of_caller(leg: &Leg) -> Option<MediaFault> {
-    let offered = codec_names(leg.media.remote.as_deref());
+    let offered = codec_names(leg.media.remote.text());
     let is_unsupported = !offered.is_empty() && leg.clone().own_sdp(Preference::Theirs).is_none();
     is_unsupported.then(|| MediaFault::new(FaultFinding::CodecsUnsupported, 0, 0).with_text(&offered))
 }

@@ -35,8 +35,7 @@ impl Legs {
         end: tandem_media::plan::EndId,
         host: std::net::IpAddr,
     ) {
-        let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
-        let Some(leg) = legs.find(|leg| leg.media.end == end && !leg.is_over()) else { return };
+        let Some(leg) = self.all_mut().find(|leg| leg.media.end == end && !leg.is_over()) else { return };
         if leg.media.rtp_host.replace(host) != Some(host) && self.is_answered() {
             self.request(Due::Checkpoint(None));
         }

@@ -5,7 +5,7 @@ use tandem_sip::message::Message;
 use tandem_state::{LegId, LegRecord};
 
 use super::takeover::is_answered;
-use crate::call::leg::{Leg, SignallingPath, Stage};
+use crate::call::leg::{Leg, SignallingPath};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Creation, Output, Phase};
 use crate::features::linked_calls::is_loopback_flow;
@@ -85,22 +85,15 @@ impl HeldInvites {
     }
 
     fn must_wait(&self, leg: &Leg) -> bool {
-        let is_carrier = leg.trunk_line.as_ref().is_some_and(|line| line.emergency.is_none());
-        let is_paused = leg.is_link() || is_carrier || (self.pauses_phones && leg.trunk_line.is_none());
+        let is_carrier = leg.trunk().is_some_and(|line| line.emergency.is_none());
+        let is_paused = leg.is_link() || is_carrier || (self.pauses_phones && !leg.is_trunk());
         self.unproposed.contains(&leg.id) || (self.paused_until_ms.is_some() && is_paused)
     }
 }
 
-/// The INVITE with which the leg is to ring.
-fn pending_invite(leg: &Leg) -> Option<&Message> {
-    match &leg.stage {
-        Stage::Inviting { invite, cancel: None, .. } => Some(invite),
-        _ => None,
-    }
-}
-
 fn sends_invite(output: &Output, leg: &Leg) -> bool {
-    matches!(output, Output::Request { message, .. } if Some(message.bytes()) == pending_invite(leg).map(Message::bytes))
+    let invite = leg.pending_invite().map(Message::bytes);
+    matches!(output, Output::Request { message, .. } if Some(message.bytes()) == invite)
 }
 
 impl Legs {
@@ -114,7 +107,7 @@ impl Legs {
 
     /// Asks for a checkpoint if an INVITE needs one.
     pub(in crate::call) fn propose_invites(&mut self) {
-        let is_ringing = |id: &LegId| self.find_leg(*id).and_then(pending_invite).is_some();
+        let is_ringing = |id: &LegId| self.find_leg(*id).and_then(Leg::pending_invite).is_some();
         let can_checkpoint = self.creation == Creation::Created
             && matches!(self.phase, Phase::Dialling { .. } | Phase::InFlow { .. } | Phase::Bridged { .. });
         if can_checkpoint && self.held_invites.unproposed.iter().any(is_ringing) {

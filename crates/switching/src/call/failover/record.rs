@@ -6,7 +6,7 @@ use tandem_state::bounds::INVITE_MAX;
 use tandem_state::calls::Trail;
 use tandem_state::{
     BridgeRole, CallChange, CallEvent, CallPhase, Cause, Command, DialogRecord, Invite, LegDirection, LegId,
-    LegRecord, MediaRecord, NewCall, Program, ProgramStep, RefusedCall, StepKind,
+    LegRecord, NewCall, Program, ProgramStep, RefusedCall, StepKind,
 };
 
 use crate::call::attempts::Attempts;
@@ -14,7 +14,7 @@ use crate::call::diagnosis::Diagnosis;
 use crate::call::features::mobile::Mobility;
 use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
-use crate::call::leg::{Hold, Leg, Stage};
+use crate::call::leg::{Leg, Stage};
 use crate::call::legs::Legs;
 use crate::call::{Call, Phase, Ringing};
 
@@ -90,7 +90,7 @@ impl CallRecord<'_> {
         CallChange {
             phase: Some(CallPhase::Trying),
             verification: self.legs.caller.verification(),
-            inbound_rate: self.legs.caller.trunk_line.as_ref().and_then(|line| line.inbound_rate()),
+            inbound_rate: self.legs.caller.trunk().and_then(|line| line.inbound_rate()),
             legs: std::iter::once(&self.legs.caller).chain(ringing).map(|leg| self.leg_record(leg)).collect(),
             legs_removed: self.legs.discarded_legs.clone(),
             attempts: self.attempts.all().cloned().collect(),
@@ -234,12 +234,12 @@ impl CallRecord<'_> {
             id: leg.id,
             call: self.legs.info.id,
             direction: leg.direction,
-            party: leg.party.clone(),
+            party: leg.party.to_party(),
             flow: leg.path.flow().clone(),
-            held: leg.hold == Hold::Held,
+            held: leg.holds(),
             control: (leg.control != Default::default()).then(|| Box::new(leg.control.clone())),
             answered: leg.answered,
-            user_agent: leg.user_agent.clone(),
+            user_agent: leg.party.user_agent().to_owned(),
             dialog: DialogRecord {
                 call_id: dialog.call_id.to_string(),
                 local: dialog.local.to_string(),
@@ -250,22 +250,8 @@ impl CallRecord<'_> {
                 local_cseq,
                 remote_cseq: dialog.remote_cseq.unwrap_or_default(),
             },
-            media: MediaRecord {
-                // A ringing leg needs no stored SDP: a successor sends a new offer.
-                local_sdp: leg
-                    .media
-                    .local
-                    .text()
-                    .filter(|_| !leg.is_open_attempt())
-                    .unwrap_or_default()
-                    .to_owned(),
-                remote_sdp: leg.media.remote.as_deref().unwrap_or_default().to_owned(),
-                session_id: leg.media.local.session_id(),
-                session_version: leg.media.local.version(),
-                codec: leg.media.codec.clone(),
-                rtp_host: leg.media.rtp_host,
-            },
-            trunk: leg.trunk_line.as_ref().map(|line| line.trunk.clone()).unwrap_or_default(),
+            media: leg.media.record(leg.is_open_attempt()),
+            trunk: leg.trunk().map(|line| line.trunk.clone()).unwrap_or_default(),
         }
     }
 }

@@ -90,7 +90,7 @@ impl OfferAnswer {
         leg.media.local_address = address.unwrap_or(leg.media.local_address);
         leg.media.local.skip_version();
         leg.refresh.offer_again(now);
-        if leg.media.webrtc.is_some() {
+        if leg.is_webrtc() {
             leg.restore_webrtc(&settings);
             legs.request(Due::Media);
         }
@@ -107,7 +107,6 @@ impl OfferAnswer {
     pub(in crate::call) fn on_refresh_timeout(&mut self, legs: &mut Legs, now: Now, id: LegId) {
         let Some(leg) = legs.leg_mut(id).filter(|leg| leg.refresh.is_sent()) else { return };
         leg.path.rotate();
-        leg.use_teams_name();
         leg.refresh.on_timeout();
         leg.retry_refresh(now, None);
         self.end_if_all_unresponsive(legs, now);
@@ -122,8 +121,7 @@ impl OfferAnswer {
         if !(legs.is_held() || legs.is_in_flow()) || !legs.legs_awaiting_refresh().any(is_unresponsive) {
             return;
         }
-        let mut all = std::iter::once(&legs.caller).chain(&legs.callees);
-        if all.all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
+        if legs.all().all(|leg| leg.stage != Stage::Confirmed || is_gone(leg)) {
             let since_ms =
                 legs.legs_awaiting_refresh().filter_map(|leg| leg.refresh.unanswered_since_ms()).min();
             let ago_ms = since_ms.map_or(0, |since_ms| now.steady_ms.saturating_sub(since_ms));
@@ -151,7 +149,7 @@ impl OfferAnswer {
 
     /// Sends the re-INVITEs that were waiting for the other leg's.
     pub(in crate::call) fn schedule_waiting_refreshes(&mut self, legs: &mut Legs, now: Now) {
-        std::iter::once(&mut legs.caller).chain(&mut legs.callees).for_each(|leg| leg.refresh.end_wait(now));
+        legs.all_mut().for_each(|leg| leg.refresh.end_wait(now));
         self.send_due_refreshes(legs, now);
     }
 }
@@ -184,7 +182,9 @@ impl Legs {
             let direction = sdp.audio().map(|line| sdp.direction(line));
             matches!(direction, Some(Direction::SendRecv | Direction::SendOnly))
         };
-        legs.filter(|leg| leg.media.remote_sdp().is_some_and(sends_audio)).map(|leg| leg.media.end).collect()
+        legs.filter(|leg| leg.media.remote.parsed().is_some_and(sends_audio))
+            .map(|leg| leg.media.end)
+            .collect()
     }
 
     /// Whether this CSeq number is that of the leg's pending target refresh.
@@ -195,7 +195,7 @@ impl Legs {
     /// The legs whose target refresh has not succeeded yet.
     pub(in crate::call) fn legs_awaiting_refresh(&self) -> impl Iterator<Item = &Leg> {
         let talking = self.is_answered();
-        let legs = std::iter::once(&self.caller).chain(&self.callees).filter(move |_| talking);
+        let legs = self.all().filter(move |_| talking);
         legs.filter(|leg| !leg.refresh.is_done())
     }
 
@@ -287,12 +287,8 @@ impl Call {
             self.offers.end_exchange(id);
         }
         leg.path.replace(paths);
-        leg.use_teams_name();
         leg.refresh.on_flow_lost(now, ago_ms);
-        let flow = leg.path.flow().clone();
-        answer
-            .into_iter()
-            .for_each(|message| self.legs.emit(crate::call::Effect::Send { message, flow: flow.clone() }));
+        self.legs.send_once(id, answer);
         self.fail_pending_requests(now, id);
         self.offers.send_due_refreshes(&mut self.legs, now);
     }
@@ -331,7 +327,7 @@ impl Call {
             leg.refresh.schedule(now.steady_ms);
             return self.legs.send_ack(id, None);
         }
-        leg.media.remote = answer.clone().or(leg.media.remote.take());
+        leg.media.remote.receive(answer.clone());
         leg.media.local.fall_back_on(None);
         leg.store_negotiated_codec();
         leg.refresh.complete();
@@ -375,7 +371,7 @@ impl Leg {
     /// The remote party's number, Contact, flow and trunk.
     pub fn phone(&self) -> Phone<'_> {
         let (number, contact) = (self.reached_number(), &self.dialog.remote_target);
-        let trunk = self.trunk_line.as_deref().map_or("", |line| line.trunk.as_str());
+        let trunk = self.trunk().map_or("", |line| line.trunk.as_str());
         let route = self.dialog.route_set.first().map(String::as_str);
         Phone { number, contact, route, flow: self.path.flow(), trunk }
     }
@@ -417,8 +413,8 @@ impl Leg {
     /// The last SDP sent on this leg, rewritten as an offer with this node's address and the negotiated formats.
     pub(in crate::call) fn renewed_offer(&mut self) -> Option<SdpText> {
         let last = Sdp::parse(self.media.local.text()?).ok()?;
-        let remote_sdp = self.media.remote.as_deref().and_then(|text| Sdp::parse(text).ok());
-        let mut sdp = self.with_local_ports(&last, |ours| relay::reoffer(&last, remote_sdp.as_ref(), ours));
+        let mut sdp =
+            self.with_local_ports(&last, |ours| relay::reoffer(&last, self.media.remote.parsed(), ours));
         if let Some(line) = relay::main_line(&sdp).and_then(|at| sdp.media.get_mut(at)) {
             self.add_security_attributes(line);
         }

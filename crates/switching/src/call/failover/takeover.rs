@@ -20,10 +20,10 @@ use tandem_state::{Attempt, AttemptEnd, Cause, LegDirection, LegId, LegRecord, N
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
-use crate::call::leg::{Hold, Leg, LegMedia, Origin, Refresh, SignallingPath, Stage};
+use crate::call::leg::{Leg, LegParty, Origin, PeerPath, Refresh, Route, SignallingPath, Stage};
 use crate::call::legs::{CallInfo, Legs};
-use crate::call::media::dtmf::GeneratedDtmf;
-use crate::call::setup::{CSEQ_BLOCK, leg};
+use crate::call::media::LegMedia;
+use crate::call::setup::CSEQ_BLOCK;
 use crate::call::signalling::dial::Dialling;
 use crate::call::{Call, Creation, Effect, Monitoring, Output, Phase, Settings};
 use crate::endpoint::dialog::DialogId;
@@ -87,11 +87,11 @@ impl Legs {
     /// Delayed offer: holds back the callee's ACK if its first 2xx has an offer that the caller has not answered,
     /// according to the replicated state. Returns true in that case.
     fn defer_ack_for_offer(&mut self, cseq: u32) -> bool {
-        let is_unanswered = self.caller.media.remote.is_none();
+        let is_unanswered = !self.caller.media.remote.is_known();
         let callee =
             self.callees.first_mut().filter(|leg| is_unanswered && leg.direction == LegDirection::Out);
         let Some(callee) =
-            callee.filter(|leg| leg.media.local.text().is_none() && leg.media.remote.is_some())
+            callee.filter(|leg| leg.media.local.text().is_none() && leg.media.remote.is_known())
         else {
             return false;
         };
@@ -101,22 +101,17 @@ impl Legs {
 
     /// Resends the ACK of the callee's first 2xx, which may be missing.
     fn resend_ack(&mut self, cseq: u32) {
-        let product = self.settings.product.clone();
-        let Some(callee) = self.callees.first() else { return };
-        let ack = callee.ack(cseq, None, &product);
-        let flow = callee.path.flow().clone();
-        if let Some(message) = ack.filter(|_| callee.direction == LegDirection::Out) {
-            self.emit(Effect::Send { message, flow });
+        if let Some(callee) = self.callees.first().filter(|leg| leg.direction == LegDirection::Out) {
+            self.send_once(callee.id, callee.ack(cseq, None));
         }
     }
 
     /// Resends an inbound leg's 200, which may be missing, with this node's Contact. It is retransmitted until the
     /// phone sends an ACK or accepts the re-INVITE.
     pub(in crate::call) fn resend_answer(&mut self, now: Now, id: LegId, invite: Message, origin: Origin) {
-        let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let (sdp, flow) = (leg.renewed_offer(), leg.path.flow().clone());
-        let response = leg.response(&invite, 200, None, sdp.as_deref(), &product);
+        let response = leg.response(&invite, 200, None, sdp.as_deref());
         let Some(response) = response else { return };
         let key = ServerKey::of(&invite);
         leg.acks.wait(now.steady_ms, key.clone(), response.clone(), origin);
@@ -131,7 +126,6 @@ impl Legs {
         now: Now,
         ringing_legs: Vec<(LegRecord, SignallingPath)>,
     ) {
-        let product = self.settings.product.clone();
         let block = u32::try_from(self.info.epoch.0).unwrap_or(u32::MAX).saturating_mul(CSEQ_BLOCK);
         for (record, path) in ringing_legs {
             let (is_up, is_carrier) = (is_answered(&record), !record.trunk.is_empty());
@@ -145,17 +139,15 @@ impl Legs {
                 // The party was a transferor, or was in answer confirmation.
                 leg.dialog.local_cseq = block;
                 let reason = crate::call::signalling::messages::reason(Cause::NodeLost);
-                let bye = leg.request(&Method::Bye, None, Some(&reason), &product);
+                let bye = leg.request(&Method::Bye, None, Some(&reason));
                 bye.into_iter()
                     .for_each(|message| self.emit(Output::Request { message, flow: flow.clone() }));
                 continue;
             }
-            let invite = leg.invite(None, 0, &product, 70);
-            let cancel =
-                invite.and_then(|invite| crate::call::signalling::messages::cancel(&invite, Cause::NodeLost));
-            if let Some(message) = cancel {
-                self.emit(Effect::Send { message, flow });
-            }
+            leg.invite(None, 0, 70).map(|invite| leg.invite.begin(now, invite));
+            self.outputs.extend(
+                leg.invite.cancel(Cause::NodeLost).map(|message| Effect::Send { message, flow }.into()),
+            );
         }
     }
 }
@@ -192,24 +184,25 @@ impl Call {
         let block = u32::try_from(epoch.0).unwrap_or(u32::MAX);
         let answered_cseq = callee.as_ref().map_or(0, |callee| callee.record.dialog.local_cseq);
         let restore = |taken, end| {
-            let leg = restore_leg(taken, end, block);
-            let is_private = |invite: &Message| {
-                invite.call_id() == leg.dialog.call_id && caller_id::requests_privacy(invite)
-            };
-            Leg { is_private: invite.as_ref().is_some_and(is_private), ..leg }
+            let mut leg = restore_leg(taken, end, block);
+            let own = invite.as_ref().filter(|invite| invite.call_id() == leg.dialog.call_id);
+            leg.party.withhold_if(own.is_some_and(caller_id::requests_privacy));
+            leg
         };
         let mut caller = restore(caller, EndId(0));
         let callee = callee.map(|callee| restore(callee, EndId(1)));
         // An INVITE that was too long to replicate has left its privacy only in the callee's `From`.
-        caller.is_private |= callee.as_ref().is_some_and(|callee| {
+        let is_private = callee.as_ref().is_some_and(|callee| {
             caller.party.number == record.from.number
                 && callee.direction == LegDirection::Out
                 && (!callee.is_link() || callee.is_transfer_link())
-                && callee.trunk_line.is_none()
+                && !callee.is_trunk()
                 && callee.dialog.local.contains(&caller_id::anonymous().uri)
         });
+        caller.party.withhold_if(is_private);
         let flow = position.filter(|_| callee.is_none());
-        let flow = flow.map(|(position, domain)| FlowRunner::at(position, caller.identity(&domain), domain));
+        let flow =
+            flow.map(|(position, domain)| FlowRunner::at(position, caller.party.identity(&domain), domain));
         let elapsed_ms = now.cluster.since_ms(record.answer.unwrap_or(record.start));
         let until_ms = now.steady_ms + settings.duration_max_ms.saturating_sub(elapsed_ms);
         let is_recorded = record.recording.as_ref().is_some_and(|recording| recording.since.is_some());
@@ -266,12 +259,10 @@ impl Call {
             let settings = call.legs.settings.clone();
             if let Some(leg) = call.legs.leg_mut(id) {
                 leg.refresh = Refresh::after_takeover(lost_at_ms);
-                leg.use_families(&settings);
-                leg.restore_srtp_key();
-                leg.restore_webrtc(&settings);
+                leg.restore_media(&settings);
             }
             // The re-INVITE that ended the hold of a phone that has left may have been lost with the node.
-            let peer = call.legs.peer_of(id).and_then(|peer| call.legs.find_leg(peer)?.media.remote_sdp());
+            let peer = call.legs.peer_of(id).and_then(|peer| call.legs.find_leg(peer)?.media.remote.parsed());
             if peer.is_some_and(|sdp| !sdp.is_hold()) {
                 call.legs.leg_mut(id).map(Leg::end_hold_in_local_sdp);
             }
@@ -391,14 +382,14 @@ fn previous_leg(record: LegRecord) -> Option<Leg> {
     let taken =
         TakeoverLeg { record, media, paths: Vec::new(), trunk_line: None, teams: None, takes_tones: false };
     let mut leg = restore_leg(taken, EndId(0), 0);
-    leg.path.rename(sent_by);
+    leg.path.turn_to(leg.path.flow().clone(), sent_by);
     leg.dialog.local_cseq = cseq.saturating_sub(1);
     Some(leg)
 }
 
 /// Rebuilds the INVITE that this link leg has sent with `offer`. The called call limits the ring time itself.
 pub(crate) fn invite_of_link(record: LegRecord, offer: &str) -> Option<Message> {
-    previous_leg(record)?.invite(Some(offer), 3_600, "Tandem", 70)
+    previous_leg(record)?.invite(Some(offer), 3_600, 70)
 }
 
 /// The `host:port` of a local Contact.
@@ -412,7 +403,6 @@ fn host_port_of(contact: &str) -> Option<String> {
 fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
     let TakeoverLeg { record, media, paths, trunk_line, teams, takes_tones } = taken;
     let block = epoch.saturating_mul(CSEQ_BLOCK);
-    let text = |text: String| (!text.is_empty()).then(|| text.into());
     let dialog = Dialog {
         call_id: record.dialog.call_id,
         local: record.dialog.local,
@@ -422,37 +412,19 @@ fn restore_leg(taken: TakeoverLeg, end: EndId, epoch: u32) -> Leg {
         local_cseq: block,
         remote_cseq: Some(record.dialog.remote_cseq).filter(|cseq| *cseq > 0),
     };
-    let media = LegMedia {
-        end,
-        local_address: media,
-        local: crate::call::leg::OwnSdp::new(
-            record.media.session_id,
-            epoch.into(),
-            text(record.media.local_sdp),
-        ),
-        remote: text(record.media.remote_sdp),
-        codec: record.media.codec,
-        rtp_host: record.media.rtp_host,
-        families: Default::default(),
-        extra_streams: Vec::new(),
-        key: None,
-        webrtc: None,
-    };
-    let (flow, sent_by) = (record.flow, String::new());
+    let media = LegMedia::restored(record.media, record.held, (end, media), epoch.into());
+    let (path, route) = (PeerPath::new(record.flow, String::new()), Route::inbound(trunk_line, false));
     let mut leg = Leg {
-        teams,
-        trunk_line,
+        party: LegParty::new(record.party.clone(), record.user_agent),
         stage: Stage::Confirmed,
-        hold: if record.held { Hold::Held } else { Hold::Active },
         answered: record.answered,
         control: record.control.map(|control| *control).unwrap_or_default(),
-        user_agent: record.user_agent,
-        generated_dtmf: GeneratedDtmf::new(takes_tones),
-        ..leg(record.id, record.direction, record.party, flow, sent_by, dialog, media)
+        ..Leg::new(record.id, record.direction, record.party, path, route, dialog, media)
     };
+    leg.set_takes_tones(takes_tones);
     leg.invite.number(block);
     leg.path.replace(paths);
-    leg.use_teams_name();
+    leg.path.set_teams(teams);
     leg
 }
 

@@ -7,8 +7,7 @@ impl FlowRunner {
     /// Presents the name to the phones that ring or talk, and to those that ring later.
     pub(in crate::call) fn on_caller_named(&mut self, legs: &mut Legs, name: String) {
         // After a transfer, the caller's leg may belong to somebody else.
-        if legs.caller.party == legs.info.from && !legs.caller.is_private {
-            legs.caller.party.name.clone_from(&name);
+        if *legs.caller.party == legs.info.from && legs.caller.party.rename(&name) {
             self.rename_caller(&name);
             legs.show_callers_name();
         }

@@ -142,7 +142,7 @@ impl Call {
         let Some(leg) = self.legs.leg_mut(id) else { return };
         leg.confirmation = AnswerConfirmation::PendingUntil(until_ms);
         let (number, is_handover) = (leg.party.number.clone(), leg.control.is_handover_target);
-        if leg.media.remote.is_none() {
+        if !leg.media.remote.is_known() {
             return self.dialling.fail_confirmation(
                 &mut self.legs,
                 &mut self.attempts,

@@ -9,7 +9,6 @@ use crate::call::{Call, Creation, Effect, Leg, Phase, Proposal};
 use crate::endpoint::dialog::DialogId;
 use crate::machine::Now;
 use crate::refusal;
-use crate::routing::Target;
 use crate::routing::emergency::EmergencyLine;
 
 /// The longest wait for the answer's checkpoint before the parties are connected.
@@ -102,19 +101,19 @@ impl Legs {
     /// After a timeout, puts the further addresses of the leg's trunk last, because each could take as long again.
     pub(in crate::call) fn try_other_emergency_trunks_first(&mut self, id: LegId) {
         let Some(leg) = self.leg_mut(id) else { return };
-        let Some(line) = leg.trunk_line.as_ref().filter(|line| line.emergency.is_some()) else { return };
-        let is_same = |next: &Target| next.trunk_line.as_ref().is_some_and(|other| other.trunk == line.trunk);
-        leg.fallbacks.make_contiguous().sort_by_key(is_same);
+        if let Some(line) = leg.trunk().filter(|line| line.emergency.is_some()).cloned() {
+            leg.route.try_last(&line.trunk);
+        }
     }
 
     fn emergency_line(&self, id: LegId) -> Option<&EmergencyLine> {
-        self.find_leg(id)?.trunk_line.as_ref()?.emergency.as_ref()
+        self.find_leg(id)?.trunk()?.emergency.as_ref()
     }
 
     /// Reports the leg's emergency call, if it has one.
     pub(in crate::call) fn report_emergency(&mut self, now: Now, id: LegId, failure: Option<Cause>) {
         let Some(line) = self.emergency_line(id) else { return };
-        let tried = |leg: &Leg| Some(line.tried(&leg.trunk_line.as_ref()?.trunk, &leg.fallbacks));
+        let tried = |leg: &Leg| Some(line.tried(&leg.trunk()?.trunk, leg.route.fallbacks()));
         let trunks = self.find_leg(id).and_then(tried).unwrap_or_default();
         let (id, interaction, at) = (self.info.id, self.info.interaction, now.cluster);
         let call = EmergencyCall { id, interaction, at, failure, trunks, ..EmergencyCall::clone(&line.call) };

@@ -32,14 +32,13 @@ impl Leg {
 
     /// In-call feature codes are only for the tenant's extensions. A party behind a link uses them in its own call.
     pub(in crate::call) fn may_use_feature_codes(&self) -> bool {
-        (self.trunk_line.is_none() && !self.is_link()) || self.control.is_mobile()
+        (!self.is_trunk() && !self.is_link()) || self.control.is_mobile()
     }
 
     /// Whether an offer on a link only retargets the other call, without new streams, formats or directions.
     pub(in crate::call) fn is_link_retarget(&self, offer: &Message) -> bool {
-        let read = |text: &str| Sdp::parse(text).ok();
-        let sdp = crate::call::signalling::messages::sdp_body(offer).and_then(|sdp| read(&sdp));
-        let previous = self.media.remote.as_deref().and_then(read);
+        let sdp = crate::call::signalling::messages::sdp_body(offer);
+        let (sdp, previous) = (sdp.as_ref().and_then(|sdp| sdp.parsed()), self.media.remote.parsed());
         let Some((sdp, previous)) = sdp.zip(previous).filter(|_| self.is_link()) else { return false };
         sdp.media.len() == previous.media.len()
             && sdp.media.iter().zip(&previous.media).all(|(now, before)| {
@@ -57,7 +56,7 @@ impl Leg {
         if !extra_streams_of(own).is_empty() {
             let (own, mut answer) = (Sdp::parse(own).ok()?, self.media.local.parsed()?.clone());
             let kept = self.with_local_ports(&own, |ours| relay::rewrite(&own, ours));
-            let offered = &self.media.remote_sdp()?.media;
+            let offered = &self.media.remote.parsed()?.media;
             for ((line, kept), offered) in answer.media.iter_mut().zip(kept.media).zip(offered) {
                 if kept.kind != "audio" && line.port == 0 && offered.port != 0 {
                     *line = kept;
@@ -71,7 +70,7 @@ impl Leg {
     /// The answer to a retarget of a held call that our pending re-INVITE resumes. Only an offer can end a hold (RFC
     /// 3264 section 6.1). If this answer did, the other call would take that offer for a retarget, and not relay it.
     fn answer_before_resume(&self) -> Option<String> {
-        let (offer, mut answer) = (self.media.remote_sdp()?, self.media.local.parsed()?.clone());
+        let (offer, mut answer) = (self.media.remote.parsed()?, self.media.local.parsed()?.clone());
         let offered = offer.direction(offer.audio()?);
         if self.refresh.is_done()
             || answer.direction(answer.audio()?) != Direction::SendRecv
@@ -101,13 +100,12 @@ impl OfferAnswer {
         key: ServerKey,
         offer: &Message,
     ) {
-        let product = legs.settings.product.clone();
         let Some(leg) = legs.leg_mut(id) else { return };
         if leg.acks.is_required() {
             return legs.respond_without_body(id, key, offer, 491, None);
         }
         let own = leg.media.local.current().unwrap_or_default();
-        leg.media.remote = crate::call::signalling::messages::sdp_body(offer);
+        leg.media.remote.receive(crate::call::signalling::messages::sdp_body(offer));
         leg.refresh_target(offer);
         // Keep the hold state.
         let direction = Sdp::parse(&own).ok().and_then(|own| Some(own.direction(own.audio()?)));
@@ -116,7 +114,7 @@ impl OfferAnswer {
         let held_answer = leg.answer_before_resume();
         let is_resuming = held_answer.is_some();
         let sdp = sdp.map(|sdp| held_answer.unwrap_or(sdp));
-        let Some(message) = sdp.and_then(|sdp| leg.response(offer, 200, None, Some(&sdp), &product)) else {
+        let Some(message) = sdp.and_then(|sdp| leg.response(offer, 200, None, Some(&sdp))) else {
             return legs.respond_without_body(id, key, offer, 488, None);
         };
         // The offer may have dropped the codec that our party sends, which then needs a transcoder.

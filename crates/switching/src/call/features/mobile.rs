@@ -10,7 +10,6 @@ use tandem_callflow::Forwarding;
 use tandem_state::calls::{ControlAction, ControlOrder, MoveKind, MoveOutcome};
 use tandem_state::{Attempt, AttemptEnd, CallDirection, Cause, LegId};
 
-use super::confirmation::AnswerConfirmation;
 use crate::call::attempts::Attempts;
 use crate::call::features::recording::Recorder;
 use crate::call::leg::Leg;
@@ -120,7 +119,7 @@ impl Mobility {
             end: None,
             quality: None,
             trunk: line.map(|line| line.trunk.clone()).unwrap_or_default(),
-            by: legs.find_leg(former).map(|leg| leg.party.clone()),
+            by: legs.find_leg(former).map(|leg| leg.party.to_party()),
             charge: line.and_then(|line| line.charge.clone()),
             carriers: Vec::new(),
         };
@@ -225,11 +224,11 @@ impl Legs {
     fn add_handover_legs(&mut self, former: LegId, target: &ResolvedTarget) {
         let domain = self.find_leg(former).map(Leg::domain).unwrap_or_default();
         let Some(peer) = self.peer_of(former).and_then(|peer| self.find_leg(peer)) else { return };
-        let identity = peer.identity(&domain);
+        let identity = peer.party.identity(&domain);
         for phone in &target.phones {
             let mut leg = callee_leg(&identity, &domain, &target.to, phone);
             leg.use_epoch_blocks(self.info.epoch);
-            (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
+            leg.require_confirmation();
             leg.control.is_handover_target = true;
             self.callees.push(leg);
         }
@@ -263,9 +262,12 @@ impl Call {
     /// Starts the handover of leg `id` to this mobile, or else to the extension's phones.
     pub(super) fn start_handover(&mut self, now: Now, id: LegId, mobile: Option<String>) {
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
-        let Some((peer, is_private)) = peer.map(|peer| (peer.party.clone(), peer.is_private)) else { return };
+        let Some((peer, is_private)) = peer.map(|peer| (peer.party.to_party(), peer.party.is_private()))
+        else {
+            return;
+        };
         let Some(leg) = self.legs.leg_mut(id) else { return };
-        let (from, to) = (leg.party.clone(), mobile.clone().unwrap_or_else(|| leg.party.number.clone()));
+        let (from, to) = (leg.party.to_party(), mobile.clone().unwrap_or_else(|| leg.party.number.clone()));
         leg.begin_move(MoveKind::Handover, &to);
         let (stage, until_ms) = (HandoverStage::Resolving, now.steady_ms.saturating_add(RING_MS));
         self.mobility.handover =
@@ -280,7 +282,7 @@ impl Call {
             );
         }
         let is_internal = self.legs.info.direction == CallDirection::Internal
-            && self.legs.legs_in_use().all(|leg| leg.trunk_line.is_none());
+            && self.legs.legs_in_use().all(|leg| !leg.is_trunk());
         let request = ResolveRequest {
             is_own_call: is_internal && from.number == self.legs.info.from.number,
             from,

@@ -119,7 +119,7 @@ impl Call {
     /// Makes this call's caller replace `leg` in another call, as when a supervisor takes over from an agent.
     pub(in crate::call) fn replace_in_other_call(&mut self, now: Now, leg: LegId) {
         let Some(domain) = self.flow.stop() else { return };
-        let party = self.legs.caller.party.clone();
+        let party = self.legs.caller.party.to_party();
         let Some(position) = FlowPosition::transfer(&party.number) else { return };
         self.transfers.begin_replacing(leg, party);
         self.transfer_to_flow(now, position, domain);

@@ -33,7 +33,7 @@ impl Call {
         let placeholder = self.legs.caller.id;
         self.legs.swap_with_caller(id);
         self.legs.terminate_leg(placeholder);
-        if self.legs.caller.media.remote.is_none() {
+        if !self.legs.caller.media.remote.is_known() {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         let domain = self.flow.stop().unwrap_or_default();

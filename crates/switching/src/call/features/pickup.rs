@@ -3,7 +3,6 @@
 use std::net::SocketAddr;
 
 use tandem_media::plan::EndId;
-use tandem_sip::dialog::Dialog;
 use tandem_sip::message::Message;
 use tandem_sip::sdp::own::Preference;
 use tandem_sip::sdp::{Direction, Media, Sdp, relay};
@@ -13,15 +12,13 @@ use tandem_state::{Attempt, Cause, Flow, LegDirection, LegId, Party};
 
 use crate::call::attempts::Attempts;
 use crate::call::flow::FlowRunner;
-use crate::call::leg::{Leg, Origin, Stage};
+use crate::call::leg::{Feature, Leg, Route, Stage};
 use crate::call::legs::{Due, Legs};
-use crate::call::setup::{CSEQ_BLOCK, leg, leg_media};
+use crate::call::media::LegMedia;
 use crate::call::signalling::dial::Dialling;
-use crate::call::signalling::messages;
-use crate::call::{Call, Creation, Output, Phase, Settings};
-use crate::endpoint::nat::request_flow;
+use crate::call::{Call, Creation, Phase};
+use crate::endpoint::Request;
 use crate::machine::Now;
-use crate::routing::caller_id;
 
 /// The party that picks a call up, with its INVITE.
 #[derive(Debug, Clone)]
@@ -62,7 +59,7 @@ impl Legs {
         // On a leg that Tandem called, the remote SDP lists the party's codecs.
         let has_offered = !is_answered || self.caller.direction == LegDirection::Out;
         let caller_sdp =
-            if has_offered { self.caller.media.remote.clone() } else { self.caller.media.local.current() };
+            if has_offered { self.caller.media.remote.current() } else { self.caller.media.local.current() };
         let Some(caller_sdp) = caller_sdp else {
             // A caller that has made no offer gets Tandem's own.
             let answers = |leg: &mut Leg| leg.own_sdp(Preference::Narrowband).is_some();
@@ -88,17 +85,27 @@ impl Legs {
 
     /// Sends the 200 to the INVITE that picked the call up.
     pub(in crate::call) fn answer_pickup(&mut self, now: Now, id: LegId) {
-        let product = self.settings.product.clone();
-        let Some(leg) = self.leg_mut(id) else { return };
-        let Stage::Invited { key, invite } = leg.stage.clone() else { return };
-        let offer_sdp = leg.media.local.current();
-        let Some(message) = leg.response(&invite, 200, None, offer_sdp.as_deref(), &product) else {
-            return self.request_end(Cause::Internal);
+        let Some(leg) = self.leg_mut(id).filter(|leg| matches!(leg.stage, Stage::Invited { .. })) else {
+            return;
         };
-        leg.stage = Stage::Confirmed;
-        leg.answered = Some(now.cluster);
-        leg.acks.wait(now.steady_ms, key.clone(), message.clone(), Origin::ThisOwner);
-        self.emit(Output::Respond { key, message });
+        match leg.accept(now) {
+            Some(answer) => self.emit(answer),
+            None => self.request_end(Cause::Internal),
+        }
+    }
+
+    /// Adds the leg of the party that picks the call up. Returns `None` if its INVITE cannot form a dialog.
+    fn add_pickup_leg(&mut self, pickup: Pickup) -> Option<LegId> {
+        let Pickup { leg: id, party, invite, key, flow, sent_by, media: (end, here), .. } = pickup;
+        let (route, media) = (Route::inbound(None, pickup.wants_srtp), LegMedia::new(id, end, here));
+        let request = Request { key, message: invite.clone(), flow };
+        let mut leg = Leg::invited(id, party, request, sent_by, route, media, &self.settings).ok()?;
+        leg.path.set_teams(pickup.teams);
+        leg.set_takes_tones(pickup.takes_tones);
+        leg.read_label(&invite);
+        leg.use_epoch_blocks(self.info.epoch);
+        self.callees.push(leg);
+        Some(id)
     }
 }
 
@@ -112,7 +119,7 @@ impl Dialling {
         now: Now,
         id: LegId,
     ) {
-        let has_offer = legs.find_leg(id).is_some_and(|leg| leg.media.remote.is_some());
+        let has_offer = legs.find_leg(id).is_some_and(|leg| leg.media.remote.is_known());
         let is_ringing = matches!(legs.phase, Phase::Dialling { .. }) && legs.creation == Creation::Created;
         if !(is_ringing && has_offer && legs.find_leg(id).is_some_and(Leg::is_link)) || legs.info.is_emergency
         {
@@ -122,10 +129,9 @@ impl Dialling {
         legs.swap_with_caller(id);
         legs.release_leg(attempts, now, transferor, Cause::Cancelled);
         // The targets have the transferor's offer, so their answer is matched to the link's codecs or transcoded.
-        legs.callees
-            .iter_mut()
-            .filter(|leg| leg.is_open_attempt())
-            .for_each(|leg| leg.offers_own_codecs = true);
+        for leg in legs.callees.iter_mut().filter(|leg| leg.is_open_attempt()) {
+            leg.route.add(Feature::OwnCodecs);
+        }
         self.end_early_media();
         flow.present_caller(&legs.caller);
         legs.send_provisional(now, 180, None);
@@ -136,15 +142,12 @@ impl Dialling {
 impl Call {
     /// Connects the caller to the new leg, or rejects that leg if the call cannot be picked up any more.
     pub(in crate::call) fn on_pickup(&mut self, now: Now, pickup: Pickup) {
-        let id = pickup.leg;
         if let Some(former) = pickup.replaces_leg {
             return self.replace_party(now, pickup, former);
         }
         let number = self.attempts.next_number();
         let (to, start, trunk) = (pickup.party.clone(), now.cluster, self.attempts.inbound_trunk(&self.legs));
-        let Some(mut leg) = pickup_leg(pickup, &self.legs.settings) else { return };
-        leg.use_epoch_blocks(self.legs.info.epoch);
-        self.legs.callees.push(leg);
+        let Some(id) = self.legs.add_pickup_leg(pickup) else { return };
         let waits = matches!(self.legs.phase, Phase::Dialling { .. } | Phase::InFlow { .. });
         let can_pick_up = waits && self.legs.creation == Creation::Created && !self.legs.is_moving();
         if !can_pick_up {
@@ -153,7 +156,7 @@ impl Call {
         if !self.legs.negotiate_pickup(id) {
             return self.legs.release_leg(&mut self.attempts, now, id, Cause::MediaNotAcceptable);
         }
-        let rung = self.legs.callees.iter().find(|leg| leg.is_open_attempt()).map(|leg| &leg.party);
+        let rung = self.legs.callees.iter().find(|leg| leg.is_open_attempt()).map(|leg| &*leg.party);
         let rung = &rung.unwrap_or(&self.attempts.current.to).number;
         let decision = Decision::by(DecisionKind::Pickup, &to.number).with_target(rung);
         self.legs.note(now, decision);
@@ -196,10 +199,7 @@ impl Call {
 
     /// Replaces one party of a connected call. The called party stays the same, so there is no new attempt.
     fn replace_party(&mut self, now: Now, pickup: Pickup, former: LegId) {
-        let id = pickup.leg;
-        let Some(mut leg) = pickup_leg(pickup, &self.legs.settings) else { return };
-        leg.use_epoch_blocks(self.legs.info.epoch);
-        self.legs.callees.push(leg);
+        let Some(id) = self.legs.add_pickup_leg(pickup) else { return };
         if former == self.legs.caller.id && matches!(self.legs.caller.stage, Stage::Invited { .. }) {
             self.dialling.replace_ringing_caller(&mut self.legs, &mut self.attempts, &mut self.flow, now, id);
             if self.legs.caller.id == id {
@@ -254,7 +254,7 @@ impl Leg {
 
     /// Like [`Self::answer_with`], with the given media direction.
     pub(in crate::call) fn answer_with_direction(&mut self, other_sdp: &str, direction: Direction) -> bool {
-        let offer = self.media.remote.as_deref().and_then(|offer| Sdp::parse(offer).ok());
+        let offer = self.media.remote.parsed().cloned();
         let Some((offer, other_sdp)) = offer.zip(Sdp::parse(other_sdp).ok()) else { return false };
         let mut other_sdp = std::borrow::Cow::Owned(other_sdp);
         self.keep_dtmf_events(&mut other_sdp, Some(&offer));
@@ -277,39 +277,4 @@ fn prefer_codec_of(answer: &mut Media, other: &Media) {
     {
         answer.formats.sort_by_key(|format| format.parse() != Ok(first));
     }
-}
-
-/// Builds the new leg. Returns `None` if the INVITE cannot form a dialog.
-fn pickup_leg(pickup: Pickup, settings: &Settings) -> Option<Leg> {
-    let Pickup {
-        leg: id,
-        party,
-        invite,
-        key,
-        flow,
-        sent_by,
-        media: (end, here),
-        teams,
-        wants_srtp,
-        takes_tones,
-        ..
-    } = pickup;
-    let mut dialog = Dialog::uas(&invite, &id.to_string()).ok()?;
-    dialog.local_cseq = CSEQ_BLOCK;
-    let flow = request_flow(&flow, &invite, &dialog.remote_target);
-    let mut leg = leg(id, LegDirection::In, party, flow, sent_by, dialog, leg_media(id, end, here));
-    leg.media.remote = messages::sdp_body(&invite);
-    leg.first_offer = leg.media.remote.clone();
-    leg.set_teams(teams);
-    leg.set_takes_tones(takes_tones);
-    leg.is_private = caller_id::requests_privacy(&invite);
-    leg.connected.read_allow(&invite);
-    leg.read_label(&invite);
-    leg.read_user_agent(&invite);
-    leg.wants_srtp = wants_srtp;
-    leg.enable_srtp_if_offered(&settings.secret);
-    leg.use_families(settings);
-    leg.init_webrtc(settings);
-    leg.stage = Stage::Invited { key, invite };
-    Some(leg)
 }

@@ -121,9 +121,9 @@ impl Recorder {
         let conference = flow
             .conference(legs)
             .map(|conference| conference.0.split_once('/').map_or("", |(_, name)| name).to_owned());
-        let party = |id: LegId| legs.find_leg(id).map(|leg| leg.party.clone()).unwrap_or_default();
+        let party = |id: LegId| legs.find_leg(id).map(|leg| leg.party.to_party()).unwrap_or_default();
         let parties = match conference {
-            Some(name) => [legs.caller.party.clone(), Party { number: String::new(), name }],
+            Some(name) => [legs.caller.party.to_party(), Party { number: String::new(), name }],
             None => legs.channels(peer).map(party),
         };
         self.set_parties(legs.party_numbers(peer));

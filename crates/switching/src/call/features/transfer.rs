@@ -20,7 +20,7 @@ use super::in_call_codes::InCallCode;
 use crate::call::attempts::Attempts;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::SignallingPath;
-use crate::call::leg::{Hold, Leg, Stage};
+use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, Consultation, Creation, Phase, ResolveRequest};
 use crate::machine::Now;
@@ -193,7 +193,7 @@ impl Transfers {
             return None;
         };
         let leg = legs.find_leg(id)?;
-        if leg.trunk_line.is_some() {
+        if leg.is_trunk() {
             // Carriers may not transfer calls.
             legs.respond_without_body(id, key, request, 403, None);
             return None;
@@ -203,7 +203,7 @@ impl Transfers {
             || leg.is_teams()
             || refer_target.host.eq_ignore_ascii_case(&leg.domain());
         let host = if is_local { String::new() } else { refer_target.host.clone() };
-        let transferor = leg.party.clone();
+        let transferor = leg.party.to_party();
         let Phase::Bridged { .. } = legs.phase else {
             // A caller in a call flow has no peer to transfer.
             let (status, retry_after) = if legs.is_in_flow() { (403, None) } else { (500, Some(1)) };
@@ -353,14 +353,9 @@ impl Transfers {
         else {
             return;
         };
-        let product = legs.settings.product.clone();
-        let Some(leg) = legs.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed) else {
-            return;
-        };
-        let (message, flow) = (leg.notify(refer, status, is_last, &product), leg.path.flow().clone());
-        message
-            .into_iter()
-            .for_each(|message| legs.emit(crate::call::Output::Request { message, flow: flow.clone() }));
+        let leg = legs.leg_mut(transferor_leg).filter(|leg| leg.stage == Stage::Confirmed);
+        let notify = leg.and_then(|leg| leg.notify(refer, status, is_last));
+        legs.send(transferor_leg, notify);
     }
 }
 
@@ -382,7 +377,7 @@ impl Call {
     /// Handles DTMF from a connected party. Unless it `is_relayed`, the other party has yet to get it.
     pub(in crate::call) fn on_in_call_dtmf(&mut self, now: Now, id: LegId, digit: char, is_relayed: bool) {
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
-        let is_peer_outside = peer.is_some_and(|peer| peer.trunk_line.is_some() || peer.is_link());
+        let is_peer_outside = peer.is_some_and(|peer| peer.is_trunk() || peer.is_link());
         let digits = match self.legs.leg_mut(id).filter(|leg| leg.may_use_feature_codes()) {
             Some(leg) => leg.dtmf.push_digit(now.steady_ms, digit, is_peer_outside, is_relayed),
             None if is_relayed => return,
@@ -395,14 +390,14 @@ impl Call {
 
     /// Carries out the in-call codes that are due, and passes on the digits that have not become one.
     pub(in crate::call) fn run_in_call_codes(&mut self, now: Now) {
-        let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
-        let expired = legs.filter_map(|leg| Some((leg.dtmf.take_expired(now.steady_ms)?, leg.id)));
+        let expired =
+            self.legs.all_mut().filter_map(|leg| Some((leg.dtmf.take_expired(now.steady_ms)?, leg.id)));
         for (digits, id) in expired.collect::<Vec<_>>() {
             self.legs.send_dtmf_to_peer(id, &digits);
         }
-        let legs = std::iter::once(&mut self.legs.caller).chain(&mut self.legs.callees);
+        let legs = self.legs.all_mut();
         let due =
-            legs.filter_map(|leg| Some((leg.dtmf.take_code(now.steady_ms)?, leg.id, leg.party.clone())));
+            legs.filter_map(|leg| Some((leg.dtmf.take_code(now.steady_ms)?, leg.id, leg.party.to_party())));
         for (code, id, party) in due.collect::<Vec<_>>() {
             let is_bridged =
                 matches!(self.legs.phase, Phase::Bridged { .. }) && self.legs.peer_of(id).is_some();
@@ -434,7 +429,7 @@ impl Call {
 
     /// Sends the answered caller into the call flow at `position`.
     pub(in crate::call) fn transfer_to_flow(&mut self, now: Now, position: FlowPosition, domain: String) {
-        let caller_identity = self.legs.caller.identity(&domain);
+        let caller_identity = self.legs.caller.party.identity(&domain);
         // A successor recalls the transferor by this, after the transferor's leg is gone.
         let position = match self.transfers.current.as_ref().filter(|transfer| !transfer.is_by_supervisor()) {
             Some(transfer) => position.paid_by(Some(transfer.payer())),
@@ -485,7 +480,7 @@ impl Call {
                 self.legs.update_hold();
                 // Tandem has answered both parties' offers itself meanwhile, so a hold may have ended unnoticed.
                 for (id, peer) in [(winner, self.legs.caller.id), (self.legs.caller.id, winner)] {
-                    if self.legs.find_leg(peer).is_some_and(|peer| peer.hold == Hold::Active) {
+                    if self.legs.find_leg(peer).is_some_and(|peer| !peer.holds()) {
                         self.offers.take_off_hold(&mut self.legs, now, id);
                     }
                 }

@@ -51,7 +51,7 @@ impl FlowRunner {
             Action::LookUp(lookup) => {
                 self.awaits_fact = true;
                 // A withheld number stays so, although the carrier may have asserted it.
-                let caller = if legs.caller.is_private {
+                let caller = if legs.caller.party.is_private() {
                     state::config::ANONYMOUS
                 } else {
                     legs.caller.party.number.as_str()

@@ -60,7 +60,7 @@ impl MediaPlanner<'_> {
             .collect();
         let ends = [end].into_iter().chain(confirming).collect();
         // The receiver of a long page is silent; a fax has timers of its own (ITU-T T.30).
-        let detect_media_timeout = self.legs.caller.hold != Hold::Held && !is_wired;
+        let detect_media_timeout = !self.legs.caller.holds() && !is_wired;
         Some(MediaPlan { ends, processors, detect_media_timeout, ..MediaPlan::default() })
     }
 }
@@ -100,18 +100,18 @@ impl Call {
 
     /// Handles the caller's ACK to a local 2xx. With a delayed offer, the ACK carries the SDP answer.
     pub(in crate::call) fn on_local_answer_acked(&mut self, now: Now, answer: Option<SdpText>) {
-        if self.legs.caller.media.remote.is_none() {
+        if !self.legs.caller.media.remote.is_known() {
             if answer.is_none() {
                 return self.finish(now, Cause::MediaNotAcceptable);
             }
-            self.legs.caller.media.remote = answer;
+            self.legs.caller.media.remote.receive(answer);
             self.legs.caller.store_negotiated_codec();
             // A successor cannot get the answer again from a linked call that has moved too.
             if self.legs.caller.is_link() {
                 self.checkpoint(None);
             }
-        } else if answer.is_some() && self.legs.caller.t38().is_some() {
-            self.legs.caller.media.remote = answer;
+        } else if self.legs.caller.t38().is_some() {
+            self.legs.caller.media.remote.receive(answer);
         }
         self.flow.on_media_established(&mut self.legs, now);
         self.follow_up(now);
@@ -127,7 +127,7 @@ impl Call {
         key: ServerKey,
         request: &Message,
     ) {
-        let (product, is_invite) = (self.legs.settings.product.clone(), *request.method() == Method::Invite);
+        let is_invite = *request.method() == Method::Invite;
         let (accepts_t38, is_faxing) = (self.flow.accepts_t38(), self.flow.is_faxing());
         let Some(leg) = self.legs.leg_mut(id) else { return };
         let preference = if is_faxing { Preference::Narrowband } else { leg.band() };
@@ -142,7 +142,7 @@ impl Call {
             return self.legs.respond_without_body(id, key, request, 488, None);
         };
         leg.refresh_target(request);
-        let response = leg.response(request, 200, None, Some(&local), &product);
+        let response = leg.response(request, 200, None, Some(&local));
         let Some(message) = response else {
             return self.legs.respond_without_body(id, key, request, 500, None);
         };

@@ -104,7 +104,7 @@ impl Call {
 impl Leg {
     /// The peer's T.38 parameters, if T.38 has replaced the leg's audio.
     pub(in crate::call) fn t38(&self) -> Option<T38> {
-        let sdp_text = self.media.remote.as_deref().filter(|sdp_text| sdp_text.contains("\nm=image"))?;
+        let sdp_text = self.media.remote.text().filter(|sdp_text| sdp_text.contains("\nm=image"))?;
         let T38Params { bit_rate, datagram_max, is_redundant } =
             T38Params::of(&main_line(sdp_text).filter(Media::is_fax)?);
         Some(T38 { bit_rate, datagram_max: if is_redundant { datagram_max } else { 0 } })
@@ -112,7 +112,7 @@ impl Leg {
 
     /// The SDP answer to the peer's T.38 offer, with all other streams declined. `None` if T.38 was not offered.
     pub(in crate::call) fn answer_t38(&mut self) -> Option<SdpText> {
-        let mut offer = Sdp::parse(self.media.remote.as_deref()?).ok()?;
+        let mut offer = self.media.remote.parsed()?.clone();
         let at = offer.media.iter().position(|line| line.is_fax() && line.port != 0)?;
         offer
             .media
@@ -123,7 +123,7 @@ impl Leg {
         let mut answer = self.with_local_ports(&offer, |ours| relay::rewrite(&offer, ours));
         *answer.media.get_mut(at)? =
             T38Params::of(offer.media.get(at)?).line(self.media.local_address.port());
-        self.media.remote = Some(offer.to_string().into());
+        self.media.remote.narrow(&offer);
         self.withdraw_switchover();
         Some(self.set_local_sdp(answer))
     }
@@ -156,7 +156,7 @@ impl Leg {
     /// Schedules a re-INVITE with the negotiated audio and these streams, which the peer may reject.
     pub(in crate::call) fn offer_extra_lines(&mut self, now: Now, lines: Vec<(StreamId, Media)>) {
         let Some(mut audio) = self.media.local.parsed().and_then(Sdp::audio).cloned() else { return };
-        if let Some(theirs) = self.media.remote_sdp().and_then(Sdp::audio) {
+        if let Some(theirs) = self.media.remote.parsed().and_then(Sdp::audio) {
             audio.retain_shared_with(theirs);
         }
         self.offer_main_line(now, audio);

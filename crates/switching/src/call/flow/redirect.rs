@@ -38,7 +38,7 @@ impl Leg {
     }
 
     fn late_forward(&self, reason: DiversionReason, to: String) -> LateForward {
-        LateForward { by: self.party.clone(), reason, to, diversions: self.diversions().to_vec() }
+        LateForward { by: self.party.to_party(), reason, to, diversions: self.diversions().to_vec() }
     }
 }
 
@@ -65,7 +65,7 @@ impl FlowRunner {
         position.progress.handle_event(&position.flow.steps, Event::Started);
         // After a semi-attended transfer, the caller is no longer the party that made the call.
         let caller_identity = match legs.caller.is_transfer_link() {
-            true => legs.caller.identity(&domain),
+            true => legs.caller.party.identity(&domain),
             false => caller_id::of_caller(&legs.info.from, &domain, invite),
         };
         self.running = Some(Box::new(FlowState::new(position, caller_identity, domain)));
@@ -104,7 +104,7 @@ impl FlowRunner {
             forwarding => forwarding,
         };
         let (diverter, original_caller) =
-            (Some((by.number.clone(), reason)), Some(legs.caller.party.clone()));
+            (Some((by.number.clone(), reason)), Some(legs.caller.party.to_party()));
         let request =
             ResolveRequest { from: by, original_caller, forwarding, diverter, diversions, ..common };
         legs.emit(Effect::ResolveTargets(Box::new(request)));
@@ -116,9 +116,7 @@ impl Call {
     pub(in crate::call) fn follow_redirect(&mut self, now: Now, id: LegId, message: &Message) -> bool {
         let is_dialling = matches!(self.legs.phase, Phase::Dialling { .. });
         let Some(number) = message.contact().and_then(|contact| number_of(contact.uri)) else { return false };
-        let Some(leg) =
-            self.legs.find_leg(id).filter(|leg| leg.is_open_attempt() && leg.trunk_line.is_none())
-        else {
+        let Some(leg) = self.legs.find_leg(id).filter(|leg| leg.is_open_attempt() && !leg.is_trunk()) else {
             return false;
         };
         let (forward, called) =

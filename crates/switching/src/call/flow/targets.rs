@@ -11,7 +11,6 @@ use tandem_state::{Attempt, AttemptEnd, CallDirection, CallId, Cause, LegDirecti
 use super::RINGBACK;
 use super::position::FlowPosition;
 use crate::call::attempts::Attempts;
-use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::transfer::Transfers;
 use crate::call::flow::FlowRunner;
 use crate::call::leg::{Leg, Stage};
@@ -142,7 +141,7 @@ fn forwarders(position: &FlowPosition, diversions: &[Diversion], leg: &Leg) -> V
     let diversions = if diversions.is_empty() { &position.diversions } else { diversions };
     let earlier = if position.only_dials() { 0 } else { position.diversions.len() };
     let added = diversions.iter().skip(earlier).filter(|one| !one.extension.is_empty());
-    let count = if position.is_at_queue() { usize::MAX } else { usize::from(leg.trunk_line.is_some()) };
+    let count = if position.is_at_queue() { usize::MAX } else { usize::from(leg.is_trunk()) };
     added.rev().take(count).map(|one| one.extension.clone()).collect()
 }
 
@@ -157,7 +156,7 @@ fn member_number(legs: &Legs) -> Option<String> {
 impl Leg {
     /// Whether Tandem has made an offer in its 2xx, and waits for the answer in the ACK.
     fn owes_sdp_answer(&self) -> bool {
-        self.stage == Stage::Confirmed && self.media.remote.is_none()
+        self.stage == Stage::Confirmed && !self.media.remote.is_known()
     }
 }
 
@@ -176,12 +175,12 @@ impl FlowRunner {
         let is_transferred =
             legs.timeline.entries().iter().any(|one| one.decision.kind == DecisionKind::Transfer);
         let is_brought =
-            legs.caller.trunk_line.is_some() && legs.caller.direction == LegDirection::In && !is_transferred;
+            legs.caller.is_trunk() && legs.caller.direction == LegDirection::In && !is_transferred;
         ResolveRequest {
             to,
             ends,
             own_calls: std::iter::once(legs.info.id).chain(self.consultation).collect(),
-            is_private: legs.caller.is_private,
+            is_private: legs.caller.party.is_private(),
             calling_extension: legs.caller_extension().filter(|_| legs.caller.stage != Stage::Over),
             source: is_brought.then(|| legs.caller.path.flow().remote.ip()),
             rejected_by: running.map(|running| running.rejected_by.clone()).unwrap_or_default(),
@@ -243,10 +242,10 @@ impl Call {
         }
         let common = self.flow.resolve_request(&mut self.legs, to);
         let payer = self.flow.payer(&self.legs, &self.attempts, &self.transfers);
-        let original_caller = payer.as_ref().map(|_| self.legs.caller.party.clone());
+        let original_caller = payer.as_ref().map(|_| self.legs.caller.party.to_party());
         let from = payer.unwrap_or_else(|| self.legs.info.from.clone());
         let is_internal = self.legs.info.direction == CallDirection::Internal
-            && self.legs.legs_in_use().all(|leg| leg.trunk_line.is_none());
+            && self.legs.legs_in_use().all(|leg| !leg.is_trunk());
         let mut request = ResolveRequest {
             is_own_call: is_internal && from.number == self.legs.info.from.number,
             from,
@@ -338,7 +337,7 @@ impl Call {
         let is_shared = others + rung > 1 && running.position.redirect_forwarding() != Forwarding::Full;
         let is_of_group = running.position.step_forwarding() == Forwarding::Group;
         let is_contested = is_shared || is_of_group || running.position.has_later_takers(resolved.len());
-        let may_confirm = || self.legs.caller.media.remote.is_none() || self.legs.supports_caller_codec();
+        let may_confirm = || !self.legs.caller.media.remote.is_known() || self.legs.supports_caller_codec();
         let has_forwards = resolved.iter().any(|target| target.forwarded_by.is_some());
         let confirms_forwards = has_forwards && is_contested && may_confirm();
         let confirms_members = !running.confirming.is_empty() && may_confirm();
@@ -369,16 +368,15 @@ impl Call {
             let is_internal = self.legs.info.direction == tandem_state::CallDirection::Internal;
             let by = is_external.then(maker).flatten().filter(|by| !is_internal || by.number != to.number);
             let charge = line.and_then(|line| line.charge.clone());
-            let brought = self.legs.caller.trunk_line.as_ref().filter(|_| !is_called && !is_external);
+            let brought = self.legs.caller.trunk().filter(|_| !is_called && !is_external);
             let trunk = line.or(brought).map(|line| line.trunk.clone()).unwrap_or_default();
             for phone in phones {
                 let mut leg = callee_leg(&running.caller_identity, &running.domain, &to, &phone);
                 leg.use_epoch_blocks(self.legs.info.epoch);
-                let is_confirmed = must_confirm || (is_confirmed && leg.trunk_line.is_some());
+                let is_confirmed = must_confirm || (is_confirmed && leg.is_trunk());
                 leg.control.forwarders = forwarders(&running.position, &diversions, &leg);
                 if is_confirmed || running.needs_confirmation || self.dialling.is_originating() {
-                    // The leg is first connected to Tandem, so it is offered Tandem's codecs.
-                    (leg.confirmation, leg.offers_own_codecs) = (AnswerConfirmation::Required, true);
+                    leg.require_confirmation();
                 }
                 self.legs.callees.push(leg);
             }
@@ -502,7 +500,7 @@ impl Call {
         self.follow_up(now);
         // A pickup leg was answered with the caller's codecs, but the caller may still be on hold.
         let other_sdp = self.legs.leg_mut(winner).and_then(|leg| match leg.direction {
-            LegDirection::Out => leg.media.remote.clone(),
+            LegDirection::Out => leg.media.remote.current(),
             LegDirection::In => leg.media.local.current(),
         });
         // A caller that lacks the winner's codec would reject it, and so keeps its own.

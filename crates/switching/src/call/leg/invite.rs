@@ -1,7 +1,10 @@
 //! The initial INVITE that Tandem has sent on a leg, and what the peer's responses have shown so far.
 
+use tandem_sip::build::cancel_for;
 use tandem_sip::message::Message;
+use tandem_state::Cause;
 
+use crate::call::signalling::messages::reason;
 use crate::machine::Now;
 
 /// The timeout for any response to an INVITE, even 100 Trying. It allows four transmissions over UDP.
@@ -42,6 +45,11 @@ impl OwnInvite {
 
     pub(in crate::call) fn message(&self) -> Option<&Message> {
         self.message.as_ref()
+    }
+
+    /// Builds its CANCEL, with a `Reason` header (RFC 3326).
+    pub(in crate::call) fn cancel(&self, cause: Cause) -> Option<Message> {
+        cancel_for(self.message()?, Some(&reason(cause))).ok()
     }
 
     pub(in crate::call) fn cseq(&self) -> u32 {

@@ -2,8 +2,11 @@
 
 use std::collections::VecDeque;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use tandem_state::Flow;
+
+use crate::routing::teams::TeamsLine;
 
 /// A signalling path to a leg's peer: a flow and its local address.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,11 +23,34 @@ pub struct SignallingPath {
 pub(in crate::call) struct PeerPath {
     current: SignallingPath,
     others: VecDeque<SignallingPath>,
+    /// Set if the peer is Microsoft Teams, which must get Tandem's FQDN in Via and Contact on every path.
+    teams: Option<Arc<TeamsLine>>,
 }
 
 impl PeerPath {
     pub(in crate::call) fn new(flow: Flow, sent_by: String) -> PeerPath {
-        PeerPath { current: SignallingPath { flow, sent_by, is_guess: false }, others: VecDeque::new() }
+        let current = SignallingPath { flow, sent_by, is_guess: false };
+        PeerPath { current, others: VecDeque::new(), teams: None }
+    }
+
+    pub(in crate::call) fn set_teams(&mut self, line: Option<Arc<TeamsLine>>) {
+        self.teams = line;
+        self.use_teams_name();
+    }
+
+    pub(in crate::call) fn is_teams(&self) -> bool {
+        self.teams.is_some()
+    }
+
+    fn use_teams_name(&mut self) {
+        if let Some(line) = &self.teams {
+            self.current.sent_by = line.sent_by(&self.current.flow);
+        }
+    }
+
+    /// Starts again on this flow, for a new INVITE.
+    pub(in crate::call) fn turn_to(&mut self, flow: Flow, sent_by: String) {
+        self.replace(vec![SignallingPath { flow, sent_by, is_guess: false }]);
     }
 
     pub(in crate::call) fn flow(&self) -> &Flow {
@@ -46,6 +72,7 @@ impl PeerPath {
             Some(best) => self.current = best,
             None => self.current.is_guess = true,
         }
+        self.use_teams_name();
     }
 
     /// Adds a path, and returns whether it is now in use. A guess does not displace a known path.
@@ -67,6 +94,7 @@ impl PeerPath {
         if let Some(next) = self.others.pop_front() {
             self.others.push_back(std::mem::replace(&mut self.current, next));
         }
+        self.use_teams_name();
     }
 
     /// The peer has shown on the path in use that it has the dialog.
@@ -85,10 +113,6 @@ impl PeerPath {
             self.current.sent_by = flow.local.to_string();
         }
         (self.current.flow, self.current.is_guess) = (flow, false);
-    }
-
-    pub(in crate::call) fn rename(&mut self, sent_by: String) {
-        self.current.sent_by = sent_by;
     }
 }
 

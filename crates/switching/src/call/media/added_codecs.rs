@@ -62,7 +62,7 @@ impl Leg {
 
     /// The party's SDP with only the codecs that Tandem's has too. Either can list more than the leg may carry.
     pub(in crate::call) fn agreed_sdp(&self) -> Option<SdpText> {
-        let (mut sdp, ours) = (self.media.remote_sdp()?.clone(), self.media.local.parsed()?.audio()?);
+        let (mut sdp, ours) = (self.media.remote.parsed()?.clone(), self.media.local.parsed()?.audio()?);
         let at = relay::main_line(&sdp)?;
         sdp.media.get_mut(at)?.retain_shared_with(ours);
         Some(sdp.to_string().into())
@@ -71,7 +71,7 @@ impl Leg {
     /// Whether only one of the two parties has DTMF events.
     pub(super) fn differs_in_dtmf_from(&self, peer: &Leg) -> bool {
         let has = |leg: &Leg| {
-            [leg.media.local.parsed(), leg.media.remote_sdp()].map(|sdp| sdp.and_then(has_events))
+            [leg.media.local.parsed(), leg.media.remote.parsed()].map(|sdp| sdp.and_then(has_events))
                 == [Some(true); 2]
         };
         has(self) != has(peer)
@@ -93,7 +93,7 @@ impl Leg {
     /// Whether this leg's party, which has made the offer, lacks the first codec of the other party's answer.
     pub(in crate::call) fn lacks_codec_of(&self, answer: &SdpText) -> bool {
         let chosen = answer.parsed().and_then(Sdp::audio).and_then(Media::primary_codec);
-        let offered = self.media.remote_sdp().and_then(Sdp::audio);
+        let offered = self.media.remote.parsed().and_then(Sdp::audio);
         chosen.zip(offered).is_some_and(|(chosen, offered)| {
             own::is_supported(&chosen.label()) && offered.payload_type_for(&chosen).is_none()
         })
@@ -101,12 +101,12 @@ impl Leg {
 
     /// Settles on the first codec of the party's answer, so that only that one is sent to it.
     pub(in crate::call) fn keep_chosen_codec(&mut self) {
-        let Some(mut answer) = self.media.remote_sdp().cloned() else { return };
+        let Some(mut answer) = self.media.remote.parsed().cloned() else { return };
         if let Some(line) = relay::main_line(&answer).and_then(|at| answer.media.get_mut(at)) {
             let kept: Vec<Codec> =
                 line.codecs().into_iter().filter(Codec::is_auxiliary).chain(line.primary_codec()).collect();
             line.retain_formats(|format| kept.iter().any(|codec| format.parse() == Ok(codec.payload_type)));
         }
-        self.media.remote = Some(answer.to_string().into());
+        self.media.remote.narrow(&answer);
     }
 }

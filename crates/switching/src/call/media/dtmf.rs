@@ -26,12 +26,6 @@ pub(in crate::call) struct GeneratedDtmf {
     pending_infos: Vec<(u32, char)>,
 }
 
-impl GeneratedDtmf {
-    pub(in crate::call) fn new(takes_tones: bool) -> GeneratedDtmf {
-        GeneratedDtmf { takes_tones, ..GeneratedDtmf::default() }
-    }
-}
-
 impl Leg {
     pub(in crate::call) fn set_takes_tones(&mut self, takes_tones: bool) {
         self.generated_dtmf.takes_tones = takes_tones;
@@ -44,7 +38,7 @@ impl Leg {
     /// Whether a digit goes to this leg in its media stream instead of by INFO.
     pub(in crate::call) fn takes_dtmf_in_media(&self) -> bool {
         self.generated_dtmf.takes_tones
-            || self.trunk_line.as_ref().is_some_and(|line| line.takes_tones)
+            || self.trunk().is_some_and(|line| line.takes_tones)
             || !self.event_payloads().is_empty()
     }
 

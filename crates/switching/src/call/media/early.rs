@@ -8,7 +8,6 @@ use tandem_state::LegId;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
-use crate::call::signalling::messages;
 use crate::call::{Output, Phase};
 
 impl Leg {
@@ -16,7 +15,7 @@ impl Leg {
     /// section 5.1). Many carriers do not wait for that if the answer came in an unreliable 183.
     fn has_early_session(&self) -> bool {
         let is_early = matches!(self.stage, Stage::Invited { .. } | Stage::Inviting { cancel: None, .. });
-        is_early && self.media.local.text().is_some() && self.media.remote.is_some()
+        is_early && self.media.local.text().is_some() && self.media.remote.is_known()
     }
 
     /// Answers an offer with the codecs in use, so that the other leg needs no new offer.
@@ -41,16 +40,8 @@ impl Leg {
         {
             line.retain_formats(|format| agreed.formats.iter().any(|agreed| agreed == format));
         }
-        let replaced = self.media.remote.replace(offer.to_string().into());
-        self.superseded_answer = self.superseded_answer.take().or(replaced);
+        self.media.remote.supersede(&offer);
         Some(self.set_local_sdp(answer))
-    }
-
-    /// The SDP in a response to the initial INVITE. A response may repeat the first answer even after an UPDATE, and
-    /// that must not undo the UPDATE (RFC 6337 section 3.1).
-    pub(in crate::call) fn sdp_of_response(&self, response: &Message) -> Option<SdpText> {
-        let sdp = messages::sdp_body(response)?;
-        if self.superseded_answer.as_ref() == Some(&sdp) { self.media.remote.clone() } else { Some(sdp) }
     }
 }
 
@@ -63,14 +54,13 @@ impl Legs {
         update: &Message,
         offer: &str,
     ) -> bool {
-        let product = self.settings.product.clone();
         let is_dialling = matches!(self.phase, Phase::Dialling { .. });
         let Some(leg) = self.leg_mut(id).filter(|leg| is_dialling && leg.has_early_session()) else {
             return false;
         };
         let answer = leg.answer_early_offer(offer);
         let status = if answer.is_some() { 200 } else { 488 };
-        if let Some(message) = leg.response(update, status, None, answer.as_deref(), &product) {
+        if let Some(message) = leg.response(update, status, None, answer.as_deref()) {
             self.emit(Output::Respond { key: key.clone(), message });
         }
         self.request(Due::Media);

@@ -95,7 +95,7 @@ impl Call {
             }
             Input::TargetsResolved(sought) => {
                 let phones: usize = sought.iter().map(|sought| sought.phones.len()).sum();
-                let lines = self.legs.caller.media.remote.as_deref().map_or_else(Vec::new, extra_streams_of);
+                let lines = self.legs.caller.media.remote.text().map_or_else(Vec::new, extra_streams_of);
                 phones * lines.len() + self.legs.missing_ends(self.legs.caller.id, &lines)
             }
             _ => 0,
@@ -126,7 +126,7 @@ pub(super) fn find_line<'a>(sdp: &'a Sdp, which: &StreamId) -> Option<&'a Media>
 impl Leg {
     /// Returns `None` if the peer has declined the stream.
     fn extra_stream_plan(&self, line: &ExtraStream) -> Option<EndPlan> {
-        let their_sdp = self.media.remote_sdp()?;
+        let their_sdp = self.media.remote.parsed()?;
         let remote = find_line(their_sdp, &line.which).filter(|remote| remote.port != 0)?;
         let ours = self.media.local.parsed()?;
         let codecs = find_line(ours, &line.which).filter(|ours| ours.port != 0)?.codecs().into_iter();

@@ -11,9 +11,9 @@ use tandem_sip::sdp::{Media, Sdp, relay};
 use tandem_state::Transport;
 use tandem_state::nodes::nat::Nat;
 
-use super::SdpText;
+use super::{LegMedia, SdpText};
 use crate::call::Settings;
-use crate::call::leg::{Leg, LegMedia, Stage};
+use crate::call::leg::{Leg, Stage};
 use crate::call::signalling::messages;
 use crate::endpoint::nat::address_of;
 use crate::endpoint::relay::host_behind;
@@ -63,28 +63,25 @@ impl LegMedia {
     /// an emergency call, must be able to refresh its session.
     pub(in crate::call) fn leaves_family(&self, offer: &SdpText) -> bool {
         let own = self.local_address.ip();
-        let is_other = |sdp: &SdpText| sdp.parsed().is_some_and(|sdp| has_other_family(sdp, own));
-        self.families.ipv6.is_none() && is_other(offer) && !self.remote.as_ref().is_some_and(is_other)
+        let is_other = |sdp: Option<&Sdp>| sdp.is_some_and(|sdp| has_other_family(sdp, own));
+        self.families.ipv6.is_none() && is_other(offer.parsed()) && !is_other(self.remote.parsed())
     }
 }
 
 impl Leg {
     /// Gives the leg the families of this node. It must precede the leg's first SDP.
-    pub(in crate::call) fn use_families(&mut self, settings: &Settings) {
+    pub(super) fn use_families(&mut self, settings: &Settings) {
         self.media.families.ipv6 = settings.rtp_ipv6;
         self.media.families.nat.clone_from(&settings.nat);
     }
 
-    /// The same before each initial INVITE. The early media of an earlier route says nothing about this one's family,
-    /// and an earlier offer in the other family must not leave its address in the `o=` line.
-    pub(in crate::call) fn use_families_for_invite(&mut self, settings: &Settings) {
+    /// The same before each initial INVITE. An earlier offer in the other family must not leave its address in the `o=`
+    /// line.
+    pub(super) fn use_families_for_invite(&mut self, settings: &Settings) {
         self.use_families(settings);
-        if settings.rtp_ipv6.is_some() {
-            self.media.remote = None;
-            if self.media.local.parsed().is_some_and(|offer| has_other_family(offer, self.rtp_address().ip()))
-            {
-                self.media.local.store(None);
-            }
+        let offer = self.media.local.parsed().filter(|_| settings.rtp_ipv6.is_some());
+        if offer.is_some_and(|offer| has_other_family(offer, self.rtp_address().ip())) {
+            self.media.local.store(None);
         }
     }
 
@@ -117,7 +114,7 @@ impl Leg {
     fn uses_ipv6(&self) -> bool {
         let agreed =
             || self.media.local.parsed().filter(|_| self.stage == Stage::Confirmed).and_then(main_host);
-        match self.media.remote_sdp().and_then(main_host).or_else(agreed) {
+        match self.media.remote.parsed().and_then(main_host).or_else(agreed) {
             Some(host) => host.is_ipv6(),
             None => {
                 self.media.families.rejected_by != Some(self.path.flow().remote)

@@ -14,11 +14,11 @@ use crate::endpoint::relay::host_behind;
 impl Leg {
     /// The media plan for this leg's media end.
     pub(in crate::call) fn end_plan(&self) -> EndPlan {
-        let remote = self.media.remote_sdp();
+        let remote = self.media.remote.parsed();
         let mut plan = EndPlan::symmetric(self.media.end, None);
         plan.sip_source = host_behind(&self.dialog.route_set).or(Some(self.path.flow().remote.ip()));
         plan.trusted_networks =
-            self.trunk_line.iter().flat_map(|line| &line.networks).map(Network::range).collect();
+            self.trunk().into_iter().flat_map(|line| &line.networks).map(Network::range).collect();
         plan.former_host = self.media.rtp_host;
         plan.outgoing_dtmf = self.outgoing_dtmf();
         let Some(sdp) = remote else { return plan };
@@ -70,7 +70,7 @@ impl Leg {
     /// The payload types of our SDP that the peer's SDP lists too. Where the peer has another number for a codec,
     /// Tandem sends with that number and receives both (RFC 3264 section 5.1).
     pub(in crate::call) fn payloads(&self) -> Vec<PayloadType> {
-        let (local, remote) = (self.media.local.parsed(), self.media.remote_sdp());
+        let (local, remote) = (self.media.local.parsed(), self.media.remote.parsed());
         let theirs = remote.and_then(Sdp::audio);
         let mut payloads = Vec::new();
         let line = local.and_then(|local| local.audio_agreed_with(remote));
@@ -117,7 +117,7 @@ impl MediaPlanner<'_> {
         };
         let callee = self.legs.callees.iter().find(|leg| Some(leg.id) == peer_leg)?;
         let mut plan = MediaPlan::bridge(self.legs.caller.end_plan(), callee.end_plan());
-        let held = self.legs.caller.hold == Hold::Held || callee.hold == Hold::Held;
+        let held = self.legs.caller.holds() || callee.holds();
         let is_bridged = matches!(self.legs.phase, Phase::Bridged { .. });
         for end in plan.ends.iter_mut().filter(|_| is_bridged) {
             let leg = if end.end == callee.media.end { callee } else { &self.legs.caller };
@@ -134,7 +134,7 @@ impl MediaPlanner<'_> {
         } else if self.add_repacketizers(&mut plan, callee)
             || callee.direction == LegDirection::In
             || self.legs.caller.is_link()
-            || callee.offers_own_codecs
+            || callee.route.has(Feature::OwnCodecs)
             || self.legs.has_handed_over_leg(callee)
             || self.legs.caller.differs_in_dtmf_from(callee)
             || [&self.legs.caller, callee].into_iter().any(Leg::has_renumbered_payload)
@@ -145,8 +145,8 @@ impl MediaPlanner<'_> {
         if is_bridged && plan.ends.iter().any(|end| !end.payloads.is_empty()) {
             self.report_unmapped_dtmf(&mut plan, callee);
         }
-        if is_bridged && self.legs.caller.hold != callee.hold {
-            let waits = if callee.hold == Hold::Held { &self.legs.caller } else { callee };
+        if is_bridged && self.legs.caller.holds() != callee.holds() {
+            let waits = if callee.holds() { &self.legs.caller } else { callee };
             self.set_payloads(&mut plan, callee);
             plan.play_to(waits.media.end, music_on_hold());
         }

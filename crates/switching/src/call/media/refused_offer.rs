@@ -4,7 +4,7 @@
 use tandem_state::{Cause, LegId};
 
 use super::SdpText;
-use crate::call::leg::{Hold, Leg};
+use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
 use crate::machine::Now;
@@ -32,7 +32,7 @@ impl OfferAnswer {
         }
         // The refused offer may also have ended the hold of a party that has left.
         let peer = legs.peer_of(id).and_then(|peer| legs.find_leg(peer));
-        if peer.is_some_and(|peer| peer.hold == Hold::Active) {
+        if peer.is_some_and(|peer| !peer.holds()) {
             self.take_off_hold(legs, now, id);
         }
         legs.request(Due::Checkpoint(None));

@@ -5,13 +5,12 @@ use tandem_sip::sdp::Sdp;
 use tandem_sip::sdp::own::Preference;
 use tandem_state::LegId;
 
-use super::SdpText;
 use crate::call::leg::Leg;
 use crate::call::legs::Legs;
 
 /// Whether an SDP has audio, but no codec that Tandem can transcode.
-fn is_relay_only(sdp: Option<&SdpText>) -> bool {
-    let audio = sdp.and_then(SdpText::parsed).and_then(Sdp::audio);
+fn is_relay_only(sdp: Option<&Sdp>) -> bool {
+    let audio = sdp.and_then(Sdp::audio);
     audio.is_some_and(|audio| Preference::Theirs.choose(&audio.codecs()).is_none())
 }
 
@@ -20,20 +19,20 @@ impl Leg {
     /// offer, may leave codecs out.
     pub(in crate::call) fn has_only_relayed_codecs(&self) -> bool {
         !self.is_link()
-            && is_relay_only(self.first_offer.as_ref())
-            && is_relay_only(self.media.remote.as_ref())
+            && is_relay_only(self.media.remote.first_offer())
+            && is_relay_only(self.media.remote.parsed())
     }
 
     /// Whether the party must change its codec to exchange audio with the owner of the SDP `other`.
     pub(in crate::call) fn needs_another_codec_for(&self, other: &str) -> bool {
-        is_relay_only(self.media.remote.as_ref()) && !self.shares_codec_with(other)
+        is_relay_only(self.media.remote.parsed()) && !self.shares_codec_with(other)
     }
 }
 
 impl Legs {
     /// Whether leg `id` is bridged to a peer with which it can exchange no audio.
     pub(in crate::call) fn has_no_usable_codec(&self, id: LegId) -> bool {
-        let other = self.peer_of(id).and_then(|peer| self.find_leg(peer)?.media.remote.as_deref());
+        let other = self.peer_of(id).and_then(|peer| self.find_leg(peer)?.media.remote.text());
         self.find_leg(id).zip(other).is_some_and(|(leg, other)| leg.needs_another_codec_for(other))
     }
 }

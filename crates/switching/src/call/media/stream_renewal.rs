@@ -86,7 +86,7 @@ fn with_port(legs: &mut Legs, Missing { leg, which, line }: &Missing) -> Option<
 }
 
 fn missing_streams(one: &Leg, other: &Leg) -> Vec<Missing> {
-    let remotes = [one, other].into_iter().filter_map(|leg| leg.media.remote_sdp());
+    let remotes = [one, other].into_iter().filter_map(|leg| leg.media.remote.parsed());
     let mut streams: Vec<StreamId> = remotes.flat_map(relay::extra_streams).collect();
     streams.sort();
     streams.dedup();
@@ -132,18 +132,18 @@ impl Leg {
     /// The party's line for a stream. The phone that a handover rang was offered audio alone, so it is taken to want
     /// what `peer` has.
     fn wanted_line(&self, peer: &Leg, which: &StreamId) -> Option<Media> {
-        let sdp = self.media.remote_sdp().filter(|_| self.media.webrtc.is_none())?;
-        let is_plain_phone = self.trunk_line.is_none() && !self.is_teams() && self.media.key.is_none();
+        let sdp = self.media.remote.parsed().filter(|_| self.media.webrtc.is_none())?;
+        let is_plain_phone = !self.is_trunk() && !self.is_teams() && self.media.key.is_none();
         let was_rung = self.control.is_handed_over && self.direction == LegDirection::Out;
         if was_rung && is_plain_phone && find_line(sdp, which).is_none() {
-            return relayed_line(peer.media.remote_sdp()?, which);
+            return relayed_line(peer.media.remote.parsed()?, which);
         }
         relayed_line(sdp, which)
     }
 
     /// The codec of a stream that this leg has negotiated, unless the stream is on hold.
     fn codec_in_use(&self, which: &StreamId) -> Option<Codec> {
-        let (local, remote) = (self.media.local.parsed()?, self.media.remote_sdp()?);
+        let (local, remote) = (self.media.local.parsed()?, self.media.remote.parsed()?);
         let is_open = |line: &&Media| line.port != 0 && local.direction(line) == Direction::SendRecv;
         let ours = find_line(local, which).filter(is_open).filter(|_| self.port_of(which).is_some())?;
         let theirs = find_line(remote, which)?;

@@ -26,8 +26,7 @@ const PING_TIMEOUT_MIN_MS: u64 = 30_000;
 impl Legs {
     /// Pings a leg that has sent no media for `since_ms`, unless the call is on hold, where silence is expected.
     pub(in crate::call) fn ping_silent_leg(&mut self, now: Now, end: EndId, since_ms: u64) {
-        let silent = std::iter::once(&self.caller).chain(&self.callees);
-        let silent = silent.filter(|leg| {
+        let silent = self.all().filter(|leg| {
             leg.media.end == end && leg.stage == Stage::Confirmed && !leg.awaits_confirmation()
         });
         let Some(id) = silent.map(|leg| leg.id).next() else { return };

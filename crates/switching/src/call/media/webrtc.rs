@@ -84,16 +84,20 @@ impl WebRtcState {
 }
 
 impl Leg {
+    pub(in crate::call) fn is_webrtc(&self) -> bool {
+        self.media.webrtc.is_some()
+    }
+
     /// Whether the peer is a WebRTC client: its SDP has a fingerprint, or we are calling it over WebSocket (RFC 7118).
-    fn is_webrtc(&self) -> bool {
-        let sdp = self.media.remote.as_deref();
+    fn needs_webrtc(&self) -> bool {
+        let sdp = self.media.remote.text();
         let is_called = self.direction == LegDirection::Out && sdp.is_none();
         let is_websocket = matches!(self.path.flow().transport, Transport::Ws | Transport::Wss);
         sdp.is_some_and(|sdp| sdp.contains("\na=fingerprint:")) || (is_called && is_websocket)
     }
 
     /// Generates fresh ICE credentials if the peer is a WebRTC client.
-    pub(in crate::call) fn init_webrtc(&mut self, settings: &Settings) {
+    pub(super) fn init_webrtc(&mut self, settings: &Settings) {
         self.generate_ice_credentials(settings, "", false);
     }
 
@@ -103,14 +107,13 @@ impl Leg {
             [b"ice", &id.to_be_bytes()[..], &version.to_be_bytes(), &cseq.to_be_bytes(), of.as_bytes()];
         let name = name.concat();
         let browser = || WebRtcState::new(settings, &name, uses_second_certificate);
-        self.media.webrtc = self.is_webrtc().then(browser).map(Box::new);
+        self.media.webrtc = self.needs_webrtc().then(browser).map(Box::new);
     }
 
     /// Like `init_webrtc`, after a takeover: keeps the certificate and the SRTP keys of the earlier handshake. Without
     /// keys it changes the certificate.
     pub(in crate::call) fn restore_webrtc(&mut self, settings: &Settings) {
-        let sdp = self.media.local.text().and_then(|sdp| Sdp::parse(sdp).ok());
-        let line = sdp.as_ref().and_then(Sdp::audio);
+        let line = self.media.local.parsed().and_then(Sdp::audio);
         let theirs = line.and_then(|line| line.cryptos().find(|crypto| crypto.tag == REMOTE_KEY_TAG));
         let offered = line.and_then(Media::fingerprint);
         let uses_second =
@@ -125,7 +128,7 @@ impl Leg {
     /// Generates new ICE credentials if the offer is an ICE restart (RFC 8839 section 4.4.1.1.1).
     pub(in crate::call) fn handle_ice_restart(&mut self, offer: Option<&str>, settings: &Settings) {
         let ufrag = |sdp: &str| Some(Sdp::parse(sdp).ok()?.audio()?.ice_ufrag()?.to_owned());
-        let previous_ufrag = self.media.webrtc.as_ref().and(self.media.remote.as_deref()).and_then(ufrag);
+        let previous_ufrag = self.media.webrtc.as_ref().and(self.media.remote.text()).and_then(ufrag);
         let Some(new) = offer
             .and_then(ufrag)
             .filter(|new| previous_ufrag.as_ref().is_some_and(|previous_ufrag| previous_ufrag != new))
@@ -142,7 +145,6 @@ impl Leg {
     pub(in crate::call) fn add_security_attributes(&self, line: &mut Media) {
         line.set_crypto(self.own_crypto());
         let Some(browser) = &self.media.webrtc else { return };
-        let theirs = self.media.remote.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
         let Credentials { ufrag, password } = &browser.ice;
         let ours = LocalWebRtc {
             ufrag,
@@ -151,7 +153,7 @@ impl Leg {
             candidate: self.rtp_address(),
             second_candidate: self.other_rtp_address(),
         };
-        line.set_webrtc(theirs.as_ref().and_then(Sdp::audio), &ours);
+        line.set_webrtc(self.media.remote.parsed().and_then(Sdp::audio), &ours);
         let theirs = browser.remote_key.map(|(suite, MasterKey(key))| Crypto {
             tag: REMOTE_KEY_TAG,
             suite: suite.name(),
@@ -168,9 +170,8 @@ impl Leg {
 
     /// Accepts the keys of a handshake if the certificate matches the fingerprint in the peer's SDP.
     fn accept_handshake(&mut self, Handshake { certificate, keys }: Handshake) -> bool {
-        let theirs = self.media.remote.as_deref().and_then(|sdp| Sdp::parse(sdp).ok());
-        let matches_fingerprint =
-            theirs.as_ref().and_then(Sdp::audio).is_some_and(|line| line.has_certificate(&certificate));
+        let theirs = self.media.remote.parsed().and_then(Sdp::audio);
+        let matches_fingerprint = theirs.is_some_and(|line| line.has_certificate(&certificate));
         let Some(browser) = self.media.webrtc.as_mut().filter(|_| matches_fingerprint) else { return false };
         browser.remote_key = Some((keys.suite, keys.theirs));
         self.media.key = Some(keys.ours);
@@ -190,8 +191,7 @@ impl Leg {
 impl Legs {
     /// Applies and replicates the SRTP keys of a DTLS handshake.
     pub(in crate::call) fn on_dtls_handshake(&mut self, end: EndId, handshake: Handshake) {
-        let mut legs = std::iter::once(&mut self.caller).chain(&mut self.callees);
-        let leg = legs.find(|leg| leg.media.end == end);
+        let leg = self.all_mut().find(|leg| leg.media.end == end);
         if leg.is_some_and(|leg| leg.accept_handshake(handshake)) {
             self.request(Due::Media);
             self.request(Due::Checkpoint(None));

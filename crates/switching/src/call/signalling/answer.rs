@@ -6,10 +6,10 @@ use tandem_state::{CallEvent, Cause, ClusterTime, LegId, Quality, Refusal, Reply
 
 use crate::call::attempts::Attempts;
 use crate::call::features::confirmation::AnswerConfirmation;
-use crate::call::leg::{AckTimer, Leg, Origin, Stage};
+use crate::call::leg::{AckTimer, Feature, Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
-use crate::call::{Call, CheckpointState, Creation, Effect, Output, Phase, Proposal};
+use crate::call::{Call, CheckpointState, Creation, Output, Phase, Proposal};
 use crate::machine::Now;
 use crate::refusal;
 
@@ -44,16 +44,13 @@ impl Legs {
     /// Acknowledges a 2xx whose ACK was lost or never sent. Does nothing while the ACK waits for the other leg's SDP
     /// answer.
     pub(in crate::call) fn repeat_ack(&mut self, id: LegId, message: &Message) {
-        let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let cseq = message.cseq().number;
         if leg.acks.owed() == Some(cseq) {
             return;
         }
-        let sent = leg.acks.sent_for(cseq);
-        let Some(message) = sent.or_else(|| leg.ack(cseq, None, &product)) else { return };
-        let flow = leg.path.flow().clone();
-        self.emit(Effect::Send { message, flow });
+        let ack = leg.acks.sent_for(cseq).or_else(|| leg.ack(cseq, None));
+        self.send_once(id, ack);
     }
 
     /// Sends the ACK unless it was already sent, as it is for answer confirmation.
@@ -65,18 +62,11 @@ impl Legs {
 
     /// Sends the ACK for the 2xx to the leg's last INVITE.
     pub(in crate::call) fn send_ack(&mut self, id: LegId, sdp: Option<&str>) {
-        let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let (cseq, was_held) = (leg.acks.owed().unwrap_or(leg.dialog.local_cseq), leg.acks.is_held());
-        let message = leg.ack(cseq, sdp, &product);
+        let message = leg.ack(cseq, sdp);
         leg.acks.note_sent(cseq, message.clone());
-        let Some(message) = message else { return };
-        let flow = leg.path.flow().clone();
-        self.emit(if was_held {
-            Output::Request { message, flow }
-        } else {
-            Effect::Send { message, flow }.into()
-        });
+        if was_held { self.send(id, message) } else { self.send_once(id, message) }
     }
 
     /// Relays the SDP answer of `id` in the deferred ACK to `peer`, whose 2xx carried the offer. The result is
@@ -85,9 +75,7 @@ impl Legs {
         let Some(answer) = answer else {
             return self.request_end(Cause::MediaNotAcceptable);
         };
-        if let Some(leg) = self.leg_mut(id) {
-            leg.media.remote = Some(answer.clone());
-        }
+        self.leg_mut(id).into_iter().for_each(|leg| leg.media.remote.receive(Some(answer.clone())));
         let offerer = self.leg_mut(peer).filter(|leg| !leg.got_offer_in_place_of_none());
         let is_transcoded = offerer.as_ref().is_some_and(|leg| leg.lacks_codec_of(&answer));
         let local = offerer.and_then(|leg| match is_transcoded {
@@ -111,19 +99,18 @@ impl Legs {
     /// Stores the SDP answer of `id` to a late offer. Returns whether it is missing or has no offered codec, and one of
     /// the two legs is on a trunk. Such a call would be billed but have no audio.
     fn leaves_trunk_without_audio(&mut self, id: LegId, peer: LegId, answer: Option<&SdpText>) -> bool {
-        let has_trunk =
-            [id, peer].iter().filter_map(|id| self.find_leg(*id)).any(|leg| leg.trunk_line.is_some());
+        let has_trunk = [id, peer].iter().filter_map(|id| self.find_leg(*id)).any(|leg| leg.is_trunk());
         let Some(leg) = self.leg_mut(id).filter(|_| has_trunk) else { return false };
         let Some(answer) = answer else { return true };
-        leg.media.remote = Some(answer.clone());
+        leg.media.remote.receive(Some(answer.clone()));
         leg.accepts_no_offered_codec()
     }
 
     /// Takes the SDP answer in an ACK, if the 2xx had Tandem's own offer and no other leg waits for that answer.
     fn take_answer_to_own_offer(&mut self, id: LegId, ack: &Message) {
-        let Some(leg) = self.leg_mut(id).filter(|leg| leg.media.remote.is_none()) else { return };
+        let Some(leg) = self.leg_mut(id).filter(|leg| !leg.media.remote.is_known()) else { return };
         let Some(answer) = super::messages::sdp_body(ack) else { return };
-        leg.media.remote = Some(answer);
+        leg.media.remote.receive(Some(answer));
         leg.store_negotiated_codec();
         let note = self.update_hold();
         self.request(Due::Media);
@@ -205,11 +192,10 @@ impl Call {
         leg.read_answering_party(message);
         leg.answered = Some(now.cluster);
         // The first SDP is the answer, and may appear only in a 183 (RFC 3261 section 13.2.1).
-        let sdp = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
-        leg.media.remote = sdp;
+        leg.media.remote.receive_response(message);
         leg.acks.owe(leg.invite.cseq());
         let is_offer = leg.media.local.text().is_none();
-        if is_offer && leg.media.key.is_none() {
+        if is_offer {
             leg.enable_srtp_if_offered(&settings.secret);
         }
         if leg.is_answered_without_srtp() || leg.is_answered_without_offered_codec() {
@@ -225,7 +211,7 @@ impl Call {
             return self.finish(now, Cause::MediaNotAcceptable);
         }
         let confirmation = leg.confirmation;
-        if is_offer && leg.offers_own_codecs {
+        if is_offer && leg.route.has(Feature::OwnCodecs) {
             // The leg was rung without an offer for a transferor, and the transferee has made its own.
             let answer = leg.own_sdp(Preference::Theirs);
             self.legs.send_ack(id, answer.as_deref());
@@ -252,10 +238,10 @@ impl Call {
             Some(id),
             Cause::AnsweredElsewhere,
         );
-        let Some(sdp) = self.legs.leg_mut(id).and_then(|leg| leg.media.remote.clone()) else {
+        let Some(sdp) = self.legs.leg_mut(id).and_then(|leg| leg.media.remote.current()) else {
             return self.finish(now, Cause::MediaNotAcceptable);
         };
-        let has_own_codecs = self.legs.leg_mut(id).is_some_and(|leg| leg.offers_own_codecs);
+        let has_own_codecs = self.legs.leg_mut(id).is_some_and(|leg| leg.route.has(Feature::OwnCodecs));
         let is_proposed = matches!(self.legs.caller.stage, Stage::Invited { .. }) && !has_own_codecs;
         let is_proposed = is_proposed && self.legs.keeps_early_codec(id);
         match self.legs.caller.stage {
@@ -266,7 +252,7 @@ impl Call {
             }
             Stage::Invited { .. } if is_proposed => {}
             Stage::Invited { .. } => {
-                let has_offered = self.legs.caller.media.remote.is_some();
+                let has_offered = self.legs.caller.media.remote.is_known();
                 let sdp = if has_offered { sdp } else { Leg::with_transcodable_codecs(&sdp) };
                 if self.legs.caller.relay_answer(&sdp).is_none() {
                     return self.finish(now, Cause::MediaNotAcceptable);
@@ -304,23 +290,18 @@ impl Call {
             None => return self.finish(now, Cause::Internal),
         }
         self.emergency.stop_waiting();
-        let Stage::Invited { key, invite } = &self.legs.caller.stage else {
+        if !matches!(self.legs.caller.stage, Stage::Invited { .. }) {
             return winner.into_iter().for_each(|winner| self.bridge_answered_caller(now, winner));
-        };
-        let (key, invite) = (key.clone(), invite.clone());
+        }
         if self.legs.defer_2xx_for_prack() {
             return;
         }
-        if let Some(winner) = winner.filter(|_| self.legs.caller.media.remote.is_some()) {
+        if let Some(winner) = winner.filter(|_| self.legs.caller.media.remote.is_known()) {
             self.offers.acknowledge_answer(&mut self.legs, winner);
         }
-        let sdp = self.legs.caller.media.local.current();
-        let response =
-            self.legs.caller.response(&invite, 200, None, sdp.as_deref(), &self.legs.settings.product);
-        let Some(response) = response else { return self.finish(now, Cause::Internal) };
-        self.legs.caller.stage = Stage::Confirmed;
-        self.legs.caller.answered = Some(now.cluster);
-        self.legs.caller.acks.wait(now.steady_ms, key.clone(), response.clone(), Origin::ThisOwner);
+        let Some(answer) = self.legs.caller.accept(now) else {
+            return self.finish(now, Cause::Internal);
+        };
         let until_ms = now.steady_ms + self.legs.settings.duration_max_ms;
         self.legs.phase = match winner {
             Some(winner) => Phase::Bridged { winner, until_ms },
@@ -330,7 +311,7 @@ impl Call {
             self.flow.stop();
         }
         self.set_media();
-        self.legs.emit(Output::Respond { key, message: response });
+        self.legs.emit(answer);
         winner.into_iter().for_each(|winner| self.legs.answer_pickup(now, winner));
         self.follow_up(now);
         self.deliver_pending_queue_event(now);

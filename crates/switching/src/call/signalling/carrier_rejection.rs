@@ -30,15 +30,10 @@ impl CarrierRejection {
     }
 
     /// Builds the same response for the caller's INVITE.
-    pub(in crate::call) fn relayed_response(
-        &self,
-        invite: &Message,
-        leg: LegId,
-        product: &str,
-    ) -> Option<Message> {
+    pub(in crate::call) fn relayed_response(&self, invite: &Message, leg: LegId) -> Option<Message> {
         ResponseBuilder::with_reason(invite, self.status, &self.phrase, &leg.to_string())
             .optional_header(Header::Reason, self.reason.as_deref())
-            .header(Header::Server, product)
+            .header(Header::Server, super::messages::PRODUCT)
             .build()
             .ok()
     }

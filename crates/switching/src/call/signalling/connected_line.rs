@@ -16,7 +16,7 @@ use crate::call::attempts::Attempts;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
-use crate::call::{Call, Output, Phase};
+use crate::call::{Call, Phase};
 use crate::machine::Now;
 use crate::routing::caller_id::{self, Identity};
 
@@ -74,11 +74,6 @@ impl ConnectedLine {
 }
 
 impl Leg {
-    /// The identity that other parties see of this leg's party.
-    pub(in crate::call) fn identity(&self, domain: &str) -> Identity {
-        if self.is_private { caller_id::anonymous() } else { caller_id::named(&self.party, domain) }
-    }
-
     /// Notes who has answered behind a link, because the linked call may have been forwarded or picked up.
     pub(in crate::call) fn read_answering_party(&mut self, response: &Message) {
         if self.is_transfer_link() {
@@ -91,8 +86,7 @@ impl Leg {
         if let Some(party) =
             self.connected.answered_by.take().filter(|party| party.number != self.party.number)
         {
-            self.is_private = party.number == "anonymous";
-            self.party = *party;
+            self.party.identify(*party);
         }
     }
 
@@ -117,21 +111,21 @@ impl Leg {
     fn knows_peer(&self, peer: &Leg) -> bool {
         let shown = self.connected.identity.as_ref().and_then(|shown| shown.uri.strip_prefix("sip:"));
         let is_shown = shown.and_then(|uri| uri.split('@').next()) == Some(peer.party.number.as_str());
-        !self.is_told_connected_line() || (is_shown && !peer.is_private && !self.connected.is_due)
+        !self.is_told_connected_line() || (is_shown && !peer.party.is_private() && !self.connected.is_due)
     }
 
     pub(super) fn is_told_connected_line(&self) -> bool {
-        self.trunk_line.is_none() && !self.is_teams() && (!self.is_link() || self.is_transfer_link())
+        !self.is_trunk() && !self.is_teams() && (!self.is_link() || self.is_transfer_link())
     }
 
     /// The UPDATE for a ringing phone whose identity is due.
-    fn early_update(&mut self, product: &str) -> Option<Message> {
-        let Stage::Inviting { invite, cancel: None, .. } = &self.stage else { return None };
+    fn early_update(&mut self) -> Option<Message> {
+        let invite = self.pending_invite()?;
         let is_current = |response: &&Message| response.cseq().number == invite.cseq().number;
         let response =
             self.connected.early.as_deref().filter(|_| self.connected.is_due).filter(is_current)?;
         let early = Dialog::uac(invite, response).ok()?;
-        self.in_early_dialog(early, |leg| leg.request(&Method::Update, None, None, product))
+        self.in_early_dialog(early, |leg| leg.request(&Method::Update, None, None))
     }
 
     /// Whether a request on this leg would cross no pending INVITE transaction.
@@ -161,7 +155,7 @@ impl OfferAnswer {
 impl Legs {
     /// Gives the caller's new name to the phones that show the caller. One that has answered gets it like a new peer.
     pub(in crate::call) fn show_callers_name(&mut self) {
-        let caller = self.caller.identity("");
+        let caller = self.caller.party.identity("");
         let shows_caller =
             |leg: &&mut Leg| leg.is_told_connected_line() && !leg.is_link() && leg.connected.shows(&caller);
         for leg in self.callees.iter_mut().filter(shows_caller) {
@@ -186,12 +180,8 @@ impl Legs {
     }
 
     fn send_early_updates(&mut self) {
-        let product = self.settings.product.clone();
-        let update = |leg: &mut Leg| {
-            Some(Output::Request { message: leg.early_update(&product)?, flow: leg.path.flow().clone() })
-        };
-        let updates: Vec<Output> = self.callees.iter_mut().filter_map(update).collect();
-        updates.into_iter().for_each(|update| self.emit(update));
+        let updates: Vec<_> = self.callees.iter_mut().map(|leg| (leg.id, leg.early_update())).collect();
+        updates.into_iter().for_each(|(id, update)| self.send(id, update));
     }
 
     /// Assumes after a takeover that each phone shows its peer. The re-INVITEs repeat the identity anyway.
@@ -216,11 +206,11 @@ impl Legs {
             (Some(winner), _) => [(caller, winner), (winner, caller)]
                 .into_iter()
                 .filter(|(leg, _)| leg.is_told_connected_line())
-                .map(|(leg, peer)| (leg.id, peer.identity(&leg.domain())))
+                .map(|(leg, peer)| (leg.id, peer.party.identity(&leg.domain())))
                 .collect(),
             // The caller was transferred to a queue, a parking slot or another call flow.
             (None, Phase::InFlow { .. }) if caller.connected.identity.is_some() && !is_transferring => {
-                let is_told = caller.is_told_connected_line() && attempts.current.to != caller.party;
+                let is_told = caller.is_told_connected_line() && attempts.current.to != *caller.party;
                 Vec::from_iter(
                     is_told.then(|| (caller.id, caller_id::named(&attempts.current.to, &caller.domain()))),
                 )
@@ -235,8 +225,7 @@ impl Legs {
         let is_bridged = matches!(self.phase, Phase::Bridged { .. });
         let is_new = |leg: &&mut Leg| leg.is_transfer_link() && leg.party.number != party.number;
         if let Some(leg) = self.leg_mut(id).filter(is_new).filter(|_| is_bridged) {
-            leg.is_private = party.number == "anonymous";
-            leg.party = party;
+            leg.party.identify(party);
             self.request(Due::Checkpoint(None));
         }
     }

@@ -11,8 +11,7 @@ use tandem_state::{CallEvent, Cause, Command, LegId, Refusal, Reply};
 use crate::call::attempts::Attempts;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::transfer::Transfers;
-use crate::call::leg::SignallingPath;
-use crate::call::leg::Stage;
+use crate::call::leg::{Feature, Leg, SignallingPath, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::{Call, CheckpointState, Creation, Effect, FlowPosition, Output, Phase, Proposal, Ringing};
 use crate::machine::Now;
@@ -84,7 +83,7 @@ impl Transfers {
 impl Legs {
     /// A target has failed. The dial fails with this cause, unless others ring.
     fn go_on_without_target(&mut self, cause: Cause) {
-        let rings = self.callees.iter().any(crate::call::Leg::is_open_attempt);
+        let rings = self.callees.iter().any(Leg::is_open_attempt);
         self.request(if rings { Due::TargetLeft } else { Due::DialFailed(cause) });
     }
 
@@ -102,23 +101,15 @@ impl Legs {
         }
     }
 
-    pub(in crate::call) fn has_replaces(&mut self, id: LegId) -> bool {
-        self.leg_mut(id).is_some_and(|leg| leg.replaces.is_some())
-    }
-
-    pub(in crate::call) fn is_trunk_leg(&mut self, id: LegId) -> bool {
-        self.leg_mut(id).is_some_and(|leg| leg.trunk_line.is_some())
-    }
-
     /// Marks a carrier's address as failed after a timeout or a 503 (RFC 3263 section 4.3).
     pub(in crate::call) fn avoid_address(&mut self, id: LegId) {
         let address = self
             .leg_mut(id)
-            .filter(|leg| (leg.trunk_line.is_some() && !leg.is_link()) || leg.is_teams())
+            .filter(|leg| (leg.is_trunk() && !leg.is_link()) || leg.is_teams())
             // Without any response, the location may be the cause, which the attempt without it will show.
             .filter(|leg| {
                 matches!(leg.stage, Stage::Inviting { provisional: true, .. })
-                    || leg.trunk_line.as_ref().is_none_or(|line| line.location().is_none())
+                    || leg.trunk().is_none_or(|line| line.location().is_none())
             })
             .map(|leg| leg.path.flow().remote);
         address.into_iter().for_each(|address| self.emit(Effect::AvoidAddress(address)));
@@ -182,25 +173,20 @@ impl Dialling {
             legs.assign_extra_streams(legs.caller.id, offer);
             legs.assign_extra_streams(id, offer);
         }
-        let may_use_none =
-            |leg: &crate::call::Leg| offer.as_deref().is_some_and(|offer| leg.trunk_allows_no_codec(offer));
+        let may_use_none = |leg: &Leg| offer.as_deref().is_some_and(|offer| leg.trunk_allows_no_codec(offer));
         let needs_own_codecs =
             legs.callees.get(index).is_some_and(may_use_none) && legs.supports_caller_codec();
         let Some(leg) = legs.callees.get_mut(index) else { return false };
         leg.show_verification(legs.caller.verification());
         leg.present_label(legs.caller.control.label.clone().filter(|_| !leg.control.is_handover_target));
-        leg.offers_own_codecs |= needs_own_codecs || (leg.is_teams() && offer.is_none());
-        leg.use_families_for_invite(&legs.settings);
-        leg.init_webrtc(&legs.settings);
-        match leg.wants_srtp && leg.media.webrtc.is_none() {
-            true => leg.generate_srtp_key(&legs.settings.secret),
-            false => leg.media.key = None,
+        if needs_own_codecs || (leg.is_teams() && offer.is_none()) {
+            leg.route.add(Feature::OwnCodecs);
         }
-        let body = if leg.offers_own_codecs {
-            leg.media.remote = None;
+        leg.begin_offer(&legs.settings);
+        let body = if leg.route.has(Feature::OwnCodecs) {
             // Wideband costs CPU time, and the PSTN would not carry it.
             leg.own_sdp(match &self.originate_to {
-                _ if leg.trunk_line.is_some() => Preference::Narrowband,
+                _ if leg.is_trunk() => Preference::Narrowband,
                 Some(position) if position.ends_at_tandem() => Preference::Wideband,
                 _ => legs.caller.band(),
             })
@@ -211,11 +197,10 @@ impl Dialling {
         if body.as_deref().is_some_and(|body| leg.trunk_allows_no_codec(body)) {
             return false;
         }
-        let invite = leg.invite(body.as_deref(), expires_s, &legs.settings.product, hops);
+        let invite = leg.invite(body.as_deref(), expires_s, hops);
         let Some(invite) = invite else { return false };
-        leg.superseded_answer = None;
         let is_first = leg.invite.begin(now, invite.clone());
-        leg.stage = Stage::Inviting { invite: invite.clone(), provisional: false, cancel: None };
+        leg.stage = Stage::Inviting { provisional: false, cancel: None };
         let (id, flow) = (leg.id, leg.path.flow().clone());
         if legs.notify_phone(now, id) {
             return true;
@@ -243,7 +228,7 @@ impl Dialling {
         let Some(index) = legs.callees.iter().position(|leg| leg.id == id && leg.is_open_attempt()) else {
             return false;
         };
-        while dialling && legs.callees.get_mut(index).is_some_and(crate::call::Leg::fail_over) {
+        while dialling && legs.callees.get_mut(index).is_some_and(Leg::fail_over) {
             attempts.record_trunk(legs, id);
             if self.send_invite(legs, attempts, now, index) {
                 self.early_media_leg = self.early_media_leg.filter(|early| *early != id);
@@ -272,15 +257,10 @@ impl Dialling {
         };
         let Some(leg) = legs.callees.get_mut(index) else { return };
         // Send CANCEL in any case: a provisional response may have been lost with the node.
-        let cancel = match &leg.stage {
-            Stage::Inviting { invite, .. } => super::messages::cancel(invite, Cause::Cancelled),
-            _ => None,
-        };
+        let cancel = leg.invite.cancel(Cause::Cancelled);
         leg.abandon_invite();
-        leg.path = crate::call::leg::PeerPath::new(path.flow.clone(), path.sent_by);
-        if let Some(message) = cancel {
-            legs.emit(Effect::Send { message, flow: path.flow });
-        }
+        leg.path.turn_to(path.flow, path.sent_by);
+        legs.send_once(id, cancel);
         self.send_invite(legs, attempts, now, index);
     }
 
@@ -292,8 +272,7 @@ impl Dialling {
         attempts: &mut Attempts,
         now: Now,
     ) {
-        let is_due =
-            |leg: &&crate::call::Leg| leg.awaits_response() && leg.invite.deadline_ms() <= now.steady_ms;
+        let is_due = |leg: &&Leg| leg.awaits_response() && leg.invite.deadline_ms() <= now.steady_ms;
         let silent: Vec<LegId> = legs.callees.iter().filter(is_due).map(|leg| leg.id).collect();
         for id in silent {
             legs.avoid_address(id);
@@ -301,14 +280,14 @@ impl Dialling {
             legs.try_other_emergency_trunks_first(id);
             let cancel = legs
                 .leg_mut(id)
-                .filter(|leg| !leg.fallbacks.is_empty())
-                .and_then(crate::call::Leg::abandon_invite);
-            cancel.into_iter().for_each(|(message, flow)| legs.emit(Output::Request { message, flow }));
+                .filter(|leg| !leg.route.fallbacks().is_empty())
+                .and_then(Leg::abandon_invite);
+            legs.send(id, cancel);
             if self.dial_next_flow(legs, attempts, now, id) {
                 continue;
             }
             legs.release_leg(attempts, now, id, Cause::Unreachable);
-            if !legs.callees.iter().any(crate::call::Leg::is_open_attempt) {
+            if !legs.callees.iter().any(Leg::is_open_attempt) {
                 return legs.request(Due::DialFailed(self.best_cause));
             }
             legs.request(Due::TargetLeft);
@@ -327,8 +306,9 @@ impl Dialling {
         }
         legs.note_early_dialog(id, message);
         let Some(leg) = legs.callees.iter_mut().find(|leg| leg.id == id) else { return };
-        let timeout_ms = if leg.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
-        let deadline_ms = match leg.trunk_line.as_ref().is_some_and(|line| line.emergency.is_some()) {
+        let timeout_ms =
+            if leg.route.is_replacing_at_phone() { REPLACES_TIMEOUT_MS } else { TRYING_TIMEOUT_MS };
+        let deadline_ms = match leg.trunk().is_some_and(|line| line.emergency.is_some()) {
             true => leg.invite.sent_at_ms().saturating_add(EMERGENCY_TRYING_TIMEOUT_MS),
             false => now.steady_ms.saturating_add(timeout_ms),
         };
@@ -342,7 +322,7 @@ impl Dialling {
         }
         if leg.control.is_handover_target {
             // Tandem discards its early media, but its 200 need not repeat the SDP.
-            leg.media.remote = leg.sdp_of_response(message).or_else(|| leg.media.remote.clone());
+            leg.media.remote.receive_response(message);
         }
         // The caller gets no early media from a leg that must confirm, and so needs its own ringback.
         let is_screened = leg.confirmation != AnswerConfirmation::NotRequired;
@@ -415,8 +395,7 @@ impl Dialling {
         }
         let user = legs.leg_mut(id).map(|leg| leg.party.number.clone());
         self.on_target_failed(legs, attempts, now, id, cause);
-        let is_same_user =
-            |leg: &&crate::call::Leg| leg.is_open_attempt() && Some(&leg.party.number) == user.as_ref();
+        let is_same_user = |leg: &&Leg| leg.is_open_attempt() && Some(&leg.party.number) == user.as_ref();
         let same_user_legs: Vec<LegId> = legs.callees.iter().filter(is_same_user).map(|leg| leg.id).collect();
         if same_user_legs.is_empty() {
             return;
@@ -458,7 +437,7 @@ impl Call {
         self.legs.outputs.insert(output_count, propose.into());
         let ring_until_ms = now.steady_ms.saturating_add(self.legs.settings.ring_ms);
         self.legs.phase = Phase::Dialling { ringing: Ringing::No, ring_until_ms };
-        if !self.legs.callees.iter().any(crate::call::Leg::is_open_attempt) {
+        if !self.legs.callees.iter().any(Leg::is_open_attempt) {
             self.finish(now, self.dialling.best_cause());
         }
     }

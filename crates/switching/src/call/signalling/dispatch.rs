@@ -6,8 +6,7 @@ use tandem_sip::transaction::ServerKey;
 use tandem_state::{Attempt, Cause, Flow, LegId};
 
 use crate::call::Call;
-use crate::call::leg::Origin;
-use crate::call::leg::Stage;
+use crate::call::leg::{Leg, Origin, Stage};
 use crate::call::signalling::carrier_rejection::CarrierRejection;
 use crate::call::signalling::session_timer;
 use crate::machine::Now;
@@ -30,72 +29,55 @@ impl Call {
         match status {
             0..=199 => self.dialling.on_provisional(&mut self.legs, now, id, &message),
             200..=299 => self.on_invite_2xx(now, id, &message),
-            FLOW_FAILED if self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
-            503 if self.dialling.dial_next_teams_host(&mut self.legs, &mut self.attempts, now, id) => {}
-            421 if self.dialling.retry_with_100rel(&mut self.legs, &mut self.attempts, now, id, &message) => {
+            _ => self.on_invite_rejected(now, id, status, &message),
+        }
+    }
+
+    /// Tries the target again, or the leg's next one. If neither is possible, the leg has failed.
+    fn on_invite_rejected(&mut self, now: Now, id: LegId, status: u16, message: &Message) {
+        let Call { dialling, legs, attempts, .. } = self;
+        let Some(leg) = legs.find_leg(id) else { return };
+        let (is_trunk, has_rung) = (leg.is_trunk(), leg.invite.is_ringing());
+        let (is_host_down, has_replaces) = (status == 503 && leg.is_teams(), leg.route.replaces().is_some());
+        if is_host_down {
+            legs.avoid_address(id);
+        }
+        let is_redirected = |leg: &mut Leg| matches!(status, 300..=302) && leg.accept_redirect(message);
+        if ((status == FLOW_FAILED || is_host_down) && dialling.dial_next_flow(legs, attempts, now, id))
+            || (status >= 400 && dialling.retry(legs, attempts, now, id, message))
+        {
+            return;
+        }
+        // An emergency call tries the next route after any failure, and so does a phone without `Replaces`.
+        let goes_on = legs.leg_mut(id).is_some_and(is_redirected)
+            || legs.info.is_emergency
+            || legs.is_emergency_leg(id)
+            || has_replaces;
+        if goes_on && dialling.dial_next_flow(legs, attempts, now, id) {
+            return;
+        }
+        let cause = refusal::cause_of_status(status);
+        // A 408 from a carrier after ringing means no answer, not a route failure.
+        if is_trunk && has_rung && status == 408 {
+            return dialling.on_target_failed(legs, attempts, now, id, Cause::NoAnswer);
+        }
+        if is_trunk && (refusal::should_try_next_carrier(status) || refusal::is_congested(message)) {
+            if status == 503 {
+                legs.avoid_address(id);
             }
-            401 | 407 | 421 | 422
-                if self.dialling.retry_as_demanded(&mut self.legs, &mut self.attempts, now, id, &message) => {
+            attempts.record_carrier_failure(legs, id, status);
+            if !dialling.dial_next_flow(legs, attempts, now, id) {
+                dialling.on_target_failed(legs, attempts, now, id, cause);
             }
-            488 | 606 if self.dialling.retry_with_ipv4(&mut self.legs, &mut self.attempts, now, id) => {}
-            400..=699
-                if self.dialling.retry_without_location(&mut self.legs, &mut self.attempts, now, id) => {}
-            415 | 488 | 606
-                if self.dialling.retry_with_own_codecs(&mut self.legs, &mut self.attempts, now, id) => {}
-            488 | 606 if self.dialling.retry_with_srtp(&mut self.legs, &mut self.attempts, now, id) => {}
-            300..=302
-                if self.legs.leg_mut(id).is_some_and(|leg| leg.accept_redirect(&message))
-                    && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
-            // An emergency call tries the next route after any failure.
-            300..=699
-                if (self.legs.info.is_emergency || self.legs.is_emergency_leg(id))
-                    && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
-            // A 408 from a carrier after ringing means no answer, not a route failure.
-            408 if self
-                .legs
-                .leg_mut(id)
-                .is_some_and(|leg| leg.invite.is_ringing() && leg.trunk_line.is_some()) =>
-            {
-                self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, Cause::NoAnswer);
+        } else if status >= 400 || !self.follow_redirect(now, id, message) {
+            let Call { dialling, legs, attempts, .. } = self;
+            if let Some(carried) = attempts.of_trunk_leg(legs, id).and_then(Attempt::carrier) {
+                carried.rejected = Some(status);
             }
-            status
-                if self.legs.is_trunk_leg(id)
-                    && (refusal::should_try_next_carrier(status) || refusal::is_congested(&message)) =>
-            {
-                if status == 503 {
-                    self.legs.avoid_address(id);
-                }
-                self.attempts.record_carrier_failure(&mut self.legs, id, status);
-                if !self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) {
-                    self.dialling.on_target_failed(
-                        &mut self.legs,
-                        &mut self.attempts,
-                        now,
-                        id,
-                        refusal::cause_of_status(status),
-                    );
-                }
-            }
-            481 if self.dialling.retry_without_replaces(&mut self.legs, &mut self.attempts, now, id) => {}
-            // The phone does not support `Replaces`.
-            300..=699
-                if self.legs.has_replaces(id)
-                    && self.dialling.dial_next_flow(&mut self.legs, &mut self.attempts, now, id) => {}
-            300..=399 if self.follow_redirect(now, id, &message) => {}
-            status => {
-                if let Some(carried) =
-                    self.attempts.of_trunk_leg(&mut self.legs, id).and_then(Attempt::carrier)
-                {
-                    carried.rejected = Some(status);
-                }
-                self.legs.carrier_rejection =
-                    CarrierRejection::of(&message).filter(|_| self.legs.is_trunk_leg(id));
-                let cause = refusal::cause_of_status(status);
-                if status < 600 {
-                    self.dialling.on_target_failed(&mut self.legs, &mut self.attempts, now, id, cause)
-                } else {
-                    self.dialling.on_global_failure(&mut self.legs, &mut self.attempts, now, id, cause)
-                }
+            legs.carrier_rejection = CarrierRejection::of(message).filter(|_| is_trunk);
+            match status {
+                ..600 => dialling.on_target_failed(legs, attempts, now, id, cause),
+                _ => dialling.on_global_failure(legs, attempts, now, id, cause),
             }
         }
     }
@@ -210,7 +192,7 @@ impl Call {
             Method::Info => self.relay_info(now, id, key, message),
             Method::Refer => self.on_refer(now, id, key, &message),
             Method::Options => self.legs.respond_without_body(id, key, &message, 200, None),
-            Method::Notify if self.legs.find_leg(id).is_some_and(crate::call::Leg::is_teams) => {
+            Method::Notify if self.legs.find_leg(id).is_some_and(Leg::is_teams) => {
                 self.legs.respond_without_body(id, key, &message, 200, None)
             }
             Method::Other(_) => self.legs.respond_without_body(id, key, &message, 501, None),
@@ -242,7 +224,7 @@ impl Call {
         }
         self.follow_up(now);
         // The two calls of a link may retarget at once. A 491 would keep one of them from other work for up to 4 s.
-        let is_crossing = |leg: &crate::call::Leg| leg.refresh.is_sent() && leg.is_link_retarget(&message);
+        let is_crossing = |leg: &Leg| leg.refresh.is_sent() && leg.is_link_retarget(&message);
         if self.legs.find_leg(id).is_some_and(is_crossing) {
             return self.offers.on_link_retarget(&mut self.legs, now, id, key, &message);
         }

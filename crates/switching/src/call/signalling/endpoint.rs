@@ -41,8 +41,7 @@ impl Call {
 
     /// The SIP Call-ID of the newest leg whose audio uses this end of the media session.
     pub fn sip_call_id_at(&self, end: EndId) -> Option<&str> {
-        let mut legs = std::iter::once(&self.legs.caller).chain(&self.legs.callees);
-        legs.rfind(|leg| leg.media.end == end).map(|leg| leg.dialog.call_id.as_str())
+        self.legs.all().rfind(|leg| leg.media.end == end).map(|leg| leg.dialog.call_id.as_str())
     }
 
     /// Converts an output to endpoint inputs for the lease epoch `under`. Returns `Err` with the effect if the output

@@ -5,7 +5,6 @@ use tandem_sip::message::Message;
 use tandem_state::{Cause, LegId};
 
 use crate::call::legs::Legs;
-use crate::call::{Effect, Output};
 
 impl Legs {
     /// Handles another 2xx to an answered INVITE: a retransmission or a fork.
@@ -21,16 +20,13 @@ impl Legs {
     }
 
     fn release_fork(&mut self, id: LegId, message: &Message, nth: usize, first_time: bool) {
-        let product = self.settings.product.clone();
         let Some(leg) = self.leg_mut(id) else { return };
         let (Some(invite), sent_by) = (leg.invite.message().cloned(), leg.path.sent_by().to_owned()) else {
             return;
         };
-        let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::AnsweredElsewhere, &product);
-        let (flow, Some((ack, bye))) = (leg.path.flow().clone(), left) else { return };
-        self.emit(Effect::Send { message: ack, flow: flow.clone() });
-        if first_time {
-            self.emit(Output::Request { message: bye, flow });
-        }
+        let left = leg.fork_ack_and_bye(&invite, &sent_by, message, nth, Cause::AnsweredElsewhere);
+        let (ack, bye) = left.unzip();
+        self.send_once(id, ack);
+        self.send(id, bye.filter(|_| first_time));
     }
 }

@@ -40,7 +40,9 @@ impl Leg {
 
     /// Adds the label's headers to the initial INVITE.
     pub(super) fn with_label(&self, request: RequestBuilder) -> RequestBuilder {
-        let Some(label) = self.connected.label.as_ref().filter(|_| !self.is_intercom) else { return request };
+        let Some(label) = self.connected.label.as_ref().filter(|_| !self.route.is_intercom()) else {
+            return request;
+        };
         let prefix = Some(escape_user(&label.prefix()).into_owned());
         request.optional_header(Header::AlertInfo, label.alert_info_header().as_deref()).optional_header(
             PREFIX_HEADER,

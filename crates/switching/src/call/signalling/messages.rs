@@ -5,7 +5,7 @@
 
 use std::borrow::Cow;
 
-use tandem_sip::build::{RequestBuilder, ResponseBuilder, cancel_for};
+use tandem_sip::build::{RequestBuilder, ResponseBuilder};
 use tandem_sip::dialog::Dialog;
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
@@ -16,13 +16,15 @@ use tandem_state::{CallEpoch, Cause, LegId};
 
 use super::prack::RELIABLE;
 use super::session_timer::{self, MIN_SE_S};
-use crate::call::leg::{Leg, Stage};
+use crate::call::leg::{Feature, Leg, Stage};
 use crate::call::media::SdpText;
 use crate::call::setup::CSEQ_BLOCK;
 use crate::endpoint::dialog::DialogId;
 use crate::endpoint::transport::to_sip;
 use crate::refusal;
 
+/// The value of the `User-Agent` and `Server` headers.
+pub const PRODUCT: &str = concat!("Tandem/", env!("CARGO_PKG_VERSION"));
 /// The methods that a call accepts in its dialogs.
 pub(crate) const ALLOW: &str = "INVITE, ACK, CANCEL, BYE, OPTIONS, UPDATE, PRACK, INFO, REFER";
 /// The `Alert-Info` and `Call-Info` values that request auto-answer.
@@ -41,11 +43,6 @@ pub(crate) fn unsupported_option_tags(request: &Message) -> Vec<&str> {
 /// The call epoch in which our request with this CSeq was sent. Each epoch has its own block of numbers.
 pub fn epoch_of_cseq(number: u32) -> CallEpoch {
     CallEpoch((number / CSEQ_BLOCK).into())
-}
-
-/// Builds the CANCEL for a pending INVITE, with a `Reason` header (RFC 3326).
-pub(in crate::call) fn cancel(invite: &Message, cause: Cause) -> Option<Message> {
-    cancel_for(invite, Some(&reason(cause))).ok()
 }
 
 /// The `Reason` header value for a cause.
@@ -82,14 +79,14 @@ impl Leg {
         DialogId::from(self.id).branch(cseq, suffix)
     }
 
-    /// Starts an in-dialog request, with credentials if the peer has sent a challenge.
+    /// Starts a request with the next CSeq and its Via, and with credentials if the peer has sent a challenge.
     fn authorized_request(&mut self, method: Method) -> RequestBuilder {
-        let authorization = self.authorization(&method);
+        let authorization = self.route.authorization(self.id, &method, &self.dialog.remote_target);
         let request = self.dialog.request(method);
-        match authorization {
-            Some((header, value)) => request.header(header, &value),
-            None => request,
-        }
+        let request =
+            authorization.into_iter().fold(request, |request, (name, value)| request.header(name, &value));
+        let branch = self.branch(self.dialog.local_cseq, "");
+        request.via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch)
     }
 
     /// Builds the leg's initial INVITE.
@@ -97,44 +94,38 @@ impl Leg {
         &mut self,
         sdp_body: Option<&str>,
         expires_s: u32,
-        product: &str,
         max_forwards: u8,
     ) -> Option<Message> {
         let request = self.authorized_request(Method::Invite);
         self.invite.number(self.dialog.local_cseq);
         let request = request
-            .via(
-                to_sip(self.path.flow().transport).name(),
-                self.path.sent_by(),
-                &self.branch(self.invite.cseq(), ""),
-            )
             .max_forwards(max_forwards)
             .header(Header::Contact, &self.contact())
             .header(Header::Allow, self.allowed_methods())
             .header(Header::Expires, &expires_s.to_string())
-            .header(Header::UserAgent, product);
+            .header(Header::UserAgent, PRODUCT);
         let (session, min_se) = self.session.headers(true);
         // Some carriers reject an INVITE that does not support 100rel.
-        let supported = match (&self.trunk_line, &session) {
-            (Some(_), _) => "timer, 100rel",
-            (None, Some(_)) if self.wants_100rel => "timer, replaces, 100rel",
-            (None, None) if self.wants_100rel => "replaces, 100rel",
-            (None, Some(_)) => "timer, replaces",
-            (None, None) => "replaces",
+        let is_reliable = self.route.has(Feature::Reliable);
+        let supported = match (self.is_trunk(), session.is_some(), is_reliable) {
+            (true, ..) => "timer, 100rel",
+            (false, true, true) => "timer, replaces, 100rel",
+            (false, false, true) => "replaces, 100rel",
+            (false, true, false) => "timer, replaces",
+            (false, false, false) => "replaces",
         };
         let request = request
-            .optional_header(Header::Replaces, self.replaces.as_deref())
-            .optional_header(Header::Require, self.replaces.as_ref().map(|_| "replaces"))
-            .optional_header(Header::Require, self.wants_100rel.then_some(RELIABLE))
+            .optional_header(Header::Replaces, self.route.replaces())
+            .optional_header(Header::Require, self.route.replaces().map(|_| "replaces"))
+            .optional_header(Header::Require, is_reliable.then_some(RELIABLE))
             .optional_header(Header::SessionExpires, session.as_deref())
             .optional_header(Header::MinSe, min_se.as_deref())
             .header(Header::Supported, supported);
         // Each phone vendor honours one of these two headers.
-        let (alert, info) =
-            (self.is_intercom.then_some(INTERCOM_ALERT), self.is_intercom.then_some(INTERCOM_INFO));
+        let (alert, info) = self.route.is_intercom().then_some((INTERCOM_ALERT, INTERCOM_INFO)).unzip();
         let request =
             request.optional_header(Header::AlertInfo, alert).optional_header(Header::CallInfo, info);
-        let caller_id = self.trunk_line.as_deref().map(|line| &line.caller_id);
+        let caller_id = self.trunk().map(|line| &line.caller_id);
         let diverted =
             self.forwards.as_ref().filter(|_| !self.is_teams()).and_then(|one| one.header.as_deref());
         let asserted = caller_id.and_then(|caller_id| caller_id.asserted.as_deref());
@@ -156,10 +147,10 @@ impl Leg {
                 Header::HistoryInfo,
                 caller_id.and_then(|caller_id| caller_id.history.as_deref()),
             );
-        let more = self.trunk_line.iter().flat_map(|line| &line.headers);
+        let more = self.trunk().into_iter().flat_map(|line| &line.headers);
         let request = more.fold(request, |request, (name, value)| request.header(name.as_str(), value));
         let request = self.with_label(self.with_verification(request));
-        match self.trunk_line.as_ref().and_then(|line| line.location()) {
+        match self.trunk().and_then(|line| line.location()) {
             Some(location) => location.add_to(request, sdp_body.map(crypto::to_wire).as_deref()).build().ok(),
             None => with_sdp(request, sdp_body).build().ok(),
         }
@@ -171,17 +162,14 @@ impl Leg {
         method: &Method,
         body: Option<(&str, &str)>,
         reason: Option<&str>,
-        product: &str,
     ) -> Option<Message> {
         let request = self.authorized_request(method.clone());
-        let branch = self.branch(self.dialog.local_cseq, "");
         let target_refresh = matches!(method, Method::Invite | Method::Update);
         let contact = target_refresh.then(|| self.contact());
         let connected = target_refresh.then(|| self.connected_identity()).flatten();
         connected.iter().for_each(|_| self.connected.mark_sent());
         let (session, min_se) = if target_refresh { self.session.headers(false) } else { (None, None) };
         let request = request
-            .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch)
             .optional_header(Header::Contact, contact.as_deref())
             .optional_header(Header::Allow, target_refresh.then_some(self.allowed_methods()))
             .optional_header(Header::PAssertedIdentity, connected.as_deref())
@@ -189,7 +177,7 @@ impl Leg {
             .optional_header(Header::SessionExpires, session.as_deref())
             .optional_header(Header::MinSe, min_se.as_deref())
             .optional_header(Header::Supported, session.as_ref().map(|_| "timer"))
-            .header(Header::UserAgent, product);
+            .header(Header::UserAgent, PRODUCT);
         let request = match body {
             Some((kind, text)) => request.body(kind, crypto::to_wire(text).into_owned().into_bytes()),
             None => request,
@@ -198,41 +186,31 @@ impl Leg {
     }
 
     /// Builds the NOTIFY that reports the status of the peer's REFER with this CSeq (RFC 3515 section 2.4.5).
-    pub(in crate::call) fn notify(
-        &mut self,
-        refer: u32,
-        status: &str,
-        is_last: bool,
-        product: &str,
-    ) -> Option<Message> {
+    pub(in crate::call) fn notify(&mut self, refer: u32, status: &str, is_last: bool) -> Option<Message> {
         let request = self.authorized_request(Method::Notify);
-        let branch = self.branch(self.dialog.local_cseq, "");
         let state = if is_last { "terminated;reason=noresource" } else { "active;expires=180" };
         let request = request
-            .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch)
             .header(Header::Contact, &self.contact())
             .header(Header::Event, &format!("refer;id={refer}"))
             .header(Header::SubscriptionState, state)
-            .header(Header::UserAgent, product);
+            .header(Header::UserAgent, PRODUCT);
         let body = format!("SIP/2.0 {status}\r\n").into_bytes();
         request.body("message/sipfrag;version=2.0", body).build().ok()
     }
 
     /// Builds a PRACK (RFC 3262).
-    pub(in crate::call) fn prack(&mut self, acknowledges: &str, product: &str) -> Option<Message> {
+    pub(in crate::call) fn prack(&mut self, acknowledges: &str) -> Option<Message> {
         let request = self.authorized_request(Method::Prack);
-        let branch = self.branch(self.dialog.local_cseq, "");
-        let request = request.via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &branch);
-        request.header(Header::RAck, acknowledges).header(Header::UserAgent, product).build().ok()
+        request.header(Header::RAck, acknowledges).header(Header::UserAgent, PRODUCT).build().ok()
     }
 
     /// Builds the ACK for a 2xx, which has its own branch.
-    pub(in crate::call) fn ack(&self, cseq: u32, sdp_body: Option<&str>, product: &str) -> Option<Message> {
+    pub(in crate::call) fn ack(&self, cseq: u32, sdp_body: Option<&str>) -> Option<Message> {
         let request = self
             .dialog
             .ack(cseq)
             .via(to_sip(self.path.flow().transport).name(), self.path.sent_by(), &self.branch(cseq, "a"))
-            .header(Header::UserAgent, product);
+            .header(Header::UserAgent, PRODUCT);
         with_sdp(request, sdp_body).build().ok()
     }
 
@@ -245,7 +223,6 @@ impl Leg {
         answer: &Message,
         nth: usize,
         cause: Cause,
-        product: &str,
     ) -> Option<(Message, Message)> {
         let mut dialog = Dialog::uac(invite, answer).ok()?;
         let cseq = invite.cseq().number;
@@ -256,7 +233,7 @@ impl Leg {
             let branch = self.branch(cseq, &format!("{name}{nth}"));
             request
                 .via(to_sip(self.path.flow().transport).name(), sent_by, &branch)
-                .header(Header::UserAgent, product)
+                .header(Header::UserAgent, PRODUCT)
         };
         let ack = via(dialog.ack(cseq), "k").build().ok()?;
         let bye =
@@ -271,7 +248,6 @@ impl Leg {
         status: u16,
         retry_after_s: Option<u32>,
         sdp_body: Option<&str>,
-        product: &str,
     ) -> Option<Message> {
         let dialog_forming = *request.method() == Method::Invite && (101..300).contains(&status);
         let contact = (dialog_forming || *request.method() == Method::Update).then(|| self.contact());
@@ -284,7 +260,7 @@ impl Leg {
         let rseq = self.rseq(request, status);
         let connected = is_session.then(|| self.connected_identity()).flatten();
         // Some phones offer an attended transfer only to a peer that supports Replaces.
-        let supported = (dialog_forming && self.trunk_line.is_none()).then_some("replaces");
+        let supported = (dialog_forming && !self.is_trunk()).then_some("replaces");
         let response = ResponseBuilder::to(request, status, &self.id.to_string())
             .optional_header(Header::Contact, contact.as_deref())
             .optional_header(Header::Allow, allow.then_some(self.allowed_methods()))
@@ -301,7 +277,7 @@ impl Leg {
                 Header::Require,
                 session.as_ref().filter(|(_, is_required)| *is_required).map(|_| "timer"),
             )
-            .header(Header::Server, product);
+            .header(Header::Server, PRODUCT);
         let response = match sdp_body {
             Some(text) => response.body("application/sdp", crypto::to_wire(text).into_owned().into_bytes()),
             None => response,
@@ -311,11 +287,7 @@ impl Leg {
 
     /// Confirms the dialog from the 2xx to our INVITE. A 2xx without a Contact leaves the remote target unchanged.
     pub(in crate::call) fn confirm(&mut self, message: &Message) {
-        let invite = match &self.stage {
-            Stage::Inviting { invite, .. } => Some(invite.clone()),
-            _ => self.invite.message().cloned(),
-        };
-        if let Some(dialog) = invite.and_then(|invite| Dialog::uac(&invite, message).ok()) {
+        if let Some(dialog) = self.invite.message().and_then(|invite| Dialog::uac(invite, message).ok()) {
             *self.dialog =
                 Dialog { local_cseq: self.dialog.local_cseq, remote_cseq: self.dialog.remote_cseq, ..dialog };
         } else if let Some(to) = message.header(Header::To) {
@@ -323,16 +295,7 @@ impl Leg {
         }
         self.stage = Stage::Confirmed;
         self.connected.end_early_dialog();
-        self.connected.read_allow(message);
-        self.read_user_agent(message);
-    }
-
-    /// Notes a phone's product name for the CDR. In a response, some phones give it as `Server`.
-    pub(in crate::call) fn read_user_agent(&mut self, message: &Message) {
-        use tandem_state::bounds::{USER_AGENT_MAX, truncate};
-        let product = message.header(Header::UserAgent).or_else(|| message.header(Header::Server));
-        let product = product.filter(|_| self.trunk_line.is_none()).unwrap_or_default();
-        truncate(product, USER_AGENT_MAX).clone_into(&mut self.user_agent);
+        self.read_capabilities(message);
     }
 
     /// Applies a target refresh (RFC 3261 section 12.2).

@@ -70,15 +70,15 @@ impl Leg {
     }
 
     /// Builds the PRACK for a response. Returns `None` for a retransmitted or out-of-order response.
-    fn prack_for(&mut self, message: &Message, product: &str) -> Option<Message> {
-        let Stage::Inviting { invite, .. } = &self.stage else { return None };
+    fn prack_for(&mut self, message: &Message) -> Option<Message> {
+        let invite = self.invite.message().filter(|_| matches!(self.stage, Stage::Inviting { .. }))?;
         let number: u32 = message.header(Header::RSeq)?.trim().parse().ok()?;
         let early = Dialog::uac(invite, message).ok()?;
         if !self.invite.accept_rseq(early.remote_tag(), number) {
             return None;
         }
         let acknowledges = format!("{number} {} INVITE", message.cseq().number);
-        self.in_early_dialog(early, |leg| leg.prack(&acknowledges, product))
+        self.in_early_dialog(early, |leg| leg.prack(&acknowledges))
     }
 
     /// Builds a request in an early dialog. All dialogs of a leg share its CSeq.
@@ -111,7 +111,7 @@ impl Legs {
             }
             provisionals.rseq += 1;
         }
-        let message = self.caller.response(&invite, status, None, sdp.as_deref(), &self.settings.product);
+        let message = self.caller.response(&invite, status, None, sdp.as_deref());
         let Some(message) = message else { return };
         if let Some(provisionals) = self.caller.reliable_provisionals.as_mut().filter(|_| is_reliable) {
             let (key, response, has_sdp) = (key.clone(), message.clone(), sdp.is_some());
@@ -154,11 +154,8 @@ impl Legs {
         if !message.has_token(Header::Require, RELIABLE) {
             return true;
         }
-        let product = self.settings.product.clone();
-        let Some(leg) = self.leg_mut(id) else { return false };
-        let Some(message) = leg.prack_for(message, &product) else { return false };
-        let flow = leg.path.flow().clone();
-        self.emit(Output::Request { message, flow });
+        let Some(prack) = self.leg_mut(id).and_then(|leg| leg.prack_for(message)) else { return false };
+        self.send(id, Some(prack));
         true
     }
 }

@@ -8,7 +8,7 @@ use tandem_state::{Cause, LegId, Party, Revision};
 
 use crate::call::Effect;
 use crate::call::attempts::Attempts;
-use crate::call::leg::{Leg, PeerPath, Stage};
+use crate::call::leg::{Leg, Stage};
 use crate::call::legs::Legs;
 use crate::call::signalling::dial::Dialling;
 use crate::machine::Now;
@@ -126,8 +126,7 @@ impl Dialling {
             leg.abandon_invite();
         }
         leg.push.iter_mut().for_each(|wait| (wait.is_asleep, wait.revision) = (false, revision));
-        leg.path = PeerPath::new(target.flow, target.sent_by);
-        (leg.dialog.route_set, leg.dialog.remote_target) = (target.path, target.contact);
+        leg.address(&target);
         if !self.send_invite(legs, attempts, now, index) {
             self.on_target_failed(legs, attempts, now, id, Cause::Unreachable);
         }
@@ -139,7 +138,7 @@ impl Dialling {
         let is_due = |leg: &&mut Leg| leg.push_wait().is_some() && leg.invite.deadline_ms() <= now.steady_ms;
         for leg in legs.callees.iter_mut().filter(is_due) {
             match leg.push_deadline_ms(now) {
-                Some(until_ms) if leg.fallbacks.is_empty() => leg.invite.wait_until(until_ms),
+                Some(until_ms) if leg.route.fallbacks().is_empty() => leg.invite.wait_until(until_ms),
                 None if leg.is_asleep() => expired.push(leg.id),
                 _ => {}
             }

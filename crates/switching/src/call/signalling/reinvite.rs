@@ -247,7 +247,7 @@ impl OfferAnswer {
         if let Some(leg) = legs.leg_mut(exchange.to) {
             leg.refresh_target(message);
             leg.session.on_2xx(now, message);
-            leg.media.remote = answer.clone().or(leg.media.remote.take());
+            leg.media.remote.receive(answer.clone());
             if exchange.method == Method::Invite {
                 leg.acks.owe(exchange.cseq);
             }
@@ -261,7 +261,7 @@ impl OfferAnswer {
         let settings = legs.settings.clone();
         if let Some(leg) = legs.leg_mut(exchange.from) {
             leg.handle_ice_restart(offer.as_deref(), &settings);
-            leg.media.remote = offer.clone().or(leg.media.remote.take());
+            leg.media.remote.receive(offer.clone());
         }
         let local = answer.and_then(|answer| {
             let leg = legs.leg_mut(exchange.from)?;
@@ -270,9 +270,8 @@ impl OfferAnswer {
         if offer.is_some() && exchange.method == Method::Invite {
             legs.send_ack(exchange.to, None);
         }
-        let product = legs.settings.product.clone();
         let Some(leg) = legs.leg_mut(exchange.from) else { return };
-        let Some(response) = leg.response(&exchange.request, 200, None, local.as_deref(), &product) else {
+        let Some(response) = leg.response(&exchange.request, 200, None, local.as_deref()) else {
             return self.on_rejected(legs, exchange, 500);
         };
         legs.store_codecs();
@@ -391,7 +390,7 @@ impl Legs {
 
     fn remote_state(&mut self, id: LegId) -> Option<RemoteState> {
         let leg = self.leg_mut(id)?;
-        Some(RemoteState { target: leg.dialog.remote_target.clone(), sdp_body: leg.media.remote.clone() })
+        Some(RemoteState { target: leg.dialog.remote_target.clone(), sdp_body: leg.media.remote.current() })
     }
 
     /// Whether this node or a previous owner sent the request with this CSeq. A previous owner may have failed before

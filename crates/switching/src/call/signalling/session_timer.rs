@@ -142,7 +142,7 @@ impl Leg {
     /// another session timer.
     pub(in crate::call) fn meets_demand(&mut self, response: &Message) -> bool {
         match response.status() {
-            Some(401 | 407) => self.accept_challenge(response),
+            Some(401 | 407) => self.route.accept_challenge(response),
             _ => self.session.on_refusal(response),
         }
     }
@@ -159,8 +159,7 @@ impl SessionTimer {
 impl OfferAnswer {
     /// Sends the session refreshes that are due, and ends the call if a session has expired.
     pub(in crate::call) fn on_session_timer(&mut self, legs: &mut Legs, now: Now) {
-        let all = std::iter::once(&legs.caller).chain(&legs.callees);
-        let due = all.filter(|leg| leg.session_timer_ms().is_some_and(|at| at <= now.steady_ms));
+        let due = legs.all().filter(|leg| leg.session_timer_ms().is_some_and(|at| at <= now.steady_ms));
         let due: Vec<(LegId, bool)> = due
             .map(|leg| (leg.id, leg.session.running.is_some_and(|session| session.until_ms <= now.steady_ms)))
             .collect();

@@ -47,14 +47,14 @@ impl Legs {
     }
 
     fn signing_order_of(&self, leg: &Leg) -> Option<SigningOrder> {
-        let claims = leg.trunk_line.as_ref()?.stir.claims.clone()?;
+        let claims = leg.trunk()?.stir.claims.clone()?;
         let is_about_call = |received: &Arc<Received>| {
             let fits = |chain: &Chain| {
                 chain.first.orig == claims.orig && chain.last().dest.contains(&received.called)
             };
             claims.attestation == Attestation::Gateway && received.chain.as_ref().is_ok_and(fits)
         };
-        let received = self.caller.trunk_line.as_ref().and_then(|line| line.stir.received.clone());
+        let received = self.caller.trunk().and_then(|line| line.stir.received.clone());
         let diverts = received.filter(is_about_call);
         Some(SigningOrder { claims, diverts })
     }
@@ -73,12 +73,12 @@ impl Attempts {
 impl Leg {
     /// The verification of the call that came on this leg.
     pub(in crate::call) fn verification(&self) -> Option<Verification> {
-        self.trunk_line.as_ref()?.stir.verification
+        self.trunk()?.stir.verification
     }
 
     /// Puts the caller's `verstat` into `From`, if this leg goes to a phone or a PBX.
     pub(super) fn show_verification(&mut self, verification: Option<Verification>) {
-        let is_told = self.trunk_line.is_none() && !self.is_teams() && !self.control.is_handover_target;
+        let is_told = !self.is_trunk() && !self.is_teams() && !self.control.is_handover_target;
         let Some(verification) = verification.filter(|_| is_told && self.connected.verification.is_none())
         else {
             return;

@@ -95,7 +95,7 @@ impl Harness {
             record: None,
             replicates_invite: false,
             former_legs: BTreeMap::new(),
-            settings: Settings { product: "Tandem".into(), ..Settings::default() },
+            settings: Settings::default(),
             transport: Transport::Udp,
             over_ipv6: Vec::new(),
             is_linked: false,

@@ -182,8 +182,11 @@ fn a_name_that_arrives_late_reaches_a_phone_that_rings_or_talks() {
 fn call_to_teams() -> Harness {
     let mut harness = Harness::new();
     play(&mut harness, &answered("sendrecv", "sendrecv"));
-    let trunk = tandem_state::config::Trunk { teams: Some(Box::default()), ..Default::default() };
-    harness.call.as_mut().unwrap().legs.callees[0].teams = crate::routing::teams::TeamsLine::of(&trunk);
+    let mut trunk = tandem_state::config::Trunk::default();
+    trunk.teams.get_or_insert_default().fqdn = "sbc.example".into();
+    harness.call.as_mut().unwrap().legs.callees[0]
+        .path
+        .set_teams(crate::routing::teams::TeamsLine::of(&trunk));
     harness
 }
 

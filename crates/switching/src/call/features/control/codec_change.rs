@@ -7,7 +7,7 @@ use tandem_state::{Cause, LegId};
 
 use super::{Control, require};
 use crate::call::Phase;
-use crate::call::leg::{Hold, Leg};
+use crate::call::leg::Leg;
 use crate::call::legs::{Due, Legs};
 use crate::call::signalling::reinvite::OfferAnswer;
 use crate::machine::Now;
@@ -37,7 +37,7 @@ impl Control {
     /// Tells whether the parties can be asked for another codec.
     pub(super) fn check_codec_change(&self, legs: &Legs) -> Result<(), ControlRefusal> {
         // The offer would end a phone's hold.
-        let may_accept = |leg: &Leg| !leg.has_only_relayed_codecs() && leg.hold != Hold::Held;
+        let may_accept = |leg: &Leg| !leg.has_only_relayed_codecs() && !leg.holds();
         let is_possible = matches!(legs.phase, Phase::Bridged { .. }) && legs.bridged_legs().all(may_accept);
         require(is_possible && !self.is_codec_refused, ControlRefusal::RelayedCodec)
     }

@@ -7,8 +7,8 @@ use super::HandoverStage;
 use crate::call::attempts::Attempts;
 use crate::call::features::confirmation::AnswerConfirmation;
 use crate::call::features::mobile::Mobility;
+use crate::call::leg::Leg;
 use crate::call::leg::SignallingPath;
-use crate::call::leg::{Hold, Leg};
 use crate::call::legs::Legs;
 use crate::call::{Call, CheckpointState, Phase};
 use crate::machine::Now;
@@ -27,12 +27,12 @@ impl Legs {
         let Some(former) = self.leg_mut(former) else { return };
         former.refresh.cancel();
         former.pending_ping = None;
-        let (party, is_private, control) = (former.party.clone(), former.is_private, former.control.clone());
+        let (party, control) = (former.party.clone(), former.control.clone());
         let Some(leg) = self.leg_mut(id) else { return };
-        let dialled = std::mem::replace(&mut leg.party, party).number;
-        let mobile = if is_to_mobile { dialled } else { String::new() };
+        let mobile = if is_to_mobile { leg.party.number.clone() } else { String::new() };
+        leg.party.continue_from(&party);
         leg.control = LegControl { mobile, is_handed_over: true, ..control };
-        (leg.is_private, leg.confirmation) = (is_private, AnswerConfirmation::NotRequired);
+        leg.confirmation = AnswerConfirmation::NotRequired;
         leg.settle_move(MoveKind::Handover, MoveOutcome::Done);
         leg.store_negotiated_codec();
     }
@@ -40,7 +40,7 @@ impl Legs {
     /// The phone on leg `id` has pulled the call from leg `former` with its own INVITE.
     pub(in crate::call) fn inherit_controls(&mut self, id: LegId, former: LegId) {
         let Some((party, control)) =
-            self.find_leg(former).map(|leg| (leg.party.clone(), leg.control.clone()))
+            self.find_leg(former).map(|leg| (leg.party.to_party(), leg.control.clone()))
         else {
             return;
         };
@@ -96,7 +96,7 @@ impl Attempts {
         for number in ringing.map(|one| one.to).collect::<Vec<_>>() {
             self.end_mobile(now, &number, Cause::NodeLost);
         }
-        for leg in std::iter::once(&mut legs.caller).chain(&mut legs.callees) {
+        for leg in legs.all_mut() {
             leg.settle_move(MoveKind::Handover, MoveOutcome::Failed(Cause::NodeLost));
         }
         self.restore_conversation(legs);
@@ -146,7 +146,7 @@ impl Call {
         self.legs.update_hold();
         // The former phone may have put the other party on hold.
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
-        if let Some(peer) = peer.filter(|peer| peer.hold != Hold::Held).map(|peer| peer.id) {
+        if let Some(peer) = peer.filter(|peer| !peer.holds()).map(|peer| peer.id) {
             self.offers.take_off_hold(&mut self.legs, now, peer);
         }
         self.set_media();

@@ -14,7 +14,7 @@ use crate::call::flow::FlowRunner;
 use crate::call::flow::position::FlowPosition;
 use crate::call::leg::{Leg, Stage};
 use crate::call::legs::Legs;
-use crate::call::{Call, Output, Phase};
+use crate::call::{Call, Phase};
 use crate::features::linked_calls::BehindLinks;
 use crate::machine::Now;
 
@@ -51,13 +51,9 @@ impl Legs {
     /// A party behind a link may be held in its own call, which gets an UPDATE.
     fn end_hold_for_transfer(&mut self, id: LegId) {
         self.end_control_hold(id);
-        let product = self.settings.product.clone();
         let link = self.leg_mut(id).filter(|leg| leg.is_transfer_link() && leg.stage == Stage::Confirmed);
-        let Some(link) = link else { return };
-        if let Some(message) = link.request(&Method::Update, None, Some(TRANSFER_REASON), &product) {
-            let flow = link.path.flow().clone();
-            self.emit(Output::Request { message, flow });
-        }
+        let update = link.and_then(|link| link.request(&Method::Update, None, Some(TRANSFER_REASON)));
+        self.send(id, update);
     }
 
     /// Ends the hold and the playback that call control has put on a party whose peer leaves.
@@ -82,7 +78,7 @@ impl Call {
         let Some(position) = FlowPosition::transfer(to) else { return };
         self.legs.leg_mut(id).into_iter().for_each(|leg| leg.begin_move(MoveKind::Transfer, to));
         let peer = self.legs.peer_of(id).and_then(|peer| self.legs.find_leg(peer));
-        let Some((peer, transferor)) = peer.map(|peer| (peer.id, peer.party.clone())) else {
+        let Some((peer, transferor)) = peer.map(|peer| (peer.id, peer.party.to_party())) else {
             return self.transfer_out_of_flow(now, position);
         };
         // An outside party never pays: an extension in the call does, or else the party that has paid so far.
@@ -92,7 +88,7 @@ impl Call {
             .find(|leg| leg.may_use_feature_codes() || linked.extensions.contains(&leg.party.number));
         let payer = own.map_or_else(
             || self.flow.responsible_party(&self.legs, &self.attempts, &self.transfers),
-            |leg| leg.party.clone(),
+            |leg| leg.party.to_party(),
         );
         // The party leaves a linked call's flow at once, and returns to its step in this call.
         let is_link = self.legs.find_leg(peer).is_some_and(|leg| leg.is_transfer_link());

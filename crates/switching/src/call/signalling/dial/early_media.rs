@@ -7,7 +7,7 @@ use tandem_state::LegId;
 use super::Dialling;
 use crate::call::Phase;
 use crate::call::features::confirmation::AnswerConfirmation;
-use crate::call::leg::Stage;
+use crate::call::leg::{Feature, Stage};
 use crate::call::legs::{Due, Legs};
 use crate::call::media::SdpText;
 use crate::machine::Now;
@@ -65,12 +65,12 @@ impl Dialling {
         id: LegId,
         message: &Message,
     ) -> Option<SdpText> {
-        let offered = legs.caller.media.remote.is_some() && legs.caller.stage != Stage::Confirmed;
+        let offered = legs.caller.media.remote.is_known() && legs.caller.stage != Stage::Confirmed;
         let has_responded = self.early_media_leg == Some(id);
         let leg = legs.leg_mut(id)?;
-        let (sdp, has_own_codecs) = (leg.sdp_of_response(message)?, leg.offers_own_codecs);
-        let is_known = has_responded && leg.media.remote.as_ref() == Some(&sdp);
-        leg.media.remote = Some(sdp.clone());
+        let (former, has_own_codecs) = (leg.media.remote.current(), leg.route.has(Feature::OwnCodecs));
+        let sdp = leg.media.remote.receive_response(message)?;
+        let is_known = has_responded && former.as_ref() == Some(&sdp);
         // The caller must not hear the voicemail of a mobile that has yet to confirm.
         if !offered
             || leg.confirmation != AnswerConfirmation::NotRequired
@@ -102,8 +102,7 @@ impl Dialling {
     /// Starts the limit of the trunks of the caller and of leg `id`, unless one runs already.
     pub(in crate::call) fn limit_early_audio(&mut self, legs: &Legs, now: Now, id: LegId) {
         let both = [Some(&legs.caller), legs.find_leg(id)];
-        let limit_ms =
-            both.into_iter().flatten().filter_map(|leg| leg.trunk_line.as_ref()?.early_media_ms).min();
+        let limit_ms = both.into_iter().flatten().filter_map(|leg| leg.trunk()?.early_media_ms).min();
         self.early_audio =
             match limit_ms.filter(|_| self.early_audio == EarlyAudio::Unlimited && !legs.info.is_emergency) {
                 None => self.early_audio,

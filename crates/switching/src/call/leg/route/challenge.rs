@@ -4,12 +4,13 @@ use tandem_sip::digest::{Algorithm, ClientCredentials, ServerChallenge, ha1_md5,
 use tandem_sip::header::Header;
 use tandem_sip::message::Message;
 use tandem_sip::method::Method;
+use tandem_state::LegId;
 
-use crate::call::leg::Leg;
+use super::Route;
 
 /// The carrier's latest challenge. Later requests on the leg reuse it, which avoids a new challenge for each.
 #[derive(Debug, Clone)]
-pub(in crate::call) struct Challenge {
+pub(super) struct Challenge {
     value: String,
     by_proxy: bool,
     uses: u32,
@@ -17,7 +18,7 @@ pub(in crate::call) struct Challenge {
     is_renewed: bool,
 }
 
-impl Leg {
+impl Route {
     /// Stores the challenge of a 401 or 407, and returns whether to retry the request with credentials. Credentials
     /// that were rejected at the first use of a nonce are wrong, unless the nonce was stale.
     pub(in crate::call) fn accept_challenge(&mut self, message: &Message) -> bool {
@@ -26,7 +27,7 @@ impl Leg {
             Some(407) => true,
             _ => return false,
         };
-        if self.trunk_line.as_ref().is_none_or(|line| line.auth.is_none()) {
+        if self.trunk.as_ref().is_none_or(|line| line.auth.is_none()) {
             return false;
         }
         let challenge_header = if by_proxy { Header::ProxyAuthenticate } else { Header::WwwAuthenticate };
@@ -42,9 +43,14 @@ impl Leg {
     }
 
     /// The `Authorization` or `Proxy-Authorization` header for a request, once the peer has sent a challenge.
-    pub(in crate::call) fn authorization(&mut self, method: &Method) -> Option<(Header<'static>, String)> {
+    pub(in crate::call) fn authorization(
+        &mut self,
+        leg: LegId,
+        method: &Method,
+        uri: &str,
+    ) -> Option<(Header<'static>, String)> {
         let stored = self.challenge.as_mut()?;
-        let auth = self.trunk_line.as_ref()?.auth.as_ref()?;
+        let auth = self.trunk.as_ref()?.auth.as_ref()?;
         let challenge = ServerChallenge::parse(&stored.value).ok()?;
         stored.uses = stored.uses.saturating_add(1);
         let ha1 = match challenge.algorithm {
@@ -53,10 +59,10 @@ impl Leg {
         };
         let ha1 = ha1(&auth.username, challenge.realm, &auth.password.0);
         // The leg ID is random, and only the peer knows it.
-        let cnonce = format!("{:016x}", self.id.0 & u128::from(u64::MAX));
+        let cnonce = format!("{:016x}", leg.0 & u128::from(u64::MAX));
         let client =
             ClientCredentials { username: &auth.username, ha1: &ha1, cnonce: &cnonce, nc: stored.uses };
         let header = if stored.by_proxy { Header::ProxyAuthorization } else { Header::Authorization };
-        Some((header, challenge.authorization(client, method.as_str(), &self.dialog.remote_target)))
+        Some((header, challenge.authorization(client, method.as_str(), uri)))
     }
 }

@@ -1,0 +1,88 @@
+//! The peer's side of a leg's offers and answers. A message without SDP erases nothing, and a repeated answer does not
+//! undo a later offer.
+
+use tandem_sip::message::Message;
+use tandem_sip::sdp::Sdp;
+
+use crate::call::media::SdpText;
+use crate::call::signalling::messages::sdp_body;
+
+#[derive(Debug, Clone, Default)]
+pub(in crate::call) struct PeerSdp {
+    current: Option<SdpText>,
+    /// The offer in the peer's initial INVITE. A later SDP may list only the codec in use.
+    first_offer: Option<SdpText>,
+    /// The answer that an UPDATE in the early dialog has replaced.
+    superseded_answer: Option<SdpText>,
+    /// The peer has put the call on hold (RFC 3264 section 8.4).
+    holds: bool,
+}
+
+impl PeerSdp {
+    /// The side of a peer whose initial INVITE has this offer.
+    pub(in crate::call) fn offered(offer: Option<SdpText>) -> PeerSdp {
+        PeerSdp { current: offer.clone(), first_offer: offer, ..PeerSdp::default() }
+    }
+
+    pub(in crate::call) fn restored(current: Option<SdpText>, holds: bool) -> PeerSdp {
+        PeerSdp { current, holds, ..PeerSdp::default() }
+    }
+
+    pub(in crate::call) fn is_known(&self) -> bool {
+        self.current.is_some()
+    }
+
+    pub(in crate::call) fn current(&self) -> Option<SdpText> {
+        self.current.clone()
+    }
+
+    pub(in crate::call) fn text(&self) -> Option<&str> {
+        self.current.as_deref()
+    }
+
+    pub(in crate::call) fn parsed(&self) -> Option<&Sdp> {
+        self.current.as_ref()?.parsed()
+    }
+
+    pub(in crate::call) fn first_offer(&self) -> Option<&Sdp> {
+        self.first_offer.as_ref()?.parsed()
+    }
+
+    /// Takes the SDP of a message, if it has one.
+    pub(in crate::call) fn receive(&mut self, sdp: Option<SdpText>) {
+        self.current = sdp.or(self.current.take());
+    }
+
+    /// The same for a response to the initial INVITE, which may repeat the first answer even after an UPDATE (RFC 6337
+    /// section 3.1). Returns the valid SDP, if the response has any.
+    pub(in crate::call) fn receive_response(&mut self, response: &Message) -> Option<SdpText> {
+        let sdp = sdp_body(response)?;
+        self.receive(Some(sdp).filter(|sdp| self.superseded_answer.as_ref() != Some(sdp)));
+        self.current()
+    }
+
+    /// Takes the offer of an UPDATE in the early dialog.
+    pub(in crate::call) fn supersede(&mut self, offer: &Sdp) {
+        let replaced = self.current.replace(offer.to_string().into());
+        self.superseded_answer = self.superseded_answer.take().or(replaced);
+    }
+
+    /// Keeps only this part of the SDP, because Tandem uses no more of it.
+    pub(in crate::call) fn narrow(&mut self, part: &Sdp) {
+        self.current = Some(part.to_string().into());
+    }
+
+    /// This side after a re-INVITE that Tandem answers itself. Without an offer, the SDP is unknown until the ACK.
+    pub(in crate::call) fn reoffered(&self, offer: Option<SdpText>) -> PeerSdp {
+        PeerSdp { current: offer, ..self.clone() }
+    }
+
+    pub(in crate::call) fn holds(&self) -> bool {
+        self.holds
+    }
+
+    /// Puts the SDP's hold into effect, once its exchange is complete.
+    pub(in crate::call) fn settle_hold(&mut self) {
+        self.holds = self.parsed().is_some_and(Sdp::is_hold);
+    }
+}
