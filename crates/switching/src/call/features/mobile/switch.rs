@@ -40,11 +40,12 @@ impl Legs {
     /// The phone on leg `id` has pulled the call from leg `former` with its own INVITE.
     pub(in crate::call) fn inherit_controls(&mut self, id: LegId, former: LegId) {
         let Some((party, control)) =
-            self.find_leg(former).map(|leg| (leg.party.to_party(), leg.control.clone()))
+            self.find_leg(former).map(|leg| (leg.party.clone(), leg.control.clone()))
         else {
             return;
         };
         let Some(leg) = self.leg_mut(id).filter(|leg| leg.party.number == party.number) else { return };
+        leg.party.withhold_if(party.is_private());
         let was_mobile = control.is_mobile();
         let last_move = control.last_move.filter(|_| was_mobile);
         leg.control = LegControl { mobile: String::new(), last_move, ..control };
