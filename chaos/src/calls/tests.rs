@@ -84,7 +84,16 @@ fn features_work_in_any_combination() {
 
 #[test]
 fn the_faults_that_the_generator_has_found_stay_fixed() {
-    for transcript in include_str!("found.txt").split("\n\n") {
+    assert_pass(include_str!("found.txt"));
+}
+
+#[test]
+fn the_variants_of_features_work() {
+    assert_pass(include_str!("variants.txt"));
+}
+
+fn assert_pass(transcripts: &str) {
+    for transcript in transcripts.split("\n\n") {
         let scenario: Scenario = transcript.parse().unwrap();
         let passed =
             simulate(&scenario, Mutant::None).unwrap_or_else(|failure| panic!("{transcript}\n\n{failure}"));

@@ -7,7 +7,6 @@ use crate::support::talk::{RingingCall, exchange_reinvite};
 use crate::support::timing;
 use crate::support::{SOON, eventually};
 use std::sync::LazyLock;
-use std::time::Duration;
 
 static DEMO: LazyLock<Demo> = LazyLock::new(Demo::start);
 
@@ -61,15 +60,6 @@ fn a_call_across_nodes_rings_is_answered_and_ended_by_the_caller_with_one_cdr() 
 }
 
 #[test]
-fn the_callee_can_end_the_call() {
-    let (mut caller, out, mut callee, mut inc) = answered_call();
-    callee.hang_up(&mut inc);
-    caller.await_bye(&out);
-    DEMO.await_no_calls(&caller.account);
-    assert_eq!(DEMO.cdr(&caller.account, &callee.account.number)["status"], "answered");
-}
-
-#[test]
 fn each_leg_has_its_own_call_id_tags_and_contact_and_no_route_set() {
     let (mut caller, mut out, mut callee, inc) = answered_call();
     assert_ne!(out.leg.call_id, inc.leg.call_id);
@@ -101,22 +91,6 @@ fn the_media_of_both_sides_runs_through_one_node() {
 }
 
 #[test]
-fn early_media_reaches_the_caller_as_183_with_sdp() {
-    let (mut caller, mut callee) = two_phones();
-    let mut out = caller.call(&callee.account.number);
-    let mut inc = callee.incoming();
-    callee.answer(&mut inc, 183, "Session Progress");
-    let progress = caller.await_response(&mut out, 180);
-    assert_eq!(progress.status(), Some(183));
-    assert_eq!(Call::rtp_address_of(&progress).ip(), DEMO.sip(1).ip());
-    callee.answer(&mut inc, 200, "OK");
-    let ok = caller.expect(&mut out, 200);
-    assert_eq!(Call::rtp_address_of(&ok), Call::rtp_address_of(&progress));
-    caller.hang_up(&mut out);
-    callee.await_bye(&inc);
-}
-
-#[test]
 fn a_cancelled_call_ends_on_both_sides_and_has_a_cdr() {
     let (mut caller, mut callee) = two_phones();
     let mut out = caller.call(&callee.account.number);
@@ -129,18 +103,6 @@ fn a_cancelled_call_ends_on_both_sides_and_has_a_cdr() {
     let cdr = DEMO.cdr(&caller.account, &callee.account.number);
     assert_eq!(cdr["billed_s"], 0, "{cdr}");
     assert_ne!(cdr["status"], "answered");
-}
-
-#[test]
-fn busy_and_decline_reach_the_caller_unchanged() {
-    for (status, reason) in [(486, "Busy Here"), (603, "Decline")] {
-        let (mut caller, mut callee) = two_phones();
-        let mut out = caller.call(&callee.account.number);
-        let mut inc = callee.incoming();
-        callee.answer(&mut inc, status, reason);
-        caller.expect(&mut out, status);
-        DEMO.cdr(&caller.account, &callee.account.number);
-    }
 }
 
 #[test]
@@ -209,20 +171,6 @@ fn the_first_fork_to_answer_wins_and_the_others_get_cancel_with_a_reason() {
     caller.hang_up(&mut out);
     phones[1].await_bye(&calls[1]);
     DEMO.cdr(&a, &b.number);
-}
-
-#[test]
-fn a_forked_call_fails_when_every_phone_rejects_it() {
-    let (a, b) = (DEMO.account(), DEMO.account());
-    let mut caller = Phone::registered(&DEMO, &a, 1);
-    let mut phones: Vec<Phone> = (1..=2).map(|node| Phone::registered(&DEMO, &b, node)).collect();
-    DEMO.await_registrations(1, &b, 2);
-    let mut out = caller.call(&b.number);
-    for phone in &mut phones {
-        let mut call = phone.incoming();
-        phone.answer(&mut call, 486, "Busy Here");
-    }
-    caller.expect(&mut out, 486);
 }
 
 #[test]
@@ -323,21 +271,6 @@ fn a_request_for_an_unknown_dialog_gets_481_and_an_unknown_method_is_rejected() 
             answer.start
         );
     }
-}
-
-#[test]
-fn an_unanswered_call_ends_after_a_minute_with_480() {
-    let (mut caller, mut callee) = two_phones();
-    let mut out = caller.call(&callee.account.number);
-    let mut inc = callee.incoming();
-    callee.answer(&mut inc, 180, "Ringing");
-    assert!(!callee.receives("CANCEL", Duration::from_secs(50)), "the phone keeps ringing");
-    assert!(callee.receives("CANCEL", Duration::from_secs(25)), "the ring timeout cancels the call");
-    callee.send_487(&inc);
-    caller.expect(&mut out, 480);
-    let cdr = DEMO.cdr(&caller.account, &callee.account.number);
-    assert_eq!(cdr["status"], "not_answered", "{cdr}");
-    assert!(cdr["duration_s"].as_u64().is_some_and(|seconds| (58..=65).contains(&seconds)), "{cdr}");
 }
 
 #[test]

@@ -20,15 +20,14 @@ struct Office {
 }
 
 impl Office {
-    /// `tenant` gets Carla's number, and returns further settings of the tenant.
-    fn open(tenant: impl FnOnce(&str) -> Value) -> Office {
+    /// `tenant` has further settings of the tenant.
+    fn open(mut tenant: Value) -> Office {
         let demo = Demo::start();
         let [mut ann, mut ben, carla] = [1, 2, 3].map(|node| {
             let mut phone = Phone::registered(&demo, &demo.account(), node);
             phone.invite_headers.push(("Allow", "INVITE, ACK, BYE, CANCEL, REFER, NOTIFY, UPDATE".into()));
             phone
         });
-        let mut tenant = tenant(&carla.account.number);
         tenant["name"] = json!("acme");
         demo.apply(&json!({"tenants": [tenant]}));
         let mut out = ann.call(&ben.account.number);
@@ -73,19 +72,6 @@ impl Office {
         }
     }
 
-    /// Waits until a link for Ann has replaced Ben in the consultation call.
-    fn await_link(&self) {
-        eventually(SOON, "the link in the consultation call", || {
-            let calls = self.demo.items(1, "/v1/tenants/acme/calls");
-            let has_ann = |call: &Value| {
-                call["legs"]
-                    .as_array()
-                    .is_some_and(|legs| legs.iter().any(|leg| leg["party"] == self.ann.account.number))
-            };
-            (calls.len() == 2 && calls.iter().all(has_ann)).then_some(())
-        });
-    }
-
     /// Waits until every active call lists Ann and this number.
     fn await_listed(&self, to: &str) {
         eventually(SOON, "the present parties", || {
@@ -119,18 +105,14 @@ fn await_connected_line(phone: &mut Phone, number: &str) {
     assert!(identity.contains(&format!("<sip:{number}@")), "{}", Phone::history());
 }
 
-fn transfer_while_ringing(office: &mut Office) -> Call {
+#[test]
+fn a_semi_attended_transfer_connects_the_caller_when_the_ringing_phone_answers() {
+    let mut office = Office::open(json!({}));
     let (number, mut ring) = (office.carla.account.number.clone(), None);
     let mut consultation =
         office.consult_and_transfer(&number, 180, |carla| ring = Some(carla.ring_incoming()));
     office.ben.expect(&mut consultation, 487);
-    ring.expect("Carla's call")
-}
-
-#[test]
-fn a_semi_attended_transfer_connects_the_caller_when_the_ringing_phone_answers() {
-    let mut office = Office::open(|_| json!({}));
-    let mut ring = transfer_while_ringing(&mut office);
+    let mut ring = ring.expect("Carla's call");
     assert!(!office.carla.receives("CANCEL", Duration::from_millis(200)), "the phone keeps ringing");
     office.carla.answer(&mut ring, 200, "OK");
     office.await_release(1);
@@ -143,27 +125,8 @@ fn a_semi_attended_transfer_connects_the_caller_when_the_ringing_phone_answers()
 }
 
 #[test]
-fn after_a_semi_attended_transfer_the_callers_hangup_stops_the_ringing() {
-    let mut office = Office::open(|_| json!({}));
-    let ring = transfer_while_ringing(&mut office);
-    office.await_link();
-    office.ann.hang_up(&mut office.calls.0);
-    office.carla.await_cancel(&ring);
-}
-
-#[test]
-fn a_semi_attended_transfer_that_is_declined_recalls_the_transferor() {
-    let mut office = Office::open(|_| json!({}));
-    let mut ring = transfer_while_ringing(&mut office);
-    assert_eq!(office.ben.bye(&mut office.calls.1).status(), Some(200));
-    office.carla.answer(&mut ring, 486, "Busy Here");
-    let recall = office.ben.incoming();
-    assert!(recall.invite.get("From").is_some_and(|from| from.contains(&office.ann.account.number)));
-}
-
-#[test]
 fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
-    let mut office = Office::open(|_| json!({}));
+    let mut office = Office::open(json!({}));
     let (number, mut consulted) = (office.carla.account.number.clone(), None);
     office.consult_and_transfer(&number, 200, |carla| {
         let call = consulted.insert(carla.incoming());
@@ -187,10 +150,8 @@ fn a_phone_that_ignores_replaces_is_joined_by_a_link() {
 
 #[test]
 fn an_attended_transfer_brings_the_caller_into_a_conference_without_its_pin() {
-    let mut office = Office::open(|_| {
-        json!({"rooms": [{"name": "board", "pin": "4711"}],
-            "numbers": [{"number": "800", "to": {"room": "board"}}]})
-    });
+    let mut office = Office::open(json!({"rooms": [{"name": "board", "pin": "4711"}],
+            "numbers": [{"number": "800", "to": {"room": "board"}}]}));
     let members = |demo: &Demo| {
         let (_, body) = demo.get(1, "/v1/tenants/acme/rooms/board").expect("the node answers");
         serde_json::from_str::<Value>(&body).expect("JSON")["present"].as_array().cloned().unwrap_or_default()
@@ -209,23 +170,8 @@ fn an_attended_transfer_brings_the_caller_into_a_conference_without_its_pin() {
 }
 
 #[test]
-fn an_attended_transfer_puts_the_caller_into_a_queue() {
-    let mut office = Office::open(|carla| {
-        let queue = json!({"name": "support", "agents": [carla], "ring": "30s"});
-        json!({"queues": [queue], "numbers": [{"number": "700", "to": {"queue": "support"}}]})
-    });
-    let mut first = None;
-    office.consult_and_transfer("700", 200, |carla| first = Some(carla.ring_incoming()));
-    office.await_release(2);
-    let first = first.expect("the offer of Ben's call");
-    office.carla.await_cancel(&first);
-    let offered = office.carla.incoming();
-    assert!(offered.invite.get("From").is_some_and(|from| from.contains(&office.ann.account.number)));
-}
-
-#[test]
 fn an_attended_transfer_sends_the_caller_to_voicemail() {
-    let mut office = Office::open(|_| json!({}));
+    let mut office = Office::open(json!({}));
     let code = format!("*99{}", office.carla.account.number);
     office.consult_and_transfer(&code, 200, |_| {});
     office.await_release(2);
@@ -239,7 +185,7 @@ fn an_attended_transfer_sends_the_caller_to_voicemail() {
 #[test]
 fn an_attended_transfer_parks_the_caller_and_blf_follows() {
     const IDLE: &str = "<state>terminated</state>";
-    let mut office = Office::open(|_| json!({}));
+    let mut office = Office::open(json!({}));
     let mut watcher = Phone::registered(&office.demo, &office.demo.account(), 1);
     watcher.subscribe(&office.ben.account.number, "dialog");
     watcher.await_notify("<state>confirmed</state>");
@@ -259,7 +205,7 @@ fn an_attended_transfer_parks_the_caller_and_blf_follows() {
 
 #[test]
 fn a_blf_key_picks_up_a_transferred_call_by_replaces() {
-    let mut office = Office::open(|_| json!({}));
+    let mut office = Office::open(json!({}));
     let mut watcher = Phone::registered(&office.demo, &office.demo.account(), 2);
     let carla = office.carla.account.clone();
     watcher.subscribe(&carla.number, "dialog");
@@ -285,7 +231,7 @@ fn a_blf_key_picks_up_a_transferred_call_by_replaces() {
 
 #[test]
 fn a_blind_transfer_follows_the_targets_forward_to_voicemail() {
-    let mut office = Office::open(|_| json!({}));
+    let mut office = Office::open(json!({}));
     let carla = office.carla.account.clone();
     let mut setting = office.carla.call("*43*97");
     office.carla.expect(&mut setting, 200);
@@ -301,10 +247,9 @@ fn a_blind_transfer_follows_the_targets_forward_to_voicemail() {
 
 #[test]
 fn a_transferred_caller_changes_its_own_settings_and_not_the_transferors() {
-    let mut office = Office::open(|_| {
-        let flow = json!({"name": "quiet", "start": "dnd", "steps": {"dnd": {"set": "do_not_disturb"}}});
-        json!({"flows": [flow], "numbers": [{"number": "600", "to": {"flow": "quiet"}}]})
-    });
+    let flow = json!({"name": "quiet", "start": "dnd", "steps": {"dnd": {"set": "do_not_disturb"}}});
+    let mut office =
+        Office::open(json!({"flows": [flow], "numbers": [{"number": "600", "to": {"flow": "quiet"}}]}));
     office.ann.refer(&mut office.calls.0, &format!("<sip:600@{}>", office.ann.account.domain));
     let has_dnd = |phone: &Phone| {
         let path = format!("/v1/tenants/acme/extensions/{}", phone.account.number);
@@ -313,37 +258,4 @@ fn a_transferred_caller_changes_its_own_settings_and_not_the_transferors() {
     };
     eventually(SOON, "Ben's DND", || has_dnd(&office.ben).then_some(()));
     assert!(!has_dnd(&office.ann));
-}
-
-#[test]
-fn a_held_caller_is_taken_off_hold_for_voicemail() {
-    let mut office = Office::open(|_| json!({}));
-    let hold = office.ben.sdp("sendonly");
-    office.ben.send_reinvite(&mut office.calls.1, &hold);
-    let answer = |ann: &mut Phone, direction: &str| {
-        let mut offer = ann.incoming();
-        ann.answer_with(&mut offer, &ann.sdp(direction));
-        ann.await_ack(&offer);
-        offer.invite.body
-    };
-    assert!(answer(&mut office.ann, "recvonly").contains("a=sendonly"));
-    office.ben.expect(&mut office.calls.1, 200);
-    let to = format!("<sip:*99{}@{}>", office.carla.account.number, office.carla.account.domain);
-    office.ben.refer(&mut office.calls.1, &to);
-    assert!(answer(&mut office.ann, "sendrecv").contains("a=sendrecv"));
-}
-
-#[test]
-fn the_target_of_a_semi_attended_transfer_rings_again_if_the_consultations_node_fails() {
-    let mut office = Office::open(|_| json!({}));
-    let ring = transfer_while_ringing(&mut office);
-    office.await_link();
-    office.demo.kill(2);
-    let cancel = office.carla.await_request("CANCEL");
-    assert_eq!(cancel.get("Call-ID"), ring.invite.get("Call-ID"));
-    let mut again = office.carla.ring_incoming();
-    office.carla.answer(&mut again, 200, "OK");
-    await_connected_line(&mut office.ann, &office.carla.account.number);
-    office.ann.hang_up(&mut office.calls.0);
-    office.carla.await_bye(&again);
 }

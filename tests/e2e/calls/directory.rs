@@ -1,4 +1,4 @@
-//! Dial-by-name and direct dialling with real calls, a ring group's music, and the loss of a node.
+//! Dial-by-name and direct dialling with real calls, and a ring group's music.
 
 use serde_json::json;
 
@@ -45,15 +45,17 @@ fn a_caller_reaches_a_person_by_name_or_number_and_never_the_pstn() {
     zoe.hang_up(&mut inc);
     pstn.await_bye(&out);
 
-    let mut out = ann.call("*411");
-    ann.expect(&mut out, 200);
-    press(&mut ann, &mut out, "963#1");
-    let mut busy = zoe.ring_incoming();
-    zoe.answer(&mut busy, 486, "Busy Here");
-    ann.hang_up(&mut out);
+    for (dialled, keys) in [("*411", "963#1"), ("650", "9784#1")] {
+        let mut out = ann.call(dialled);
+        ann.expect(&mut out, 200);
+        press(&mut ann, &mut out, keys);
+        let mut busy = zoe.ring_incoming();
+        zoe.answer(&mut busy, 486, "Busy Here");
+        ann.hang_up(&mut out);
+    }
 
-    let calls = eventually(SOON, "both calls in the history", || {
-        Some(demo.items(1, "/v1/tenants/acme/interactions")).filter(|calls| calls.len() == 2)
+    let calls = eventually(SOON, "all calls in the history", || {
+        Some(demo.items(1, "/v1/tenants/acme/interactions")).filter(|calls| calls.len() == 3)
     });
     let timeline = |call: &serde_json::Value| {
         let path = format!("/v1/tenants/acme/interactions/{}", call["id"].as_str().expect("an ID"));
@@ -62,26 +64,6 @@ fn a_caller_reaches_a_person_by_name_or_number_and_never_the_pstn() {
     let timelines: String = calls.iter().map(timeline).collect();
     assert!(timelines.contains("\"direct_dial\"") && timelines.contains("\"directory\""), "{timelines}");
     assert!(!timelines.contains("7700900123"), "{timelines}");
-}
-
-#[test]
-fn the_chosen_person_rings_again_after_the_calls_node_is_killed() {
-    let demo = Demo::start();
-    let (mut ann, account, mut zoe) = office(&demo);
-    let mut out = ann.call("650");
-    ann.expect(&mut out, 200);
-    press(&mut ann, &mut out, "9784#1");
-    let first = zoe.ring_incoming();
-    eventually(SOON, "the choice is replicated", || {
-        let calls = demo.items(2, "/v1/calls");
-        calls.first()?["legs"].to_string().contains(&format!("\"{}\"", account.number)).then_some(())
-    });
-    demo.kill(1);
-    ann.set_server(demo.sip(2));
-    ann.accept_takeover_reinvite(&out);
-    zoe.await_cancel(&first);
-    let again = answer_next_call(&mut zoe);
-    zoe.await_ack(&again);
 }
 
 #[test]

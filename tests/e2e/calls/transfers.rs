@@ -1,4 +1,4 @@
-//! Blind and attended transfers (REFER, DTMF), and redirects by phones (3xx).
+//! Blind and attended transfers by REFER and by DTMF.
 
 use crate::support::baresip::Baresip;
 use crate::support::demo::{Account, Demo};
@@ -85,6 +85,7 @@ fn an_attended_transfer_replaces_the_consultation_call() {
         replaces.starts_with(&consulted.leg.call_id) && replaces.contains(consulted.leg.tag()),
         "{replaces}"
     );
+    assert_eq!(replacement.invite.get("Require"), Some("replaces"));
     carla.answer(&mut replacement, 200, "OK");
     let answer = carla.bye(&mut consulted);
     assert_eq!(answer.status(), Some(200));
@@ -97,49 +98,6 @@ fn an_attended_transfer_replaces_the_consultation_call() {
     carla.await_bye(&replacement);
     let line = |from: &Account, to: &Account| format!("{} {} answered", from.number, to.number);
     assert_eq!(observed(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
-}
-
-/// Tandem then bridges the two calls, and each one fails over independently.
-#[test]
-fn an_attended_transfer_works_to_a_phone_without_replaces() {
-    let demo = Demo::start();
-    let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
-    let [(mut out, _), (consulted, _)] = attended_transfer([&mut ann, &mut ben, &mut carla]);
-    let mut replacement = carla.incoming();
-    assert_eq!(replacement.invite.get("Require"), Some("replaces"));
-    carla.answer(&mut replacement, 420, "Bad Extension");
-    ben.await_refer_notify("SIP/2.0 200 ");
-    for _ in 0..2 {
-        let bye = ben.await_request("BYE");
-        ben.reply(&bye, 200, "OK");
-    }
-    assert!(!carla.receives("BYE", Duration::from_millis(300)), "Carla's call continues");
-    demo.kill(2);
-    carla.accept_takeover_reinvite(&consulted);
-    assert!(!ann.receives("INVITE", Duration::from_secs(1)), "Ann's call does not move");
-    ann.hang_up(&mut out);
-    let bye = carla.await_request("BYE");
-    carla.reply(&bye, 200, "OK");
-    let line = |from: &Account, to: &Account| format!("{} {} answered", from.number, to.number);
-    assert_eq!(observed(&demo, 3), [line(&a, &b), line(&a, &c), line(&b, &c)]);
-}
-
-#[test]
-fn a_redirect_forwards_the_call_to_another_extension() {
-    let demo = Demo::start();
-    let ([a, b, c], [mut ann, mut ben, mut carla]) = three_phones(&demo);
-    let mut out = ann.call(&b.number);
-    let inc = ben.incoming();
-    ben.redirect(&inc, &format!("<sip:{}@{}>", c.number, c.domain));
-    let mut ring = carla.ring_incoming();
-    carla.answer(&mut ring, 200, "OK");
-    ann.expect(&mut out, 200);
-    carla.await_ack(&ring);
-    ann.hang_up(&mut out);
-    let bye = carla.await_request("BYE");
-    carla.reply(&bye, 200, "OK");
-    let line = |to: &Account, status: &str| format!("{} {} {status}", a.number, to.number);
-    assert_eq!(observed(&demo, 2), [line(&b, "not_answered"), line(&c, "answered")]);
 }
 
 #[test]

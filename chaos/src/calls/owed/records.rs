@@ -1,6 +1,7 @@
 //! Compares the records of a call with what its phones have seen.
 
 use tandem_reports::history::{CallOutcome, Callback, OutcomeDetail};
+use tandem_state::Cdr;
 
 use super::*;
 
@@ -145,6 +146,42 @@ fn the_blocking_code_takes_the_caller_of_the_call_that_has_just_ended() {
         customer.into_iter().chain(steps.split(", ")).for_each(|step| office.take(step));
         assert_eq!(office.simulation.caller_to_block(102), expected.map(Party::number).as_deref(), "{steps}");
     }
+}
+
+#[test]
+fn each_party_that_a_call_rings_has_one_cdr() {
+    let attended = "answer 102, hold 102, dial 102 103, answer 103, attended-transfer 102";
+    for (settings, steps, expected) in [
+        ("", "answer 102, hangup 102", "101 102 answered"),
+        ("", "reject 102", "101 102 unanswered"),
+        ("", "redirect 102 103, answer 103, hangup 101", "101 102 unanswered, 101 103 answered"),
+        (
+            "no-replaces 103",
+            &format!("{attended}, wait 1 & kill 2 900, hangup 101"),
+            "101 102 answered, 101 103 answered, 102 103 answered",
+        ),
+    ] {
+        let mut office = Office::with(settings);
+        ["dial 101 102"].into_iter().chain(steps.split(", ")).for_each(|step| office.take(step));
+        let cdrs = office.simulation.history(1).into_iter().flat_map(|call| call.cdrs);
+        let status = |cdr: &Cdr| if cdr.answer.is_some() { "answered" } else { "unanswered" };
+        let mut cdrs =
+            Vec::from_iter(cdrs.map(|cdr| format!("{} {} {}", cdr.from.number, cdr.to.number, status(&cdr))));
+        cdrs.sort();
+        assert_eq!(cdrs.join(", "), expected, "{steps}");
+    }
+}
+
+#[test]
+fn an_unanswered_call_ends_after_a_minute() {
+    let mut office = Office::with("");
+    office.take("dial 101 102");
+    office.simulation.pass(60_000);
+    let history = office.simulation.history(1);
+    assert!(
+        matches!(&history[0].cdrs[..], [cdr] if cdr.answer.is_none() && (60..=61).contains(&cdr.duration_s)),
+        "{history:?}"
+    );
 }
 
 #[test]
