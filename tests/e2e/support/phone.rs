@@ -19,6 +19,7 @@ use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 use tandem_test_phones::digest::{Algorithm, Challenge, Credentials};
+use tandem_test_phones::leg::Leg;
 pub use tandem_test_phones::message::Message;
 use tandem_test_phones::message::{audio_sdp, tag_of};
 
@@ -220,6 +221,35 @@ impl Phone {
             self.local,
             unique_id()
         )
+    }
+
+    /// Begins a dialog with this caller ID.
+    fn new_leg(&self, number: &str, uri: &str) -> Leg {
+        let server = if let Transport::Udp(_, server) = self.transport { server } else { self.local };
+        Leg::calling(0, &format!("sip:{number}@{}", self.account.domain), &unique_id(), uri, server)
+    }
+
+    /// The next request of a dialog.
+    fn request(&self, leg: &mut Leg, method: &str) -> Message {
+        let mut request = leg.request(method);
+        request.headers.insert(0, ("Via".into(), self.via()));
+        request
+    }
+
+    /// The same with credentials, if the dialog has had a challenge.
+    fn authorized(&self, leg: &mut Leg, method: &str) -> Message {
+        let answer = leg.challenge.as_mut().map(|one| one.answer(&self.credentials(), method, &leg.target));
+        answer
+            .into_iter()
+            .fold(self.request(leg, method), |request, (name, value)| request.with(name, &value))
+    }
+
+    /// Sends a request, and waits for its final response.
+    #[track_caller]
+    fn exchange(&mut self, request: &Message) -> Message {
+        self.send(request);
+        let response = self.next(SOON, |m| is_response_to(m, request) && m.status() >= Some(200));
+        response.unwrap_or_else(|| panic!("no answer to {}\n{}", request.start, Phone::history()))
     }
 
     /// The phone's RTP address.

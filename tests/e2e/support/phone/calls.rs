@@ -7,7 +7,6 @@ use tandem_test_phones::digest::{Algorithm, Challenge};
 use tandem_test_phones::leg::{Leg, Phase, ack_of_failure};
 use tandem_test_phones::message::{Message, audio_address};
 
-use super::line::Transport;
 use super::{Phone, SOON, is_response_to, unique_id};
 
 /// One call as this phone sees it.
@@ -46,12 +45,7 @@ impl Phone {
 
     /// Like `call_unauthenticated`, with this caller ID.
     pub fn call_as(&mut self, number: &str, uri: &str) -> Call {
-        let from = format!("sip:{number}@{}", self.account.domain);
-        let server = match &self.transport {
-            Transport::Udp(_, server) => *server,
-            Transport::Tcp(..) | Transport::WebSocket(_) => self.local,
-        };
-        let mut leg = Leg::calling(0, &from, &unique_id(), uri, server);
+        let mut leg = self.new_leg(number, uri);
         let invite = self.invite(&mut leg, "sendrecv");
         Call { leg, invite }
     }
@@ -67,13 +61,8 @@ impl Phone {
     }
 
     fn invite_with(&mut self, leg: &mut Leg, sdp: &str) -> Message {
-        let mut request = leg.request("INVITE").with("Contact", &self.contact());
-        request.headers.insert(0, ("Via".into(), self.via()));
+        let mut request = self.authorized(leg, "INVITE").with("Contact", &self.contact());
         self.invite_headers.iter().for_each(|(name, value)| request.add(name, value));
-        if let Some(challenge) = &mut leg.challenge {
-            let (name, value) = challenge.answer(&self.credentials(), "INVITE", &leg.target);
-            request.add(name, &value);
-        }
         let request = if self.sends_offer { request.with_sdp(sdp) } else { request };
         self.send(&request);
         request
@@ -95,8 +84,7 @@ impl Phone {
             Some(200..300) => {
                 call.leg.phase = Phase::Up;
                 call.leg.establish(&response);
-                let mut ack = call.leg.request("ACK");
-                ack.headers.insert(0, ("Via".into(), self.via()));
+                let ack = self.request(&mut call.leg, "ACK");
                 let ack = if self.sends_offer { ack } else { ack.with_sdp(&self.sdp("sendrecv")) };
                 self.send(&ack);
             }
@@ -124,20 +112,14 @@ impl Phone {
     /// Sends a re-INVITE with this SDP direction, and returns its 200.
     #[track_caller]
     pub fn renegotiate(&mut self, call: &mut Call, direction: &str) -> Message {
-        let mut leg = call.leg.clone();
-        call.invite = self.invite(&mut leg, direction);
-        call.leg = leg;
+        call.invite = self.invite(&mut call.leg, direction);
         self.expect(call, 200)
     }
 
     /// Sends CANCEL, which must be answered with 200.
     #[track_caller]
     pub fn cancel(&mut self, call: &Call) {
-        let cancel = cancel_of(call);
-        self.send(&cancel);
-        let number = call.invite.cseq().map_or(0, |(number, _)| number);
-        let answer = self.next(SOON, |m| m.status().is_some() && m.cseq() == Some((number, "CANCEL")));
-        assert_eq!(answer.expect("an answer to CANCEL").status(), Some(200));
+        assert_eq!(self.exchange(&cancel_of(call)).status(), Some(200));
     }
 
     /// The next incoming call.
@@ -233,22 +215,16 @@ impl Phone {
     /// Sends a DTMF digit by SIP INFO, which must be answered with 200.
     #[track_caller]
     pub fn send_dtmf(&mut self, call: &mut Call, key: char) {
-        let mut info = call.leg.request("INFO").with("Content-Type", "application/dtmf-relay");
-        info.headers.insert(0, ("Via".into(), self.via()));
+        let mut info = self.request(&mut call.leg, "INFO").with("Content-Type", "application/dtmf-relay");
         info.body = format!("Signal={key}\r\nDuration=160\r\n");
-        self.send(&info);
-        let answer = self.next(SOON, |m| is_response_to(m, &info) && m.status().is_some_and(|s| s >= 200));
-        assert_eq!(answer.expect("an answer to INFO").status(), Some(200));
+        assert_eq!(self.exchange(&info).status(), Some(200));
     }
 
     /// Transfers the peer with REFER (RFC 3515), which must be accepted.
     #[track_caller]
     pub fn refer(&mut self, call: &mut Call, to: &str) {
-        let mut refer = call.leg.request("REFER").with("Refer-To", to).with("Contact", &self.contact());
-        refer.headers.insert(0, ("Via".into(), self.via()));
-        self.send(&refer);
-        let answer = self.next(SOON, |m| is_response_to(m, &refer) && m.status().is_some_and(|s| s >= 200));
-        let answer = answer.expect("an answer to REFER");
+        let refer = self.request(&mut call.leg, "REFER").with("Refer-To", to);
+        let answer = self.exchange(&refer.with("Contact", &self.contact()));
         assert_eq!(answer.status(), Some(202), "{}{answer:?}", Phone::history());
         self.await_refer_notify("SIP/2.0 100 ");
     }
@@ -275,11 +251,7 @@ impl Phone {
     /// Sends BYE and returns the final response.
     #[track_caller]
     pub fn bye(&mut self, call: &mut Call) -> Message {
-        let mut bye = call.leg.request("BYE");
-        bye.headers.insert(0, ("Via".into(), self.via()));
-        self.send(&bye);
-        let answer = self.next(SOON, |m| is_response_to(m, &bye) && m.status().is_some_and(|s| s >= 200));
-        answer.expect("an answer to BYE")
+        self.exchange(&self.request(&mut call.leg, "BYE"))
     }
 
     /// Waits for the other side's BYE and answers it.

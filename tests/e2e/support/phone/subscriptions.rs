@@ -4,8 +4,7 @@ use tandem_test_phones::digest::{Algorithm, Challenge};
 use tandem_test_phones::leg::Leg;
 use tandem_test_phones::message::Message;
 
-use super::line::Transport;
-use super::{Phone, SOON, is_response_to, unique_id};
+use super::{Phone, SOON};
 
 /// A subscription as this phone sees it.
 pub struct PhoneSubscription {
@@ -61,15 +60,7 @@ impl Phone {
     }
 
     fn leg_to(&self, number: &str) -> Leg {
-        let (from, uri) = (
-            format!("sip:{}@{}", self.account.number, self.account.domain),
-            format!("sip:{number}@{}", self.account.domain),
-        );
-        let server = match &self.transport {
-            Transport::Udp(_, server) => *server,
-            Transport::Tcp(..) | Transport::WebSocket(_) => self.local,
-        };
-        Leg::calling(0, &from, &unique_id(), &uri, server)
+        self.new_leg(&self.account.number, &format!("sip:{number}@{}", self.account.domain))
     }
 
     /// Sends a request, and authenticates if challenged.
@@ -82,18 +73,10 @@ impl Phone {
         body: &str,
     ) -> Message {
         for _ in 0..2 {
-            let mut request = leg.request(method);
+            let mut request = self.authorized(leg, method);
             headers.iter().for_each(|(name, value)| request.add(name, value));
-            request.headers.insert(0, ("Via".into(), self.via()));
-            if let Some(challenge) = &mut leg.challenge {
-                let (name, value) = challenge.answer(&self.credentials(), method, &leg.target);
-                request.add(name, &value);
-            }
             request.body = body.to_owned();
-            self.send(&request);
-            let response =
-                self.next(SOON, |m| is_response_to(m, &request) && m.status().is_some_and(|s| s >= 200));
-            let response = response.unwrap_or_else(|| panic!("no answer to {method}"));
+            let response = self.exchange(&request);
             if response.status() != Some(401) {
                 return response;
             }

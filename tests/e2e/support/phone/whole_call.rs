@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use tandem_test_phones::digest::{Algorithm, Challenge};
-use tandem_test_phones::leg::{Leg, Phase};
+use tandem_test_phones::leg::Leg;
 use tandem_test_phones::message::Message;
 
 use super::calls::{Call, cancel_of};
@@ -29,8 +29,7 @@ impl Phone {
             is_response_to(m, of_request) && m.status().is_some_and(|s| s >= 200)
         };
         let uri = format!("sip:{}@{}", other.account.number, other.account.domain);
-        let from = format!("sip:{}@{}", self.account.number, self.account.domain);
-        let mut leg = Leg::calling(0, &from, &unique_id(), &uri, self.local);
+        let mut leg = self.new_leg(&self.account.number, &uri);
         let mut invite = self.invite(&mut leg, "sendrecv");
         let challenge = self.next(within, |m| is_final(m, &invite)).ok_or_else(|| missing("challenge"))?;
         self.acknowledge_failure(&Call { leg: leg.clone(), invite: invite.clone() }, &challenge);
@@ -53,12 +52,7 @@ impl Phone {
                 return Err(missing("INVITE at the other phone"));
             }
         };
-        let ok = Message::response(&inc.invite, 200, "OK", inc.leg.tag())
-            .with("Contact", &other.contact())
-            .with_sdp(&other.sdp("sendrecv"));
-        other.respond(&inc.invite, &ok);
-        other.start_retransmitting(ok.to_bytes());
-        inc.leg.phase = Phase::Up;
+        other.answer(&mut inc, 200, "OK");
         let deadline = Instant::now() + within;
         let answer = loop {
             if let Some(answer) = self.next(Duration::from_millis(5), |m| is_final(m, &invite)) {
@@ -76,9 +70,9 @@ impl Phone {
             return Err(answer.start);
         }
         leg.establish(&answer);
-        let ack = leg.request("ACK").with("Via", &self.via());
+        let ack = self.request(&mut leg, "ACK");
         self.send(&ack);
-        let bye = leg.request("BYE").with("Via", &self.via());
+        let bye = self.request(&mut leg, "BYE");
         self.send(&bye);
         let received_bye = other
             .next(within, |m| m.method() == Some("BYE"))
