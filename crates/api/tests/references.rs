@@ -92,6 +92,22 @@ async fn a_conference_invites_only_numbers_that_exist() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_scheduled_call_to_a_number_that_cannot_be_dialled_gets_a_warning() {
+    let node = Node::with_tenants().await;
+    for (id, calls, to, warned) in [
+        ("first", "778", "101", Some("calls names 778")),
+        ("second", "101", "777", Some("to.number names 777")),
+        ("right", "101", "+442079460000", None),
+    ] {
+        let body = json!({"calls": calls, "by": "101", "to": {"number": to}});
+        let reply = send(&node, "PUT", &format!("/v1/tenants/acme/appointments/{id}"), body).await;
+        let warning = reply.header("x-tandem-warning").and_then(|text| text.split([':', ',']).nth(1));
+        assert_eq!((reply.status, warning.map(str::trim)), (200, warned), "{}", reply.text);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_simulated_transfer_to_a_call_flow_rings_no_phone() {
     let node = Node::with_tenants().await;
     let flows = json!([{"name": "night", "start": "bye", "steps": {"bye": {"hangup": {}}}}]);
