@@ -6,6 +6,7 @@
 mod claims;
 mod files;
 mod merge;
+mod messages;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -190,11 +191,9 @@ impl Loader<'_, '_> {
         }
         configured?;
         // The fingerprints are stored also if the upload of the voicemail is interrupted.
-        let rest = listed
-            .files
-            .iter()
-            .filter(|file| !file.is_played())
-            .try_for_each(|file| self.load_file(&mut job, file));
+        let mut unplayed = listed.files.iter().filter(|file| !file.is_played());
+        let rest = self.follow_mailboxes(&mut job);
+        let rest = rest.and_then(|()| unplayed.try_for_each(|file| self.load_file(&mut job, file)));
         let rest = rest.and_then(|()| self.set_balance(&mut job));
         rest.and(self.store_report(&job, &former))
     }

@@ -86,6 +86,44 @@ fn an_imported_did_rings_the_old_logins_and_a_second_load_brings_only_changes() 
 }
 
 #[test]
+fn a_second_load_follows_a_mailbox_that_asterisk_has_renumbered() {
+    let (demo, folder) = (Demo::start(), scratch("import-renumbered"));
+    let (etc, inbox) = (folder.join("old/etc/asterisk"), folder.join("old/voicemail/default/101/INBOX"));
+    std::fs::create_dir_all(&etc).expect("a folder");
+    let phone = "[101]\ntype=friend\nhost=dynamic\nsecret=plum-kettle-47\nmailbox=101@default\n";
+    std::fs::write(etc.join("sip.conf"), phone).expect("a file");
+    std::fs::write(etc.join("voicemail.conf"), "[default]\n101 => 2580,Ann\n").expect("a file");
+    let load = |hours: &[u32]| {
+        let _ = std::fs::remove_dir_all(&inbox);
+        std::fs::create_dir_all(&inbox).expect("a folder");
+        for (nth, hour) in hours.iter().enumerate() {
+            let about = format!("[message]\norigtime={}\n", 1_700_000_000 + hour * 3600);
+            std::fs::write(inbox.join(format!("msg000{nth}.txt")), about).expect("a file");
+            tone::write(&inbox.join(format!("msg000{nth}.wav")), 500.0, 2);
+        }
+        let [source, out] = ["old", "out"].map(|name| folder.join(name).display().to_string());
+        run(
+            &demo,
+            &["import", "asterisk", &source, "--tenant", "old", "--domain", "old.example", "--out", &out],
+        );
+        run(&demo, &["import", "load", &out])
+    };
+    let heard = || -> Vec<Value> {
+        demo.items(1, "/v1/tenants/old/messages").iter().map(|one| one["heard"].clone()).collect()
+    };
+    load(&[0, 1, 2]);
+
+    let second = load(&[1, 2]);
+    assert!(changes(&second).is_empty(), "{second}");
+    assert!(second.contains("2023-11-14T22:13:20") && second.contains("deleted at the source"), "{second}");
+    assert_eq!(heard(), [false, false, true]);
+    let third = load(&[1, 2, 3]);
+    assert!(changes(&third).len() == 1 && !third.contains("deleted at the source"), "{third}");
+    assert!(load(&[]).contains("lacks voicemail that an earlier one had"));
+    assert_eq!(heard(), [false, false, false, true]);
+}
+
+#[test]
 fn an_upload_is_converted_and_loaded_and_never_replaces_another_tenant() {
     let demo = Demo::start();
     let upload = |query: &str, dump: &str| {

@@ -40,7 +40,7 @@ impl Loader<'_, '_> {
         Ok(())
     }
 
-    fn read(&self, file: &AudioFile) -> Result<Vec<u8>, Fault> {
+    pub(super) fn read(&self, file: &AudioFile) -> Result<Vec<u8>, Fault> {
         if !Path::new(&file.path).components().all(|part| matches!(part, Component::Normal(_))) {
             return Err(Fault::Refused(422, "is outside the folder".to_owned()));
         }
@@ -69,32 +69,6 @@ impl Loader<'_, '_> {
         };
         job.prints.set(&target, &source, &stored);
         Ok(present.map_or(Some('+'), |present| (present != stored).then_some('~')))
-    }
-
-    /// A message is uploaded once, so one that its owner has deleted stays deleted. Its fingerprint has its ID.
-    fn load_message(&mut self, job: &mut Job<'_>, file: &AudioFile) -> Result<Option<char>, Fault> {
-        let (name, state) = (format!("message {}", file.path), if file.heard { "heard" } else { "new" });
-        let (sign, id) = match job.prints.get(&name) {
-            Some((before, _)) if before == state || !file.heard => return Ok(None),
-            known if self.dry_run => return Ok(Some(if known.is_some() { '~' } else { '+' })),
-            Some((_, id)) => {
-                let path = format!("{}/messages/{}", job.base, encode(id));
-                match self.send("PUT", &path, JSON, json!({"heard": true}).to_string().into()) {
-                    Err(Fault::Refused(404, _)) => (None, id.to_owned()),
-                    other => (other.map(|_| Some('~'))?, id.to_owned()),
-                }
-            }
-            None => {
-                let [mailbox, name, time, from] =
-                    [&file.mailbox, &file.name, &file.time, &file.from].map(|one| encode(one));
-                let query =
-                    format!("mailbox={mailbox}&time={time}&from={from}&name={name}&heard={}", file.heard);
-                let (path, bytes) = (format!("{}/migration/messages?{query}", job.base), self.read(file)?);
-                (Some('+'), text(&parse(&self.send("POST", &path, "audio/wav", bytes)?), "id").to_owned())
-            }
-        };
-        job.prints.set(&name, state, &id);
-        Ok(sign)
     }
 
     pub(super) fn set_balance(&mut self, job: &mut Job<'_>) -> Result<(), Fault> {
