@@ -43,6 +43,12 @@ pub(crate) fn queue(section: &Section, number_of: &dyn Fn(&str) -> Option<String
     let unused =
         ["announce", "periodic-announce", "context", "weight", "leavewhenempty", "memberdelay", "autopause"];
     section.report_unused(report, &unused);
+    if !["", "yes", "true", "on", "1"].contains(&section.get("joinempty")) {
+        report.approximate(
+            section.item,
+            "`joinempty` is not taken: a caller waits although no agent is there.",
+        );
+    }
     Queue {
         strategy: strategy(section, report),
         agents,

@@ -35,6 +35,10 @@ impl Translation<'_> {
                     "The trunk gets more than the end of the number behind fixed digits.",
                 ),
                 _ if !entry.pattern.is_open && entry.pattern.sets.len() <= DIGITS_MAX => continue,
+                _ if entry.node == Node::End => self.explain(
+                    entry.item,
+                    "An extension's `allow` bars whole classes, so check whether these numbers are still barred.",
+                ),
                 _ => {}
             }
             self.pbx.dial_rules.push(rule);

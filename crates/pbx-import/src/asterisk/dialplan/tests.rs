@@ -139,7 +139,11 @@ fn a_phone_gets_no_calls_that_its_context_lacks() {
     assert_eq!(["201", "202", "203", "204", "205", "206"].map(allow), expected);
     assert_report(
         &all,
-        &[("[203]", Approximated, "only some domestic"), ("_0X.@pin", NotTaken, "Authenticate")],
+        &[
+            ("[203]", Approximated, "only some domestic"),
+            ("_0X.@pin", NotTaken, "Authenticate"),
+            ("_07X.@landlines", NotTaken, "still barred"),
+        ],
     );
     assert!(!serde_json::to_string(&all.manifest.objects).unwrap().contains("86420"));
 }
@@ -258,4 +262,11 @@ fn an_exten_behind_an_outside_line_has_its_own_reason() {
         [out]\nexten => _0Z.,1,Dial(SIP/telco/${EXTEN})\nexten => _00X.,1,Authenticate(1)",
     );
     assert_report(&all, &[("_00X.@out", NotTaken, "Authenticate")]);
+}
+
+#[test]
+fn a_queue_that_refuses_callers_without_agents_is_not_exact() {
+    let queues = "[support]\njoinempty=strict\n";
+    let all = testing::convert(System::Asterisk, &[("sip.conf", TRUNKS), ("queues.conf", queues)]);
+    assert_report(&all, &[("[support]", Approximated, "joinempty")]);
 }
