@@ -19,6 +19,9 @@ use crate::rates::{amount, currency, is_hundredth, is_money};
 use crate::report::{Report, RowNotes};
 use crate::table::{Limits, Row};
 
+/// The units of a length, other than seconds.
+const OTHER_UNITS: &str = "min mins minute minutes minuten ms msec millisecond milliseconds";
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Field {
     To,
@@ -190,6 +193,12 @@ fn doubt<'a>(sheet: &Sheet<'a>, column: usize, own_currency: &str) -> Option<Dou
         return found(("the currency", "currency"), &|cell| {
             has_only_currencies && !currency::means(cell, own_currency)
         });
+    }
+    let is_chosen =
+        ["seconds", "minutes", "milliseconds"].iter().any(|name| sheet.mapping.get(name).is_some());
+    if is_among(OTHER_UNITS, first) && sheet.has(Field::Seconds) && !is_chosen {
+        let advice = "say what the lengths are in, as in --map minutes=COLUMN or --map seconds=COLUMN";
+        return found(("a call's length", advice), &|_| true);
     }
     // `Price` heads both the price of a call and that of a minute.
     let is_vague = sheet.mapping.get("price").is_none() && is_among("price", &sheet.label_of(Field::Price));

@@ -88,6 +88,11 @@ const OTHER_ADDRESSES: &str = "manager supervisor assistant recovery personal pr
 /// The statuses of people who should get no extension.
 const INACTIVE: &str = "inactive disabled suspended terminated left former deleted archived blocked retired inaktiv \
     ausgeschieden";
+/// The words in a column of statuses that say that a person is there.
+const ACTIVE: &str = "active aktiv enabled current employed employee fulltime parttime permanent contractor yes y \
+    true 1 ok registered unregistered online offline available";
+/// Words in the header of a column with the day on which a person leaves.
+const LEAVING: &str = "leaving leave left termination terminated exit end austritt austrittsdatum";
 
 /// One row of a list. Values that the row omits are empty.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -170,8 +175,11 @@ fn doubt<'a>(layout: &Layout<'a, Field>, column: usize) -> Option<Doubt<'a>> {
     let other =
         layout.first_with(column, is_extension).filter(|_| is_vague && layout.has_only(column, is_extension));
     let extension = other.map(|row| Doubt { row, subject: "an extension", field: "extension" });
+    let (is_status, is_leaving) = (layout.header_has(column, "status"), layout.header_has(column, LEAVING));
     let has_left = |cell: &str| {
         is_among(INACTIVE, cell)
+            || (is_status && !is_among(ACTIVE, cell))
+            || (is_leaving && cell.len() > 5 && cell.starts_with(|c: char| c.is_ascii_digit()))
             || (is_among("no n false 0", cell)
                 && is_among("active enabled accountenabled", layout.header_of(column)))
             || (is_among("yes y true 1", cell) && is_among(INACTIVE, layout.header_of(column)))
@@ -301,6 +309,8 @@ mod tests {
             ("Ext,Name,Manager\n201,Ann,boss@a.example\n", "who gets a login"),
             ("Number,Name,Desk\n1042,Ann,201\n", "--map extension=\"Desk\""),
             ("Ext,Name,Status\n201,Ann,Active\n202,Bob,Left\n", "--map skip=\"Status:Left\""),
+            ("Ext,Name,Status\n201,Ann,Active\n202,Bob,Alumni\n", "--map skip=\"Status:Alumni\""),
+            ("Ext,Name,Leaving date\n201,Ann,\n202,Bob,2025-01-31\n", "who is imported (line 3"),
             ("Ext,Name,Enabled\n201,Ann,TRUE\n202,Bob,FALSE\n", "--map skip=\"Enabled:FALSE\""),
             ("Ext,Name\n201,#REF!\n202,Bob\n", "a spreadsheet's error"),
         ] {

@@ -74,7 +74,7 @@ pub fn read_within(
         .chain(currency::check(&layout, &remarks, target.currency))
         .chain(identifiers::check(&layout))
         .chain(identifiers::check_grouped(&layout, &table))
-        .chain(unread::check(&layout))
+        .chain(unread::check(&layout, target.currency))
         .chain(terms.refusals)
         .collect();
     if !questions.is_empty() {

@@ -133,6 +133,7 @@ fn an_unsigned_debit_never_becomes_a_receipt() {
     assert_one_receipt(&[
         (&sums, "", ""),
         (&with("Type", ["Deposit", "Withdrawal"]), "", ""),
+        (&with("Category", ["Income", "Expense"]), "", ""),
         (
             &with("Rodzaj", ["Ma", "Wn"]),
             "--map direction=\"Rodzaj\"",
@@ -155,7 +156,20 @@ fn a_status_that_is_not_known_as_booked_books_nothing() {
         (&with("Status", "Returned"), "", ""),
         (&with("Status", "In review"), "--map unbooked=\"In review\"", "unbooked=In review"),
         (&with("Outcome", "Failed"), "whether a transfer is booked", "status=Outcome"),
+        (&with("Result", "Bounced"), "whether a transfer is booked", "status=Result"),
+        (&with("Result", "Unclear"), "whether a transfer is booked", "status=Result,unbooked=Unclear"),
+        (&with("Is pending", "TRUE").replace("Completed", "FALSE"), "--map skip=", "skip=Is pending:TRUE"),
+        (&with("Cleared", "no").replace("Completed", "yes"), "--map skip=", "skip=Cleared:no"),
+        ("Date,Memo,Amount\n2027-01-14,R-17,28.45\nPending transactions,,\n2027-01-15,R-18,9.00\n", "", ""),
     ]);
+}
+
+#[test]
+fn a_debit_whose_text_says_so_is_a_reversal() {
+    let file = "Datum;Name;Text;Betrag\n14.01.2027;Fern;R-17;5,00\n15.01.2027;Fern;Rückbuchung;-5,00\n\
+        16.01.2027;Oak;Miete;-5,00\n";
+    let Statement { reversals, outgoing, .. } = try_read(file, "").unwrap();
+    assert_eq!([reversals, outgoing].map(|all| all[0].payer.clone()), ["Fern", "Oak"]);
 }
 
 #[test]

@@ -13,12 +13,12 @@ pub(super) const DIRECTIONS: Words = Words([
     (
         "incoming",
         "c cr crdt credit crédit k kredit h haben bij in eingang gutschrift deposit incoming inflow received receipt \
-         moneyin paidin abono +",
+         moneyin paidin abono income einnahme +",
     ),
     (
         "outgoing",
         "d dr db dbit debit débit debet s soll af out ausgang belastung lastschrift withdrawal outgoing outflow sent \
-         moneyout paidout cargo",
+         moneyout paidout cargo expense expenses ausgabe",
     ),
 ]);
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::civil::Date;
 
 use super::amount::{self, DIRECTIONS};
-use crate::layout::{Doubt, Layout, Role, Schema, Words, is_among};
+use crate::layout::{Doubt, Layout, Role, SKIP, Schema, Words, is_among};
 use crate::rates::currency;
 use crate::rates::date::{self, Order};
 
@@ -41,10 +41,13 @@ pub(super) const STATUSES: Words = Words([
     (
         "unbooked",
         "pending pdng processing scheduled reserved authorised authorized hold onhold declined denied rejected \
-         returned reversed reverted failed cancelled canceled void voided expired vorgemerkt umsatzvorgemerkt \
-         storniert abgelehnt",
+         returned bounced refused recalled unpaid reversed reverted failed cancelled canceled void voided expired \
+         vorgemerkt umsatzvorgemerkt storniert abgelehnt",
     ),
 ]);
+const STATUS_HEADERS: &str = "status statut estado stato result outcome ergebnis";
+const YES: &str = "y yes true 1 x ja wahr oui";
+const NO: &str = "n no false 0 nein falsch non";
 /// Words in the headers of columns that classify a transaction.
 const KINDS: &str = "type typ art kind code sens sign direction tipo soort indicator";
 /// The headers of texts that some banks spread over numbered columns.
@@ -118,7 +121,7 @@ pub(super) const SCHEMA: Schema<Field> = Schema {
             Field::Description,
             "description",
             "description transactiondescription narrative libell omschrijving omschrijving1 descripcin | \
-             buchungstext transactiondetails | details",
+             buchungstext transactiondetails | details text",
         ),
         (Field::Id, "id", "transactionid bankreference acctsvcrref transaktionsid fitid | transferwiseid"),
         (Field::Status, "status", "status state | info"),
@@ -221,9 +224,15 @@ pub(super) fn doubt<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Doubt<'a>> {
     let found = |(subject, field), test: &dyn Fn(&str) -> bool| {
         Some(Doubt { row: sheet.first_with(column, test)?, subject, field })
     };
-    let is_status = !sheet.has(Field::Status) && sheet.header_has(column, "status statut estado stato");
-    let status = found(("whether a transfer is booked", "status"), &|cell| {
-        STATUSES.known(cell).map_or(is_status, |is_booked| !is_booked)
+    let subject = "whether a transfer is booked";
+    let is_status = !sheet.has(Field::Status) && sheet.header_has(column, STATUS_HEADERS);
+    // A column such as `Pending` or `Cleared` answers with yes or no.
+    let answers = sheet.header_of(column).split([' ', '_', '?']).find_map(|word| STATUSES.known(word));
+    let status = answers.and_then(|is_booked| {
+        found((subject, SKIP), &|cell| is_among(if is_booked { NO } else { YES }, cell))
+    });
+    let status = status.or_else(|| {
+        found((subject, "status"), &|cell| STATUSES.known(cell).map_or(is_status, |is_booked| !is_booked))
     });
     let is_named =
         !sheet.has(Field::Currency) && sheet.has_only(column, |cell| currency::meanings(cell).is_some());

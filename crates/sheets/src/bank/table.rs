@@ -27,6 +27,9 @@ const BALANCES: [&str; 9] = [
 ];
 /// The texts of rows that sum up others.
 const SUMS: &str = "turnover total totals subtotal summe apyvarta apgrozījums käive";
+/// Words in the text of a debit that takes a transfer back.
+const REVERSING: &str = "storno stornierung rückbuchung rueckbuchung rücküberweisung rücklastschrift retoure \
+    reversal reversed return returned recall chargeback stornering terugboeking extourne devolución";
 
 /// The field of an invalid cell, and why it is invalid.
 type Fault = (Field, String);
@@ -52,9 +55,15 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
         last: None,
     };
     let (mut errors, mut notes) = (RowErrors::default(), RowNotes::default());
+    let mut is_in_pending_section = false;
     for row in sheet.rows.iter().copied() {
+        let line = || format!("line {}", row.line());
         if let Some(note) = reason_to_omit(&sheet, row) {
-            notes.add(note, || format!("line {}", row.line()));
+            notes.add(note, line);
+            is_in_pending_section = heads_pending_rows(row).unwrap_or(is_in_pending_section);
+        } else if is_in_pending_section {
+            notes.add("rows under a heading for pending transactions are left out", line);
+            reader.statement.pending += 1;
         } else if let Err((field, cause)) = reader.add(row) {
             errors.add(row.line(), &sheet.label_of(field), sheet.cell(row, field), &cause);
         }
@@ -63,6 +72,14 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
     let mut report = sheet.report();
     report.notes.extend(notes.texts().chain(format.note(&sheet)));
     Ok(Statement { report, ..reader.statement })
+}
+
+/// `None` unless the row is a heading: one cell, without digits.
+fn heads_pending_rows(row: Row<'_>) -> Option<bool> {
+    let mut cells = row.cells().filter(|cell| !cell.is_empty());
+    let heading =
+        cells.next().filter(|cell| cells.next().is_none() && !cell.contains(|c: char| c.is_ascii_digit()))?;
+    Some(heading.split(' ').any(|word| STATUSES.known(word) == Some(false) || word.starts_with("Vorgemerkt")))
 }
 
 fn reason_to_omit<'a>(sheet: &Sheet<'a>, row: Row<'a>) -> Option<&'static str> {
@@ -120,7 +137,13 @@ impl<'a> RowReader<'a, '_> {
             self.statement.debits += 1;
             // A debit only helps to spot a returned transfer, so its faults refuse no file.
             let debit = currency.and_then(|currency| self.transaction(row, amount.negated(), currency));
-            self.statement.outgoing.extend(debit);
+            let reverses = |one: &BankCredit| {
+                one.text.split(|c: char| !c.is_alphabetic()).any(|word| is_among(REVERSING, word))
+            };
+            match debit.as_ref().is_ok_and(reverses) {
+                true => self.statement.reversals.extend(debit),
+                false => self.statement.outgoing.extend(debit),
+            }
         }
         Ok(())
     }

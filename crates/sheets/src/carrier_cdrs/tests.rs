@@ -83,6 +83,7 @@ fn a_column_or_a_word_that_could_change_a_call_is_asked_about() {
         ("Seconds", "\"1,860\"", "--map decimal=point", "decimal=point", 1_860),
         ("Seconds,Price,Debit", "65,0.012,0.013", "--map price=\"Debit\"", "price=Debit", 65),
         ("Seconds,Cost,Unit", "65,0.013,EUR", "could change the currency", "ignore=Unit", 65),
+        ("Duration,Unit", "1.5,min", "could change a call's length", "minutes=Duration", 90),
         ("Seconds,Result", "65,BUSY", "--map status=\"Result\"", "status=Result,answered=busy", 65),
         ("Seconds,Status", "65,Verbunden", "--map answered=\"Verbunden\"", "answered=Verbunden", 65),
     ] {

@@ -15,7 +15,7 @@ pub(crate) struct Doubt<'a> {
     pub(crate) row: Row<'a>,
     /// Continues "could change".
     pub(crate) subject: &'static str,
-    /// The field that would read the column, or [`SKIP`].
+    /// The field that would read the column, [`SKIP`], or advice in words.
     pub(crate) field: &'static str,
 }
 
@@ -32,6 +32,7 @@ impl<'a, F: Copy + PartialEq> Layout<'a, F> {
             let (line, cell) = (row.line(), excerpt(row.cell(column)));
             let answer = match field {
                 SKIP => format!("leave out such rows with --map {SKIP}={:?}", format!("{label}:{cell}")),
+                advice if advice.contains(' ') => advice.to_owned(),
                 _ => format!("map it with --map {field}={label:?}"),
             };
             Some(format!(

@@ -2,7 +2,7 @@
 
 use super::columns::{Field, Sheet, words};
 use super::date::{self, Bound, Order};
-use super::{amount, prefix, status};
+use super::{amount, currency, prefix, status};
 use crate::layout::{Doubt, is_among};
 use crate::table::Row;
 
@@ -22,12 +22,32 @@ const NUMBERING: &str = "country area city prefix cc npa nxx block ndc";
 const ENABLING: &str = "active enabled available allowed supported";
 /// Words in the headers of columns in which "yes" only describes a row.
 const CLASSIFYING: &str = "mobile fixed landline geographic new changed change cli ncli fax sms";
+const COMMENTING: &str = "comment comments note notes remark remarks info bemerkung hinweis";
+/// Phrases with which a comment changes its row's price, or withdraws it.
+const TERMS: [&str; 7] =
+    ["per call", "per sec", "surcharge", "in cents", "do not ", "not routed", "no longer"];
 
 /// One refusal for each such column.
-pub(super) fn check(sheet: &Sheet<'_>) -> impl Iterator<Item = String> {
-    sheet.questions(|column| {
-        Some(Doubt { row: first_relevant_row(sheet, column)?, subject: "a price", field: "FIELD" })
+pub(super) fn check(sheet: &Sheet<'_>, own_currency: &str) -> impl Iterator<Item = String> {
+    sheet.questions(move |column| {
+        let row =
+            first_relevant_row(sheet, column).or_else(|| first_with_terms(sheet, column, own_currency))?;
+        Some(Doubt { row, subject: "a price", field: "FIELD" })
     })
+}
+
+/// The first row with another currency in a column of currencies, or with a comment that has terms of its own.
+fn first_with_terms<'a>(sheet: &Sheet<'a>, column: usize, own_currency: &str) -> Option<Row<'a>> {
+    let is_other = |name: &str| !currency::means(name, own_currency);
+    if sheet.has_only(column, |cell| currency::meanings(cell).is_some()) {
+        return sheet.first_with(column, is_other);
+    }
+    let has_terms = |cell: &str| {
+        let text = cell.to_lowercase();
+        TERMS.iter().any(|term| text.contains(term))
+            || currency::named_in(cell).any(|name| !name.contains(char::is_lowercase) && is_other(name))
+    };
+    sheet.header_has(column, COMMENTING).then(|| sheet.first_with(column, has_terms)).flatten()
 }
 
 fn first_relevant_row<'a>(sheet: &Sheet<'a>, column: usize) -> Option<Row<'a>> {
