@@ -84,7 +84,12 @@ fn features_work_in_any_combination() {
 
 #[test]
 fn the_faults_that_the_generator_has_found_stay_fixed() {
-    assert_pass(include_str!("found.txt"));
+    let Some(file) = std::env::var_os("CALL_TRANSCRIPT") else {
+        return assert_pass(include_str!("found.txt"));
+    };
+    let transcript = std::fs::read_to_string(file).unwrap();
+    println!("{}", trace_of(&transcript.parse().unwrap()));
+    assert_pass(&transcript);
 }
 
 #[test]
