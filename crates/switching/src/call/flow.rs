@@ -52,7 +52,8 @@ pub(super) struct FlowRunner {
     resolving: u8,
     /// The consultation call whose step the caller has taken over.
     consultation: Option<tandem_state::CallId>,
-    /// A dial has failed or lost its node, or a transfer has reached a call flow, and the next targets are not known yet.
+    /// A dial has failed or lost its node, or a transfer has reached a call flow, and the next targets are not known
+    /// yet.
     is_between_legs: bool,
     /// The current step waits for the answer to [`Action::LookUp`] or [`Action::RequestTurn`].
     awaits_fact: bool,

@@ -15,8 +15,9 @@ use crate::machine::Now;
 /// the carrier has forwarded back, ends meanwhile. Otherwise the new one would count beside it against the tenant's
 /// limit, and loop detection would take it for a second round.
 const LINK_PAUSE_MS: u64 = 500;
-/// The same if the carrier had answered, or the tenant has no slot to spare. The carrier's BYE or CANCEL for a call that
-/// it has forwarded back may go to the lost node. That call ends only with a retransmission or a repeated re-INVITE.
+/// The same if the carrier had answered, or the tenant has no slot to spare. The carrier's BYE or CANCEL for a call
+/// that it has forwarded back may go to the lost node. That call ends only with a retransmission or a repeated
+/// re-INVITE.
 const CARRIER_PAUSE_MS: u64 = 2_000;
 /// The same when a step gives up on another tenant's number, whose call needs only a commit to end.
 const ON_NET_PAUSE_MS: u64 = 40;

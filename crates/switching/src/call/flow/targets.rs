@@ -258,7 +258,8 @@ impl Call {
         self.legs.emit(Effect::ResolveTargets(Box::new(request)));
     }
 
-    /// Dials the targets that have waited for Tandem's 2xx, or for the caller's SDP answer. Their offer is made from it.
+    /// Dials the targets that have waited for Tandem's 2xx, or for the caller's SDP answer. Their offer is made from
+    /// it.
     pub(in crate::call) fn resume_dial(&mut self, now: Now) {
         let running = self
             .flow

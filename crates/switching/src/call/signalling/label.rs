@@ -1,5 +1,5 @@
-//! Presents a caller's name prefix and distinctive ring to the tenant's phones. A linked call gets the prefix in a header
-//! of its own, so that it never becomes part of a party's name.
+//! Presents a caller's name prefix and distinctive ring to the tenant's phones. A linked call gets the prefix in a
+//! header of its own, so that it never becomes part of a party's name.
 
 use tandem_sip::build::RequestBuilder;
 use tandem_sip::header::Header;
