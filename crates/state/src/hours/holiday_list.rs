@@ -53,6 +53,11 @@ pub struct HolidayList {
     /// Example: `[{"name": "Winter break", "date": "12-24", "until": "01-02"}]`.
     #[n(6)]
     pub days: Vec<ClosedDays>,
+    /// Optional holidays. The names of a US state's own days on which the business closes. It stays open on the others.
+    /// Example: `["Friday After Thanksgiving"]`.
+    #[n(7, since = 6)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub include: Vec<String>,
 }
 
 /// A day or a range of days in a holiday list.
@@ -63,8 +68,8 @@ pub struct ClosedDays {
     #[n(1)]
     pub name: String,
     /// Date. The day, or the first day of a range: `2027-03-26`, `12-25` for every year, `fourth Thursday of November`,
-    /// `last Friday of every month` or `Easter`. A number of days can follow the last three, as in `Easter -2`. Required.
-    /// Example: `"12-24"`.
+    /// `last Friday of every month` or `Easter`. A number of days can follow the last three, as in `Easter -2`.
+    /// Required. Example: `"12-24"`.
     #[n(2)]
     pub date: String,
     /// Last day. The inclusive end of a range, which recurs as often as `date` does. Example: `"01-02"`.
@@ -164,7 +169,13 @@ impl HolidayList {
         }
         for year in from.year()..=to.year() {
             for (day, name) in self.public_holidays(year) {
-                if !self.except.iter().any(|entry| is_named(entry, name)) {
+                let names = |entries: &[String]| entries.iter().any(|entry| is_named(entry, name));
+                let is_optional =
+                    || Country::find(&self.country).is_some_and(|one| one.is_optional(&self.region, day));
+                if (from..=to).contains(&day)
+                    && !names(&self.except)
+                    && (names(&self.include) || !is_optional())
+                {
                     found.push(HolidayDates { first: day, last: day, name });
                 }
             }
@@ -197,10 +208,12 @@ impl HolidayList {
                 .flat_map(|year| self.public_holidays(year))
                 .any(|(_, name)| is_named(entry, name))
         };
-        match self.except.iter().take(ENTRIES_MAX).find(|entry| !exists(entry)) {
-            Some(entry) => unknown("except", entry, "a public holiday there"),
-            None => Ok(()),
+        for (field, entries) in [("except", &self.except), ("include", &self.include)] {
+            if let Some(entry) = entries.iter().take(ENTRIES_MAX).find(|entry| !exists(entry)) {
+                return unknown(field, entry, "a public holiday there");
+            }
         }
+        Ok(())
     }
 
     /// Says that the public holidays run out within a year, or that an upgrade has dropped a name that the list uses.
@@ -242,18 +255,21 @@ impl Resource for HolidayList {
         names::check(self.display_name.as_deref())?;
         check_line("country", &self.country)?;
         check_line("region", &self.region)?;
-        if self.country.is_empty() && !(self.region.is_empty() && self.except.is_empty()) {
+        if self.country.is_empty()
+            && !(self.region.is_empty() && self.except.is_empty() && self.include.is_empty())
+        {
             return Err(ValidationError::new(
                 "country",
                 reason!(Required, "is required with `region` or `except`"),
             ));
         }
-        if self.except.len() > ENTRIES_MAX || self.except.iter().any(|name| name.len() > 2 * DISPLAY_NAME_MAX)
-        {
-            return Err(ValidationError::new(
-                "except",
-                reason!(BadList, "must be at most {ENTRIES_MAX} names"),
-            ));
+        for (field, names) in [("except", &self.except), ("include", &self.include)] {
+            if names.len() > ENTRIES_MAX || names.iter().any(|name| name.len() > 2 * DISPLAY_NAME_MAX) {
+                return Err(ValidationError::new(
+                    field,
+                    reason!(BadList, "must be at most {ENTRIES_MAX} names"),
+                ));
+            }
         }
         if self.days.len() > ENTRIES_MAX {
             return Err(ValidationError::new(
@@ -283,6 +299,7 @@ impl Resource for HolidayList {
         // An apply file that was valid stays so after an upgrade.
         let is_same = |former: &Self| {
             (&former.country, &former.region, &former.except) == (&self.country, &self.region, &self.except)
+                && former.include == self.include
         };
         if former.is_some_and(is_same) { Ok(()) } else { self.check_against_table() }
     }

@@ -12,6 +12,8 @@ const TABLE: &str = include_str!("../../data/public_holidays.txt");
 pub const YEARS: (i16, i16) = (2026, 2035);
 /// Stands for a country without a region.
 const NO_REGION: &str = ".";
+/// The regions of the US that are not states. Businesses there close on the local holidays.
+const US_TERRITORIES: [&str; 6] = ["AS", "GU", "MP", "PR", "UM", "VI"];
 
 static SECTIONS: LazyLock<BTreeMap<&str, &str>> =
     LazyLock::new(|| TABLE.split("\n=").skip(1).filter_map(|section| section.split_once('\n')).collect());
@@ -40,6 +42,14 @@ impl Country {
 
     pub fn has_region(self, region: &str) -> bool {
         self.regions().any(|(code, _)| code == region)
+    }
+
+    /// Whether businesses usually stay open on a region's holiday. A US state's own days are mostly days of
+    /// remembrance.
+    pub fn is_optional(self, region: &str, day: Date) -> bool {
+        self.code == "US"
+            && !US_TERRITORIES.contains(&region)
+            && self.holidays("", day.year()).iter().all(|(nationwide, _)| *nationwide != day)
     }
 
     /// The date and name of each holiday in a year. An empty or unknown region has the nationwide ones.

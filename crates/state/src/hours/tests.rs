@@ -90,6 +90,18 @@ fn malformed_dates_and_backward_ranges_are_refused() {
 }
 
 #[test]
+fn a_us_states_own_days_close_an_office_only_if_it_includes_them() {
+    let closed = |fields, month: i8| -> Vec<i8> {
+        let all = list(fields);
+        all.between(date(2027, month, 1), date(2027, month, 28)).iter().map(|one| one.first.day()).collect()
+    };
+    assert_eq!(closed(json!({"country": "US", "region": "TX"}), 1), [1, 18]);
+    assert_eq!(closed(json!({"country": "US", "region": "AL"}), 1), [1, 18], "under the state's own name");
+    assert_eq!(closed(json!({"country": "US", "region": "TX", "include": ["Good Friday"]}), 3), [26]);
+    assert_eq!(closed(json!({"country": "US", "region": "VI"}), 1), [1, 6, 18]);
+}
+
+#[test]
 fn an_exception_also_covers_the_substitute_day_and_must_exist() {
     let england = list(json!({"country": "GB", "region": "ENG", "except": ["Boxing Day"]}));
     let names: Vec<&str> =

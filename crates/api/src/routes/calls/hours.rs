@@ -110,8 +110,13 @@ async fn holidays(
     let country = country
         .ok_or_else(|| Problem::not_found("no public holidays of this country or region".to_owned()))?;
     let days = (YEARS.0..=YEARS.1).flat_map(|year| country.holidays(&region, year));
-    let holidays =
-        days.map(|(day, name)| PublicHolidayView { date: day.to_string(), name: name.to_owned() }).collect();
+    let holidays = days
+        .map(|(day, name)| PublicHolidayView {
+            date: day.to_string(),
+            name: name.to_owned(),
+            optional: country.is_optional(&region, day),
+        })
+        .collect();
     Ok(session.respond(PublicHolidaysView { holidays }))
 }
 

@@ -54,4 +54,6 @@ pub(crate) struct PublicHolidayView {
     pub(crate) date: String,
     /// Name. The English name, for a holiday list's `except`. Example: `"Good Friday"`.
     pub(crate) name: String,
+    /// Optional. A holiday list has this day only if its `include` names it.
+    pub(crate) optional: bool,
 }
