@@ -55,6 +55,7 @@ impl Telnyx {
             (_, ["requirement_groups", rest @ ..]) => self.answer_groups(method, rest, body),
             ("GET", ["comments"]) => page(call, Vec::new()),
             ("POST", ["messages"]) => self.send_sms(&body),
+            (_, ["messaging_profiles", rest @ ..]) => self.answer_profiles(call, rest, body),
             ("POST", ["addresses"]) => self.add_address(body),
             ("POST", ["documents"]) => self.add_document(call, &body),
             ("POST", ["fqdn_connections"]) => self.add_connection(&body),
@@ -64,6 +65,31 @@ impl Telnyx {
             ("GET", ["phone_numbers"]) => self.list_numbers(call),
             (_, ["phone_numbers", id, rest @ ..]) => self.answer_number(method, id, rest, &body),
             _ => self.answer_porting(call, body),
+        }
+    }
+
+    /// A profile that was not created here stands for one from Telnyx's portal.
+    fn answer_profiles(&mut self, call: &Call, path: &[&str], body: Value) -> Outcome {
+        match (call.method.as_str(), path) {
+            ("GET", []) => {
+                let all =
+                    self.records.values().filter(|one| text(one, "/record_type") == "messaging_profile");
+                page(
+                    call,
+                    all.filter(|one| call.query.allows("filter[name]", text(one, "/name")))
+                        .cloned()
+                        .collect(),
+                )
+            }
+            ("GET", [id]) => {
+                let older = || json!({"id": id, "name": "Tandem", "whitelisted_destinations": ["*"], "webhook_url": null});
+                data(200, self.record("messaging_profile", id).cloned().unwrap_or_else(older))
+            }
+            ("POST", []) => {
+                require(&body, &["/name", "/whitelisted_destinations/0"])?;
+                data(200, self.store("messaging_profile", uuid(), body))
+            }
+            _ => Err(not_found()),
         }
     }
 

@@ -311,6 +311,7 @@ fn regulated_numbers_are_bought_with_a_document_or_a_bundle_and_new_numbers_are_
     let messaging =
         |supplier, number| SHOP.sandbox.account(supplier).number(number).expect("held").messaging.clone();
     assert_eq!(messaging(Supplier::Twilio, german), SMS_URL);
-    assert_eq!(messaging(Supplier::Telnyx, american), MESSAGING_PROFILE);
+    let profile = messaging(Supplier::Telnyx, american);
+    assert!(!["", MESSAGING_PROFILE].contains(&profile.as_str()), "the tenant has a profile of its own");
     assert_eq!(messaging(Supplier::Telnyx, swedish), "", "it has no SMS");
 }

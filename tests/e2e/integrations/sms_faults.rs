@@ -125,7 +125,10 @@ fn outbound(texter: Texter<'_>, sandbox: &Sandbox, supplier: Supplier) {
     sandbox.inject(Fault::after("POST", "essages", Effect::Drop));
     report(&texter.send(MOBILE, "response lost"), "unknown", true);
     let refused = texter.await_state(&texter.send(UNSUBSCRIBED, "refused"), "failed");
-    assert_eq!(refused["error"], "The recipient has unsubscribed.");
+    assert_eq!(refused["error"], "the recipient has opted out");
+    let listed = format!("/v1/tenants/texter/sms-opt-outs/{UNSUBSCRIBED}");
+    let (status, _) = texter.0.request(texter.1, "DELETE", &listed, "").unwrap();
+    assert_eq!(status, 204, "the tenant's list has had the number");
     let sent: Vec<String> = sandbox.account(supplier).messages.into_iter().map(|sms| sms.text).collect();
     assert_eq!(sent, ["retried", "undeliverable", "response lost"]);
 }

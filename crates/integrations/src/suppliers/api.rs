@@ -94,6 +94,8 @@ pub struct NumberRequest {
     /// Tandem's reference, which the supplier stores with the order.
     pub reference: String,
     pub line: OrderLine,
+    /// The name of the tenant that orders.
+    pub tenant: String,
 }
 
 /// The state of an order at the supplier, from the least to the most advanced.
@@ -134,6 +136,8 @@ pub enum EmergencyStatus {
 
 /// A port-in with everything that its submission needs.
 pub struct Submission {
+    /// The name of the tenant that gets the numbers.
+    pub tenant: String,
     pub port: PortOrder,
     pub connection: String,
     /// The holder's e-mail address, or else the account's.

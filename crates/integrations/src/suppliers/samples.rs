@@ -52,5 +52,15 @@ pub(super) fn submission() -> Submission {
     };
     let (loa, bill) = (document(PortDocumentKind::Loa), document(PortDocumentKind::Bill));
     let (connection, email, files) = ("12".into(), "ann@acme.example".into(), Default::default());
-    Submission { port: port(), connection, email, loa, bill, files, can_ask: true, now: ClusterTime(0) }
+    Submission {
+        tenant: "acme".into(),
+        port: port(),
+        connection,
+        email,
+        loa,
+        bill,
+        files,
+        can_ask: true,
+        now: ClusterTime(0),
+    }
 }

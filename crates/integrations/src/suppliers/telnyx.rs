@@ -1,5 +1,6 @@
 //! The Telnyx API: JSON with a bearer token. Orders are asynchronous.
 
+mod messaging;
 mod numbers;
 mod porting;
 mod submission;
@@ -75,7 +76,7 @@ impl Telnyx {
         Ok(self.available(&search, kind).await?.into_iter().find(|one| text(one, "/phone_number") == number))
     }
 
-    async fn reserve(&self, NumberRequest { reference, line }: &NumberRequest) -> Result<Value> {
+    async fn reserve(&self, NumberRequest { reference, line, .. }: &NumberRequest) -> Result<Value> {
         let body = json!({"customer_reference": reference, "phone_numbers": [{"phone_number": line.number}]});
         self.write(Method::POST, "/number_reservations", &body).await
     }
@@ -194,11 +195,12 @@ impl Supplier for Telnyx {
             self.reserve(request).await.unless_refused("reserve a number")?;
         }
         let has_sms = row.as_ref().is_none_or(|row| numbers::has_feature(row, "sms"));
+        let profile = if has_sms { self.profile_of(&request.tenant).await? } else { String::new() };
         let number = json!({"phone_number": request.line.number, "requirement_group_id": group});
         let body = json!({
             "customer_reference": request.reference,
             "connection_id": connection,
-            "messaging_profile_id": has_sms.then_some(&self.0.messaging_profile),
+            "messaging_profile_id": profile,
             "phone_numbers": [number],
         });
         Ok(without_blanks(body))

@@ -165,7 +165,7 @@ impl Supplier for Twilio {
 
     async fn prepare(
         &self,
-        NumberRequest { reference, line }: &NumberRequest,
+        NumberRequest { reference, line, .. }: &NumberRequest,
         connection: &str,
     ) -> Result<Value> {
         let bundle =
@@ -189,7 +189,10 @@ impl Supplier for Twilio {
         Ok(numbers::purchase(&self.post("IncomingPhoneNumbers", prepared).await?, &request.line.number))
     }
 
-    async fn look_up(&self, NumberRequest { reference, line }: &NumberRequest) -> Result<Option<Purchase>> {
+    async fn look_up(
+        &self,
+        NumberRequest { reference, line, .. }: &NumberRequest,
+    ) -> Result<Option<Purchase>> {
         let rows = self.incoming(("FriendlyName", reference)).await?;
         let own = rows.iter().filter(|row| text(row, "/friendly_name") == reference);
         Ok(own.map(|row| numbers::purchase(row, &line.number)).max())

@@ -88,7 +88,11 @@ impl Item {
             tenant,
             order: id,
             index,
-            request: NumberRequest { reference: format!("tandem-{id}-{index}"), line: line.clone() },
+            request: NumberRequest {
+                reference: format!("tandem-{id}-{index}"),
+                line: line.clone(),
+                tenant: view.tenant_name(tenant),
+            },
             was_sent: *delivery == Delivery::Sent,
             is_wanted: order.state == OrderState::Pending,
             is_overdue: view.time.since_ms(queued) >= PATIENCE_MS,
@@ -172,7 +176,7 @@ impl<S: Supplier> Run<'_, S> {
 
     /// Fails the item, unless an earlier request has bought the number or still can.
     async fn fail(&self, item: &Item, reason: &'static str) -> Result<Option<DeliveryReport>> {
-        let NumberRequest { reference, line } = &item.request;
+        let NumberRequest { reference, line, .. } = &item.request;
         // The provider may use other numbers of its account elsewhere, and a tenant must not take those over.
         let is_ours =
             |one: &OwnedNumber| one.reference == *reference || (item.was_sent && one.reference.is_empty());

@@ -65,7 +65,8 @@ impl<S: Porting> Run<'_, S> {
         }
         let connection = self.connection().await?;
         let (can_ask, now) = (!legacy::predates_port_requirements(&self.cluster.view()), self.cluster.now());
-        Ok(Submission { port: port.clone(), connection, email, loa, bill, files, can_ask, now })
+        let tenant = self.cluster.view().tenant_name(tenant);
+        Ok(Submission { tenant, port: port.clone(), connection, email, loa, bill, files, can_ask, now })
     }
 
     async fn document(&self, port: &PortOrder, kind: PortDocumentKind) -> Result<(PortDocument, Vec<u8>)> {

@@ -151,7 +151,7 @@ pub(super) fn group_body(
     requirements: &[Requirement],
     address: Option<&str>,
 ) -> Option<Value> {
-    let NumberRequest { reference, line } = request;
+    let NumberRequest { reference, line, .. } = request;
     let answer = |one: &Requirement| {
         let value =
             if one.kind == "address" { address } else { line.requirements.get(&one.id).map(String::as_str) };

@@ -77,8 +77,8 @@ impl Telnyx {
         let loa = self.upload_for(submission, &submission.loa).await?;
         let bill = self.upload_for(submission, &submission.bill).await?;
         let order = current.get("data").unwrap_or(&Value::Null);
-        let filing =
-            Filing { order, loa: &loa, bill: &bill, foc, messaging_profile: &self.0.messaging_profile };
+        let profile = self.profile_of(&submission.tenant).await?;
+        let filing = Filing { order, loa: &loa, bill: &bill, foc, messaging_profile: &profile };
         self.write(Method::PATCH, path, &order_body(submission, remote, &filing)).await.map(drop)
     }
 

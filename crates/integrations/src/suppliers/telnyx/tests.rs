@@ -87,7 +87,7 @@ fn the_answers_to_the_requirements_of_the_numbers_type_form_a_group() {
 
     let requirements = [("t".to_owned(), "HRB 1".to_owned())].into();
     let line = OrderLine { number: FIRST.into(), requirements, ..OrderLine::default() };
-    let request = NumberRequest { reference: "tandem-7-0".into(), line };
+    let request = NumberRequest { reference: "tandem-7-0".into(), line, tenant: "acme".into() };
     let answers =
         json!([{"requirement_id": "a", "field_value": "9"}, {"requirement_id": "t", "field_value": "HRB 1"}]);
     assert_eq!(
