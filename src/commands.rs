@@ -164,8 +164,8 @@ pub(crate) fn run(cli: Cli) -> anyhow::Result<()> {
         Command::Invoice(InvoiceCommand::Show { number, pdf, ubl, calls, remote }) => {
             with_client(&remote, |client| invoices::one(client, number, [pdf, ubl, calls], remote.format()))
         }
-        Command::Invoice(InvoiceCommand::Credit { number, amount, reason, remote }) => {
-            let body = tandem_api::views::CreditNoteBody { amount, reason };
+        Command::Invoice(InvoiceCommand::Credit { number, amount, line, reason, remote }) => {
+            let body = tandem_api::views::CreditNoteBody { amount, lines: line, reason };
             with_client(&remote, |client| invoices::credit(client, number, body, remote.format()))
         }
         Command::Invoice(InvoiceCommand::Acknowledge { number, remote }) => {

@@ -6,6 +6,7 @@
 //! | [`generate()`] | Makes a year from a seed |
 //! | `settings` | The prices and terms that the steps have set |
 //! | `shell` | Turns steps into commands for the production `state` and `billing` code |
+//! | `shell::rules` | The rules that need no model |
 //! | `facts` | The shell's reports, in plain numbers |
 //! | `model` | The expected charges, fees and taxes, and their comparison with the actual ones |
 //!
@@ -26,6 +27,6 @@ mod tests;
 pub use coverage::Coverage;
 pub use generate::generate;
 pub use model::Violation;
-pub use run::{Failure, simulate, trace};
+pub use run::{Failure, simulate, simulate_round_trip, trace};
 pub use shell::Mutant;
 pub use shrink::shrink;

@@ -8,6 +8,21 @@ use super::Remote;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum AccountingCommand {
+    /// Close the books before a date, for good. What arrives later counts on the first open day
+    #[command(after_help = "Example:\n  tandem accounting close --issuer tandem-ltd --until 2027-02-01")]
+    Close {
+        /// The issuer whose books are closed. Default: all of your own books
+        #[arg(long, value_name = "NAME")]
+        issuer: Option<String>,
+        /// The first date that stays open
+        #[arg(long, value_name = "DATE")]
+        until: String,
+        #[command(flatten)]
+        remote: Remote,
+    },
+    /// List the dates before which the books are closed
+    #[command(after_help = "Example:\n  tandem accounting closed")]
+    Closed(Remote),
     /// Print a period's ledger entries of all tenants as double-entry transactions
     #[command(
         after_help = "Example:\n  tandem accounting journal --since 2027-01-01 --until 2027-02-01 --layout ledger"
@@ -18,6 +33,9 @@ pub(crate) enum AccountingCommand {
         /// Write a file instead of --output. `ledger` is the plain text that hledger reads
         #[arg(long, value_parser = ["csv", "ledger"])]
         layout: Option<String>,
+        /// One transaction for each document and payment, in cents
+        #[arg(long)]
+        summary: bool,
         #[command(flatten)]
         books: BooksArgs,
     },
@@ -37,11 +55,14 @@ pub(crate) enum AccountingCommand {
         #[command(flatten)]
         books: BooksArgs,
     },
-    /// Sum the net amounts and taxes of the invoices that were issued in a period
+    /// Sum the taxes and surcharges of the invoices that are dated in a period
     #[command(after_help = "Example:\n  tandem accounting tax --since 2027-01-01 --until 2027-04-01")]
     Tax {
         #[command(flatten)]
         period: PeriodArgs,
+        /// Add the revenue of interstate, intrastate and international calls
+        #[arg(long)]
+        jurisdictions: bool,
         #[command(flatten)]
         books: BooksArgs,
     },
@@ -49,7 +70,7 @@ pub(crate) enum AccountingCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct PeriodArgs {
-    /// The period's start: a date for the start of that day, or an RFC 3339 time
+    /// The period's first date, or an RFC 3339 time
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
     #[command(flatten)]
@@ -58,10 +79,10 @@ pub(crate) struct PeriodArgs {
 
 #[derive(Debug, Args)]
 pub(crate) struct EndArgs {
-    /// The first time that does not count: a date for the start of that day, or an RFC 3339 time. Default: now
+    /// The first date that does not count, or an RFC 3339 time. Default: now
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Option<String>,
-    /// The IANA time zone of dates. Default: UTC
+    /// The IANA time zone in which charges are dated. Default: each tenant's
     #[arg(long, value_name = "ZONE")]
     pub(crate) timezone: Option<String>,
 }

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use tandem_api::views::CreditedLineBody;
 use tandem_state::billing::money::Money;
 
 use super::Remote;
@@ -178,10 +179,10 @@ pub(crate) struct InvoiceFilter {
     /// Show only this tenant's invoices
     #[arg(long)]
     pub(crate) tenant: Option<String>,
-    /// Show only those issued at or after this time (RFC 3339)
+    /// Show only those from this date on, or issued from this time on (RFC 3339)
     #[arg(long, value_name = "TIME")]
     pub(crate) since: Option<String>,
-    /// Show only those issued before this time (RFC 3339)
+    /// Show only those before this date, or issued before this time (RFC 3339)
     #[arg(long, value_name = "TIME")]
     pub(crate) until: Option<String>,
     /// Show only those that an earlier release got wrong, with their faults
@@ -218,6 +219,9 @@ pub(crate) enum InvoiceCommand {
         /// The amount including tax. The default is all that is not yet credited
         #[arg(long)]
         amount: Option<Money>,
+        /// A line from `tandem invoice show`, or a part of its amount, such as 2 or 2=5.00; can be repeated
+        #[arg(long, value_name = "LINE[=AMOUNT]", value_parser = credited_line, conflicts_with = "amount")]
+        line: Vec<CreditedLineBody>,
         /// The reason, which the credit note prints
         #[arg(long, value_name = "TEXT")]
         reason: String,
@@ -285,4 +289,13 @@ pub(crate) enum BlocksCommand {
         #[command(flatten)]
         remote: Remote,
     },
+}
+
+fn credited_line(text: &str) -> Result<CreditedLineBody, String> {
+    let (line, amount) = text.split_once('=').map_or((text, None), |(line, amount)| (line, Some(amount)));
+    let line = line.parse().map_err(|_| "expected a line's number, such as 2 or 2=5.00")?;
+    Ok(CreditedLineBody {
+        line,
+        amount: amount.map(str::parse::<Money>).transpose().map_err(|why| why.to_string())?,
+    })
 }

@@ -39,7 +39,13 @@ const TAX: Fields = &[
     "issuer_net",
     "issuer_tax",
     "issuer_currency",
+    "kind",
+    "place",
+    "monthly",
+    "lines",
+    "amount",
 ];
+const CLOSING: Fields = &["issuer", "reseller", "until"];
 const UNASSIGNED: Fields =
     &["id", "amount", "currency", "payer", "text", "reason", "suggested_tenant", "similar_to"];
 const TRANSFER: Fields = &["id", "state", "amount", "currency", "payer", "text"];
@@ -49,11 +55,20 @@ type Query = Vec<(&'static str, Option<String>)>;
 
 pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
     match command {
-        AccountingCommand::Journal { period, layout: None, books } => {
-            books.list("/v1/journal", period.query(), JOURNAL)
+        AccountingCommand::Close { issuer, until, remote } => with_client(&remote, async |client: Client| {
+            let body = json!({"issuer": issuer, "until": until});
+            let closing: Value = client.once()?.post("/v1/closed-periods", &[], &body).await?;
+            let books =
+                issuer.as_ref().map_or("your books".to_owned(), |name| format!("the books of {name}"));
+            show(remote.format(), &closing, |_| format!("{books} are closed before {until}\n"))
+        }),
+        AccountingCommand::Closed(remote) => list(&remote, "/v1/closed-periods", &[], usize::MAX, CLOSING),
+        AccountingCommand::Journal { period, layout: None, summary, books } => {
+            books.list("/v1/journal", [period.query(), flag("summary", summary)].concat(), JOURNAL)
         }
-        AccountingCommand::Journal { period, layout, books } => {
-            let query = [period.query(), books.query(), vec![("format", layout)]].concat();
+        AccountingCommand::Journal { period, layout, summary, books } => {
+            let query =
+                [period.query(), books.query(), flag("summary", summary), vec![("format", layout)]].concat();
             with_client(&books.remote, |client| download_journal(client, query))
         }
         AccountingCommand::Balances { end, books } => {
@@ -62,8 +77,16 @@ pub(super) fn run(command: AccountingCommand) -> anyhow::Result<()> {
         AccountingCommand::Receivables { end, books } => {
             books.list("/v1/reports/receivables", end.query(), RECEIVABLE)
         }
-        AccountingCommand::Tax { period, books } => books.list("/v1/reports/tax", period.query(), TAX),
+        AccountingCommand::Tax { period, jurisdictions, books } => books.list(
+            "/v1/reports/tax",
+            [period.query(), flag("jurisdictions", jurisdictions)].concat(),
+            TAX,
+        ),
     }
+}
+
+fn flag(name: &'static str, is_set: bool) -> Query {
+    vec![(name, is_set.then(|| "true".to_owned()))]
 }
 
 impl EndArgs {

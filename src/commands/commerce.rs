@@ -27,6 +27,7 @@ const SHARE: Fields = &[
     "monthly_cost",
     "idle_cost",
     "currency",
+    "unpriced",
 ];
 const OFFER: Fields = &["number", "locality", "product", "setup", "monthly", "currency", "in_stock"];
 const ORDER: Fields =

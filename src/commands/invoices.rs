@@ -34,7 +34,7 @@ pub(super) async fn list(client: Client, filter: InvoiceFilter, format: Format) 
             false => table(
                 [
                     "NUMBER", "TENANT", "FROM", "UNTIL", "TOTAL", "CURRENCY", "NET", "TAX", "RATE", "ISSUER",
-                    "STATUS",
+                    "DATE", "STATUS",
                 ],
                 all.map(list_row),
             ),
@@ -42,11 +42,24 @@ pub(super) async fn list(client: Client, filter: InvoiceFilter, format: Format) 
     })
 }
 
-fn list_row(one: InvoiceView) -> [String; 11] {
+fn list_row(one: InvoiceView) -> [String; 12] {
     let status = status(&one);
     let [net, tax, rate, issuer] =
         [one.net, one.tax, one.tax_percent, one.issuer].map(Option::unwrap_or_default);
-    [one.number, one.tenant, one.from, one.until, one.total, one.currency, net, tax, rate, issuer, status]
+    [
+        one.number,
+        one.tenant,
+        one.from,
+        one.until,
+        one.total,
+        one.currency,
+        net,
+        tax,
+        rate,
+        issuer,
+        one.date,
+        status,
+    ]
 }
 
 pub(super) async fn acknowledge(client: Client, number: String) -> anyhow::Result<()> {
@@ -150,8 +163,10 @@ async fn save(client: &Client, path: &str, subject: &str, file: &Path) -> anyhow
 }
 
 fn line_table(lines: &[Line]) -> String {
-    let row = |line: Line| [line.description, line.detail, line.quantity, line.amount.to_string()];
-    table(["DESCRIPTION", "DETAIL", "QUANTITY", "AMOUNT"], lines.iter().cloned().map(row))
+    let row = |(line, nth): (Line, u32)| {
+        [line.description, line.detail, line.quantity, line.amount.to_string(), nth.to_string()]
+    };
+    table(["DESCRIPTION", "DETAIL", "QUANTITY", "AMOUNT", "LINE"], lines.iter().cloned().zip(1..).map(row))
 }
 
 /// A line for each tax and each exemption.

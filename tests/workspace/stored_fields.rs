@@ -64,6 +64,7 @@ const TIMES: [(&str, &[&str]); 2] = [
             "BundleContents.oldest",
             "AlertRecord.raised",
             "AlertRecord.cleared",
+            "LocalDay.ends",
         ],
     ),
 ];

@@ -24,8 +24,10 @@ pub(super) enum Fact {
         sale: String,
         tenant: String,
     },
+    /// With the amount that each payer got back.
     SmsFailed {
         sale: String,
+        refunds: Vec<(String, i64)>,
     },
     Rerated {
         sale: String,
@@ -70,6 +72,7 @@ pub(super) enum Fact {
         note: Document,
         invoice: String,
         amount: i64,
+        names_line: bool,
     },
     Deleted {
         tenant: String,

@@ -15,7 +15,7 @@ const ORDERED_PLANS: [&str; 6] = ["small", "small", "medium", BASE_PLAN, BASE_PL
 const GOODS: [&str; 3] = ["did", QUOTA_ADDON, EXTENSION_ADDON];
 
 /// The verbs that are drawn more often than the others, with their weights.
-const FREQUENT: [(Verb, u64); 9] = [
+const FREQUENT: [(Verb, u64); 10] = [
     (Verb::Call, 10),
     (Verb::Order, 7),
     (Verb::Transfer, 4),
@@ -25,6 +25,7 @@ const FREQUENT: [(Verb, u64); 9] = [
     (Verb::Rerate, 2),
     (Verb::Confirm, 2),
     (Verb::CreditNote, 2),
+    (Verb::CreditLine, 2),
 ];
 
 /// One in four years begins at state machine version 4.
@@ -39,6 +40,52 @@ pub fn generate(seed: u64) -> Scenario {
         generator.month();
     }
     Scenario { starts_at_version_4: upgrade.is_some(), steps: generator.steps }
+}
+
+/// A customer is charged in January, and gets all of it back in some way. Returns the most that rounding can then leave
+/// in an account: nothing, unless refunds and credit notes share the work.
+pub(super) fn round_trip(seed: u64) -> (Scenario, i64) {
+    let (steps, tenants, verbs) = Default::default();
+    let mut generator = Generator {
+        random: Random::new(seed),
+        steps,
+        tenants,
+        verbs,
+        joined: 0,
+        upgrade: None,
+        now: START_MS,
+    };
+    let (january, is_refunded) = (month_around("UTC", START_MS), generator.random.chance(500));
+    generator.push(Verb::Join, "acme", "", 0);
+    [Verb::Tax, Verb::Levy].into_iter().for_each(|verb| generator.act(verb, "acme"));
+    generator.act(Verb::Salvage, "acme");
+    let is_credited = !is_refunded || generator.random.chance(500);
+    if is_credited {
+        let (product, amount) = (generator.of(&PRODUCTS), generator.cents());
+        generator.push(Verb::Charge, "acme", product, amount);
+        generator.maybe(500, Verb::Surcharge, "acme");
+    }
+    if is_credited || generator.random.chance(700) {
+        generator.wait_until(january.end - 1);
+        generator.push(Verb::Surcharge, "acme", "number", 0);
+        generator.wait_until(january.end + DAY_MS);
+        generator.push(Verb::Bill, "", "", 0);
+    }
+    let mut corrections = vec![Verb::Tax, Verb::InvoiceBy];
+    corrections.extend(is_refunded.then_some(Verb::RefundCall));
+    corrections.extend([Verb::CreditLine, Verb::CreditNote].into_iter().filter(|_| is_credited));
+    while !corrections.is_empty() {
+        let at = generator.random.between(0, corrections.len() as u64 - 1);
+        match corrections.swap_remove(usize::try_from(at).unwrap_or(0)) {
+            Verb::RefundCall => generator.push(Verb::RefundCall, "acme", "#0", 0),
+            verb => generator.maybe(600, verb, "acme"),
+        }
+    }
+    if is_credited {
+        generator.push(Verb::CreditNote, "acme", "#0", 100 * ONE);
+    }
+    let rounding = if is_refunded && is_credited { 2 * CENT } else { 0 };
+    (Scenario { starts_at_version_4: false, steps: generator.steps }, rounding)
 }
 
 struct Tenant {
@@ -190,6 +237,10 @@ impl Generator {
             Verb::Bill => self.push(verb, "", "", 0),
             Verb::Join | Verb::SignUp => self.add_customer(verb),
             Verb::Price => self.change_price(),
+            Verb::Close => {
+                let (issuer, days) = (self.of(&["us", "us", "them", ""]), self.of(&[0, 0, 1, 10, 35]));
+                self.push(verb, issuer, "", days * ONE);
+            }
             Verb::Issuer | Verb::RemoveIssuer => {
                 let (name, prefix) = (self.of(&ISSUERS), self.of(&["", "A-", "B-", "P-"]));
                 self.push(verb, name, if verb == Verb::Issuer { prefix } else { "" }, 0);
@@ -250,6 +301,7 @@ impl Generator {
             Verb::Transfer | Verb::Statement if sign < 0 => ("", self.cents()),
             Verb::Transfer | Verb::Statement => (self.nth(), self.of(&[0, 0, 1]) * self.cents()),
             Verb::CreditNote | Verb::PayBack => (self.nth(), self.of(&[10, 33, 50, 100]) * ONE),
+            Verb::CreditLine => (self.nth(), self.between(1, 6) * ONE),
             _ => ("", 0),
         }
     }

@@ -119,8 +119,8 @@ impl Model {
         for fact in facts {
             match fact {
                 Fact::Billed(documents) => self.bill(documents, views)?,
-                Fact::Credited { note, invoice, amount } => {
-                    self.account(&note.tenant)?.credit(note, &invoice, amount)?
+                Fact::Credited { note, invoice, amount, names_line } => {
+                    self.account(&note.tenant)?.credit(note, &invoice, (amount, names_line))?
                 }
                 Fact::Paid { tenant, amount } => self.account(&tenant)?.pay(amount),
                 Fact::Adjusted { tenant, credit } => self.account(&tenant)?.adjust(credit),

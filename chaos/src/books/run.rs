@@ -2,8 +2,11 @@
 
 use std::fmt::{self, Write};
 
+use tandem_state::tables::NEWEST_APPLY_VERSION;
+
 use super::coverage::Coverage;
 use super::facts::Fact;
+use super::generate::round_trip;
 use super::model::{Checked, Model, Violation};
 use super::scenario::{CLOSING_LAG_MS, Scenario, Step, Verb};
 use super::shell::{Mutant, Shell};
@@ -27,6 +30,14 @@ pub fn simulate(scenario: &Scenario, mutant: Mutant) -> Result<Coverage, Failure
     run.year(scenario).map(|()| run.coverage)
 }
 
+/// Runs the scenario of a seed in which each charge is corrected in full, and finds an account that is not zero then.
+pub fn simulate_round_trip(seed: u64, mutant: Mutant) -> Result<(), Failure> {
+    let (scenario, rounding) = round_trip(seed);
+    let mut run = Run::new(&scenario, mutant);
+    run.year(&scenario)?;
+    none("zero", run.shell.uncorrected(rounding)).map_err(|violation| Failure { violation, scenario })
+}
+
 /// The steps of a year with their refusals, facts, documents and balances.
 pub fn trace(scenario: &Scenario) -> String {
     let mut run = Run { trace: Some(String::new()), ..Run::new(scenario, Mutant::None) };
@@ -37,6 +48,8 @@ pub fn trace(scenario: &Scenario) -> String {
 struct Run {
     shell: Shell,
     model: Model,
+    /// Only the rules without a model judge the year.
+    ignores_model: bool,
     coverage: Coverage,
     trace: Option<String>,
 }
@@ -48,8 +61,14 @@ fn none(check: &'static str, found: Option<String>) -> Checked {
 impl Run {
     fn new(scenario: &Scenario, mutant: Mutant) -> Run {
         let model = Model::new(scenario.starts_at_version_4);
-        let shell = Shell::new(if model.is_version_4 { 4 } else { 5 }, &model.settings, mutant);
-        Run { shell, model, coverage: Coverage::default(), trace: None }
+        let ignores_model = mutant == Mutant::StaysAtVersion5;
+        let version = match model.is_version_4 {
+            _ if ignores_model => 5,
+            true => 4,
+            false => NEWEST_APPLY_VERSION,
+        };
+        let shell = Shell::new(version, &model.settings, mutant);
+        Run { shell, model, ignores_model, coverage: Coverage::default(), trace: None }
     }
 
     fn year(&mut self, scenario: &Scenario) -> Result<(), Failure> {
@@ -72,6 +91,10 @@ impl Run {
         let end = self.model.month_ends().max().unwrap_or(0);
         self.step(&Step::at(end + CLOSING_LAG_MS))?;
         self.step(&Step::new(Verb::Bill, "", "", 0))?;
+        none("gain", self.shell.gain())?;
+        none("bank", self.shell.unreconciled_bank())?;
+        none("closed", self.shell.changed_report())?;
+        none("journal", self.shell.inconsistent_journal())?;
         none("issuers", self.shell.unbalanced_issuer())?;
         none("invariants", self.shell.broken_invariant())
     }
@@ -131,7 +154,9 @@ impl Run {
 
     fn open_periods(&mut self) -> Checked {
         self.shell.open_periods();
-        self.model.close_months(&self.shell.accounts())
+        self.model
+            .close_months(&self.shell.accounts())
+            .or_else(|wrong| if self.ignores_model { Ok(()) } else { Err(wrong) })
     }
 
     fn set_time(&mut self, time: u64) {
@@ -145,6 +170,10 @@ impl Run {
         none("refused", self.shell.take_error())?;
         let (facts, accounts) = (self.shell.take_facts(), self.shell.accounts());
         facts.iter().for_each(|fact| self.log(format_args!("    {fact:?}")));
+        none("dunned", self.shell.dunned_without_debt())?;
+        if self.ignores_model {
+            return Ok(());
+        }
         let concerns_all = |fact: &Fact| {
             matches!(
                 fact,

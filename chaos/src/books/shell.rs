@@ -7,6 +7,7 @@ mod config;
 mod invoices;
 mod orders;
 mod payments;
+mod rules;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,6 +40,8 @@ pub enum Mutant {
     TakesAdjustmentsForMoney,
     /// A call is not charged to the reseller.
     SparesTheReseller,
+    /// The cluster keeps the rules of version 5, and only the rules without a model judge it.
+    StaysAtVersion5,
 }
 
 /// An error says why Tandem has refused the step, or why it does not apply.
@@ -57,6 +60,7 @@ pub(super) struct Shell {
     calls: calls::Calls,
     orders: orders::Orders,
     payments: Vec<payments::Received>,
+    records: rules::Records,
     facts: Vec<Fact>,
     /// The names of the commands that Tandem has accepted.
     pub(super) commands: BTreeSet<&'static str>,
@@ -76,6 +80,7 @@ impl Shell {
             calls: calls::Calls::default(),
             orders: orders::Orders::default(),
             payments: Vec::new(),
+            records: rules::Records::default(),
             facts: Vec::new(),
             commands: BTreeSet::new(),
             errors: Vec::new(),
@@ -95,6 +100,7 @@ impl Shell {
             Verb::Bill => self.bill(),
             Verb::Upgrade => self.upgrade()?,
             Verb::Price | Verb::Issuer | Verb::RemoveIssuer => self.change_catalogue(step, settings)?,
+            Verb::Close => self.close(step)?,
             Verb::Join | Verb::SignUp => self.create_tenant(step, settings)?,
             _ => {
                 let tenant = self.id_of(&step.subject).ok_or("no such tenant")?;
@@ -126,7 +132,7 @@ impl Shell {
             Verb::Port => self.port(tenant),
             Verb::Charge => self.charge(tenant, step),
             Verb::WriteOff => self.write_off(tenant, step),
-            Verb::CreditNote => self.credit_note(tenant, step),
+            Verb::CreditNote | Verb::CreditLine => self.credit_note(tenant, step),
             Verb::Refund | Verb::Adjust | Verb::TopUp => self.post(tenant, step.verb, step.amount),
             Verb::Settle => self.settle(tenant),
             Verb::Transfer => self.transfer(tenant, step),
@@ -206,6 +212,14 @@ impl Shell {
 
     fn balance_of(&self, tenant: TenantId) -> Money {
         self.state.billing.accounts().get(&tenant).map(|account| account.balance).unwrap_or_default()
+    }
+
+    /// What each ledger has gained since it had these sums.
+    fn credits_since(&self, before: &BTreeMap<TenantId, (i64, i64)>) -> Vec<(String, i64)> {
+        let credit = |(payer, (sum, _)): (&TenantId, &(i64, i64))| {
+            (self.name_of(*payer), sum - before.get(payer).map_or(0, |(sum, _)| *sum))
+        };
+        self.sums.iter().map(credit).collect()
     }
 
     fn set_standing(&mut self, tenant: TenantId, standing: Standing) -> Acted {

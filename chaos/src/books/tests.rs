@@ -68,6 +68,39 @@ fn the_books_of_any_year_agree_with_the_model() {
 }
 
 #[test]
+fn a_charge_and_its_full_correction_leave_every_account_at_zero() {
+    let failures: Vec<_> = chosen_seeds()
+        .filter_map(|seed| Some((seed, simulate_round_trip(seed, Mutant::None).err()?)))
+        .collect();
+    failures.iter().take(SHOWN_MAX).for_each(|(seed, failure)| println!("# seed {seed}\n{failure}"));
+    assert!(failures.is_empty(), "{} round trips fail", failures.len());
+}
+
+#[test]
+fn the_rules_without_a_model_find_the_faults_of_version_5() {
+    for (check, steps) in [
+        (
+            "gain",
+            "salvage acme 6000\nat 2027-02-01T01:00:00Z\nbill\ncredit-note acme #0 100\nrefund-call acme #0 3",
+        ),
+        (
+            "dunned",
+            "tax acme net 20\nsalvage acme 6000\nat 2027-02-01T01:00:00Z\nbill\nrefund-call acme #0\n\
+             at 2027-02-20T00:00:00Z",
+        ),
+        (
+            "bank",
+            "join partner\ncharge acme plan 9\nat 2027-02-01T01:00:00Z\nbill\nreseller acme partner\nstatement acme #0",
+        ),
+    ] {
+        let scenario: Scenario = format!("join acme\n{steps}").parse().unwrap();
+        let found = simulate(&scenario, Mutant::StaysAtVersion5).err().map(|failure| failure.violation.check);
+        assert_eq!(found, Some(check));
+        simulate(&scenario, Mutant::None).unwrap_or_else(|failure| panic!("{failure}"));
+    }
+}
+
+#[test]
 fn the_faults_that_the_generator_has_found_stay_fixed() {
     for transcript in include_str!("found.txt").split("\n\n") {
         let scenario: Scenario = transcript.parse().unwrap();

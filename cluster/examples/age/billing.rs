@@ -43,8 +43,13 @@ pub(crate) async fn end_month(node: &Cluster) -> Result<(), Failed> {
     let (day_ends, month_ends) =
         (now.plus_ms(DAY_MS.try_into()?), now.plus_ms(((MONTH_DAYS - 1) * DAY_MS).try_into()?));
     for some in tenants.chunks(BATCH) {
-        let bounds =
-            |tenant: &TenantId| PeriodBounds { tenant: *tenant, day_ends, month_ends, month_begins: now };
+        let bounds = |tenant: &TenantId| PeriodBounds {
+            tenant: *tenant,
+            day_ends,
+            month_ends,
+            month_begins: now,
+            days: None,
+        };
         commit(node, Command::OpenPeriods { periods: some.iter().map(bounds).collect() }).await?;
         let (view, mut bills) = (node.view(), Vec::new());
         for tenant in some {

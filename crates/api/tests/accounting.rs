@@ -184,3 +184,69 @@ async fn each_seller_keeps_its_own_mapping_for_a_banks_layout() {
     assert_eq!(text(import(&node, &node.operator, "", &["Ann,third,3.00"]).await), "third");
     node.stop().await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_seller_closes_its_own_books_and_never_the_future() {
+    let (node, token) = start().await;
+    node.apply(json!({"issuers": [{"name": "us", "address": ["We"]}]})).await;
+    let close = async |token: &str, body| node.send("POST", "/v1/closed-periods", token, body).await.status;
+    assert_eq!(
+        close(&token, json!({"issuer": "us", "until": "2026-02-01"})).await,
+        404,
+        "it invoices none of its customers"
+    );
+    assert_eq!(close(&token, json!({"until": "2026-02-01"})).await, 201);
+    for (until, status) in [("2026-01-01", 409), ("2999-01-01", 422), ("February", 422)] {
+        assert_eq!(close(&token, json!({ "until": until })).await, status, "{until}");
+    }
+    assert_eq!(close(&node.operator, json!({"issuer": "them", "until": "2026-01-01"})).await, 404);
+    assert_eq!(close(&node.operator, json!({"issuer": "us", "until": "2026-01-01"})).await, 201);
+    assert_eq!(
+        node.request("GET", "/v1/closed-periods", &token, None, &[]).await.column("until"),
+        ["2026-02-01"]
+    );
+    for tenant in ["shop", "resold"] {
+        let transfer = json!({"amount": "1", "value_date": "2026-01-14"});
+        post(&node, &format!("/v1/tenants/{tenant}/bank-transfers"), transfer).await;
+    }
+    for (tenant, date) in [("shop", "2026-01-14"), ("resold", "2026-02-01")] {
+        let journal = node.get(&format!("/v1/journal?until=2026-03-01&summary=true&tenant={tenant}")).await;
+        assert_eq!(journal.column("date"), [date]);
+    }
+    node.stop().await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_quote_names_the_credit_without_which_the_order_is_refused() {
+    let node = Node::start().await;
+    let invoices = json!({"issuer": "us", "pricing": "net", "tax_percent": "20"});
+    node.apply(json!({
+        "rate_decks": [{"name": "retail", "currency": "GBP", "rates": []}],
+        "issuers": [{"name": "us", "address": ["We"]}],
+        "plans": [{"name": "team", "currency": "GBP", "monthly": "10", "per_extension": "2"}],
+        "products": [{"name": "fax", "kind": "addon", "currency": "GBP", "setup": "5", "monthly": "3"}],
+        "tenants": [{"name": "shop", "domain": "shop.example", "currency": "GBP",
+            "account": {"rate_deck": "retail", "balance": "4", "plans": ["team"], "invoices": invoices}}],
+    }))
+    .await;
+    let quote = async |body| {
+        let reply = post(&node, "/v1/tenants/shop/quote", body).await;
+        ["monthly_before", "monthly_after", "one_time", "credit_missing"].map(|name| reply.field(name))
+    };
+    assert_eq!(quote(json!({"extensions": 12})).await, ["12.00", "40.80", "0.00", "0.00"]);
+    let order = json!({"items": [{"product": "fax"}]});
+    assert_eq!(quote(order.clone()).await, ["12.00", "15.60", "6.00", "5.60"]);
+    for (amount, status) in [("5.59", 402), ("0.01", 201)] {
+        post(&node, "/v1/tenants/shop/bank-transfers", json!({ "amount": amount })).await;
+        assert_eq!(
+            node.send("POST", "/v1/tenants/shop/orders", &node.operator, order.clone()).await.status,
+            status
+        );
+    }
+    assert_eq!(
+        node.send("POST", "/v1/tenants/shop/quote", &node.operator, order).await.status,
+        409,
+        "it has the add-on"
+    );
+    node.stop().await;
+}

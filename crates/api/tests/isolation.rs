@@ -37,6 +37,7 @@ const NARROWED_ROUTES: &[&str] = &[
     "/v1/bank-transfers/{id}/assign",
     "/v1/bank-transfers/{id}/ignore",
     "/v1/blocks",
+    "/v1/closed-periods",
     "/v1/journal",
     "/v1/reports/balances",
     "/v1/reports/receivables",
@@ -362,7 +363,9 @@ fn body_for(path: &str) -> Value {
         "/v1/tenants/{tenant}/payments" | "/v1/tenants/{tenant}/bank-transfers" => {
             json!({"amount": "100.00"})
         }
+        "/v1/closed-periods" => json!({"until": "2020-01-01"}),
         "/v1/tenants/{tenant}/payments/{id}/refunds"
+        | "/v1/tenants/{tenant}/invoices/{number}/credit-note-preview"
         | "/v1/tenants/{tenant}/invoices/{number}/credit-notes" => {
             json!({"reason": "none"})
         }

@@ -176,6 +176,7 @@ fn resold_call(node: &Node) -> Cdr {
         price_steps: Vec::new(),
         free_s: 0,
         reseller_charge,
+        jurisdiction: None,
     };
     let wholesale =
         ResellerCharge { reseller: node.tenant_id("globex"), charge: charge(300_000, None), cost: None };

@@ -68,8 +68,9 @@ fn state(tenants: u32) -> Result<State, Refusal> {
 fn open_month(state: &mut State, ledger: &mut MemoryLedger, day: u64) -> Result<(), Refusal> {
     let [month_begins, day_ends, month_ends] = [0, 1, 31].map(|later| ClusterTime((day + later) * DAY_MS));
     let tenants = state.billing.accounts().keys();
-    let periods =
-        tenants.map(|&tenant| PeriodBounds { tenant, day_ends, month_ends, month_begins }).collect();
+    let periods = tenants
+        .map(|&tenant| PeriodBounds { tenant, day_ends, month_ends, month_begins, days: None })
+        .collect();
     run(state, ledger, day, Command::OpenPeriods { periods })
 }
 
@@ -96,6 +97,7 @@ fn cdr(tenant: TenantId, nth: u32) -> Cdr {
         price_steps: Vec::new(),
         free_s: 0,
         reseller_charge: None,
+        jurisdiction: None,
     };
     Cdr {
         id: format!("{}-1", CallId(nth.into())),

@@ -1,10 +1,14 @@
-//! The exports for closing a month: the [`journal`], the [`reports`] on tax and unpaid invoices, their
-//! [`creditors`], and the matching of [`bank`] transfers.
+//! The exports for closing a [`period`]: the [`journal`] and its [`summary`], the [`reports`] on tax and unpaid
+//! invoices, their [`creditors`], and the matching of [`bank`] transfers.
 
 pub mod bank;
 pub mod creditors;
 mod invoice_numbers;
 pub mod journal;
+pub mod ledger;
+pub mod period;
 pub mod reports;
+pub mod summary;
 #[cfg(test)]
 mod tests;
+pub mod transaction;

@@ -77,12 +77,12 @@ pub struct CdrView {
     /// CSV and classic layouts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tariff: Option<TariffView>,
-    /// SIP code. 200 if the attempt was answered. Otherwise the last carrier's final status (408 if it did not respond),
-    /// or the status that stands for the hangup cause. Example: `486`.
+    /// SIP code. 200 if the attempt was answered. Otherwise the last carrier's final status (408 if it did not
+    /// respond), or the status that stands for the hangup cause. Example: `486`.
     #[serde(default)]
     pub sip_code: u16,
-    /// Post-dial delay. Milliseconds from the INVITE to the last carrier until the callee rang, answered or rejected the
-    /// call. `null` if no carrier accepted the call. Example: `1450`.
+    /// Post-dial delay. Milliseconds from the INVITE to the last carrier until the callee rang, answered or rejected
+    /// the call. `null` if no carrier accepted the call. Example: `1450`.
     #[serde(default)]
     pub pdd_ms: Option<u32>,
     /// Media bytes. The RTP bytes that Tandem received and sent, including RTP headers. Example: `2097712`.
@@ -161,6 +161,10 @@ pub struct TariffView {
     pub prefix: String,
     /// Number class. The kind of destination, such as `domestic`, `mobile` or `premium`. Example: `"domestic"`.
     pub class: String,
+    /// Jurisdiction. `interstate` or `intrastate` for a call between US numbers. Otherwise it is omitted. Example:
+    /// `"interstate"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub jurisdiction: Option<String>,
     /// Price per minute. The price of 60 seconds at the start of the call. Example: `"0.012"`.
     pub per_minute: String,
     /// Later prices. Peak or off-peak prices per minute that took effect during the call, keyed by the time of the
@@ -300,6 +304,7 @@ impl TariffView {
             version: (charge.since.0 > 0).then(|| charge.since.rfc3339()),
             prefix: charge.prefix.clone(),
             class: charge.class.to_string(),
+            jurisdiction: charge.jurisdiction.map(|one| one.to_string()),
             per_minute: charge.tariff.per_minute.to_string(),
             later: later.map(|step| (step.at.rfc3339(), step.per_minute.to_string())).collect(),
             connect: charge.tariff.connect.to_string(),

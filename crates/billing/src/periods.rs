@@ -3,8 +3,10 @@
 
 use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan, Zoned};
-use tandem_state::billing::{ZONE_SLACK_MS, legacy};
+use tandem_state::billing::{LocalDay, LocalDays, ZONE_SLACK_MS, legacy};
 use tandem_state::{Account, ClusterTime, PeriodBounds, State, TenantId};
+
+use crate::accounting::period::issuers_zone;
 
 /// The most accounts whose periods one command opens.
 const BATCH_MAX: usize = 500;
@@ -12,7 +14,11 @@ const BATCH_MAX: usize = 500;
 /// The new periods of the accounts whose day or month has ended.
 pub fn due(view: &State, now: ClusterTime) -> Vec<PeriodBounds> {
     let confirmed = view.clock.confirmed(now);
-    let is_over = |account: &Account| account.day.ends <= now || account.month_to_open(confirmed).is_some();
+    let is_over = |account: &Account| {
+        account.day.ends <= now
+            || account.month_to_open(confirmed).is_some()
+            || (account.days.is_none() && !legacy::predates_dates(view))
+    };
     let ended = view
         .billing
         .accounts()
@@ -37,7 +43,12 @@ fn next(view: &State, tenant: TenantId, now: ClusterTime) -> Option<PeriodBounds
     let begin = |day: jiff::civil::Date| ms(&day.to_zoned(zone.clone()).ok()?);
     let day_ends = begin(today.checked_add(1.day()).ok()?)?;
     let month_ends = begin(first.checked_add(1.month()).ok()?)?;
-    Some(PeriodBounds { tenant, day_ends, month_ends, month_begins: begin(first)? })
+    let days = (!legacy::predates_dates(view)).then(|| {
+        let issuer = view.billing.recipient(view, tenant).map_or("", |settings| settings.issuer.as_str());
+        let issuer = LocalDay::in_zone(now, &issuers_zone(view, tenant, issuer));
+        LocalDays { tenant: LocalDay::in_zone(now, &zone), issuer }
+    });
+    Some(PeriodBounds { tenant, day_ends, month_ends, month_begins: begin(first)?, days })
 }
 
 fn ms(moment: &Zoned) -> Option<ClusterTime> {
@@ -86,7 +97,8 @@ mod tests {
             let at = |hour: &str| at(&format!("{hour}:00:00Z"));
             let found = due(&state(zone), at(now));
             let (day_ends, month_ends, month_begins) = (at(day), at(month), at(begun));
-            let expected = PeriodBounds { tenant: TenantId(1), day_ends, month_ends, month_begins };
+            let expected =
+                PeriodBounds { tenant: TenantId(1), day_ends, month_ends, month_begins, days: None };
             assert_eq!(found, [expected], "{zone} {now}");
         }
     }

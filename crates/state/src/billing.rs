@@ -11,6 +11,8 @@ pub(crate) mod cdr_feed;
 pub(crate) mod charge;
 mod claims;
 pub mod currency;
+pub(crate) mod dating;
+mod day;
 mod elsewhere;
 mod entry;
 pub(crate) mod exchange_rate;
@@ -29,7 +31,8 @@ pub mod money;
 pub(crate) mod month;
 mod node_allowance;
 pub mod origin;
-mod peppol;
+mod parts;
+pub(crate) mod peppol;
 mod period;
 pub(crate) mod plan;
 pub(crate) mod rate;
@@ -66,22 +69,28 @@ pub use carrier_cost::{CarrierCost, CarrierRate};
 pub(crate) use charge::nearest_second;
 pub use charge::{Charge, PriceStep, ResellerCharge, WHOLE_TENANT};
 pub use claims::{Claims, Creditor, CreditorBalance, UnpaidSince};
+pub use dating::DatedLink;
+pub use day::{Day, LocalDay, LocalDays};
 pub use entry::{Booking, CallUsage, Corrected, Correction, EntryKind, LedgerEntry, NewEntry};
 pub use former_tenant::FormerTenant;
 pub use free_minutes::PlanStart;
 pub use inbound_cost::InboundUsage;
 pub use issuer::NumberSeries;
 pub use ledger_action::LedgerAction;
+pub(crate) use meter::MoreLines;
 pub use meter::{Fee, FeeItem, FeeKind, Meter, MeterKey};
 pub use node_allowance::NodeAllowance;
-pub use peppol::check_peppol_id;
+pub use parts::{InvoicePart, ReversedLine, ReversedSubject};
+pub use peppol::{check_peppol_id, is_retired_peppol_id};
 pub use period::{BillingPeriod, Books, Coverage, Legacy};
 pub(crate) use receivable::REOPENED_MS;
 pub use receivable::{PaymentStatus, Receivable};
 pub use refund_room::RefundRoom;
 pub use sealed::SealedInvoices;
 pub use source::LedgerSource;
-pub use tax::{ChargeKind, GENERAL_TAX, Surcharge, SurchargeUnit, Tax, TaxCategory, TaxSum, Treatment};
+pub use tax::{
+    ChargeKind, GENERAL_TAX, Surcharge, SurchargeUnit, Tax, TaxCategory, TaxSum, Treatment, levy_title,
+};
 
 subject_tables! {
     /// The replicated billing tables.
@@ -99,6 +108,8 @@ subject_tables! {
             47 former_tenants: OrdMap<TenantId, FormerTenant> => Owner::Provider,
             /// The part of each invoice that write-offs and adjustments have settled, by its number.
             48 written_off: OrdMap<String, Money> => Owner::Provider,
+            /// The first day that is not closed, by the seller that has closed it and by issuer, or "" for all.
+            64 closed_books: OrdMap<(TenantId, String), Day> => Owner::Key(|seller| (seller, String::new())),
             /// The sums and stubs of the invoices that are in bundles. They outlive their tenant.
             79 sealed: OrdMap<TenantId, std::sync::Arc<SealedInvoices>> => Owner::Provider,
             /// The credit that each node may spend without a quorum. A row outlives its node.
@@ -116,7 +127,8 @@ subject_tables! {
             sealed_owners: OrdMap<String, std::sync::Arc<[TenantId; 100]>>,
         }
         head {
-            /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their number.
+            /// The first CDR that the latest restore wrote for the calls that were active in its backup, and their
+            /// number.
             restored_cdrs: Option<(u64, u64)>,
         }
     }
@@ -168,7 +180,7 @@ impl Subject for Billing {
             account.callers.shift_times(by_ms);
             account.forwarded.shift_times(by_ms);
             // The day is opened again, and keeps its spend.
-            account.day.ends = ClusterTime(0);
+            (account.day.ends, account.days) = (ClusterTime(0), None);
         }
     }
 }

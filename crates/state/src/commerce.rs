@@ -48,6 +48,7 @@ pub use cutover::{Cutover, CutoverAction, as_if_active};
 pub use dunning::{Dunning, DunningAction};
 pub use event::CommerceEvent;
 pub use freeze::Freeze;
+pub use order::quote::{Quote, QuoteRequest};
 pub use order::shipment::{Shipment, Tracking};
 pub use order::{
     BookedFee, Delivery, DeliveryReport, ItemKind, Order, OrderItem, OrderLine, OrderState, SupplierOffer,

@@ -323,6 +323,7 @@ pub(crate) fn paid_attempt(state: &State, number: &str, paid_s: u32) -> Attempt 
         price_steps: Vec::new(),
         free_s: 0,
         reseller_charge: None,
+        jurisdiction: None,
     };
     Attempt {
         to: party(number),

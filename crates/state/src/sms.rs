@@ -35,7 +35,7 @@ use crate::tables::{OrdMap, Owner, ResourceChange, State, Subject, subject_table
 pub use action::{NewSms, SmsAction, SmsEvent};
 pub use gateway::{ReceiptIds, SmsGateway, SmsGatewayKind};
 pub use inbound::{Concatenation, InboundSms};
-pub use opt_out::SmsOptOut;
+pub use opt_out::{OPTED_OUT, SmsOptOut};
 pub use price::SmsRate;
 pub(crate) use price::check_sms_rates;
 pub(crate) use progress::finish_sms;

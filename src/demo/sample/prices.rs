@@ -28,6 +28,7 @@ pub(super) fn charge(view: &State, tenant: TenantId, number: &str, paid_s: u32) 
         price_steps: Vec::new(),
         free_s: 0,
         reseller_charge: view.reseller(tenant).and_then(of_reseller),
+        jurisdiction: None,
     })
 }
 

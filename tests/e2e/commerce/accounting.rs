@@ -50,6 +50,33 @@ fn hledger_accepts_the_journal_and_gets_the_same_balances() {
     assert_eq!(balance(&[&whole], "^revenues:"), sum("net").negated());
     let sales = demo.items(1, &format!("/v1/reports/sales?since={first}"));
     assert_eq!(balance(&[&whole], "^revenues:plan_revenue$"), money(&sales[0]["recurring"]).negated());
+    assert_eq!(
+        balance(&[&earlier], "^revenues:"),
+        sum("net").negated(),
+        "the month has its invoices' revenue"
+    );
+    close_and_correct(&demo, &first, of("net"));
+}
+
+/// A closed month stays as it is. The summary has each document once, and a credit note reverses its line.
+fn close_and_correct(demo: &Demo, first: &str, invoice: &Value) {
+    let closed = || demo.json(1, &["accounting", "journal", "--until", first]);
+    demo.json(1, &["accounting", "close", "--issuer", "us", "--until", first]);
+    let (before, earlier) = (closed(), Timestamp::now().strftime("%F").to_string());
+    demo.json(1, &["payments", "transfer", "gross", "2.00", "--value-date", &earlier]);
+    let note =
+        demo.json(1, &["invoice", "credit", text(&invoice["number"]), "--line", "1", "--reason", "Outage"]);
+    assert_eq!(money(&note["total"]), money(&invoice["total"]).negated());
+    assert_eq!(closed(), before);
+    assert_eq!(demo.items(1, &format!("/v1/invoices?since={first}")).len(), 4);
+
+    let summary = journal(demo, "summary", &["--summary"]);
+    let contents = std::fs::read_to_string(&summary).expect("a readable file");
+    assert_eq!(contents.matches(" (INV-").count(), 4, "{contents}");
+    let whole = journal(demo, "whole", &[]);
+    for accounts in ["^revenues:", "^liabilities:tax$", "^assets:payments$", "^assets:receivable:"] {
+        assert_eq!(balance(&[&summary], accounts), balance(&[&whole], accounts), "{accounts}");
+    }
 }
 
 fn configuration() -> Value {

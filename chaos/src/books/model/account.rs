@@ -1,6 +1,6 @@
 //! An account's charges, billing periods and money.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::fees::{Allowance, Meters};
 use super::{Checked, share};
@@ -70,6 +70,8 @@ pub(super) struct Account {
     pub(super) listed: Vec<Listed>,
     /// The sum of the credit notes for each invoice.
     pub(super) credited: BTreeMap<String, i64>,
+    /// The invoices of which a credit note has named a line.
+    pub(super) named: BTreeSet<String>,
     /// Payments, and the other credits that are on no document and count as money.
     pub(super) money: i64,
     /// Write-offs and positive adjustments.

@@ -116,15 +116,25 @@ impl Account {
         Ok(())
     }
 
-    /// A credit note returns the same share of each tax. Together, the notes return no more than the invoice.
-    pub(super) fn credit(&mut self, note: Document, invoice: &str, amount: i64) -> Checked {
+    /// Together, the notes return no more than the invoice. Until a line is named or refunded, a note returns the same
+    /// share of each tax. The round trips check the others.
+    pub(super) fn credit(
+        &mut self,
+        note: Document,
+        invoice: &str,
+        (amount, names_line): (i64, bool),
+    ) -> Checked {
+        self.named.extend(names_line.then(|| invoice.to_owned()));
+        let is_refunded =
+            self.booked.values().any(|one| one.refunded > 0 && one.documents.iter().any(|of| of == invoice));
+        let is_proportional = !self.named.contains(invoice) && !is_refunded;
         let ((left, total), number) = (self.left_of(invoice), &note.number);
         let left = (left - self.refunded_of(invoice)).max(0);
         ensure(amount <= left, "credit-note", || format!("{number} credits more than is left of {invoice}"))?;
         compare("credit-note", || format!("the total of {number}"), note.total, -amount, 0)?;
         if let Some(original) = self.documents.get(invoice) {
             ensure(note.issuer == original.issuer, "credit-note", || format!("{number} has another issuer"))?;
-            for (nth, (name, _, tax)) in original.taxes.iter().enumerate() {
+            for (nth, (name, _, tax)) in original.taxes.iter().enumerate().filter(|_| is_proportional) {
                 let actual = note.taxes.get(nth).map_or(0, |tax| tax.2);
                 compare("tax", || format!("{name} on {number}"), actual, -share(*tax, amount, total), CENT)?;
             }
@@ -139,10 +149,10 @@ impl Account {
         (own.map(|one| one.refunded).sum::<i64>() + CENT / 2) / CENT * CENT
     }
 
-    /// The most that an undo can return of an invoice that has both a refund and a credit note or write-off.
+    /// The most that an undo can return of an invoice that has a credit note or write-off.
     pub(super) fn refundable_of(&self, number: &str) -> i64 {
         let ((left, total), refunded) = (self.left_of(number), self.refunded_of(number));
-        match self.documents.get(number).filter(|_| left < total && refunded > 0) {
+        match self.documents.get(number).filter(|_| left < total) {
             Some(one) => share((left - refunded).max(0), total - one.tax() + one.included, total),
             None => i64::MAX,
         }

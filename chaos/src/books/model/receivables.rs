@@ -1,5 +1,7 @@
 //! Checks the invoice list: no document changes, and each invoice is as unpaid as the money says.
 
+use std::collections::BTreeSet;
+
 use super::account::Account;
 use super::{Checked, Model, Violation, compare, ensure};
 use crate::books::facts::Listed;
@@ -55,6 +57,21 @@ impl Account {
         self.pending().map(|charge| (-charge.amount).max(0)).sum()
     }
 
+    /// The least and the most that their invoices will return: with tax, and rounded once as prices and once as tax.
+    fn returned(&self) -> (i64, i64) {
+        let periods = self.closed.iter().map(|period| &period.charges).chain([&self.running]);
+        let (mut exact, mut rounding) = (0, 0);
+        for charges in periods {
+            let refunds = || charges.iter().filter(|one| one.amount < 0);
+            exact -= refunds().map(|one| one.amount + one.added_tax()).sum::<i64>();
+            rounding += BTreeSet::from_iter(refunds().map(|one| &one.invoicing.issuer))
+                .iter()
+                .map(|_| 3 * CENT / 2)
+                .sum::<i64>();
+        }
+        ((exact - rounding).max(0), exact + rounding)
+    }
+
     /// The tenant's debt without the charges and refunds that wait for an invoice.
     fn invoiced_debt(&self) -> i64 {
         -self.balance() - self.pending().map(|charge| charge.amount).sum::<i64>()
@@ -91,7 +108,7 @@ impl Account {
         };
         let covered: i64 = self.listed.iter().map(covered).sum();
         let credits: i64 = self.listed.iter().map(|one| (-one.total).max(0)).sum();
-        let money = (self.money + credits + self.pending_credits()).max(0) + self.carried_rounding;
+        let money = (self.money + credits + self.returned().1).max(0) + self.carried_rounding;
         let text =
             || format!("{} has paid {} of invoices with {}", self.name, decimal(covered), decimal(money));
         ensure(covered <= money + payable(self.misjudged) || !self.follows_ledger(), "paid", text)
@@ -103,7 +120,7 @@ impl Account {
         let text =
             |owed: i64| format!("{} has {} unpaid, and owes {}", self.name, decimal(open), decimal(owed));
         ensure(open <= debt || !self.follows_ledger(), "unpaid", || text(debt))?;
-        let is_settled = self.invoiced_debt() <= self.pending_credits();
+        let is_settled = self.invoiced_debt() <= self.returned().0;
         ensure(open == 0 || !is_settled || !self.follows_ledger(), "unpaid", || text(0))?;
         let demanded = self.demanded.unwrap_or(0);
         ensure(open >= demanded, "unpaid", || text(demanded))?;
@@ -116,7 +133,8 @@ impl Account {
         if !self.follows_ledger() {
             return Ok(());
         }
-        let debt = payable(self.invoiced_debt() - self.pending_credits());
+        let (least, most) = self.returned();
+        let debt = due.clamp(payable(self.invoiced_debt() - most), payable(self.invoiced_debt() - least));
         self.demanded = Some(debt);
         compare("unpaid", || format!("the amount that {} is asked to pay", self.name), due.max(0), debt, 0)
     }

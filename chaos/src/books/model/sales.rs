@@ -55,11 +55,9 @@ impl Model {
                 priced.charges.into_iter().try_for_each(|(payer, fee)| self.book(&payer, fee))
             }
             Fact::Completed { sale } => self.complete(&sale),
-            Fact::SmsFailed { sale } => {
+            Fact::SmsFailed { sale, refunds } => {
                 self.refund_deleted_payers(&sale);
-                self.charges_of(&sale)
-                    .into_iter()
-                    .try_for_each(|(payer, sms)| self.correct(&payer, Charge { amount: -sms.amount, ..sms }))
+                self.refund_sms(&sale, &refunds)
             }
             Fact::OrderUndone { sale, refunds } => {
                 self.refund_deleted_payers(&sale);
@@ -192,6 +190,27 @@ impl Model {
         }
     }
 
+    /// A failed SMS is refunded as far as credit notes and write-offs have left its invoice.
+    fn refund_sms(&mut self, sale: &str, refunds: &[(String, i64)]) -> Checked {
+        for (payer, sms) in self.charges_of(sale) {
+            let refund = refunds.iter().find(|(of, _)| *of == payer).map_or(0, |(_, refund)| *refund);
+            let account = self.account(&payer)?;
+            let documents = account.booked.get(sale).map(|one| one.documents.as_slice()).unwrap_or_default();
+            let is_cancelled =
+                documents.iter().map(|number| account.left_of(number)).any(|(left, total)| left < total);
+            let least = if is_cancelled && !account.is_version_4 { 0 } else { sms.amount };
+            compare(
+                "balance",
+                || format!("the refund to {payer}"),
+                refund,
+                refund.clamp(least, sms.amount),
+                0,
+            )?;
+            self.correct(&payer, Charge { amount: -refund, ..sms })?;
+        }
+        Ok(())
+    }
+
     /// An undo refunds the share of a fee that credit notes and write-offs have not returned. Version 4 refunds all or
     /// nothing.
     fn undo(&mut self, sale: &str, refunds: &[(String, i64)]) -> Checked {
@@ -201,6 +220,8 @@ impl Model {
             let documents = account.booked.get(sale).map(|one| one.documents.as_slice()).unwrap_or_default();
             let left = |number: &String| match account.left_of(number) {
                 (0, total) if total > 0 => 0,
+                // The model does not know which line has the fee. The rule about gains bounds the refund.
+                _ if account.named.contains(number) => refund.clamp(0, fee.amount),
                 (left, total) if total > 0 && !account.is_version_4 => {
                     share(fee.amount, left, total).min(account.refundable_of(number))
                 }

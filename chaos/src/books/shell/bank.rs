@@ -7,25 +7,29 @@ use tandem_state::commerce::bank::{BankAction, BankCredit, NewTransfer, Transfer
 
 use super::config::CURRENCY;
 use super::{Acted, Shell};
-use crate::books::scenario::{Step, timestamp};
+use crate::books::scenario::{CENT, DAY_MS, Step, timestamp};
 
 impl Shell {
     /// Staff assign a transfer that names no invoice. Each command is then repeated, which must book nothing.
     pub(super) fn import_statement(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let (invoice, amount) = self.transfer_of(tenant, step);
-        let (owner, date) = (self.state.reseller(tenant).unwrap_or(TenantId::PROVIDER), date_of(self.now.0));
+        let (owner, date) = (
+            self.state.reseller(tenant).unwrap_or(TenantId::PROVIDER),
+            date_of(self.now.0 - (amount.0 / CENT % 41).unsigned_abs() * DAY_MS),
+        );
         let number =
             self.state.commerce.transfers_on(owner, &date).next_back().map_or(1, |(last, _)| last + 1);
         let credit = credit_of(&date, amount);
         let (is_matched, parts) = (!invoice.is_empty(), vec![TransferPart { tenant, invoice, amount }]);
-        let import = |parts| BankAction::Import(vec![NewTransfer { number, credit, parts }]);
+        let import =
+            |parts| BankAction::Import(vec![NewTransfer { number, credit, parts, is_reversed: false }]);
         let actions = match is_matched {
             true => vec![import(parts)],
             false => vec![import(Vec::new()), BankAction::Assign(date, number, parts)],
         };
         actions.iter().try_for_each(|action| self.commit(Action::Bank(owner, action.clone())).map(drop))?;
         let id = self.state.commerce.payments_of(tenant).next_back().map_or(0, |payment| payment.id);
-        self.receive(tenant, id, amount.0, false);
+        self.receive((tenant, id), amount.0, false, Some(owner));
         actions.into_iter().for_each(|action| drop(self.commit(Action::Bank(owner, action))));
         Ok(())
     }

@@ -59,6 +59,7 @@ impl Shell {
             price_steps: Vec::new(),
             free_s: 0,
             reseller_charge: reseller.and_then(resold),
+            jurisdiction: None,
         })
     }
 
@@ -193,10 +194,11 @@ impl Shell {
     pub(super) fn fail_sms(&mut self, tenant: TenantId) -> Acted {
         let oldest = self.calls.queued.iter().position(|(of, _)| *of == tenant).ok_or("no SMS waits")?;
         let (_, id) = self.calls.queued.remove(oldest);
+        let before = self.sums.clone();
         for progress in [Progress::Claimed, Progress::Refused("no route".into())] {
             self.commit(SmsAction::Report { id, claim: 1, progress })?;
         }
-        self.facts.push(Fact::SmsFailed { sale: sale_of(id) });
+        self.facts.push(Fact::SmsFailed { sale: sale_of(id), refunds: self.credits_since(&before) });
         Ok(())
     }
 }

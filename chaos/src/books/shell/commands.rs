@@ -41,7 +41,7 @@ commands! {
             Import Alerts Survival;
     }
     Action {
-        generated: SignUp BillMonths Review BackfillInvoices Bank;
+        generated: SignUp BillMonths Review BackfillInvoices Bank CloseBooks;
         others: Tenant Ledger NoteError Finish EndAging AcknowledgeInvoiceFault SaveImportMap;
     }
     TenantAction {

@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use tandem_billing::invoice::{Closing, MemoryLedger, Numbering, Statement, StoredDocument, due_months};
+use tandem_billing::invoice::{
+    Closing, CreditNote, MemoryLedger, NamedLine, Numbering, Statement, StoredDocument, due_months,
+};
 use tandem_state::archive::ArchivePayload;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{
-    Audit, Corrected, InvoiceBackfill, InvoiceFiles, LedgerAction, LedgerSums, PaymentStatus, legacy,
+    Audit, Corrected, InvoiceBackfill, InvoiceFiles, LedgerAction, LedgerSums, PaymentStatus, RefundRoom,
+    legacy,
 };
 use tandem_state::commerce::{Action, TenantAction};
 use tandem_state::config::Invoice;
@@ -17,12 +20,12 @@ use super::config::of;
 use super::payments::percent_of;
 use super::{Acted, Mutant, Shell};
 use crate::books::facts::{Document, Fact, Line, Listed};
-use crate::books::scenario::Step;
+use crate::books::scenario::{Step, Verb};
 
 /// The ledger and the stored documents.
 #[derive(Default)]
 pub(super) struct Archive {
-    ledger: MemoryLedger,
+    pub(super) ledger: MemoryLedger,
     sums: BTreeMap<TenantId, LedgerSums>,
     audit: Audit,
     documents: BTreeMap<String, StoredDocument>,
@@ -204,20 +207,23 @@ impl Shell {
     pub(super) fn credit_note(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let invoice = self.pick_invoice(tenant, step).ok_or("no invoice")?;
         let left = self.state.billing.creditable(&self.state, &invoice);
-        let (amount, reason) =
-            (Money(percent_of(invoice.total.0, step.amount)).min(left), "Goodwill".to_owned());
-        let original = self.archive.documents.get(&invoice.number).ok_or("no document")?;
-        let note = original.credit_note(&self.state, &invoice, amount.max(Money(0)), &reason);
-        let (number, file) = (self.state.next_number_of(&invoice.issuer, 0), self.archive.next_file());
-        let files = InvoiceFiles {
-            number: number.clone(),
-            document: file,
-            pdf: file,
-            due: self.now,
-            taxes: note.tax_sums(),
-            buyer: Some(note.buyer.summary()),
-            ..InvoiceFiles::default()
+        let (original, reason) =
+            (self.archive.documents.get(&invoice.number).ok_or("no document")?, "Goodwill".to_owned());
+        let rest = original.remainder(&self.state, &self.archive.ledger, &invoice)?;
+        let names_line = step.verb == Verb::CreditLine;
+        let CreditNote { statement: note, facts } = if names_line {
+            let line = (step.count() as usize).checked_rem(rest.lines().count()).ok_or("no line")? + 1;
+            rest.credit_lines(&[NamedLine { line, amount: None }], &reason)?
+        } else {
+            rest.credit(Money(percent_of(invoice.total.0, step.amount)).min(left).max(Money(0)), &reason)
         };
+        let (number, file) = (self.state.next_number_of(&invoice.issuer, 0), self.archive.next_file());
+        let amount = match names_line {
+            true => note.total.value().negated(),
+            false => Money(percent_of(invoice.total.0, step.amount)).min(left),
+        };
+        let files =
+            InvoiceFiles { number: number.clone(), document: file, pdf: file, due: self.now, ..facts };
         let invoice = invoice.number;
         self.commit_for(
             tenant,
@@ -229,7 +235,12 @@ impl Shell {
             },
         )?;
         self.archive.documents.insert(number.clone(), StoredDocument::Rounded(Box::new(note)));
-        self.facts.push(Fact::Credited { note: self.document(&number)?, invoice, amount: amount.0 });
+        self.facts.push(Fact::Credited {
+            note: self.document(&number)?,
+            invoice,
+            amount: amount.0,
+            names_line,
+        });
         Ok(())
     }
 
@@ -300,11 +311,19 @@ impl Shell {
         Ok(())
     }
 
+    /// A call's cost, as far as credit notes and write-offs have left it.
+    fn cost_left(&self, tenant: TenantId, charge: &Corrected) -> i64 {
+        let entry = self.archive.ledger.entries(tenant).iter().find(|one| one.number == charge.entry);
+        let cost = entry.map_or(Money(0), |one| one.entry.amount.negated());
+        RefundRoom::new(&self.state).take(tenant, charge, cost).0
+    }
+
     pub(super) fn refund_call(&mut self, tenant: TenantId, step: &Step) -> Acted {
         let (cdr, start) = self.pick_call(tenant, step)?;
         let corrects = self.entry_of_call(tenant, &cdr, start).ok_or("the call was free")?;
-        let fact = Fact::CallRefunded { sale: cdr.clone(), payer: self.name_of(tenant), credit: step.amount };
-        let (amount, reason) = (Money(step.amount), "Bad audio".to_owned());
+        let credit = if step.amount == 0 { self.cost_left(tenant, &corrects) } else { step.amount };
+        let fact = Fact::CallRefunded { sale: cdr.clone(), payer: self.name_of(tenant), credit };
+        let (amount, reason) = (Money(credit), "Bad audio".to_owned());
         self.commit(if !legacy::predates_books(&self.state) {
             Action::Ledger(tenant, LedgerAction::RefundCall { amount, cdr, reason, corrects }).into()
         } else {

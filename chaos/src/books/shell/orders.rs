@@ -95,13 +95,7 @@ impl Shell {
         let before = self.sums.clone();
         self.commit_for(tenant, TenantAction::CancelOrder { order, undo: true })?;
         self.orders.completed.retain(|one| *one != (tenant, order));
-        let refund = |(payer, (sum, _)): (&TenantId, &(i64, i64))| {
-            (self.name_of(*payer), sum - before.get(payer).map_or(0, |(sum, _)| *sum))
-        };
-        self.facts.push(Fact::OrderUndone {
-            sale: sale_of(order),
-            refunds: self.sums.iter().map(refund).collect(),
-        });
+        self.facts.push(Fact::OrderUndone { sale: sale_of(order), refunds: self.credits_since(&before) });
         Ok(())
     }
 

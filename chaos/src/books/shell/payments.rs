@@ -16,6 +16,8 @@ pub(super) struct Received {
     tenant: TenantId,
     id: u64,
     is_card: bool,
+    /// The seller whose bank has it, unless it has arrived at version 4.
+    bank: Option<TenantId>,
     /// The part that the provider still has.
     left: i64,
     /// The amount of its chargeback; zero once the provider has won.
@@ -44,6 +46,9 @@ impl Shell {
         }
         let entry = NewEntry { kind, amount: Money(amount), cdr: String::new(), reason: "by staff".into() };
         self.commit(Command::PostEntry { tenant, entry })?;
+        if kind == EntryKind::TopUp {
+            self.note_in_bank(tenant, None, amount);
+        }
         self.facts.push(fact);
         Ok(())
     }
@@ -53,8 +58,16 @@ impl Shell {
         self.post(tenant, if debt > 0 { Verb::TopUp } else { Verb::Adjust }, debt)
     }
 
-    pub(super) fn receive(&mut self, tenant: TenantId, id: u64, amount: i64, is_card: bool) {
-        self.payments.push(Received { tenant, id, is_card, left: amount, disputed: None });
+    /// `bank` is `None` for a transfer that staff enter.
+    pub(super) fn receive(
+        &mut self,
+        (tenant, id): (TenantId, u64),
+        amount: i64,
+        is_card: bool,
+        bank: Option<TenantId>,
+    ) {
+        let bank = self.note_in_bank(tenant, bank, amount);
+        self.payments.push(Received { tenant, id, is_card, bank, left: amount, disputed: None });
         self.facts.push(Fact::Paid { tenant: self.name_of(tenant), amount });
     }
 
@@ -63,6 +76,7 @@ impl Shell {
         let known =
             self.payments.iter_mut().filter(|one| (one.tenant, one.id) == (payment.tenant, payment.id));
         known.for_each(|one| *one = Received { left: payment.left - amount, ..payment });
+        self.note_in_bank(payment.tenant, payment.bank, -amount);
         self.facts.push(Fact::Paid { tenant: self.name_of(payment.tenant), amount: -amount });
     }
 
@@ -81,7 +95,7 @@ impl Shell {
         let (method, (invoice, amount)) = (PaymentMethod::BankTransfer, self.transfer_of(tenant, step));
         let request = NewPayment { method, amount, invoice, ..NewPayment::default() };
         let id = self.commit_for(tenant, TenantAction::StartPayment(request))?;
-        self.receive(tenant, id, amount.0, false);
+        self.receive((tenant, id), amount.0, false, None);
         Ok(())
     }
 
@@ -112,7 +126,7 @@ impl Shell {
         for &(id, amount) in &pending {
             (0..2).try_for_each(|_| self.report(tenant, id, report.clone()))?;
             if succeeds {
-                self.receive(tenant, id, amount.0, true);
+                self.receive((tenant, id), amount.0, true, Some(TenantId::PROVIDER));
             }
         }
         pending.first().map(drop).ok_or_else(|| "no payment is pending".to_owned())

@@ -3,8 +3,10 @@
 use std::ops::Range;
 
 use axum::http::Uri;
+use jiff::tz::TimeZone;
 use serde::Deserialize;
 use serde_json::Value;
+use tandem_state::billing::{Day, ZONE_SLACK_MS};
 use tandem_state::{ClusterTime, Common};
 
 use super::routes::ListRoute;
@@ -43,6 +45,8 @@ pub(super) struct Selection {
     filters: Vec<(FieldPath, String)>,
     /// The field with an item's time, and the period that it must be in.
     period: Option<(FieldPath, Range<ClusterTime>)>,
+    /// The period is one of dates, which stand for their start in UTC.
+    has_dates: bool,
     /// `None` keeps the route's own order.
     pub(super) sort: Option<FieldPath>,
     pub(super) is_descending: bool,
@@ -53,7 +57,7 @@ pub(super) struct Selection {
 impl Selection {
     pub(super) fn of(route: &ListRoute, uri: &Uri) -> Result<Selection, Problem> {
         let given: Parameters = parse_uri(uri)?;
-        let sort = given.sort.as_str();
+        let (sort, dates) = (given.sort.as_str(), given.dates(route));
         let is_own_order =
             sort.is_empty() || (route.is_archive && matches!(sort, "-start" | "-started_at" | "-at"));
         let sorted_by = || route.field("sort", sort.strip_prefix('-').unwrap_or(sort));
@@ -64,12 +68,15 @@ impl Selection {
             text: if route.adds("q") { given.q.trim().to_owned() } else { String::new() },
             owner: route.field("q", "tenant").ok(),
             filters: given.filters(route)?,
-            period: given.period(route)?,
+            has_dates: dates.is_some(),
+            period: dates.map_or_else(|| given.period(route), |dates| Ok(Some(dates)))?,
         })
     }
 
+    /// An item's time can be a little outside its date.
     pub(super) fn period(&self) -> Option<Range<ClusterTime>> {
-        self.period.as_ref().map(|(_, period)| period.clone())
+        let ((_, period), slack) = (self.period.as_ref()?, if self.has_dates { ZONE_SLACK_MS } else { 0 });
+        Some(ClusterTime(period.start.0.saturating_sub(slack))..period.end.plus_ms(slack))
     }
 
     /// Only a value of digits, because a filter ignores case and a leading plus sign.
@@ -125,6 +132,15 @@ impl Parameters {
         Ok(filters)
     }
 
+    /// Dates as bounds apply to the field `date` of a list that has one.
+    fn dates(&self, route: &ListRoute) -> Option<(FieldPath, Range<ClusterTime>)> {
+        let is_given = route.adds("since") && !(self.since.is_empty() && self.until.is_empty());
+        let field = route.field("since", "date").ok().filter(|_| is_given)?;
+        let bound =
+            |text: &str, open: u64| if text.is_empty() { Some(ClusterTime(open)) } else { start_of(text) };
+        Some((field, bound(&self.since, 0)?..bound(&self.until, u64::MAX)?))
+    }
+
     fn period(&self, route: &ListRoute) -> Result<Option<(FieldPath, Range<ClusterTime>)>, Problem> {
         let mut field = None;
         let mut bound = |name: &str, text: &str| {
@@ -138,6 +154,10 @@ impl Parameters {
         let until = bound("until", &self.until)?.unwrap_or(ClusterTime(u64::MAX));
         Ok(field.map(|field| (field, since..until)))
     }
+}
+
+fn start_of(date: &str) -> Option<ClusterTime> {
+    date.parse::<Day>().ok().map(|day| day.start_in(&TimeZone::UTC))
 }
 
 fn parts(list: &str) -> impl Iterator<Item = &str> {
@@ -162,7 +182,8 @@ impl Matcher<'_> {
         let selection = self.selection;
         selection.filters.iter().all(|(field, wanted)| self.equals(row, field, wanted))
             && selection.period.as_ref().is_none_or(|(field, period)| {
-                parse_rfc3339(self.text_of(row, field)).is_some_and(|time| period.contains(&time))
+                let parse = if selection.has_dates { start_of } else { parse_rfc3339 };
+                parse(self.text_of(row, field)).is_some_and(|time| period.contains(&time))
             })
             && (self.needle.as_mut().is_none_or(|needle| row.has_text(needle)) || self.finds_owner(row))
     }

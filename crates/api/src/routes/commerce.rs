@@ -6,6 +6,7 @@ pub(crate) mod catalog;
 pub(crate) mod offers;
 pub(crate) mod orders;
 pub(crate) mod payments;
+mod quotes;
 pub(crate) mod signup;
 pub(crate) mod standing;
 
@@ -29,6 +30,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
     offers::add_to(table);
     orders::add_to(table);
     payments::add_to(table);
+    quotes::add_to(table);
     signup::add_to(table);
     standing::add_to(table);
 }

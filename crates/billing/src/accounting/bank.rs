@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::civil::Date;
 use jiff::{Timestamp, ToSpan};
 use serde::{Deserialize, Serialize};
+use tandem_state::billing::legacy;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::{BankCredit, BankTransfer, NewTransfer, PARTS_MAX, TransferPart};
 use tandem_state::commerce::{Payment, PaymentMethod};
@@ -170,6 +171,12 @@ impl<'a> Matcher<'a> {
             || commerce.payments_of(tenant).any(is_twin)
     }
 
+    /// The payments that a stored transfer would become now.
+    pub fn parts_of_stored(&self, transfer: &BankTransfer) -> Result<Vec<TransferPart>, Unmatched<'a>> {
+        let reversed = Unmatched { reason: UnmatchedReason::Reversed, invoice: None };
+        if transfer.is_reversed { Err(reversed) } else { self.parts_of(&transfer.credit) }
+    }
+
     /// The payments that a transfer becomes.
     pub fn parts_of(&self, credit: &BankCredit) -> Result<Vec<TransferPart>, Unmatched<'a>> {
         let state = self.state;
@@ -244,9 +251,11 @@ pub struct Plan<'a> {
     pub new: Vec<(NewTransfer, Option<Unmatched<'a>>)>,
     /// The number of the others.
     pub known: usize,
-    /// The debits that take back a booked transfer of an earlier import, each with that one's date and number.
-    pub undone: Vec<(BankCredit, (String, u32))>,
+    pub undone: Vec<Undone>,
 }
+
+/// A debit that takes back a transfer of an earlier import, that one's date and number, and whether it is booked.
+pub type Undone = (BankCredit, (String, u32), bool);
 
 impl<'a> Plan<'a> {
     pub fn of(state: &'a State, owner: TenantId, credits: Vec<BankCredit>, debits: Debits) -> Plan<'a> {
@@ -283,10 +292,11 @@ impl<'a> Plan<'a> {
                     Err(unmatched) => (Vec::new(), Some(unmatched)),
                 };
                 parts.iter().for_each(|part| matcher.pay(part));
-                plan.new.push((NewTransfer { number, credit, parts }, unmatched));
+                let is_reversed = is_reversed && !legacy::predates_dates(state);
+                plan.new.push((NewTransfer { number, credit, parts, is_reversed }, unmatched));
             }
         }
-        Plan { undone: reversals.of_booked(state, owner), ..plan }
+        Plan { undone: reversals.of_earlier(state, owner), ..plan }
     }
 }
 

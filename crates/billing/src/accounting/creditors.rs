@@ -36,16 +36,21 @@ pub fn seller_of_invoice(state: &State, invoice: &Invoice) -> Option<TenantId> {
     if invoice.coverage.is_some() { invoice.reseller } else { first_creditor(state, invoice.tenant).reseller }
 }
 
+pub(crate) fn creditor_of_invoice(state: &State, invoice: &Invoice) -> Creditor {
+    Creditor { issuer: invoice.issuer.clone(), reseller: seller_of_invoice(state, invoice) }
+}
+
+pub fn creditor_of(state: &State, entry: &LedgerEntry) -> Creditor {
+    match entry.booking.as_deref() {
+        Some(booking) => Creditor { issuer: entry.issuer().to_owned(), reseller: booking.reseller },
+        None => first_creditor(state, entry.tenant),
+    }
+}
+
 /// Each creditor's share of the balance after an entry. The first is that of the entry's own creditor.
-pub fn shares_after(state: &State, entry: &LedgerEntry) -> Vec<CreditorBalance> {
-    let Some(booking) = entry.booking.as_deref() else {
-        return vec![CreditorBalance {
-            creditor: first_creditor(state, entry.tenant),
-            balance: entry.balance,
-        }];
-    };
-    let creditor = Creditor { issuer: entry.issuer().to_owned(), reseller: booking.reseller };
-    let others: Money = booking.other_balances.iter().map(|one| one.balance).sum();
-    let own = CreditorBalance { creditor, balance: entry.balance.minus(others) };
-    std::iter::once(own).chain(booking.other_balances.iter().cloned()).collect()
+pub(super) fn shares_after(state: &State, entry: &LedgerEntry) -> Vec<CreditorBalance> {
+    let others = entry.booking.as_deref().map_or(&[][..], |booking| &booking.other_balances);
+    let balance = entry.balance.minus(others.iter().map(|one| one.balance).sum::<Money>());
+    let own = CreditorBalance { creditor: creditor_of(state, entry), balance };
+    std::iter::once(own).chain(others.iter().cloned()).collect()
 }

@@ -11,7 +11,9 @@ use tandem_state::config::{ConfigChange, Invoice, Issuer, RateDeck, Tenant};
 use tandem_state::*;
 
 use super::bank::{Debits, Plan, UnmatchedReason};
-use super::journal::{Item, Journal, Ledger};
+use super::journal::{Books, Item};
+use super::ledger::Ledger;
+use super::period::{Cut, Period};
 use super::reports::{Aged, taxes};
 
 const ACME: TenantId = TenantId(1);
@@ -58,10 +60,14 @@ impl LedgerSource for Times {
 }
 
 fn journal(times: &Times, period: Range<u64>, after: Option<(TenantId, u64)>) -> Vec<Item> {
-    let (tenants, period) =
-        ([ACME, TenantId(2)].into_iter(), ClusterTime(period.start)..ClusterTime(period.end));
-    let source: &dyn LedgerSource = times;
-    Journal::new((source, NOW), tenants, period, after).map(Result::unwrap).collect()
+    let (since, until) = (Cut::at(ClusterTime(period.start)), Cut::at(ClusterTime(period.end)));
+    let books = Books {
+        state: &State::default(),
+        source: times,
+        period: &Period { since, until, zone: None },
+        now: NOW,
+    };
+    books.journal([ACME, TenantId(2)].into_iter(), after).map(Result::unwrap).collect()
 }
 
 #[test]
@@ -69,13 +75,15 @@ fn consecutive_periods_have_each_entry_once_even_after_a_step_of_the_clock() {
     let times = Times((1..400).chain(300..700).collect());
     let mut numbers = Vec::new();
     for period in [0..100, 100..350, 350..351, 351..2_000] {
-        for item in journal(&times, period.clone(), None).into_iter().filter(|item| item.key().0 == ACME) {
-            match item {
-                Item::BroughtForward(last) => assert_eq!(Some(&last.number), numbers.last()),
-                Item::Entry(entry) => {
-                    assert!(period.contains(&entry.at.0));
-                    numbers.push(entry.number);
-                }
+        for ((_, number), all) in
+            journal(&times, period.clone(), None).into_iter().filter(|(key, _)| key.0 == ACME)
+        {
+            if number == 0 {
+                let before = numbers.last().map(|last| format!("1-{last}-b"));
+                assert_eq!(all.first().map(|one| one.id.clone()), before);
+            } else {
+                assert!(period.contains(&all[0].at.0));
+                numbers.push(number);
             }
         }
     }
@@ -85,16 +93,16 @@ fn consecutive_periods_have_each_entry_once_even_after_a_step_of_the_clock() {
 #[test]
 fn entries_from_a_clock_that_was_ahead_do_not_hide_the_later_ones() {
     let times = Times(vec![1, 2, 3, 99_000, 99_001, 4, 5, 6, 7]);
-    let last = Ledger { source: &times, tenant: ACME, now: NOW }.last_before(ClusterTime(6)).unwrap();
-    assert_eq!(last.unwrap().number, 7);
+    let position = Ledger { source: &times, tenant: ACME, now: NOW }.position(Cut::at(ClusterTime(6)));
+    assert_eq!(position.unwrap().number(), 7);
 }
 
 #[test]
 fn a_journal_continues_after_any_of_its_items() {
     let times = Times((1..10).collect());
-    let keys = |after| journal(&times, 4..7, after).iter().map(Item::key).collect::<Vec<_>>();
+    let keys = |after| journal(&times, 4..7, after).iter().map(|(key, _)| *key).collect::<Vec<_>>();
     let all = keys(None);
-    assert_eq!(all.iter().map(|key| key.1).collect::<Vec<_>>(), [3, 4, 5, 6, 3, 4, 5, 6]);
+    assert_eq!(all.iter().map(|key| key.1).collect::<Vec<_>>(), [0, 4, 5, 6, 0, 4, 5, 6]);
     for (at, key) in all.iter().enumerate() {
         assert_eq!(keys(Some(*key)), all[at + 1..]);
     }
@@ -261,10 +269,15 @@ fn a_debit_that_takes_a_transfer_back_holds_it_or_names_the_booked_one() {
     assert_eq!(reasons(vec![paid()], unmarked("RETURN Invoice 17")), [reversed]);
     assert_eq!(reasons(vec![paid()], unmarked("Rent")), [None]);
 
-    let booked = BankTransfer { credit: paid(), payments: vec![(ACME, 1)], is_ignored: false };
+    let booked = BankTransfer { credit: paid(), payments: vec![(ACME, 1)], ..BankTransfer::default() };
     state.commerce.edit().transfers.insert((TenantId::PROVIDER, "2027-01-05".into(), 1), Arc::new(booked));
     let undone = Plan::of(&state, TenantId::PROVIDER, Vec::new(), marked()).undone;
-    assert_eq!(undone, [(debit("Wrong account"), ("2027-01-05".to_owned(), 1))]);
+    assert_eq!(undone, [(debit("Wrong account"), ("2027-01-05".to_owned(), 1), true)]);
+
+    let waiting = BankTransfer { credit: paid(), ..BankTransfer::default() };
+    state.commerce.edit().transfers.insert((TenantId::PROVIDER, "2027-01-05".into(), 1), Arc::new(waiting));
+    let undone = Plan::of(&state, TenantId::PROVIDER, Vec::new(), marked()).undone;
+    assert_eq!(undone, [(debit("Wrong account"), ("2027-01-05".to_owned(), 1), false)]);
 }
 
 #[test]
@@ -294,8 +307,11 @@ fn a_stored_transfer_accounts_for_exactly_one_of_a_later_file() {
 #[test]
 fn a_part_payment_that_another_file_words_differently_is_not_booked_again() {
     let mut state = owing(&[("00000017", "10")]);
-    let first =
-        BankTransfer { credit: credit("10", "Invoice 17"), payments: vec![(ACME, 1)], is_ignored: false };
+    let first = BankTransfer {
+        credit: credit("10", "Invoice 17"),
+        payments: vec![(ACME, 1)],
+        ..BankTransfer::default()
+    };
     state
         .commerce
         .edit()
@@ -331,14 +347,14 @@ fn a_credit_note_reduces_its_rate_and_a_document_with_unknown_taxes_has_its_own_
             category: TaxCategory::Standard,
             net,
             tax,
-            included: Money(0),
+            ..TaxSum::default()
         };
         Invoice { issuer: "us".into(), total: net.plus(tax), taxes: vec![sum], ..Invoice::default() }
     };
     let older = Invoice { total: money("3"), ..Invoice::default() };
     let documents =
         [document("20", "100", "20"), document("5", "10", "0.5"), document("20", "-10", "-2"), older];
-    let rows: Vec<String> = taxes(documents.iter())
+    let rows: Vec<String> = taxes(documents.iter(), false)
         .values()
         .map(|row| format!("{} {} {}", row.documents, row.net, row.tax))
         .collect();

@@ -7,7 +7,7 @@ use tandem_state::config::{Invoice, Issuer};
 use tandem_state::{State, TenantId};
 
 pub use self::faults::faults_of;
-use super::statement::{issuer_of, letterhead};
+use super::statement::{has_letterhead, issuer_of, letterhead};
 use super::{Statement, StoredDocument};
 
 /// The files and facts that an older invoice lacks.
@@ -47,7 +47,7 @@ fn issuer_name(state: &State, tenant: TenantId, statement: &Statement) -> String
     let likeness = |issuer: &Issuer| {
         let (lines, vat_id) = (letterhead(issuer), &statement.seller.vat_id);
         [
-            lines == statement.issuer || issuer.address == statement.issuer,
+            has_letterhead(issuer, &statement.issuer) || issuer.address == statement.issuer,
             !vat_id.is_empty() && issuer.vat_id == *vat_id,
             lines.first() == statement.issuer.first(),
         ]

@@ -31,6 +31,7 @@ pub(super) enum Subject {
     Calls { customer: String, class: NumberClass },
     Sms,
     OneTime { entry: u64, at: ClusterTime, text: String, is_order: bool },
+    Porting { text: String },
     Rerating { customer: String },
     Refunds,
 }
@@ -41,6 +42,15 @@ pub(super) struct Sum {
     pub(super) refunded: u64,
     pub(super) seconds: u64,
     pub(super) cost: Money,
+}
+
+/// The reason of a porting fee begins so, after the name of a reseller's customer.
+const PORTING: &str = "Porting of +";
+
+/// The numbers of one port order share a line.
+fn without_number(reason: &str) -> String {
+    let (before, rest) = reason.split_once(PORTING).unwrap_or_default();
+    format!("{before}Porting{}", rest.trim_start_matches(|c: char| c.is_ascii_digit()))
 }
 
 impl Charges {
@@ -68,6 +78,9 @@ impl Charges {
             (EntryKind::Call, None) => Subject::Rerating { customer: booking.customer },
             (EntryKind::Sms, None) => Subject::Sms,
             (EntryKind::Refund, None) => Subject::Refunds,
+            (EntryKind::Order, None) if entry.reason.contains(PORTING) => {
+                Subject::Porting { text: without_number(&entry.reason) }
+            }
             (kind, None) => {
                 Subject::OneTime { entry: number, at, text: entry.reason, is_order: kind == EntryKind::Order }
             }

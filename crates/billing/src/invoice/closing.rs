@@ -6,8 +6,8 @@ use tandem_state::billing::money::Money;
 use tandem_state::billing::{InvoiceFiles, LedgerSource, MonthBill, legacy};
 use tandem_state::{ClosedMonth, ClusterTime, FileHash, State, TenantId};
 
-use super::statement::local_date;
 use super::{Charges, Statement};
+use crate::accounting::period::date_at;
 
 const DAY_MS: u64 = 86_400_000;
 
@@ -112,22 +112,21 @@ impl Closing {
         }
         let term_days = billing.recipient(state, tenant).map_or(0, |settings| settings.payment_term_days());
         let due = state.time.plus_ms(u64::from(term_days) * DAY_MS);
-        statement.set_terms(local_date(state, tenant, due), debt);
+        let creditor = billing.creditor_of(state, tenant, &treatment.issuer);
+        statement.set_terms(date_at(state, tenant, &creditor, due).to_string(), debt);
         let number = numbering.take(state, &treatment.issuer);
         Ok(Closing { bill, invoice: Some(Draft { number, statement, due }) })
     }
 
     /// The bill, given the stored files of the invoice. Without an invoice they are ignored.
     pub fn into_bill(self, document: FileHash, pdf: FileHash, ubl: Option<FileHash>) -> MonthBill {
-        let files = |Draft { number, statement, due }: Draft| InvoiceFiles {
+        let files = |Draft { number, statement, due }| InvoiceFiles {
             number,
             document,
             pdf,
             due,
             ubl,
-            taxes: statement.tax_sums(),
-            issuer_tax: statement.issuer_tax(),
-            buyer: Some(statement.buyer.summary()),
+            ..statement.facts()
         };
         MonthBill { files: self.invoice.map(files), ..self.bill }
     }

@@ -1,25 +1,71 @@
-//! Credit notes. A credit note has the parties of the invoice that it corrects, and a share of each of its taxes.
+//! Credit notes. A credit note has the parties of the invoice that it corrects, and reverses the lines that it
+//! names, or else a share of each.
 
 use std::collections::BTreeMap;
 
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{Tax, TaxSum, Treatment};
+use tandem_state::billing::{InvoiceFiles, LedgerSource, Tax, TaxSum, Treatment};
 use tandem_state::config::{Invoice, Issuer, Pricing};
 use tandem_state::{State, TenantId};
 
 use super::amount::Amount;
 use super::line::{Line, LineKind};
-use super::statement::{CorrectedInvoice, local_date};
+use super::remainder::{NamedLine, Remainder};
+use super::statement::CorrectedInvoice;
 use super::{ConvertedTax, Document, Statement, StoredDocument, TaxLine};
+use crate::accounting::creditors::creditor_of_invoice;
+use crate::accounting::period::date_at;
+
+/// A credit note that is not issued yet.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct CreditNote {
+    pub statement: Statement,
+    /// It has no number and no files yet.
+    pub facts: InvoiceFiles,
+}
+
+impl Remainder<'_> {
+    /// The credit note for an amount that includes tax.
+    pub fn credit(&self, amount: Money, reason: &str) -> CreditNote {
+        let (state, invoice, original) = self.subject();
+        let note = if self.is_proportional() {
+            original.clone().reversal(&invoice.number, (state.credited(&invoice.number), amount), reason)
+        } else {
+            let note = self.statement().reversal(&invoice.number, (Money(0), amount), reason);
+            original.clone().correction(&invoice.number, note.lines, note.taxes)
+        };
+        let CreditNote { statement, facts } = self.dated(note);
+        CreditNote { facts: InvoiceFiles { parts: self.parts_of(statement.net), ..facts }, statement }
+    }
+
+    /// The credit note for some lines, each with its own taxes. An error says which line is wrong.
+    pub fn credit_lines(&self, named: &[NamedLine], reason: &str) -> Result<CreditNote, String> {
+        let (note, reversed) = self.reverse(named, reason)?;
+        let CreditNote { statement, mut facts } = self.dated(note);
+        if self.ends_with(statement.total) {
+            facts.parts = self.parts_of(statement.net);
+        }
+        Ok(CreditNote { statement, facts: InvoiceFiles { reversed, ..facts } })
+    }
+
+    fn dated(&self, mut statement: Statement) -> CreditNote {
+        let (state, invoice, _) = self.subject();
+        statement.issued =
+            date_at(state, invoice.tenant, &creditor_of_invoice(state, invoice), state.time).to_string();
+        statement.update_addressing(state, invoice);
+        CreditNote { facts: statement.facts(), statement }
+    }
+}
 
 impl StoredDocument {
-    /// The credit note for `amount`, including tax, of `invoice`, whose content this is.
-    pub fn credit_note(&self, state: &State, invoice: &Invoice, amount: Money, reason: &str) -> Statement {
-        let mut note =
-            self.rounded().reversal(&invoice.number, (state.credited(&invoice.number), amount), reason);
-        note.issued = local_date(state, invoice.tenant, state.time);
-        note.update_addressing(state, invoice);
-        note
+    /// What credit notes and refunds have left of `invoice`, whose content this is.
+    pub fn remainder<'a>(
+        &self,
+        state: &'a State,
+        source: &dyn LedgerSource,
+        invoice: &'a Invoice,
+    ) -> Result<Remainder<'a>, String> {
+        Remainder::new(state, source, invoice, self.rounded())
     }
 
     /// The taxes as the state keeps them. Those of an unrounded invoice are rounded.
@@ -33,7 +79,7 @@ impl StoredDocument {
         let rows = statement.tax_lines();
         let category = rows.first().map(|one| one.category).unwrap_or_default();
         let taxed = rows.into_iter().filter(|one| !one.percent.is_zero());
-        let taxes = taxed.map(|one| Tax { name: one.name, percent: one.percent, on: Vec::new() }).collect();
+        let taxes = taxed.map(|one| Tax { name: one.name, percent: one.percent, ..Tax::default() }).collect();
         Treatment {
             issuer: issuer.to_owned(),
             pricing: statement.pricing,
@@ -83,7 +129,31 @@ impl Statement {
         let detail = self.locale().tr_with("Corrects invoice {number}", &[("number", &number)]);
         let line = Line::new(LineKind::Correction, reason.to_owned(), detail, amount);
         let lines = self.reversed_lines(&Line { corrects: Some(number.to_owned()), ..line }, total, net);
-        let converted = self.converted_tax.clone();
+        let converted_tax =
+            self.converted_tax.clone().map(|one| ConvertedTax { tax: reversed(one.tax), ..one });
+        Statement { converted_tax, ..self.into_note(number, lines, taxes) }
+    }
+
+    /// The credit note with these lines and taxes. It omits the taxes that it does not concern.
+    pub(super) fn correction(self, number: &str, mut lines: Vec<Line>, taxes: Vec<TaxLine>) -> Statement {
+        let mut kept = Vec::new();
+        for (row, tax) in taxes.into_iter().enumerate() {
+            let at = kept.len();
+            let uses = lines.iter_mut().flat_map(|line| &mut line.taxes).filter(|own| **own == row);
+            if uses.fold(!tax.tax.value().is_zero(), |_, own| {
+                *own = at;
+                true
+            }) {
+                kept.push(tax);
+            }
+        }
+        let (whole, converted) = (self.tax.value(), self.converted_tax.clone());
+        let note = self.into_note(number, lines, kept);
+        let share = |tax: Amount| Amount::share(tax.value(), (note.tax.value(), whole), tax.places());
+        Statement { converted_tax: converted.map(|one| ConvertedTax { tax: share(one.tax), ..one }), ..note }
+    }
+
+    fn into_note(self, number: &str, lines: Vec<Line>, taxes: Vec<TaxLine>) -> Statement {
         let mut note = Statement {
             lines,
             taxes,
@@ -93,9 +163,8 @@ impl Statement {
             rated_anew: None,
             refunds: None,
             due: None,
-            prepaid: Amount::rounded(Money(0), places),
+            prepaid: Amount::rounded(Money(0), self.total.places()),
             brought_forward: None,
-            converted_tax: converted.map(|one| ConvertedTax { tax: reversed(one.tax), ..one }),
             ..self
         };
         note.sum_lines();

@@ -59,6 +59,30 @@ pub struct Line {
     /// Corrected invoice. The number of the invoice whose charge this line corrects. Example: `"00000016"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub corrects: Option<String>,
+    /// Kind of charge. It has selected the line's taxes. An older document has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub product: Option<ChargeKind>,
+    /// Number class. For a line of calls. An older document has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub class: Option<NumberClass>,
+    /// Surcharge. For such a line, what the tax report needs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub surcharge: Option<LineSurcharge>,
+}
+
+/// The facts of a surcharge on an invoice.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = InvoiceLineSurcharge)]
+pub struct LineSurcharge {
+    /// Place. The authority that gets the surcharge, or empty. Example: `"US-TX"`.
+    pub place: String,
+    /// Monthly amount. The fee of one line for a whole month. Example: `"1.50"`.
+    #[schema(value_type = String)]
+    pub monthly: Money,
+    /// Lines. The number of lines, with fractions for parts of the month. It is negative on a credit note. Example:
+    /// `"2.50"`.
+    #[schema(value_type = String)]
+    pub lines: Money,
 }
 
 /// A line, with what selects its taxes.
@@ -81,6 +105,9 @@ impl Line {
             net: amount,
             taxes: Vec::new(),
             corrects: None,
+            product: None,
+            class: None,
+            surcharge: None,
         }
     }
 }
@@ -91,6 +118,7 @@ type FeeGroup<'a> = (&'a str, FeeKind, &'a str, Money, String, String);
 /// Builds the lines of one month.
 pub(super) struct MonthLines<'a> {
     pub(super) state: &'a State,
+    pub(super) tenant: TenantId,
     pub(super) month: &'a ClosedMonth,
     pub(super) zone: &'a TimeZone,
     pub(super) currency: &'a str,
@@ -108,7 +136,7 @@ impl MonthLines<'_> {
     }
 
     fn monthly(&self, line: Line, product: ChargeKind) -> Item {
-        Item { line, product, treatment: Arc::clone(self.treatment) }
+        Item { line: Line { product: Some(product), ..line }, product, treatment: Arc::clone(self.treatment) }
     }
 
     fn charge(&self, key: &LineKey, sum: Sum) -> Item {
@@ -126,11 +154,28 @@ impl MonthLines<'_> {
                 let detail = format!("{kind}, {}", t.day(&day(self.zone, *at, false)));
                 Line::new(LineKind::OneTime, text.clone(), detail, sum.cost)
             }
+            Subject::Porting { text } => {
+                let line =
+                    Line::new(LineKind::OneTime, text.clone(), t.tr("One-time fee").to_owned(), sum.cost);
+                Line { quantity: sum.charged.to_string(), ..line }
+            }
             Subject::Rerating { customer } => {
                 correction(self.of_customer(customer, t.tr("Re-rating of earlier calls")))
             }
             Subject::Refunds => correction(t.tr("Refunds").to_owned()),
         };
+        let scope = match key.product {
+            ChargeKind::InterstateCalls => t.tr("interstate"),
+            ChargeKind::IntrastateCalls => t.tr("intrastate"),
+            ChargeKind::InternationalCalls if line.kind == LineKind::Correction => {
+                t.tr("International calls")
+            }
+            _ => "",
+        };
+        if !scope.is_empty() {
+            line.description = format!("{} ({scope})", line.description);
+        }
+        line.product = Some(key.product);
         if let Some(invoice) = &key.corrects {
             let separator = if line.detail.is_empty() { "" } else { ". " };
             let corrects = t.tr_with("Corrects invoice {number}", &[("number", invoice)]);
@@ -171,16 +216,30 @@ impl MonthLines<'_> {
             let numbers: Vec<&str> = fees.iter().map(|fee| fee.item.number.as_str()).collect();
             detail = format!("{detail}: {}", numbers.join(", "));
         }
-        let (line_kind, product) = match kind {
-            FeeKind::Plan => (LineKind::Plan, ChargeKind::Plan),
-            FeeKind::Extensions => (LineKind::Extensions, ChargeKind::Extensions),
-            FeeKind::Number => (LineKind::Number, ChargeKind::Number),
-            FeeKind::Addon => (LineKind::Addon, ChargeKind::Addon),
-            FeeKind::Surcharge => (LineKind::Surcharge, ChargeKind::Surcharge),
+        let line_kind = match kind {
+            FeeKind::Plan => LineKind::Plan,
+            FeeKind::Extensions => LineKind::Extensions,
+            FeeKind::Number => LineKind::Number,
+            FeeKind::Addon => LineKind::Addon,
+            FeeKind::Surcharge => LineKind::Surcharge,
         };
-        let cost = fees.iter().map(|fee| self.month.cost_of_fee(fee)).sum();
+        let cost: Money = fees.iter().map(|fee| self.month.cost_of_fee(fee)).sum();
         let quantity = trimmed(fees.iter().map(|fee| average_units(fee)).sum());
-        self.monthly(Line { quantity, ..Line::new(line_kind, description, detail, cost) }, product)
+        let surcharge = (*kind == FeeKind::Surcharge).then(|| {
+            let settings = self.state.billing.recipient(self.state, self.tenant);
+            let known =
+                settings.and_then(|one| one.surcharges.iter().flatten().find(|one| one.name == *name));
+            let lines = Amount::share(Money(1_000_000), (cost, *monthly), 2).value();
+            LineSurcharge {
+                place: known.map(|one| one.place.clone()).unwrap_or_default(),
+                monthly: *monthly,
+                lines,
+            }
+        });
+        self.monthly(
+            Line { quantity, surcharge, ..Line::new(line_kind, description, detail, cost) },
+            kind.product(),
+        )
     }
 
     fn title(&self, kind: FeeKind, name: &str) -> String {
@@ -230,6 +289,7 @@ impl MonthLines<'_> {
         let detail = format!("{} min {} s", seconds / 60, seconds % 60);
         Line {
             quantity: calls.to_string(),
+            class: Some(class),
             ..Line::new(LineKind::Calls, self.of_customer(customer, description), detail, cost)
         }
     }
@@ -237,6 +297,9 @@ impl MonthLines<'_> {
 
 /// The average quantity during a fee's period, to two decimal places.
 fn average_units(fee: &Fee) -> Money {
+    if let Some(units) = fee.whole {
+        return Money(i64::from(units) * 1_000_000);
+    }
     let ms = u128::from(fee.until.since_ms(fee.from)).max(1);
     let hundredths = (u128::from(fee.unit_ms) * 100 + ms / 2) / ms;
     Money(i64::try_from(hundredths * 10_000).unwrap_or(i64::MAX))

@@ -96,7 +96,11 @@ fn line_taxes(statement: &Statement, taxes: &[usize]) -> String {
     }
     let t = statement.locale();
     let name = |one: &TaxLine| {
-        if one.percent.is_zero() { category_title(t, one.category).to_owned() } else { one.label_in(t) }
+        if one.percent.is_zero() {
+            category_title(t, one.category).to_owned()
+        } else {
+            statement.label_of(one)
+        }
     };
     taxes.iter().filter_map(|row| statement.taxes.get(*row)).map(name).collect::<Vec<_>>().join("; ")
 }
@@ -106,11 +110,14 @@ fn tax_rows(statement: &Statement) -> Vec<(String, Style, Amount)> {
     let t = statement.locale();
     let row = |one: TaxLine| {
         let label = match statement.pricing {
+            Pricing::Gross if statement.is_vat(&one) => {
+                t.tr_with("Included VAT, {percent} %", &[("percent", &t.number(&trimmed(one.percent)))])
+            }
             Pricing::Gross if one.name == GENERAL_TAX => {
                 t.tr_with("Included tax, {percent} %", &[("percent", &t.number(&trimmed(one.percent)))])
             }
             Pricing::Gross => t.tr_with("Included {tax}", &[("tax", &one.label_in(t))]),
-            Pricing::Net => one.label_in(t),
+            Pricing::Net => statement.label_of(&one),
         };
         let with_base = t.tr_with("{tax} of {base}", &[("tax", &label), ("base", &t.number(&one.net))]);
         (if one.net == statement.net { label } else { with_base }, TEXT, one.tax)

@@ -1,17 +1,17 @@
 //! The content of invoices and credit notes, with amounts in the currency's minor unit.
 
-use jiff::tz::TimeZone;
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::InvoiceBuyer;
 use tandem_state::billing::currency::decimals;
 use tandem_state::billing::money::Money;
 use tandem_state::config::{InvoiceSettings, Issuer, PostalAddress, Pricing};
-use tandem_state::{ClosedMonth, ClusterTime, Language, State, TenantId};
+use tandem_state::{ClosedMonth, Language, State, TenantId};
 
 use super::amount::{Amount, trimmed};
 use super::charges::Subject;
 use super::line::{Line, MonthLines};
 use super::{Charges, ConvertedTax, Document, PlanLine, TaxLine, Usage, day, printed_name};
+use crate::accounting::period::{date_at, tenants_zone};
 use crate::texts::Locale;
 
 /// The content of an invoice or credit note, without its number. Its JSON has every field of a [`Document`].
@@ -116,13 +116,15 @@ impl Statement {
     /// lines and the total, and no tax.
     pub fn of(state: &State, tenant: TenantId, month: &ClosedMonth, charges: &Charges) -> Option<Statement> {
         let (config, period) = (state.tenant(tenant)?, month.period.as_ref()?);
-        let (zone, currency) = (zone_of(state, tenant), config.currency.as_str());
+        let (zone, currency) = (tenants_zone(state, tenant), config.currency.as_str());
+        let creditor = state.billing.creditor_of(state, tenant, &period.treatment.issuer);
         let t = Locale::new(config.language);
-        let builder = MonthLines { state, month, zone: &zone, currency, treatment: &period.treatment, t };
+        let builder =
+            MonthLines { state, tenant, month, zone: &zone, currency, treatment: &period.treatment, t };
         let mut statement = Statement {
             address: vec![printed_name(config).to_owned()],
             language: t.language(),
-            issued: day(&zone, state.time, false),
+            issued: date_at(state, tenant, &creditor, state.time).to_string(),
             from: day(&zone, period.from, false),
             until: day(&zone, period.until, period.from < period.until),
             ..Statement::blank(&config.name, currency)
@@ -329,7 +331,7 @@ impl Statement {
     pub fn logo<'a>(&self, state: &'a State, tenant: TenantId) -> &'a str {
         let named = state.find::<Issuer>(TenantId::PROVIDER, &self.issuer_name);
         let issuer =
-            named.or_else(|| issuer_of(state, tenant)).filter(|issuer| letterhead(issuer) == self.issuer);
+            named.or_else(|| issuer_of(state, tenant)).filter(|issuer| has_letterhead(issuer, &self.issuer));
         issuer.map_or("", |issuer| issuer.logo.as_str())
     }
 
@@ -363,13 +365,15 @@ pub(super) fn letterhead(issuer: &Issuer) -> Vec<String> {
     issuer.postal_address.as_ref().map_or_else(|| issuer.address.clone(), PostalAddress::lines)
 }
 
-fn zone_of(state: &State, tenant: TenantId) -> TimeZone {
-    state.tenant(tenant).and_then(|config| TimeZone::get(&config.timezone).ok()).unwrap_or(TimeZone::UTC)
-}
-
-/// The date at `at` in the tenant's time zone.
-pub(super) fn local_date(state: &State, tenant: TenantId, at: ClusterTime) -> String {
-    day(&zone_of(state, tenant), at, false)
+/// The place of the postcode has changed between releases, so the order of the words does not count.
+pub(super) fn has_letterhead(issuer: &Issuer, lines: &[String]) -> bool {
+    let words = |lines: &[String]| {
+        let mut words: Vec<String> =
+            lines.iter().flat_map(|line| line.split_whitespace()).map(str::to_owned).collect();
+        words.sort();
+        words
+    };
+    words(&letterhead(issuer)) == words(lines)
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{GENERAL_TAX, IssuerTax, TaxCategory, TaxSum, Treatment};
+use tandem_state::billing::{GENERAL_TAX, IssuerTax, Tax, TaxCategory, TaxSum, Treatment};
 use tandem_state::config::Pricing;
 use utoipa::ToSchema;
 
@@ -35,6 +35,9 @@ pub struct TaxLine {
     /// Included tax. The part of the tax that gross prices include. Example: `"0.00"`.
     #[schema(value_type = String)]
     pub included: Amount,
+    /// Place. The authority that gets the tax. Omitted if the tax has none. Example: `"US-TX"`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub place: String,
 }
 
 /// An invoice's tax in the national currency of its issuer (Article 230 of the VAT Directive).
@@ -79,6 +82,7 @@ impl TaxLine {
             net: zero,
             tax: zero,
             included: zero,
+            place: String::new(),
         }
     }
 }
@@ -107,8 +111,11 @@ impl Rows {
     /// Returns the rows that the item is a part of.
     fn add(&mut self, item: &Item, zero: Amount) -> Vec<usize> {
         let taxes = item.treatment.taxes_on(item.product);
-        let mut own: Vec<TaxLine> =
-            taxes.map(|tax| TaxLine::blank(&tax.name, tax.percent, &item.treatment, zero)).collect();
+        let blank = |tax: &Tax| TaxLine {
+            place: tax.place.clone(),
+            ..TaxLine::blank(&tax.name, tax.percent, &item.treatment, zero)
+        };
+        let mut own: Vec<TaxLine> = taxes.map(blank).collect();
         if own.is_empty() {
             own.push(TaxLine::blank("", Money(0), &item.treatment, zero));
         }
@@ -215,6 +222,21 @@ impl Statement {
         self.amount_due = self.total;
     }
 
+    /// A tax's label on the PDF. The general tax of a seller with a VAT ID is VAT, unless its country says GST.
+    pub(super) fn label_of(&self, tax: &TaxLine) -> String {
+        let t = self.locale();
+        if !self.is_vat(tax) {
+            return tax.label_in(t);
+        }
+        format!("{}, {} %", t.tr("VAT"), t.number(&trimmed(tax.percent)))
+    }
+
+    pub(super) fn is_vat(&self, tax: &TaxLine) -> bool {
+        let prefix = self.seller.vat_id.get(..2);
+        tax.name == GENERAL_TAX
+            && prefix.is_some_and(|code| !["AU", "CA", "IN", "NZ", "SG", "US"].contains(&code))
+    }
+
     /// The taxes. An older document has one rate, and gets one row.
     pub fn tax_lines(&self) -> Vec<TaxLine> {
         if !self.taxes.is_empty() {
@@ -229,6 +251,7 @@ impl Statement {
             net: self.net,
             tax: self.tax,
             included: if is_included { self.tax } else { self.tax.minus(self.tax) },
+            place: String::new(),
         }]
     }
 
@@ -240,7 +263,8 @@ impl Statement {
 
     /// The taxes as the state keeps them.
     pub fn tax_sums(&self) -> Vec<TaxSum> {
-        let sum = |TaxLine { name, percent, category, net, tax, included, .. }: TaxLine| TaxSum {
+        let sum = |TaxLine { name, percent, category, net, tax, included, place, .. }: TaxLine| TaxSum {
+            place,
             name,
             percent,
             category,

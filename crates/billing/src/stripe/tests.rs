@@ -26,6 +26,7 @@ fn payment(method: PaymentMethod) -> Payment {
         reported_refunds: Money(0),
         disputes: Vec::new(),
         saved_card: String::new(),
+        creditor: None,
     }
 }
 

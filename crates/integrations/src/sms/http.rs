@@ -7,7 +7,7 @@ use serde_json::json;
 use tandem_state::TenantId;
 use tandem_state::config::SmsGatewayKind;
 use tandem_state::messaging::chat::MessageId;
-use tandem_state::sms::OutboundSms;
+use tandem_state::sms::{OPTED_OUT, OutboundSms};
 
 use super::{Carrier, Submitted, text};
 use crate::{ErrorKind, RemoteError, Response};
@@ -60,6 +60,9 @@ fn request(
 /// The error codes for a sender's full queue. The gateway has not taken the message, whatever the HTTP status.
 const TELNYX_QUEUE_FULL: &str = "40318";
 const TWILIO_QUEUE_FULL: u64 = 21_611;
+/// The error codes for a recipient that has sent STOP.
+pub(super) const TELNYX_OPTED_OUT: &str = "40300";
+pub(super) const TWILIO_OPTED_OUT: u64 = 21_610;
 
 /// Of the server errors, only 503 says that the request was not carried out.
 fn interpret(response: &Response) -> Submitted {
@@ -69,6 +72,8 @@ fn interpret(response: &Response) -> Submitted {
     let status = format!("the gateway responded with {}", response.status);
     let is_queue_full = first(&["/errors/0/code"]) == Some(TELNYX_QUEUE_FULL)
         || body.get("code").is_some_and(|code| *code == TWILIO_QUEUE_FULL);
+    let has_opted_out = first(&["/errors/0/code"]) == Some(TELNYX_OPTED_OUT)
+        || body.get("code").is_some_and(|code| *code == TWILIO_OPTED_OUT);
     match response.status.as_u16() {
         200..=299 => match first(&["/data/id", "/sid"]) {
             Some(reference) => Submitted::Accepted(reference.to_owned()),
@@ -78,6 +83,7 @@ fn interpret(response: &Response) -> Submitted {
             let second = Duration::from_secs(1);
             Submitted::Throttled(response.retry_after().unwrap_or(second).clamp(second, RETRY_AFTER_MAX))
         }
+        400..=499 if has_opted_out => Submitted::failed(ErrorKind::Rejected, OPTED_OUT),
         401 => Submitted::failed(ErrorKind::Retry, "the gateway rejects the provider's credentials"),
         503 => Submitted::failed(ErrorKind::Retry, status),
         500.. => Submitted::failed(ErrorKind::OutcomeUnknown, status),

@@ -8,8 +8,9 @@ use ring::{hmac, signature};
 use serde_json::Value;
 use tandem_state::config::{SmsGateway, SmsGatewayKind};
 use tandem_state::messaging::chat::MessageId;
-use tandem_state::sms::{InboundSms, Receipt, ReceiptResult, SmsAction};
+use tandem_state::sms::{InboundSms, OPTED_OUT, Receipt, ReceiptResult, SmsAction};
 
+use super::http::{TELNYX_OPTED_OUT, TWILIO_OPTED_OUT};
 use super::text;
 
 /// The largest difference between the time of Telnyx's signature and the node's.
@@ -90,6 +91,9 @@ impl Request<'_> {
             "message.sent" | "message.finalized" => {
                 let result = match text(payload, "/to/0/status") {
                     "delivered" => ReceiptResult::Delivered,
+                    _ if text(payload, "/errors/0/code") == TELNYX_OPTED_OUT => {
+                        ReceiptResult::Failed(OPTED_OUT.into())
+                    }
                     "sending_failed" | "delivery_failed" | "expired" => {
                         failure(text(payload, "/errors/0/title"))
                     }
@@ -113,6 +117,9 @@ impl Request<'_> {
                 return Some(inbound(gateway, id, (to, field("From")), field("Body"), has_media));
             }
             ("delivered" | "read", _) => ReceiptResult::Delivered,
+            ("failed" | "undelivered", code) if code.parse() == Ok(TWILIO_OPTED_OUT) => {
+                ReceiptResult::Failed(OPTED_OUT.into())
+            }
             ("failed" | "undelivered" | "canceled", "") => failure(""),
             ("failed" | "undelivered" | "canceled", code) => failure(&format!("error {code}")),
             _ => ReceiptResult::Pending,

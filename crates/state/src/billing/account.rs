@@ -64,6 +64,9 @@ pub struct Account {
     /// While the tenant moves, the credit that this cluster's calls must leave to the other cluster.
     #[n(250, since = 5)]
     pub elsewhere: Money,
+    /// `None` until the leader opens a day at version 6.
+    #[n(251, since = 6)]
+    pub days: Option<super::LocalDays>,
 }
 
 impl Account {
@@ -216,6 +219,8 @@ pub struct PeriodBounds {
     /// The midnight at which this month began.
     #[n(4)]
     pub month_begins: ClusterTime,
+    #[n(5, since = 6)]
+    pub days: Option<super::LocalDays>,
 }
 
 /// The spend and fraud counters of a number that pays for outbound calls.

@@ -62,12 +62,14 @@ impl PostalAddress {
     pub fn lines(&self) -> Vec<String> {
         let PostalAddress { name, street, street_2, postcode, city, region, country } = self;
         let (town, next) = match country.as_str() {
-            "US" | "PR" | "CA" | "AU" if region.is_empty() => (format!("{city} {postcode}"), ""),
-            "US" | "PR" => (format!("{city}, {region} {postcode}"), ""),
-            "CA" | "AU" => (format!("{city} {region} {postcode}"), ""),
-            _ => (format!("{postcode} {city}"), region.as_str()),
+            "US" | "PR" | "CA" | "AU" if region.is_empty() => (format!("{city} {postcode}"), String::new()),
+            "US" | "PR" => (format!("{city}, {region} {postcode}"), String::new()),
+            "CA" | "AU" => (format!("{city} {region} {postcode}"), String::new()),
+            "GB" | "GG" | "IE" | "IM" | "JE" => (city.clone(), format!("{region} {postcode}")),
+            "IN" | "NZ" | "SG" | "ZA" => (format!("{city} {postcode}"), region.clone()),
+            _ => (format!("{postcode} {city}"), region.clone()),
         };
-        let lines: [&str; 6] = [name, street, street_2, &town, next, country];
+        let lines: [&str; 6] = [name, street, street_2, &town, &next, country];
         lines.into_iter().map(|line| line.trim().to_owned()).filter(|line| !line.is_empty()).collect()
     }
 }
@@ -105,6 +107,7 @@ mod tests {
             (["78701", "Austin", "TX", "US"], "Austin, TX 78701/US"),
             (["K1A 0B1", "Ottawa", "ON", "CA"], "Ottawa ON K1A 0B1/CA"),
             (["10115", "Berlin", "", "DE"], "10115 Berlin/DE"),
+            (["LS1 4AP", "Leeds", "", "GB"], "Leeds/LS1 4AP/GB"),
         ] {
             let [postcode, city, region, country] = [postcode, city, region, country].map(str::to_owned);
             let address = PostalAddress { postcode, city, region, country, ..PostalAddress::default() };

@@ -84,6 +84,8 @@ impl Audit {
                 check.overlap(),
                 check.tax(),
                 check.payments(),
+                check.corrections(),
+                check.dunning(),
                 check.exchange_rate(),
                 check.rollback(),
             ];
@@ -181,6 +183,29 @@ impl Check<'_> {
         let paid = self.documents.total.minus(open).minus(self.written_off);
         let uncovered = paid.minus(self.ledger.money).minus(unbilled.credits);
         (uncovered > Money(0)).then(|| format!("{uncovered} of its invoices count as paid without a payment"))
+    }
+
+    /// Credit notes and refunds return at most what an invoice has charged. Staff settle an excess, and acknowledge it.
+    fn corrections(&self) -> Option<String> {
+        let mut refunded = self.account.books.refunded.keys();
+        refunded.find_map(|number| {
+            let invoice = self.state.find::<Invoice>(TenantId::PROVIDER, number)?;
+            let excess = self.state.billing.overcorrection(self.state, invoice)?;
+            (!invoice.is_fault_acknowledged).then(|| {
+                format!("credit notes and refunds return {excess} more than invoice {number} has charged")
+            })
+        })
+    }
+
+    /// Dunning needs a debt.
+    fn dunning(&self) -> Option<String> {
+        let State { common, billing, commerce, .. } = self.state;
+        let is_dunned = commerce.customer(self.tenant).dunning.steps > 0
+            && common.invoice_settings(self.tenant).is_some()
+            && commerce.customer(self.tenant).overdrawn_since.is_none()
+            && !common.is_staged(self.tenant);
+        (is_dunned && billing.knows_debt(self.tenant) && billing.debt(common, self.tenant).is_zero())
+            .then(|| "it is dunned, but owes nothing".to_owned())
     }
 
     /// Only staff know whether another system has billed the month.

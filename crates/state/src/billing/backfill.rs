@@ -2,7 +2,7 @@
 
 use tandem_encoding::Record;
 
-use super::TaxSum;
+use super::{TaxSum, legacy};
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, CHANGES_MAX, check_non_blank_len};
 use crate::config::Invoice;
@@ -73,7 +73,10 @@ pub(crate) fn acknowledge_fault(
         return Ok(());
     }
     let invoice = find(state, number)?;
-    if invoice.has_open_fault() {
+    let is_overcorrected = !legacy::refunds_cancelled_calls(state)
+        && !invoice.is_fault_acknowledged
+        && state.billing.overcorrection(&state.common, &invoice).is_some();
+    if invoice.has_open_fault() || is_overcorrected {
         state.common.put_resource(TenantId::PROVIDER, Invoice { is_fault_acknowledged: true, ..invoice });
         step.effects.push(Publication::Audit(format!("acknowledge the fault of invoice {number}")));
     }

@@ -11,8 +11,8 @@ use super::ledger::Facts;
 use super::money::Money;
 use super::month::mail_invoice;
 use super::{
-    Billing, ClosedMonth, Coverage, Creditor, EntryKind, FeeKind, InvoiceBuyer, NewEntry, TaxSum, Treatment,
-    legacy,
+    Billing, ChargeKind, ClosedMonth, Coverage, Creditor, Day, EntryKind, FeeKind, InvoiceBuyer, InvoicePart,
+    NewEntry, ReversedLine, TaxSum, Treatment, legacy, levy_title,
 };
 use crate::apply::{ApplyStep, Publication};
 use crate::bounds::{ACTION_MAX, check_non_blank_len, invalid};
@@ -69,6 +69,13 @@ pub struct InvoiceFiles {
     /// `None` before version 5.
     #[n(20, since = 5)]
     pub buyer: Option<InvoiceBuyer>,
+    /// The date that the document bears. Its issuer's books must be open on it.
+    #[n(21, since = 6)]
+    pub date: Option<Day>,
+    #[n(22, since = 6)]
+    pub parts: Vec<InvoicePart>,
+    #[n(23, since = 6)]
+    pub reversed: Vec<ReversedLine>,
 }
 
 /// A document's tax in the currency of its issuer, if that is another.
@@ -103,13 +110,14 @@ pub(crate) fn bill_month(
             state.common.put_resource(TenantId::PROVIDER, Invoice { carried, ..invoice });
         }
     }
-    let covered = state.billing.take_covered(&state.common, tenant);
+    let (covered, date) =
+        (state.billing.take_covered(&state.common, tenant), issued.and_then(|(files, _)| files.date));
     if issued.is_some() || (!legacy::settles_only_with_invoice(state) && covered > Money(0)) {
         let State { common, outbox, commerce, billing, .. } = state;
-        billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered));
+        billing.settle_invoices(common, outbox, commerce, step, tenant, ("", covered, date));
     }
     state.billing.end_early_settlements(&state.common, tenant);
-    state.billing.follow_receivables(&state.common, step, tenant);
+    state.billing.follow_receivables(&state.common, step, tenant, date);
     Ok(())
 }
 
@@ -127,7 +135,10 @@ pub(crate) fn issue_credit_note(
     state.billing.account_of(&state.common, known.tenant)?;
     state.billing.start_books(&state.common, known.tenant);
     let left = state.billing.creditable(&state.common, &known);
-    if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
+    if left <= Money(0) && !legacy::predates_dates(state) {
+        let why = reason!(OutOfRange, "cannot be credited, because nothing is left of invoice {invoice}");
+        return Err(invalid("amount", why));
+    } else if amount <= Money(0) || amount > left || amount != amount.rounded(&known.currency) {
         let why =
             reason!(OutOfRange, "must be a payable amount above zero, and at most {left} {}", known.currency);
         return Err(invalid("amount", why));
@@ -136,25 +147,32 @@ pub(crate) fn issue_credit_note(
     let Invoice { tenant, from, until, issuer, .. } = known;
     let creditor = Some(Creditor { issuer: issuer.clone(), reseller });
     let treatment = Some(Arc::new(Treatment { issuer: issuer.clone(), ..Treatment::default() }));
-    let facts = Facts { invoice: files.number.clone(), treatment, creditor, ..Facts::default() };
+    let facts =
+        Facts { invoice: files.number.clone(), treatment, creditor, date: files.date, ..Facts::default() };
     let (total, corrects) = (amount.negated(), invoice.to_owned());
     let coverage = (!legacy::predates_books(state)).then(Coverage::default);
     let note =
         Invoice { tenant, from, until, total, corrects, issuer, coverage, reseller, ..Invoice::default() };
     store_invoice(state, step, files, note)?;
     let name = format!("credit note {}", files.number);
-    let entry = NewEntry::of(EntryKind::CreditNote, amount, format!("{name}: {reason}"));
-    state.billing.post(&state.common, step, tenant, entry, facts.clone());
-    for TaxSum { name: tax, tax: amount, .. } in &files.taxes {
+    let surcharges = stated_surcharges(files);
+    let rest = amount.plus(surcharges.values().copied().sum());
+    let surcharges = surcharges.into_iter().map(|(name, net)| (EntryKind::Surcharge, net.negated(), name));
+    for (kind, credit, reason) in
+        [(EntryKind::CreditNote, rest, format!("{name}: {reason}"))].into_iter().chain(surcharges)
+    {
+        state.billing.post(&state.common, step, tenant, NewEntry::of(kind, credit, reason), facts.clone());
+    }
+    for TaxSum { name: tax, place, tax: amount, .. } in &files.taxes {
         state.billing.book_included_tax(
             &state.common,
             step,
             tenant,
-            (*amount, format!("{name}: {tax}")),
-            &facts,
+            (*amount, format!("{name}: {}", levy_title(tax, place))),
+            (&facts, files.date),
         );
     }
-    state.use_credit(step, tenant, invoice, amount);
+    state.use_dated_credit(step, tenant, (invoice, amount, files.date));
     Ok(())
 }
 
@@ -217,7 +235,7 @@ impl Billing {
         let exact = bill.booked.plus(month.cost()).plus(bill.added_tax);
         let rounding = bill.total.map_or(Money(0), |total| total.minus(exact));
         let taxes = files.map_or(&[][..], |files| files.taxes.as_slice());
-        let mut debits = fee_debits(month, &reason);
+        let mut debits = fee_debits(month, files, &reason);
         if month.period.is_none() {
             debits.push((EntryKind::Tax, bill.added_tax, reason.clone()));
         } else if rounding.max(rounding.negated()) > minor_unit(self.account_currency(common, tenant))
@@ -225,17 +243,31 @@ impl Billing {
         {
             return Err(mismatch("fees and taxes"));
         }
-        let reason_of = |tax: &TaxSum| format!("{reason}: {}", tax.name);
+        let reason_of = |tax: &TaxSum| format!("{reason}: {}", levy_title(&tax.name, &tax.place));
         debits.extend(taxes.iter().map(|one| (EntryKind::Tax, one.tax.minus(one.included), reason_of(one))));
         debits.push((EntryKind::Rounding, rounding, reason.clone()));
         let invoice = files.map(|files| files.number.clone()).unwrap_or_default();
         let treatment = month.period.as_ref().map(|period| Arc::clone(&period.treatment));
-        let facts = Facts { invoice, treatment, ..Facts::default() };
+        let facts =
+            Facts { invoice, treatment, date: files.and_then(|files| files.date), ..Facts::default() };
+        // The revenue counts in the month that has earned it, and what is owed to the state on the invoice's date.
+        let earned = self
+            .accounts
+            .get(&tenant)
+            .map(|one| one.last_day_before(month.ends(), month.ends() == month.until));
         for (kind, debit, reason) in debits.into_iter().filter(|(_, debit, _)| !debit.is_zero()) {
-            self.post(common, step, tenant, NewEntry::of(kind, debit.negated(), reason), facts.clone());
+            let date =
+                if matches!(kind, EntryKind::Tax | EntryKind::Surcharge) { facts.date } else { earned };
+            self.post(
+                common,
+                step,
+                tenant,
+                NewEntry::of(kind, debit.negated(), reason),
+                Facts { date, ..facts.clone() },
+            );
         }
         for one in taxes {
-            self.book_included_tax(common, step, tenant, (one.included, reason_of(one)), &facts);
+            self.book_included_tax(common, step, tenant, (one.included, reason_of(one)), (&facts, earned));
         }
         Ok(())
     }
@@ -247,27 +279,57 @@ impl Billing {
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         (tax, reason): (Money, String),
-        facts: &Facts,
+        (facts, earned): (&Facts, Option<Day>),
     ) {
         if tax.is_zero() {
             return;
         }
-        for (kind, amount) in [(EntryKind::IncludedTax, tax), (EntryKind::Tax, tax.negated())] {
-            self.append(common, step, tenant, NewEntry::of(kind, amount, reason.clone()), facts.clone());
+        for (kind, amount, date) in
+            [(EntryKind::IncludedTax, tax, earned), (EntryKind::Tax, tax.negated(), facts.date)]
+        {
+            self.append(
+                common,
+                step,
+                tenant,
+                NewEntry::of(kind, amount, reason.clone()),
+                Facts { date, ..facts.clone() },
+            );
         }
     }
 }
 
-/// The debit for the monthly fees, and one for each surcharge.
-fn fee_debits(month: &ClosedMonth, reason: &str) -> Vec<(EntryKind, Money, String)> {
-    let mut surcharges: BTreeMap<&str, Money> = BTreeMap::new();
-    for fee in month.fees.iter().filter(|fee| fee.item.kind == FeeKind::Surcharge) {
-        let sum = surcharges.entry(fee.item.name.as_str()).or_default();
-        *sum = sum.plus(month.cost_of_fee(fee));
+/// The net amount of each surcharge on a document.
+fn stated_surcharges(files: &InvoiceFiles) -> BTreeMap<String, Money> {
+    let parts =
+        files.parts.iter().filter(|part| part.product == ChargeKind::Surcharge && !part.name.is_empty());
+    sums_by_name(
+        parts.filter(|part| !part.net.is_zero()).map(|part| (levy_title(&part.name, &part.place), part.net)),
+    )
+}
+
+fn sums_by_name(amounts: impl Iterator<Item = (String, Money)>) -> BTreeMap<String, Money> {
+    let mut sums: BTreeMap<String, Money> = BTreeMap::new();
+    for (name, amount) in amounts {
+        let sum = sums.entry(name).or_default();
+        *sum = sum.plus(amount);
     }
+    sums
+}
+
+/// The debit for the monthly fees, and one for each surcharge. That is the invoice's amount, if the bill has its parts.
+fn fee_debits(
+    month: &ClosedMonth,
+    files: Option<&InvoiceFiles>,
+    reason: &str,
+) -> Vec<(EntryKind, Money, String)> {
+    let exact = month.fees.iter().filter(|fee| fee.item.kind == FeeKind::Surcharge);
+    let surcharges = match files.filter(|files| !files.parts.is_empty()) {
+        Some(files) => stated_surcharges(files),
+        None => sums_by_name(exact.map(|fee| (fee.item.name.clone(), month.cost_of_fee(fee)))),
+    };
     let fees =
         (EntryKind::Invoice, month.cost().minus(surcharges.values().copied().sum()), reason.to_owned());
-    let surcharges = surcharges.into_iter().map(|(name, cost)| (EntryKind::Surcharge, cost, name.to_owned()));
+    let surcharges = surcharges.into_iter().map(|(name, cost)| (EntryKind::Surcharge, cost, name));
     std::iter::once(fees).chain(surcharges).collect()
 }
 
@@ -284,6 +346,15 @@ fn store_invoice(
             "{number} is not the next invoice number; try again"
         )));
     }
+    let creditor = Creditor { issuer: invoice.issuer.clone(), reseller: invoice.reseller };
+    if files.date.is_some_and(|date| date < state.billing.open_from(&creditor)) {
+        return Err(Refusal::Conflict(reason!(
+            WrongState,
+            "{number} is dated in a closed period; try again"
+        )));
+    }
+    let invoice =
+        Invoice { date: files.date, parts: files.parts.clone(), reversed: files.reversed.clone(), ..invoice };
     let currency = state.tenant(tenant).map_or_else(String::new, |config| config.currency.clone());
     let (document, pdf, ubl, taxes) = (files.document, Some(files.pdf), files.ubl, files.taxes.clone());
     let invoice =

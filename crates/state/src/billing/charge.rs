@@ -7,6 +7,7 @@ use tandem_encoding::Record;
 
 use super::Exposure;
 use crate::billing::money::{Money, Tariff};
+use crate::billing::origin::Jurisdiction;
 use crate::calls::{Attempt, Call, CallDirection};
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
@@ -43,6 +44,9 @@ pub struct Charge {
     /// The reseller's charge for the same attempt.
     #[n(9)]
     pub reseller_charge: Option<Box<ResellerCharge>>,
+    /// Set for a call between two US states, or within one. It applies to the reseller's charge too.
+    #[n(10, since = 6)]
+    pub jurisdiction: Option<Jurisdiction>,
 }
 
 /// The charge for the same attempt one level up, to a reseller.
@@ -260,6 +264,7 @@ mod tests {
             price_steps: vec![turn(100, 60_000), turn(200, 6_000_000)],
             free_s: 0,
             reseller_charge: None,
+            jurisdiction: None,
         }
     }
 

@@ -7,9 +7,10 @@ use std::sync::Arc;
 
 use tandem_encoding::Record;
 
+use super::dating::first_open_day;
 use super::ledger::Facts;
 use super::money::Money;
-use super::{Billing, EntryKind, NewEntry, Receivable, Treatment};
+use super::{Billing, DatedLink, Day, EntryKind, NewEntry, Receivable, Treatment, legacy};
 use crate::apply::ApplyStep;
 use crate::config::{Common, Invoice};
 use crate::ids::{ClusterTime, TenantId};
@@ -50,11 +51,14 @@ struct Tenure {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
 pub struct UnpaidSince {
     #[n(1)]
-    pub(super) since: ClusterTime,
+    pub since: ClusterTime,
     #[n(2)]
     pub open: Money,
     #[n(3)]
     pub due: ClusterTime,
+    /// The accounting date of the change. `None` before version 6.
+    #[n(4, since = 6)]
+    pub date: Option<Day>,
 }
 
 /// The history of an account's creditors and unpaid invoices, since its books were started.
@@ -69,6 +73,8 @@ pub struct Claims {
     /// By invoice number, oldest first.
     #[n(3)]
     unpaid: OrdMap<String, Vec<UnpaidSince>>,
+    #[n(4, since = 6)]
+    pub(super) last_dated: Option<DatedLink>,
 }
 
 impl Claims {
@@ -88,11 +94,24 @@ impl Claims {
         self.tenures.iter().any(|one| one.creditor.reseller == seller)
     }
 
-    /// Each invoice that was ever unpaid, by its number, as it was just before a time.
-    pub fn unpaid_before(&self, time: ClusterTime) -> impl Iterator<Item = (&str, &UnpaidSince)> {
-        self.unpaid.iter().filter_map(move |(number, changes)| {
-            changes.iter().rfind(|one| one.since < time).map(|last| (number.as_str(), last))
-        })
+    /// The creditors that the tenant has had, oldest first.
+    pub fn creditors(&self) -> impl DoubleEndedIterator<Item = &Creditor> {
+        self.tenures.iter().map(|one| &one.creditor)
+    }
+
+    /// Each invoice that was ever unpaid, by its number, with its changes.
+    pub fn unpaid(&self) -> impl Iterator<Item = (&str, &[UnpaidSince])> {
+        self.unpaid.iter().map(|(number, changes)| (number.as_str(), changes.as_slice()))
+    }
+
+    /// The books for a payment: those of the invoice that it settles, unless another of the tenant's sellers has the
+    /// money.
+    pub(super) fn receiver(&self, settled: Option<Creditor>, payee: Option<TenantId>) -> Option<Creditor> {
+        let usual = settled.or_else(|| self.present_creditor().cloned())?;
+        let is_payee =
+            |one: &&Creditor| payee.is_none_or(|id| one.reseller.unwrap_or(TenantId::PROVIDER) == id);
+        let receiver = self.creditors().chain([&usual]).rfind(is_payee);
+        Some(receiver.unwrap_or(&usual).clone())
     }
 
     pub(super) fn changes_of(&self, invoice: &str) -> &[UnpaidSince] {
@@ -121,7 +140,7 @@ impl Claims {
     }
 
     /// The creditor in whose books an invoice is.
-    fn creditor_of_invoice(&self, invoice: &Invoice) -> Creditor {
+    pub fn creditor_of_invoice(&self, invoice: &Invoice) -> Creditor {
         let first = self.first_creditor().filter(|_| invoice.coverage.is_none());
         first
             .cloned()
@@ -148,8 +167,8 @@ impl Claims {
         self.balances.iter().filter(|one| one.creditor == *creditor).map(|one| one.balance).sum()
     }
 
-    /// Notes what has changed since the last call. `open` has all unpaid invoices.
-    fn note_unpaid(&mut self, common: &Common, open: &[(String, Receivable)]) {
+    /// The changes since the last ones that were noted. `open` has all unpaid invoices.
+    fn changes(&self, common: &Common, open: &[(String, Receivable)]) -> Vec<(String, UnpaidSince)> {
         let mut changed = Vec::new();
         for (number, changes) in &self.unpaid {
             let was_open = changes.last().filter(|last| !last.open.is_zero());
@@ -160,12 +179,13 @@ impl Claims {
         for (number, Receivable { open, due, .. }) in open {
             let last = self.unpaid.get(number).and_then(|changes| changes.last());
             if last.is_none_or(|last| (last.open, last.due) != (*open, *due)) {
-                changed.push((number.clone(), UnpaidSince { since: common.time, open: *open, due: *due }));
+                changed.push((
+                    number.clone(),
+                    UnpaidSince { since: common.time, open: *open, due: *due, date: None },
+                ));
             }
         }
-        for (number, change) in changed {
-            self.unpaid.entry(number).or_default().push(change);
-        }
+        changed
     }
 }
 
@@ -188,7 +208,7 @@ impl Billing {
     pub(super) fn start_unpaid_history(&mut self, common: &Common, tenant: TenantId) {
         for (invoice, Receivable { open, due, .. }) in self.unpaid_invoices(common, tenant) {
             let Some(account) = self.accounts.get_mut(&tenant) else { return };
-            let first = UnpaidSince { since: invoice.made, open, due };
+            let first = UnpaidSince { since: invoice.made, open, due, date: None };
             account.books.claims.unpaid.insert(invoice.number.clone(), vec![first]);
         }
     }
@@ -204,15 +224,45 @@ impl Billing {
         Facts { treatment, creditor, ..Facts::default() }
     }
 
-    /// Brings the claims up to date. This must follow each change of the unpaid invoices or of the creditor.
-    pub(crate) fn follow_receivables(&mut self, common: &Common, step: &mut ApplyStep<'_>, tenant: TenantId) {
+    /// Puts an entry into a creditor's books.
+    pub(super) fn facts_in(&self, tenant: TenantId, creditor: &Creditor) -> Facts {
+        if self.claims_on(tenant).and_then(Claims::present_creditor) == Some(creditor) {
+            return Facts::default();
+        }
+        Facts {
+            treatment: Some(treatment_by(&creditor.issuer)),
+            creditor: Some(creditor.clone()),
+            ..Facts::default()
+        }
+    }
+
+    /// Brings the claims up to date. This must follow each change of the unpaid invoices or of the creditor. `date` is
+    /// that of the change's cause, if it is not today.
+    pub(crate) fn follow_receivables(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        date: Option<Day>,
+    ) {
         if self.claims_on(tenant).is_none() {
             return;
         }
         let open: Vec<_> =
             self.receivables_of(tenant).map(|(number, one)| (number.to_owned(), *one)).collect();
         let Some(account) = self.accounts.get_mut(&tenant) else { return };
-        account.books.claims.note_unpaid(common, &open);
+        let (cause, claims) =
+            (date.unwrap_or_else(|| account.issuers_day(step.now)), &mut account.books.claims);
+        for (number, change) in claims.changes(common, &open) {
+            let invoice = common.find::<Invoice>(TenantId::PROVIDER, &number);
+            let earliest = |one: &Invoice| {
+                first_open_day(&self.closed_books, &claims.creditor_of_invoice(one))
+                    .max(one.date.unwrap_or_default())
+            };
+            let date = (!legacy::predates_dates(common))
+                .then(|| invoice.map_or(cause, |one| cause.max(earliest(one))));
+            claims.unpaid.entry(number).or_default().push(UnpaidSince { date, ..change });
+        }
         let Some(present) = account.books.claims.present_creditor().cloned() else { return };
         for (former, amount) in self.due_transfers(common, tenant, &present) {
             for (creditor, amount) in [(former, amount), (present.clone(), amount.negated())] {

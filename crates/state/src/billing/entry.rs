@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use tandem_encoding::Record;
 
 use super::money::Money;
-use super::{ChargeKind, CreditorBalance, Treatment};
+use super::{ChargeKind, CreditorBalance, DatedLink, Day, Treatment};
 use crate::command::Principal;
 use crate::ids::{ClusterTime, TenantId};
 use crate::numbers::class::NumberClass;
@@ -156,12 +156,21 @@ pub struct Booking {
     /// The shares of the balance that other issuers and resellers have after this entry.
     #[n(8)]
     pub other_balances: Vec<CreditorBalance>,
-    /// The debits that await an invoice after this entry.
+    /// The debits that await an invoice after this entry, and the tax that the invoice will return with refunds.
     #[n(9)]
     pub undue: Money,
     /// The day on which a bank transfer arrived, such as `2026-01-15`. Empty if it is unknown.
     #[n(40)]
     pub value_date: String,
+    /// The tenant's day on which it was booked, or the first open day if that is later. `None` before version 6.
+    #[n(41, since = 6)]
+    pub day: Option<Day>,
+    /// The accounting date of a document's entry, a payment or another entry that is no ordinary charge.
+    #[n(42, since = 6)]
+    pub date: Option<Day>,
+    /// The last earlier entry that has a `date`.
+    #[n(43, since = 6)]
+    pub previous: Option<DatedLink>,
 }
 
 /// The facts of a call that its invoice line sums.
@@ -174,7 +183,7 @@ pub struct CallUsage {
 }
 
 /// The charge that a refund or a re-rating corrects.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct Corrected {
     /// The number of its entry; 0 if that is unknown.
     #[n(1)]
@@ -186,6 +195,9 @@ pub struct Corrected {
     /// If it is unknown, the treatment with which the account's books were started applies.
     #[n(3)]
     pub treatment: Option<Arc<Treatment>>,
+    /// For a call: the kind of charge, which selects its taxes, and the class of its invoice line.
+    #[n(4, since = 6)]
+    pub call: Option<(ChargeKind, NumberClass)>,
 }
 
 /// The price difference of a re-rated call.
@@ -245,6 +257,11 @@ impl LedgerEntry {
         self.booking.as_ref().map_or("", |booking| booking.treatment.issuer.as_str())
     }
 
+    /// The accounting date, if the entry has one of its own.
+    pub fn own_date(&self) -> Option<Day> {
+        self.booking.as_ref()?.date
+    }
+
     /// Whether the entry was booked as a part of an invoice line.
     pub fn is_charge(&self) -> bool {
         self.booking.as_ref().is_some_and(|booking| booking.product.is_some())
@@ -254,6 +271,7 @@ impl LedgerEntry {
 impl Corrected {
     pub fn of(entry: &LedgerEntry) -> Corrected {
         let treatment = entry.booking.as_ref().map(|booking| Arc::clone(&booking.treatment));
-        Corrected { entry: entry.number, at: entry.at, treatment }
+        let call = entry.booking.as_ref().and_then(|booking| booking.product.zip(Some(booking.call?.class)));
+        Corrected { entry: entry.number, at: entry.at, treatment, call }
     }
 }

@@ -86,6 +86,7 @@ impl State {
                 }
             }
             account.day.roll_over(now, *day_ends);
+            account.days = bounds.days;
             let (begun, ends) = (account.month_start, account.month.ends);
             let is_due = account.month_to_open(confirmed).is_some();
             if ends <= confirmed {
@@ -388,6 +389,7 @@ mod tests {
                 day_ends: ClusterTime(day),
                 month_ends: ClusterTime(month),
                 month_begins: ClusterTime(1),
+                days: None,
             }],
         };
         let spent = |state: &State| {

@@ -6,7 +6,10 @@ use tandem_encoding::Record;
 use utoipa::ToSchema;
 
 use crate::billing::money::Money;
-use crate::billing::{Corrected, Coverage, InvoiceBuyer, IssuerTax, Tax, TaxSum, Treatment, UnpaidSince};
+use crate::billing::{
+    Corrected, Coverage, Day, InvoiceBuyer, InvoicePart, IssuerTax, ReversedLine, Tax, TaxSum, Treatment,
+    UnpaidSince,
+};
 use crate::bounds::INVOICES_MAX;
 use crate::config::{Common, Kind, Pricing, Reference, Resource, ValidationError};
 use crate::ids::{ClusterTime, FileHash, TenantId};
@@ -100,6 +103,18 @@ pub struct Invoice {
     #[n(23, since = 6)]
     #[serde(skip)]
     pub unpaid: Vec<UnpaidSince>,
+    /// The date that it bears. `None` before version 6.
+    #[n(24, since = 6)]
+    #[serde(skip)]
+    pub date: Option<Day>,
+    /// Empty before version 6, and on a credit note for such an invoice.
+    #[n(25, since = 6)]
+    #[serde(skip)]
+    pub parts: Vec<InvoicePart>,
+    /// For a credit note: the lines that it names, if any.
+    #[n(26, since = 6)]
+    #[serde(skip)]
+    pub reversed: Vec<ReversedLine>,
 }
 
 impl Invoice {
@@ -118,11 +133,6 @@ impl Invoice {
         self.due.is_some() || !self.corrects.is_empty()
     }
 
-    /// As it was just before a time, if it has been sealed.
-    pub fn unpaid_before(&self, time: ClusterTime) -> Option<&UnpaidSince> {
-        self.unpaid.iter().rfind(|one| one.since < time)
-    }
-
     pub fn tax(&self) -> Money {
         self.taxes.iter().map(|one| one.tax).sum()
     }
@@ -136,7 +146,7 @@ impl Invoice {
     /// stands in for an unknown one.
     pub(super) fn former_treatment(&self, issuer: &str) -> Option<Treatment> {
         let sum = self.taxes.first().filter(|_| self.coverage.is_none())?;
-        let tax = Tax { name: sum.name.clone(), percent: sum.percent, on: Vec::new() };
+        let tax = Tax { name: sum.name.clone(), percent: sum.percent, ..Tax::default() };
         Some(Treatment {
             issuer: if self.issuer.is_empty() { issuer.to_owned() } else { self.issuer.clone() },
             pricing: if sum.included == sum.tax { Pricing::Gross } else { Pricing::Net },
@@ -185,14 +195,19 @@ impl Common {
         series.number(next.saturating_add(skipped))
     }
 
-    /// The sum of the credit notes for an invoice, as a positive amount.
-    pub fn credited(&self, invoice: &str) -> Money {
+    /// The credit notes for an invoice, in the order of their issue.
+    pub fn credit_notes_of(&self, invoice: &str) -> impl Iterator<Item = &Invoice> + use<'_> {
         let own = Reference { kind: Kind::Invoice, key: invoice.to_owned() };
         let notes = self.referring_to(TenantId::PROVIDER, &own).filter(|by| by.kind == Kind::Invoice);
-        notes
-            .filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key))
-            .map(|n| n.total.negated())
-            .sum()
+        let mut notes: Vec<_> =
+            notes.filter_map(|by| self.find::<Invoice>(TenantId::PROVIDER, &by.key)).collect();
+        notes.sort_by_key(|note| note.made);
+        notes.into_iter()
+    }
+
+    /// The sum of the credit notes for an invoice, as a positive amount.
+    pub fn credited(&self, invoice: &str) -> Money {
+        self.credit_notes_of(invoice).map(|note| note.total.negated()).sum()
     }
 
     /// Whether credit notes cancel the whole invoice that has the tenant's ledger entries of this time.

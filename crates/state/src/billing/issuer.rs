@@ -7,9 +7,10 @@ use utoipa::ToSchema;
 
 use super::address::check_line;
 use super::money::Money;
+use super::peppol::check_scheme_at;
 use super::rate_deck::check_currency;
 use super::{Treatment, check_peppol_id};
-use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX};
+use crate::bounds::{DISPLAY_NAME_MAX, ISSUERS_MAX, excerpt};
 use crate::config::{
     Common, PostalAddress, Resource, ResourceEnv, ValidationError, check_email, check_name, check_vat_id,
 };
@@ -88,6 +89,11 @@ pub struct Issuer {
     #[n(30, since = 5)]
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reseller: String,
+    /// Time zone. The IANA zone in which documents and payments are dated. Without one, they are dated in each
+    /// customer's. If omitted, the issuer keeps its zone; an empty string removes it. Example: `"Europe/London"`.
+    #[n(31, since = 6)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timezone: Option<String>,
 }
 
 /// Invoice numbers that consist of a prefix and eight digits.
@@ -193,6 +199,7 @@ impl Issuer {
         check_vat_id("vat_id", &self.vat_id)?;
         check_line("registration_number", &self.registration_number)?;
         check_line("bic", &self.bic)?;
+        check_line("timezone", self.timezone.as_deref().unwrap_or_default())?;
         self.currency.as_deref().map_or(Ok(()), check_currency)?;
         self.series.as_ref().map_or(Ok(()), NumberSeries::check)?;
         self.peppol_id.as_deref().map_or(Ok(()), |id| check_peppol_id("peppol_id", id))?;
@@ -235,14 +242,25 @@ impl Resource for Issuer {
         &mut self,
         former: Option<&Issuer>,
         _domain: &str,
-        _edge: &dyn ResourceEnv,
+        edge: &dyn ResourceEnv,
     ) -> Result<(), ValidationError> {
         complete_name(&mut self.currency, former.and_then(|former| former.currency.as_ref()));
         complete_name(&mut self.peppol_id, former.and_then(|former| former.peppol_id.as_ref()));
         complete_name(&mut self.telephone, former.and_then(|former| former.telephone.as_ref()));
         let series = self.series.take().or_else(|| former?.series.clone());
         self.series = series.filter(|series| *series != NumberSeries::default());
-        Ok(())
+        complete_name(&mut self.timezone, former.and_then(|former| former.timezone.as_ref()));
+        let Some(unknown) = self.timezone.as_deref().filter(|zone| !edge.is_time_zone(zone)) else {
+            return Ok(());
+        };
+        let why =
+            reason!(BadTimeZone, "cannot be {}: give an IANA name such as Europe/London", excerpt(unknown));
+        Err(ValidationError::new("timezone", why))
+    }
+
+    fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
+        self.check()?;
+        check_scheme_at("peppol_id", self.peppol_id.as_deref(), apply_version)
     }
 
     fn claim(&self) -> Option<&str> {

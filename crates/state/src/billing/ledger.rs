@@ -7,8 +7,8 @@ use tandem_callflow::reason;
 use crate::apply::{ApplyStep, Publication};
 use crate::billing::money::Money;
 use crate::billing::{
-    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, EntryKind,
-    LedgerEntry, NewEntry, Treatment, refund_room,
+    Account, Billing, Booking, Books, CallUsage, ChargeKind, Corrected, Correction, Creditor, Day, EntryKind,
+    LedgerEntry, NewEntry, Treatment, legacy, refund_room,
 };
 use crate::bounds::{ACTION_MAX, CORRECTIONS_MAX, check_len, check_non_blank_len, invalid};
 use crate::config::{Common, Issuer};
@@ -28,6 +28,20 @@ pub(super) struct Facts {
     pub(super) corrects: Option<Corrected>,
     pub(super) invoice: String,
     pub(super) value_date: String,
+    /// The accounting date, if it is not today.
+    pub(super) date: Option<Day>,
+}
+
+/// What is known of money that has arrived.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Receipt<'a> {
+    /// The invoice that it pays first, or empty.
+    pub(crate) invoice: &'a str,
+    /// Empty if it is unknown.
+    pub(crate) value_date: &'a str,
+    pub(crate) date: Option<Day>,
+    /// The seller whose bank account or gateway has received it.
+    pub(crate) payee: Option<TenantId>,
 }
 
 impl State {
@@ -210,17 +224,39 @@ impl Billing {
         }
     }
 
-    /// Posts the entry of a payment. The invoice and the value date may be empty.
+    /// Posts the entry of a payment, and returns the books that have it.
     pub(crate) fn book_payment(
         &mut self,
         common: &Common,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
         entry: NewEntry,
-        (invoice, value_date): (&str, &str),
+        Receipt { invoice, value_date, date, payee }: Receipt<'_>,
+    ) -> Option<Creditor> {
+        self.start_books(common, tenant);
+        let creditor =
+            self.claims_on(tenant).filter(|_| !legacy::ignores_payees(common)).and_then(|claims| {
+                let settled = self.facts_of_credit(common, tenant, invoice).creditor;
+                claims.receiver(settled, payee)
+            });
+        let facts = match &creditor {
+            Some(creditor) => self.facts_in(tenant, creditor),
+            None => self.facts_of_credit(common, tenant, invoice),
+        };
+        self.post(common, step, tenant, entry, Facts { value_date: value_date.to_owned(), date, ..facts });
+        creditor
+    }
+
+    /// Posts the reversal of a payment in the books that have the payment.
+    pub(crate) fn book_reversal(
+        &mut self,
+        common: &Common,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        entry: NewEntry,
+        creditor: Option<&Creditor>,
     ) {
-        let facts =
-            Facts { value_date: value_date.to_owned(), ..self.facts_of_credit(common, tenant, invoice) };
+        let facts = creditor.map(|creditor| self.facts_in(tenant, creditor)).unwrap_or_default();
         self.post(common, step, tenant, entry, facts);
     }
 
@@ -252,7 +288,7 @@ impl Billing {
         let facts = Facts { product: Some(product), corrects, ..Facts::default() };
         let (entry, _) = self.post(common, step, payer, entry, facts);
         let treatment = self.accounts.get(&payer)?.books.treatment.clone()?;
-        Some(Corrected { entry, at: step.now, treatment: Some(treatment) })
+        Some(Corrected { entry, at: step.now, treatment: Some(treatment), call: None })
     }
 
     /// Appends an entry, and warns if it makes the balance low.
@@ -287,9 +323,13 @@ impl Billing {
         self.start_books(common, tenant);
         let corrected = facts.corrects.as_ref().and_then(|charge| self.number_with(common, tenant, charge));
         let account = self.accounts.entry(tenant).or_default();
+        let date = facts.date;
         let mut booking = account.books.book(common, tenant, &entry, facts);
         if let Some(booking) = &mut booking {
             booking.undue = account.undue_debits();
+            if !legacy::predates_dates(common) {
+                account.date_booking(&self.closed_books, step.now, booking, date);
+            }
         }
         if let Some(Booking { treatment, product: Some(kind), corrects: Some(charge), .. }) =
             booking.as_deref()
@@ -321,13 +361,14 @@ impl Books {
         facts: Facts,
     ) -> Option<Box<Booking>> {
         let current = self.treatment.clone()?;
-        let Facts { treatment, creditor, product, call, customer, corrects, invoice, value_date } = facts;
+        let Facts { treatment, creditor, product, call, customer, corrects, invoice, value_date, .. } = facts;
         let original =
             corrects.as_ref().and_then(|one| self.treatment_of_corrected(common, tenant, one, &current));
         let treatment = treatment.or(original).unwrap_or(current);
-        let product = product.or_else(|| entry.product());
+        let of_call = corrects.as_ref().and_then(|charge| charge.call).map(|(kind, _)| kind);
+        let product = product.or(of_call).or_else(|| entry.product());
         if let Some(kind) = product.filter(|_| treatment.is_invoiced()) {
-            self.add_charge(&treatment, kind, entry.amount.negated());
+            self.add_charge(common, tenant, &treatment, kind, entry.amount.negated());
         }
         let creditor = creditor.unwrap_or_else(|| self.claims.creditor_of(&treatment.issuer));
         let (reseller, other_balances) = (creditor.reseller, self.claims.add(&creditor, entry.amount));
@@ -340,9 +381,20 @@ impl Books {
             invoice,
             reseller,
             other_balances,
-            undue: Money(0),
             value_date,
+            ..Booking::default()
         }))
+    }
+
+    /// The treatment with which a refund of this charge would be booked.
+    pub(super) fn treatment_of_refund(
+        &self,
+        common: &Common,
+        tenant: TenantId,
+        charge: &Corrected,
+    ) -> Option<Arc<Treatment>> {
+        let current = self.treatment.clone()?;
+        self.treatment_of_corrected(common, tenant, charge, &current).or(Some(current))
     }
 
     /// A correction has the taxes of its charge. If that charge's issuer is deleted, the current one takes its place.

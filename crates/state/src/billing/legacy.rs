@@ -55,6 +55,14 @@ crate::before_version! { 5:
 crate::before_version! { 6:
     /// A call is refunded or re-rated in full, although a credit note or a write-off has cancelled its invoice.
     pub(super) fn refunds_cancelled_calls;
+    /// Entries and documents have no accounting date, and no period is closed.
+    pub fn predates_dates;
+    /// A refund settles invoices without its tax, and unrounded.
+    pub(super) fn defers_tax_of_refunds;
+    /// A payment is in the books of the invoice that it settles, and its reversal in the present ones.
+    pub(crate) fn ignores_payees;
+    /// All calls are one kind of charge.
+    pub(super) fn predates_kinds_of_calls;
 }
 
 impl CarrierCost {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use tandem_encoding::Record;
 
 use crate::billing::money::Money;
-use crate::billing::{Billing, ClosedMonth, SurchargeUnit, legacy};
+use crate::billing::{Billing, ChargeKind, ClosedMonth, SurchargeUnit, legacy};
 use crate::config::{Addon, Common, Extension, Number, Plan, Product};
 use crate::ids::{ClusterTime, TenantId};
 
@@ -64,6 +64,20 @@ pub struct Meter {
     /// The customer's name, if a reseller pays.
     #[n(6)]
     pub customer: String,
+    /// Set for a surcharge that is due for whole months.
+    #[n(7, since = 6)]
+    pub whole: Option<WholeUnits>,
+}
+
+/// The units of a fee that is not pro rata.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Record)]
+pub struct WholeUnits {
+    /// The most that were in use in this month.
+    #[n(1)]
+    peak: u32,
+    /// Those that an earlier issuer has billed for this month.
+    #[n(2)]
+    billed: u32,
 }
 
 /// The use of one item in a closed month.
@@ -84,6 +98,9 @@ pub struct Fee {
     /// Units times milliseconds.
     #[n(6)]
     pub unit_ms: u64,
+    /// The units that are due in full, if the fee is not pro rata.
+    #[n(7, since = 6)]
+    pub whole: Option<u32>,
 }
 
 impl Meter {
@@ -104,14 +121,18 @@ impl Meter {
         if meter.quantity > 0 {
             meter.accrue(until);
         }
-        let Meter { monthly, first: from, changed: until, unit_ms, customer, .. } = meter;
-        Fee { item: item.clone(), customer, monthly, from, until, unit_ms }
+        let Meter { monthly, first: from, changed: until, unit_ms, customer, whole, .. } = meter;
+        let whole = whole.map(|units| units.peak.saturating_sub(units.billed));
+        Fee { item: item.clone(), customer, monthly, from, until, unit_ms, whole }
     }
 }
 
 impl ClosedMonth {
     /// The pro rata cost of an item in this month, rounded to the nearest 0.000001.
     pub fn cost_of_fee(&self, fee: &Fee) -> Money {
+        if let Some(units) = fee.whole {
+            return Money(fee.monthly.0.saturating_mul(units.into()));
+        }
         let whole = i128::from(self.until.since_ms(self.from)).max(1);
         let doubled = i128::from(fee.monthly.0).saturating_mul(i128::from(fee.unit_ms)).saturating_mul(2);
         Money(i64::try_from(doubled.saturating_add(whole).div_euclid(2 * whole)).unwrap_or(i64::MAX))
@@ -130,13 +151,19 @@ impl Billing {
 
     pub(super) fn fees_until(&self, payer: TenantId, until: ClusterTime) -> Vec<Fee> {
         let fees = self.meters_of(payer).map(|((.., item), meter)| meter.fee(item, until));
-        fees.filter(|fee| fee.unit_ms > 0).collect()
+        fees.filter(|fee| fee.unit_ms > 0 && fee.whole != Some(0)).collect()
     }
 
     /// Starts, changes and stops the meters of a tenant, and its reseller's for it, to match its configuration.
     pub(crate) fn sync_meters(&mut self, common: &Common, tenant: TenantId) {
         for payer in std::iter::once(tenant).chain(common.reseller(tenant)) {
-            self.set_meters(common, payer, tenant, Some(billable_items(common, payer, tenant)), common.time);
+            self.set_meters(
+                common,
+                payer,
+                tenant,
+                Some(billable_items(common, payer, tenant, MoreLines::default())),
+                common.time,
+            );
         }
     }
 
@@ -162,7 +189,7 @@ impl Billing {
                 common,
                 payer,
                 user,
-                Some(billable_items(common, payer, user)),
+                Some(billable_items(common, payer, user, MoreLines::default())),
                 begins.max(until),
             );
         }
@@ -174,7 +201,11 @@ impl Billing {
         let fees = self.fees_until(payer, at);
         let restart = |(key, meter): (&MeterKey, &Meter)| {
             let first = meter.changed.max(at);
-            (key.clone(), Meter { first, changed: first, unit_ms: 0, ..meter.clone() })
+            let is_billed = fees.iter().any(|fee| fee.item == key.2);
+            let whole = meter
+                .whole
+                .map(|units| if is_billed { WholeUnits { billed: units.peak, ..units } } else { units });
+            (key.clone(), Meter { first, changed: first, unit_ms: 0, whole, ..meter.clone() })
         };
         let restarted: Vec<(MeterKey, Meter)> = self.meters_of(payer).map(restart).collect();
         self.meters.extend(restarted);
@@ -219,13 +250,19 @@ impl Billing {
                 if let Some(account) = unfilled.filter(|_| has_left_quota(common, user, &key.2, is_deleted)) {
                     meter.fill(account.month_start.max(account.books.since), account.month.ends);
                 }
-                changed.push((key.clone(), Meter { quantity, ..meter }));
+                let whole = meter.whole.map(|units| WholeUnits { peak: units.peak.max(quantity), ..units });
+                changed.push((key.clone(), Meter { quantity, whole, ..meter }));
             }
         }
         let customer = if payer == user { String::new() } else { common.tenant_name(user) };
         changed.extend(wanted.into_iter().map(|(item, (quantity, monthly))| {
             let (customer, first) = (customer.clone(), if is_of_plan(&item) { plans_begin } else { now });
-            ((payer, user, item), Meter { monthly, quantity, first, changed: first, unit_ms: 0, customer })
+            let whole =
+                is_due_in_full(common, user, &item).then_some(WholeUnits { peak: quantity, billed: 0 });
+            (
+                (payer, user, item),
+                Meter { monthly, quantity, first, changed: first, unit_ms: 0, customer, whole },
+            )
         }));
         self.meters.extend(changed);
     }
@@ -241,8 +278,45 @@ fn has_left_quota(common: &Common, user: TenantId, item: &FeeItem, is_deleted: b
         && quota().is_some()
 }
 
+fn is_due_in_full(common: &Common, user: TenantId, item: &FeeItem) -> bool {
+    let mut surcharges =
+        common.invoice_settings(user).into_iter().flat_map(|one| one.surcharges.iter().flatten());
+    item.kind == FeeKind::Surcharge && surcharges.any(|one| one.name == item.name && one.whole_months)
+}
+
+/// Extensions and DIDs that a tenant does not have yet.
+#[derive(Debug, Clone, Copy, Default)]
+pub(crate) struct MoreLines {
+    /// Negative for fewer.
+    pub(crate) extensions: i32,
+    pub(crate) dids: usize,
+}
+
+impl FeeKind {
+    pub fn product(self) -> ChargeKind {
+        match self {
+            FeeKind::Plan => ChargeKind::Plan,
+            FeeKind::Extensions => ChargeKind::Extensions,
+            FeeKind::Number => ChargeKind::Number,
+            FeeKind::Addon => ChargeKind::Addon,
+            FeeKind::Surcharge => ChargeKind::Surcharge,
+        }
+    }
+}
+
+impl Billing {
+    /// The fees of a whole month of all that a tenant has, at today's prices and with tax.
+    pub(crate) fn monthly_total(&self, common: &Common, tenant: TenantId, more: MoreLines) -> Money {
+        let plans = common.plans_of(tenant).map(|plan| (ChargeKind::Plan, common.plan_price(tenant, plan).0));
+        let items = billable_items(common, tenant, tenant, more).into_iter();
+        let items = items
+            .map(|(item, (units, each))| (item.kind.product(), Money(each.0.saturating_mul(units.into()))));
+        plans.chain(items).map(|(kind, fee)| self.with_added_tax(tenant, kind, fee)).sum()
+    }
+}
+
 /// The items that `user` has now, at the prices of `payer`.
-fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable {
+fn billable_items(common: &Common, payer: TenantId, user: TenantId, more: MoreLines) -> Billable {
     let mut items = Billable::new();
     let active = common.tenant(user).filter(|tenant| !tenant.is_staged());
     let Some(terms) = active.and_then(|tenant| tenant.account.as_deref()) else {
@@ -253,7 +327,11 @@ fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable 
             items.insert(FeeItem { kind, name: name.into(), number: number.into() }, (quantity, monthly));
         }
     };
-    let extensions = || u32::try_from(common.all_of::<Extension>(user).count()).unwrap_or(u32::MAX);
+    let extensions = || {
+        u32::try_from(common.all_of::<Extension>(user).count())
+            .unwrap_or(u32::MAX)
+            .saturating_add_signed(more.extensions)
+    };
     let plans = terms.plans.iter().filter_map(|name| common.find::<Plan>(TenantId::PROVIDER, name));
     // Only the reseller pays for a base plan.
     for plan in plans.flat_map(|plan| plan.with_base(common).take(if payer == user { 1 } else { 2 })) {
@@ -279,7 +357,8 @@ fn billable_items(common: &Common, payer: TenantId, user: TenantId) -> Billable 
     let surcharges =
         terms.invoices.iter().filter(|_| payer == user).flat_map(|one| one.surcharges.iter().flatten());
     for surcharge in surcharges {
-        let dids = common.all_of::<Number>(user).filter(|did| did.number.starts_with('+')).count();
+        let dids =
+            common.all_of::<Number>(user).filter(|did| did.number.starts_with('+')).count() + more.dids;
         let lines = match surcharge.per {
             SurchargeUnit::Number => u32::try_from(dids).unwrap_or(u32::MAX),
             // A terminated tenant keeps its extensions.

@@ -227,6 +227,7 @@ mod tests {
             day_ends: ClusterTime(state.time.0.max(begins) + DAY),
             month_ends: ClusterTime(ends),
             month_begins: ClusterTime(begins),
+            days: None,
         }];
         let seq = state.position + 500;
         let opened = run_at(state, begins, propose(1, seq, Command::OpenPeriods { periods }));

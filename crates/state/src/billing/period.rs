@@ -62,13 +62,40 @@ pub struct Books {
 /// The sums of charges that await their invoice.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
 pub(super) struct Unbilled {
+    /// Includes the part of `credits` that the balance gets only with the invoice.
     #[n(1)]
     pub(super) debits: Money,
-    /// Refunds and other negative charges, as a positive amount.
+    /// Refunds and other negative charges, as a positive amount. From version 6 on, with their tax and rounded.
     #[n(2)]
     pub(super) credits: Money,
     #[n(3)]
     pub(super) added_tax: Money,
+    #[n(4, since = 6)]
+    refunds: Refunds,
+}
+
+/// The refunds of one period, which settle unpaid invoices with what their own invoice will return.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Record)]
+struct Refunds {
+    #[n(1)]
+    prices: Money,
+    #[n(2)]
+    added_tax: Money,
+    /// Both together, rounded as on an invoice. It never falls.
+    #[n(3)]
+    payable: Money,
+}
+
+impl Refunds {
+    /// Returns the rise of the payable amount.
+    fn add(&mut self, price: Money, added_tax: Money, currency: &str) -> Money {
+        (self.prices, self.added_tax) = (self.prices.plus(price), self.added_tax.plus(added_tax));
+        let prices = self.prices.rounded(currency);
+        let payable = prices.plus(self.added_tax.share(prices, self.prices).rounded(currency));
+        let rise = payable.minus(self.payable).max(Money(0));
+        self.payable = self.payable.plus(rise);
+        rise
+    }
 }
 
 /// A month, or the part of it that one issuer invoices.
@@ -147,6 +174,7 @@ impl Unbilled {
             debits: self.debits.plus(other.debits),
             credits: self.credits.plus(other.credits),
             added_tax: self.added_tax.plus(other.added_tax),
+            refunds: self.refunds,
         }
     }
 }
@@ -157,12 +185,22 @@ impl Books {
         self.bills.saturating_add(1)
     }
 
-    pub(super) fn add_charge(&mut self, treatment: &Treatment, kind: ChargeKind, cost: Money) {
-        let (debits, credits) = (cost.max(Money(0)), cost.negated().max(Money(0)));
-        let charge = Unbilled { debits, credits, added_tax: treatment.added_tax(kind, cost) };
-        self.added_tax = self.added_tax.plus(charge.added_tax);
+    pub(super) fn add_charge(
+        &mut self,
+        common: &Common,
+        tenant: TenantId,
+        treatment: &Treatment,
+        kind: ChargeKind,
+        cost: Money,
+    ) {
+        let (added_tax, mut credits) = (treatment.added_tax(kind, cost), cost.negated().max(Money(0)));
         let sums = self.unbilled.entry(treatment.issuer.clone()).or_default();
-        *sums = sums.plus(charge);
+        if credits > Money(0) && !legacy::defers_tax_of_refunds(common) {
+            let currency = common.tenant(tenant).map_or("", |config| &config.currency);
+            credits = sums.refunds.add(credits, added_tax.negated(), currency);
+        }
+        *sums = sums.plus(Unbilled { debits: cost.plus(credits), credits, added_tax, ..Unbilled::default() });
+        self.added_tax = self.added_tax.plus(added_tax);
     }
 
     /// An issuer's debits in the running period.
@@ -418,8 +456,9 @@ impl Billing {
         self.accounts.get(&tenant)?.books.treatment.as_deref()
     }
 
-    /// A price together with the tax that the tenant's invoice adds to it.
+    /// A price together with the tax that the tenant's invoice adds to it. For calls, that is the highest tax of any.
     pub fn with_added_tax(&self, tenant: TenantId, kind: ChargeKind, amount: Money) -> Money {
-        self.treatment_of(tenant).map_or(amount, |treatment| amount.plus(treatment.added_tax(kind, amount)))
+        self.treatment_of(tenant)
+            .map_or(amount, |treatment| amount.plus(treatment.most_added_tax(kind, amount)))
     }
 }

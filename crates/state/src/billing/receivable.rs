@@ -8,7 +8,7 @@ use tandem_encoding::Record;
 use crate::apply::ApplyStep;
 use crate::billing::currency::minor_unit;
 use crate::billing::money::Money;
-use crate::billing::{Billing, InvoiceFiles, legacy};
+use crate::billing::{Billing, Day, InvoiceFiles, legacy};
 use crate::bounds::DAY_MS;
 use crate::commerce::{Commerce, CommerceEvent};
 use crate::config::{Common, Invoice};
@@ -81,31 +81,13 @@ impl Billing {
 
     /// The part of an invoice that credit notes, write-offs and refunds of its charges have not cancelled.
     pub fn creditable(&self, common: &Common, invoice: &Invoice) -> Money {
-        let refunded =
-            self.accounts.get(&invoice.tenant).and_then(|one| one.books.refunded.get(&invoice.number));
-        let refunded = refunded.copied().unwrap_or_default().rounded(&invoice.currency);
+        let refunded = self.refunded(invoice).rounded(&invoice.currency);
         invoice
             .total
             .rounded(&invoice.currency)
             .minus(self.cancelled(common, invoice))
             .minus(refunded)
             .max(Money(0))
-    }
-
-    /// The part of a fee on this invoice that is not returned yet. A credit note or write-off names no line, so it has
-    /// returned the same share of each. After other refunds, no more than the rest of the invoice is left.
-    pub(crate) fn refundable(&self, common: &Common, invoice: &Invoice, fee: Money) -> Money {
-        let (total, cancelled) = (invoice.total.rounded(&invoice.currency), self.cancelled(common, invoice));
-        if total <= Money(0) || cancelled <= Money(0) {
-            return fee;
-        }
-        let (left, creditable) = (total.minus(cancelled).max(Money(0)), self.creditable(common, invoice));
-        let mut share = fee.share(left, total);
-        if creditable < left {
-            let added_tax: Money = invoice.taxes.iter().map(|one| one.tax.minus(one.included)).sum();
-            share = share.min(creditable.share(total.minus(added_tax), total));
-        }
-        share.rounded(&invoice.currency).min(fee)
     }
 
     pub(super) fn cancelled(&self, common: &Common, invoice: &Invoice) -> Money {
@@ -253,7 +235,8 @@ impl Billing {
         }
     }
 
-    /// Reduces the unpaid invoices by `amount`: the invoice `first`, and then the oldest.
+    /// Reduces the unpaid invoices by `amount`: the invoice `first`, and then the oldest. `date` is that of the
+    /// credit, if it is not today.
     pub(crate) fn settle_invoices(
         &mut self,
         common: &Common,
@@ -261,7 +244,7 @@ impl Billing {
         commerce: &mut Commerce,
         step: &mut ApplyStep<'_>,
         tenant: TenantId,
-        (first, amount): (&str, Money),
+        (first, amount, date): (&str, Money, Option<Day>),
     ) {
         let mut unpaid: Vec<_> =
             self.receivables_of(tenant).map(|(key, one)| (key.to_owned(), *one)).collect();
@@ -287,7 +270,7 @@ impl Billing {
             }
         }
         self.place_goodwill(common, tenant, goodwill);
-        self.follow_receivables(common, step, tenant);
+        self.follow_receivables(common, step, tenant, date);
         commerce.update_dunning(common, outbox, self, step, tenant);
     }
 

@@ -7,8 +7,9 @@ use tandem_callflow::reason;
 
 use super::currency::minor_unit;
 use super::money::Money;
-use super::{ChargeKind, Corrected, legacy};
+use super::{Billing, ChargeKind, Corrected, ReversedLine, ReversedSubject, legacy};
 use crate::bounds::invalid;
+use crate::config::{Common, Invoice};
 use crate::ids::TenantId;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -16,29 +17,80 @@ use crate::tables::State;
 /// Follows the refunds of calls in one request.
 #[derive(Debug)]
 pub struct RefundRoom<'a> {
-    state: &'a State,
+    common: &'a Common,
+    billing: &'a Billing,
     /// The gross amounts that are left, by invoice number.
     left: BTreeMap<&'a str, Money>,
+    /// The prices that are left of the lines that credit notes name, by invoice number and line.
+    left_of_lines: BTreeMap<(&'a str, u32), Money>,
 }
 
 impl<'a> RefundRoom<'a> {
     pub fn new(state: &'a State) -> RefundRoom<'a> {
-        RefundRoom { state, left: BTreeMap::new() }
+        RefundRoom::of(&state.common, &state.billing)
+    }
+
+    fn of(common: &'a Common, billing: &'a Billing) -> RefundRoom<'a> {
+        RefundRoom { common, billing, left: BTreeMap::new(), left_of_lines: BTreeMap::new() }
+    }
+
+    /// The part of a failed message's price that goes back to its payer.
+    pub(crate) fn for_sms(
+        common: &Common,
+        billing: &Billing,
+        payer: TenantId,
+        charge: &Corrected,
+        price: Money,
+    ) -> Money {
+        if legacy::refunds_cancelled_calls(common) {
+            return price;
+        }
+        RefundRoom::of(common, billing).fit(payer, charge, (ChargeKind::Sms, &ReversedSubject::Sms), price)
     }
 
     /// Counts a refund of a call, and returns the part of it that fits.
     pub fn take(&mut self, payer: TenantId, charge: &Corrected, amount: Money) -> Money {
-        let State { common, billing, .. } = self.state;
+        let (kind, class) = charge.call.unzip();
+        self.fit(payer, charge, (kind.unwrap_or(ChargeKind::Calls), &ReversedSubject::Calls(class)), amount)
+    }
+
+    fn fit(
+        &mut self,
+        payer: TenantId,
+        charge: &Corrected,
+        (kind, subject): (ChargeKind, &ReversedSubject),
+        mut amount: Money,
+    ) -> Money {
+        let (common, billing) = (self.common, self.billing);
         let invoice =
             common.invoice_with(payer, charge).filter(|one| billing.cancelled(common, one) > Money(0));
         let Some(invoice) = invoice.filter(|_| amount > Money(0)) else { return amount };
-        let tax = charge.treatment.as_ref().map(|treatment| treatment.added_tax(ChargeKind::Calls, amount));
+        if let Some(line) =
+            common.credit_notes_of(&invoice.number).filter_map(|note| naming(note, subject)).last()
+        {
+            let since = billing.refunded(invoice).minus(line.refunded);
+            let left =
+                self.left_of_lines.entry((&invoice.number, line.line)).or_insert(line.left.minus(since));
+            amount = amount.min(*left).max(Money(0));
+            *left = left.minus(amount);
+        }
+        let treatment =
+            billing.accounts.get(&payer).and_then(|one| one.books.treatment_of_refund(common, payer, charge));
+        let tax = treatment.map(|treatment| treatment.added_tax(kind, amount));
         let gross = amount.plus(tax.unwrap_or_default());
         let left = self.left.entry(&invoice.number).or_insert_with(|| billing.creditable(common, invoice));
         let fitting = gross.min(*left);
         *left = left.minus(fitting);
         if fitting == gross { amount } else { amount.share(fitting, gross) }
     }
+}
+
+fn added_tax(document: &Invoice) -> Money {
+    document.taxes.iter().map(|one| one.tax.minus(one.included)).sum()
+}
+
+fn naming<'a>(note: &'a Invoice, subject: &ReversedSubject) -> Option<&'a ReversedLine> {
+    note.reversed.iter().find(|line| line.subject.covers(subject))
 }
 
 /// Refuses refunds of calls that do not fit, but for the rounding of their invoices.
@@ -58,4 +110,52 @@ pub(super) fn check<'a>(
         }
     }
     Ok(())
+}
+
+impl Billing {
+    /// The amount that refunds of its charges have returned of an invoice, with tax.
+    pub fn refunded(&self, invoice: &Invoice) -> Money {
+        let own = self.accounts.get(&invoice.tenant).and_then(|one| one.books.refunded.get(&invoice.number));
+        own.copied().unwrap_or_default()
+    }
+
+    /// The amount by which credit notes and refunds together have returned more than an invoice has charged. Each
+    /// refund can be rounded, so a few cents do not count.
+    pub(super) fn overcorrection(&self, common: &Common, invoice: &Invoice) -> Option<Money> {
+        let credited = Some(common.credited(&invoice.number)).filter(|sum| *sum > Money(0))?;
+        let excess = credited.plus(self.refunded(invoice)).minus(invoice.total).rounded(&invoice.currency);
+        (excess.0 > 5 * minor_unit(&invoice.currency).0).then_some(excess)
+    }
+
+    /// The part of a fee on this invoice that is not returned yet. A write-off, or a credit note that names no line,
+    /// has returned the same share of each. After other refunds, no more than the rest of the invoice is left.
+    pub(crate) fn refundable(&self, common: &Common, invoice: &Invoice, (text, fee): (&str, Money)) -> Money {
+        let (total, cancelled) = (invoice.total.rounded(&invoice.currency), self.cancelled(common, invoice));
+        if total <= Money(0) || cancelled <= Money(0) {
+            return fee;
+        }
+        // The fee's part was `part` when `whole` was left of the invoice.
+        let (subject, mut part, mut whole, mut rest) =
+            (ReversedSubject::Fee(text.to_owned()), fee, total, total);
+        for note in common.credit_notes_of(&invoice.number) {
+            let before = rest;
+            rest = rest.plus(note.total);
+            if !note.reversed.is_empty() {
+                let named = naming(note, &subject).map(|line| fee.share(line.left, line.whole));
+                (part, whole) = (named.unwrap_or_else(|| part.share(before, whole)), rest);
+            }
+        }
+        let (left, creditable) = (total.minus(cancelled).max(Money(0)), self.creditable(common, invoice));
+        let mut share = part.share(left, whole);
+        if creditable < left {
+            share = share.min(creditable.share(total.minus(added_tax(invoice)), total));
+        }
+        // Beside a negative line, a fee's share can be more than the whole rest.
+        let tax = added_tax(invoice).plus(common.credit_notes_of(&invoice.number).map(added_tax).sum());
+        let most = creditable.share(rest.minus(tax), rest).max(Money(0));
+        if share > most.plus(minor_unit(&invoice.currency)) && !legacy::refunds_cancelled_calls(common) {
+            share = most;
+        }
+        share.rounded(&invoice.currency).min(fee)
+    }
 }

@@ -8,6 +8,7 @@ use tandem_callflow::reason;
 use super::ledger::Facts;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
+use crate::billing::origin::Jurisdiction;
 use crate::billing::{
     Account, Billing, CallUsage, Charge, ChargeKind, EntryKind, Exposure, NewEntry, Period, ResellerCharge,
     Spend, WHOLE_TENANT, legacy,
@@ -17,6 +18,7 @@ use crate::calls::{Attempt, Call, Cdr, Initiator};
 use crate::commerce::{Commerce, Standing};
 use crate::config::{AccountSettings, Common, SpendCap, SpendLimits};
 use crate::ids::*;
+use crate::numbers::class::NumberClass;
 use crate::outcome::Refusal;
 
 /// The suffix that marks a refusal as caused by the provider's spend cap.
@@ -360,9 +362,9 @@ impl Billing {
         };
         let free_s = cdr.charge.as_ref().map_or(0, |charge| charge.free_s.min(cdr.billed_s));
         account.free_s = account.free_s.saturating_add(free_s);
-        let call =
-            cdr.charge.as_ref().map(|charge| CallUsage { class: charge.class, billed_s: cdr.billed_s });
-        let facts = Facts { call, ..Facts::default() };
+        let of_call =
+            |charge: &Charge| account.facts_of_call(common, charge.jurisdiction, charge.class, cdr.billed_s);
+        let facts = cdr.charge.as_ref().map(of_call).unwrap_or_default();
         if cost == Money(0) {
             // The invoice counts the calls that free minutes have covered.
             if free_s > 0 && !legacy::omits_free_calls(common) {
@@ -385,7 +387,7 @@ impl Billing {
     /// Debits each reseller at its own rate.
     fn settle_resale(&mut self, common: &Common, step: &mut ApplyStep<'_>, cdr: &mut Cdr) {
         let Some((charge, answer)) = cdr.charge.as_mut().zip(cdr.answer) else { return };
-        let seconds = cdr.billed_s.min(charge.paid_s);
+        let (seconds, jurisdiction) = (cdr.billed_s.min(charge.paid_s), charge.jurisdiction);
         let mut level = charge.reseller_charge.as_deref_mut();
         while let Some(ResellerCharge { reseller, charge, cost }) = level {
             self.start_books(common, *reseller);
@@ -398,8 +400,10 @@ impl Billing {
             });
             if let Some(paid) = cost.filter(|paid| *paid > Money(0)) {
                 self.add_provider_spend(common, *reseller, paid);
-                let call = Some(CallUsage { class: charge.class, billed_s: cdr.billed_s });
-                let facts = Facts { call, customer: common.tenant_name(cdr.tenant), ..Facts::default() };
+                let account = self.accounts.get(reseller);
+                let facts =
+                    account.map(|one| one.facts_of_call(common, jurisdiction, charge.class, cdr.billed_s));
+                let facts = Facts { customer: common.tenant_name(cdr.tenant), ..facts.unwrap_or_default() };
                 self.post(common, step, *reseller, call_entry(paid, &cdr.id), facts);
             }
             level = charge.reseller_charge.as_deref_mut();
@@ -411,6 +415,20 @@ impl Common {
     /// The tenant's reseller, if it has one.
     pub fn reseller(&self, tenant: TenantId) -> Option<TenantId> {
         self.index().by_name.get(&self.tenant(tenant)?.reseller).copied()
+    }
+}
+
+impl Account {
+    fn facts_of_call(
+        &self,
+        common: &Common,
+        jurisdiction: Option<Jurisdiction>,
+        class: NumberClass,
+        billed_s: u32,
+    ) -> Facts {
+        let treatment = self.books.treatment.as_ref().filter(|_| !legacy::predates_kinds_of_calls(common));
+        let product = treatment.map(|one| one.kind_of_call(jurisdiction, class));
+        Facts { product, call: Some(CallUsage { class, billed_s }), ..Facts::default() }
     }
 }
 

@@ -9,8 +9,10 @@ use utoipa::ToSchema;
 
 use super::address::check_line;
 use super::money::Money;
+use super::origin::Jurisdiction;
 use crate::config::{InvoiceSettings, Pricing, ValidationError};
 use crate::emergency::location::complete_name;
+use crate::numbers::class::NumberClass;
 
 /// The name of the tax that `tax_percent` sets.
 pub const GENERAL_TAX: &str = "Tax";
@@ -19,7 +21,8 @@ const WHOLE: Money = Money(100_000_000);
 /// The most taxes of a tenant, and the most surcharges. Each ledger entry repeats the taxes.
 const TAXES_MAX: usize = 16;
 
-/// The kind of product that a charge is for. It selects the taxes.
+/// The kind of product that a charge is for. It selects the taxes. `calls` includes `interstate_calls` and
+/// `intrastate_calls`, which go by the US states of both numbers, and `international_calls`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ChargeKind {
@@ -41,6 +44,25 @@ pub enum ChargeKind {
     Hardware,
     #[n(9)]
     Surcharge,
+    #[n(10, since = 6)]
+    InterstateCalls,
+    #[n(11, since = 6)]
+    IntrastateCalls,
+    #[n(12, since = 6)]
+    InternationalCalls,
+}
+
+impl ChargeKind {
+    const OF_CALLS: [ChargeKind; 4] = [
+        ChargeKind::Calls,
+        ChargeKind::InterstateCalls,
+        ChargeKind::IntrastateCalls,
+        ChargeKind::InternationalCalls,
+    ];
+
+    pub fn is_calls(self) -> bool {
+        ChargeKind::OF_CALLS.contains(&self)
+    }
 }
 
 /// The tax category of EN 16931. All but `standard` say why there is no tax. The setting `reverse_charge` selects that
@@ -66,7 +88,7 @@ pub enum TaxCategory {
 }
 
 /// A tax that is a percentage of the net amount.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Record, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Tax {
     /// Name. It is printed on invoices. Example: `"State sales tax"`.
@@ -80,6 +102,11 @@ pub struct Tax {
     #[n(3)]
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub on: Vec<ChargeKind>,
+    /// Place. The state, city or other authority that gets the tax. The tax report has a row for each. Example:
+    /// `"US-TX"`.
+    #[n(4, since = 6)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub place: String,
 }
 
 /// A monthly fee for each line, such as an E911 fee.
@@ -96,6 +123,14 @@ pub struct Surcharge {
     /// Line. Whether each DID or each extension is a line.
     #[n(3)]
     pub per: SurchargeUnit,
+    /// Place. The state, city or other authority that gets the surcharge. Example: `"US-TX"`.
+    #[n(4, since = 6)]
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub place: String,
+    /// Whole months. The amount is due in full for the most lines that the month has had, and not pro rata.
+    #[n(5, since = 6)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub whole_months: bool,
 }
 
 /// The unit of a surcharge: each DID (`number`), or each `extension` while the tenant has a plan or a DID.
@@ -126,7 +161,7 @@ pub struct Treatment {
 }
 
 /// One tax at one rate on an invoice or credit note. Untaxed lines have a row without a name.
-#[derive(Debug, Clone, PartialEq, Eq, Record)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Record)]
 pub struct TaxSum {
     #[n(1)]
     pub name: String,
@@ -142,6 +177,13 @@ pub struct TaxSum {
     /// The part of `tax` that gross prices include.
     #[n(6)]
     pub included: Money,
+    #[n(7, since = 6)]
+    pub place: String,
+}
+
+/// The name of a tax or surcharge in the ledger.
+pub fn levy_title(name: &str, place: &str) -> String {
+    if place.is_empty() { name.to_owned() } else { format!("{name} ({place})") }
 }
 
 impl Treatment {
@@ -151,7 +193,7 @@ impl Treatment {
             true => TaxCategory::ReverseCharge,
             false => settings.tax_category.unwrap_or_default(),
         };
-        let general = Tax { name: GENERAL_TAX.to_owned(), percent: settings.tax_percent, on: Vec::new() };
+        let general = Tax { name: GENERAL_TAX.to_owned(), percent: settings.tax_percent, ..Tax::default() };
         let taxes = std::iter::once(general).chain(settings.taxes.iter().flatten().cloned());
         let is_taxed = category == TaxCategory::Standard;
         Treatment {
@@ -168,7 +210,8 @@ impl Treatment {
     }
 
     pub fn taxes_on(&self, kind: ChargeKind) -> impl Iterator<Item = &Tax> {
-        self.taxes.iter().filter(move |tax| tax.on.is_empty() || tax.on.contains(&kind))
+        let is_named = move |on: &ChargeKind| *on == kind || (*on == ChargeKind::Calls && kind.is_calls());
+        self.taxes.iter().filter(move |tax| tax.on.is_empty() || tax.on.iter().any(is_named))
     }
 
     /// The sum of all rates on a kind of charge.
@@ -183,13 +226,38 @@ impl Treatment {
 
     /// The price of the calls or SMS that `funds` pay for, together with their added tax.
     pub(super) fn usage_within(&self, funds: Money) -> Money {
-        let percent = self.added_percent(ChargeKind::Calls).max(self.added_percent(ChargeKind::Sms));
+        let percent = self.most_added_percent(ChargeKind::Calls).max(self.added_percent(ChargeKind::Sms));
         funds.share(WHOLE, WHOLE.plus(percent))
+    }
+
+    /// Like [`Treatment::added_tax`], for a price of calls whose jurisdiction is not known yet.
+    pub(super) fn most_added_tax(&self, kind: ChargeKind, amount: Money) -> Money {
+        amount.share(self.most_added_percent(kind), WHOLE)
+    }
+
+    fn most_added_percent(&self, kind: ChargeKind) -> Money {
+        let kinds = ChargeKind::OF_CALLS.into_iter().filter(|_| kind == ChargeKind::Calls);
+        kinds.map(|one| self.added_percent(one)).fold(self.added_percent(kind), Money::max)
+    }
+
+    /// The kind of a call's charge. International calls differ from others only where a tax names them.
+    pub(super) fn kind_of_call(&self, jurisdiction: Option<Jurisdiction>, class: NumberClass) -> ChargeKind {
+        let is_named = || self.taxes.iter().any(|tax| tax.on.contains(&ChargeKind::InternationalCalls));
+        match jurisdiction {
+            Some(Jurisdiction::Interstate) => ChargeKind::InterstateCalls,
+            Some(Jurisdiction::Intrastate) => ChargeKind::IntrastateCalls,
+            _ if is_foreign(class) && is_named() => ChargeKind::InternationalCalls,
+            _ => ChargeKind::Calls,
+        }
     }
 
     fn added_percent(&self, kind: ChargeKind) -> Money {
         if self.pricing == Pricing::Net { self.percent_on(kind) } else { Money(0) }
     }
+}
+
+fn is_foreign(class: NumberClass) -> bool {
+    matches!(class, NumberClass::International | NumberClass::Satellite | NumberClass::HighRisk)
 }
 
 impl Money {
@@ -220,6 +288,8 @@ impl InvoiceSettings {
         let general = (self.tax_percent > Money(0)).then_some(GENERAL_TAX);
         check_names("taxes", taxes.len(), taxes.iter().map(|tax| tax.name.as_str()).chain(general))?;
         check_names("surcharges", surcharges.len(), surcharges.iter().map(|one| one.name.as_str()))?;
+        let mut places = taxes.iter().map(|tax| &tax.place).chain(surcharges.iter().map(|one| &one.place));
+        places.try_for_each(|place| check_line("account", place))?;
         if taxes.iter().any(|tax| tax.percent <= Money(0) || tax.percent > WHOLE) {
             return error(reason!(OutOfRange, "has a tax that is not above 0 and at most 100 percent"));
         }

@@ -9,7 +9,8 @@ use super::*;
 use crate::apply::Publication;
 use crate::billing::backfill::{acknowledge_fault, complete_invoices};
 use crate::billing::bill::{bill_month, issue_credit_note};
-use crate::billing::{InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
+use crate::billing::dating::close_books;
+use crate::billing::{Day, InvoiceBackfill, InvoiceFiles, LedgerAction, MonthBill, NumberSeries};
 use crate::bounds::CHANGES_MAX;
 use crate::commerce::order::fulfil::{cancel_order, report_delivery};
 use crate::commerce::payment::book::report_payment;
@@ -36,7 +37,8 @@ pub enum Action {
     /// Records a task's last failure, or clears it with an empty text. `TaskReport` takes its place from version 5 on.
     #[n(5)]
     NoteError(#[n(1)] Work, #[n(2)] String),
-    /// Removes a task, given the version that the job saw before it began. `TaskReport` takes its place from version 5 on.
+    /// Removes a task, given the version that the job saw before it began. `TaskReport` takes its place from version 5
+    /// on.
     #[n(6)]
     Finish(#[n(1)] Work, #[n(2)] u64),
     /// Ends a number's ageing period now.
@@ -57,6 +59,9 @@ pub enum Action {
     /// Saves the mapping of such an owner for a source of files. An empty one removes it.
     #[n(88, since = 6)]
     SaveImportMap(#[n(1)] TenantId, #[n(2)] String, #[n(3)] Vec<String>),
+    /// Closes the books of such an owner before a day: those of one issuer, or with an empty name all of them.
+    #[n(89, since = 6)]
+    CloseBooks(#[n(1)] TenantId, #[n(2)] String, #[n(3)] Day),
 }
 
 /// A command for one tenant. Numbers are IDs of its records. A command that creates a record replies with its ID.
@@ -254,6 +259,7 @@ fn act(state: &mut State, step: &mut ApplyStep<'_>, action: &Action) -> Outcome 
         Action::SaveImportMap(owner, source, pairs) => {
             super::import_map::save(state, step, (*owner, source), pairs)?
         }
+        Action::CloseBooks(seller, issuer, until) => close_books(state, step, (*seller, issuer), *until)?,
         Action::BackfillInvoices(all) => complete_invoices(state, all)?,
         Action::AcknowledgeInvoiceFault(number) => acknowledge_fault(state, step, number)?,
         Action::BillMonths(bills) => bills.iter().try_for_each(|bill| bill_month(state, step, bill))?,

@@ -13,6 +13,7 @@ use tandem_encoding::Record;
 use super::payment::start::start_payment;
 use super::{Commerce, NewPayment, Payment, PaymentMethod};
 use crate::apply::{ApplyStep, Publication};
+use crate::billing::legacy::ignores_payees;
 use crate::billing::money::Money;
 use crate::bounds::{ACTION_MAX, DAY_MS, check_len, invalid};
 use crate::ids::{ClusterTime, TenantId};
@@ -73,6 +74,9 @@ pub struct BankTransfer {
     /// Staff have said that it is not to be booked.
     #[n(3)]
     pub is_ignored: bool,
+    /// A debit of its statement takes it back. Only an unassigned transfer keeps this mark.
+    #[n(4, since = 6)]
+    pub is_reversed: bool,
 }
 
 /// The part of a transfer that becomes one payment.
@@ -98,6 +102,8 @@ pub struct NewTransfer {
     /// Empty if it stays unassigned.
     #[n(3)]
     pub parts: Vec<TransferPart>,
+    #[n(4, since = 6)]
+    pub is_reversed: bool,
 }
 
 /// A command about the transfers of one owner. A transfer is named by its date and number.
@@ -227,7 +233,7 @@ impl BankAction {
                 check_date("date", date)?;
                 let key = (owner, date.clone(), *number);
                 let credit = state.commerce.unbooked_transfer(&key)?;
-                let ignored = BankTransfer { credit, payments: Vec::new(), is_ignored: true };
+                let ignored = BankTransfer { credit, is_ignored: true, ..BankTransfer::default() };
                 state.commerce.transfers.insert(key, Arc::new(ignored));
                 format!("ignore bank transfer {date}-{number}")
             }
@@ -254,7 +260,7 @@ fn import(
     if is_over(state.commerce.transfers.len()) && is_over(state.commerce.transfers_of(owner).count()) {
         return Err(Refusal::LimitReached { name: "imported bank transfers".to_owned(), limit });
     }
-    for NewTransfer { number, credit, parts } in transfers {
+    for NewTransfer { number, credit, parts, is_reversed } in transfers {
         credit.check(&dates)?;
         let last = state.commerce.transfers_on(owner, &credit.date).next_back().map_or(0, |(last, _)| last);
         if last.checked_add(1) != Some(*number) {
@@ -265,7 +271,8 @@ fn import(
         }
         let key = (owner, credit.date.clone(), *number);
         if parts.is_empty() {
-            let transfer = BankTransfer { credit: credit.clone(), ..BankTransfer::default() };
+            let transfer =
+                BankTransfer { credit: credit.clone(), is_reversed: *is_reversed, ..BankTransfer::default() };
             state.commerce.transfers.insert(key, Arc::new(transfer));
         } else {
             assign(state, step, key, credit.clone(), parts)?;
@@ -309,10 +316,14 @@ fn assign(
             invoice: invoice.clone(),
             reference: if is_taken { String::new() } else { credit.reference.clone() },
             value_date: credit.value_date.clone(),
+            statement: credit.date.parse().ok().filter(|_| !ignores_payees(state)).map(|date| (key.0, date)),
             ..NewPayment::default()
         };
         payments.push((*tenant, start_payment(state, step, *tenant, &request)?));
     }
-    state.commerce.transfers.insert(key, Arc::new(BankTransfer { credit, payments, is_ignored: false }));
+    state
+        .commerce
+        .transfers
+        .insert(key, Arc::new(BankTransfer { credit, payments, ..BankTransfer::default() }));
     Ok(())
 }

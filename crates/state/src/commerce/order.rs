@@ -5,6 +5,7 @@ mod failure;
 pub(super) mod fulfil;
 pub(super) mod funds;
 mod place;
+pub(super) mod quote;
 pub(super) mod setup_fees;
 pub(super) mod shipment;
 

@@ -75,6 +75,9 @@ pub struct NewPayment {
     /// For a bank transfer: the day on which the money arrived, such as `2026-01-15`. Empty if it is unknown.
     #[n(77, since = 5)]
     pub value_date: String,
+    /// For an imported transfer: the seller whose statement has it, and the bank's booking date.
+    #[n(78, since = 6)]
+    pub statement: Option<(TenantId, crate::billing::Day)>,
 }
 
 /// A tenant's payment.
@@ -122,6 +125,9 @@ pub struct Payment {
     /// The card that this payment saved, so that a repeated report does not restore it after its removal.
     #[n(17)]
     pub saved_card: String,
+    /// The books that have the money. `None` until it has arrived, and before version 6.
+    #[n(18, since = 6)]
+    pub creditor: Option<crate::billing::Creditor>,
 }
 
 /// A refund of a payment.

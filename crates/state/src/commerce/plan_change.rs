@@ -152,9 +152,12 @@ pub(super) fn cancel(state: &mut State, step: &mut ApplyStep<'_>, tenant: Tenant
 pub(crate) fn start_if_due(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId, now: ClusterTime) {
     let ends = state.billing.accounts().get(&tenant).map(|account| account.month.ends);
     let has_ended = ends.is_some_and(|ends| ClusterTime(0) < ends && ends <= now);
-    if !has_ended || state.commerce.customer(tenant).next_plan.is_none() {
-        return;
+    if has_ended && state.commerce.customer(tenant).next_plan.is_some() {
+        start_next(state, step, tenant);
     }
+}
+
+pub(super) fn start_next(state: &mut State, step: &mut ApplyStep<'_>, tenant: TenantId) {
     let next = state.commerce.next_plan(&state.common, tenant).map(|next| next.plan.clone());
     state.commerce.forget_next_plan(tenant);
     let Some(plan) = next else { return };

@@ -121,6 +121,7 @@ impl Shop {
             day_ends: now.plus_ms(DAY_MS),
             month_ends: now.plus_ms(MONTH_MS),
             month_begins: now,
+            days: None,
         };
         self.run(Command::OpenPeriods { periods: [ACME, PARTNER, RESOLD].map(bounds).to_vec() }).unwrap();
     }

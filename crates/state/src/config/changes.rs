@@ -272,7 +272,7 @@ fn put_one(
     if kind == Kind::Tenant {
         state.billing.open_account(&state.common, step, id);
         state.billing.follow_invoice_settings(&state.common, id);
-        state.billing.follow_receivables(&state.common, step, id);
+        state.billing.follow_receivables(&state.common, step, id, None);
         state.billing.sync_plan_subscriptions(&state.common, step, id);
     }
     let effect = if former.is_some() { Effect::Changed } else { Effect::Created };

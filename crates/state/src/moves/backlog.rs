@@ -153,6 +153,7 @@ fn interception<'a>(
             Action::Tenant(id, _)
             | Action::Ledger(id, _)
             | Action::Bank(id, _)
+            | Action::CloseBooks(id, ..)
             | Action::SaveImportMap(id, ..) => refused(*id),
             Action::BillMonths(bills) => bills.iter().find_map(|bill| refused(bill.tenant)),
             Action::SignUp(signup) => refused(state.tenant_by_name(&signup.tenant.reseller)?.0),

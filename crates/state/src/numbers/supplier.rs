@@ -101,6 +101,24 @@ pub struct NumberSupplier {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub max_setup_cost: Option<Money>,
+    /// Cost of a ported number. What the supplier charges each month for a number that was ported to it. The report on
+    /// numbers needs it, because a port has no offer.
+    #[n(90, since = 6)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ported_cost: Option<PortedCost>,
+}
+
+/// A supplier's price of a ported number.
+#[derive(Debug, Clone, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PortedCost {
+    /// Monthly cost. For one number. Example: `"0.80"`.
+    #[n(1)]
+    #[schema(value_type = String)]
+    pub monthly: Money,
+    /// Currency. The ISO 4217 code of the cost. Example: `"USD"`.
+    #[n(2)]
+    pub currency: String,
 }
 
 impl Default for NumberSupplier {
@@ -122,6 +140,7 @@ impl Default for NumberSupplier {
             sms_url,
             max_monthly_cost: None,
             max_setup_cost: None,
+            ported_cost: None,
         }
     }
 }
@@ -178,6 +197,10 @@ impl Resource for NumberSupplier {
             ("max_monthly_cost", self.max_monthly_cost.unwrap_or_default()),
             ("max_setup_cost", self.max_setup_cost.unwrap_or_default()),
         ])?;
+        if let Some(cost) = &self.ported_cost {
+            check_prices(&[("ported_cost", cost.monthly)])?;
+            crate::billing::rate_deck::check_currency(&cost.currency)?;
+        }
         check_prefixes(&self.prefixes)?;
         check_aging_days(self.aging_days)
     }

@@ -106,6 +106,7 @@ pub const fn of_table(number: u64) -> Option<Bound> {
         36 | 65 | 76 => Bound::Follows(Share::Recordings),
         53 => Bound::Follows(Share::InboundSmsPerMinute),
         12 | 24 | 28 | 45 | 47 | 63 | 85 => Bound::Rule("a tenant has one row"),
+        64 => Bound::Rule("a seller has one row for each issuer"),
         82 => Bound::Rule("a tenant has one row for each node"),
         18 | 20 | 48 | 79 => Bound::Rule("a tenant has one row for each day or invoice"),
         10 | 11 => Bound::Rule("failed authentications expire, and cause bans"),

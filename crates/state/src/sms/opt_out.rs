@@ -35,8 +35,8 @@ const START_WORDS: [&str; 4] = ["start", "unstop", "subscribe", "optin"];
 /// A longer text is no keyword, whatever its spaces and punctuation.
 const KEYWORD_BYTES_MAX: usize = 64;
 
-/// The error of a queued message whose recipient has opted out since.
-pub(super) const OPTED_OUT: &str = "the recipient has opted out";
+/// The error of a message whose recipient has opted out, here or at the gateway.
+pub const OPTED_OUT: &str = "the recipient has opted out";
 
 /// A number that gets no SMS from any of the tenant's DIDs.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Record, Serialize, Deserialize, ToSchema)]

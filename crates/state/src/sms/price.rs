@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use super::OutboundSms;
 use crate::apply::ApplyStep;
 use crate::billing::money::Money;
-use crate::billing::{Billing, ChargeKind, Corrected, EntryKind, NewEntry, WHOLE_TENANT};
+use crate::billing::{Billing, ChargeKind, Corrected, EntryKind, NewEntry, RefundRoom, WHOLE_TENANT};
 use crate::bounds::{RATES_MAX, excerpt, invalid};
 use crate::commerce::Commerce;
 use crate::config::{Common, Rate, RateDeck, ValidationError, check_e164};
@@ -124,13 +124,16 @@ pub(super) fn refund_sms(
 ) -> Vec<(TenantId, Money)> {
     let reason = format!("SMS {}-{} failed", id.thread, id.number);
     let paid = sms.charges.iter().filter(|(payer, _)| billing.takes_entries(common, *payer));
-    let refunds: Vec<(TenantId, Money)> = paid.map(|(payer, cost)| (*payer, cost.negated())).collect();
-    for &(payer, cost) in &refunds {
-        billing.count_spending(common, payer, sms.spender(payer), cost, sms.created);
-        let entry = NewEntry::of(EntryKind::Sms, cost.negated(), reason.clone());
+    let paid: Vec<(TenantId, Money)> = paid.copied().collect();
+    let mut refunds = Vec::new();
+    for (payer, cost) in paid {
+        billing.count_spending(common, payer, sms.spender(payer), cost.negated(), sms.created);
         let corrects = sms.entries.iter().find(|(of, _)| *of == payer).map(|(_, charge)| charge.clone());
-        let corrects = corrects.unwrap_or(Corrected { entry: 0, at: sms.created, treatment: None });
+        let corrects = corrects.unwrap_or(Corrected { at: sms.created, ..Corrected::default() });
+        let refund = RefundRoom::for_sms(common, billing, payer, &corrects, cost);
+        let entry = NewEntry::of(EntryKind::Sms, refund, reason.clone());
         billing.book_charge(common, step, payer, entry, ChargeKind::Sms, Some(corrects));
+        refunds.push((payer, refund.negated()));
     }
     refunds
 }

@@ -3,7 +3,7 @@
 use tandem_callflow::reason;
 use tandem_encoding::Record;
 
-use super::opt_out::{OPTED_OUT, has_opted_out};
+use super::opt_out::{Keyword, OPTED_OUT, has_opted_out};
 use super::price::refund_sms;
 use super::{FIRST_ID, OutboundSms, ROWS_MAX, Stage, Submission};
 use crate::apply::ApplyStep;
@@ -213,6 +213,10 @@ pub(super) fn fail_sms(
     sms: &OutboundSms,
     why: &str,
 ) {
+    let is_listed = why == OPTED_OUT && !super::legacy::ignores_gateways_opt_outs(state);
+    if is_listed && state.tenant(sms.tenant).is_some() && !state.is_moving(sms.tenant) {
+        Keyword::Stop.follow(&mut state.common, &state.commerce, step, sms.tenant, (&sms.did, &sms.remote));
+    }
     finish_sms(state, step, id, sms, Some(truncate(why, ERROR_BYTES_MAX)));
 }
 

@@ -89,6 +89,7 @@ impl Common {
             price_steps: Vec::new(),
             free_s: 0,
             reseller_charge: None,
+            jurisdiction: None,
         }
     }
 }

@@ -125,8 +125,17 @@ fn fill_phones(state: &mut State) {
 fn fill_billing(state: &mut State) {
     let billing = state.billing.edit();
     billing.accounts.insert(ID, Account::default());
+    billing.closed_books.insert((ID, "us".into()), Default::default());
     let customer = String::new();
-    let meter = Meter { monthly: Money(1), quantity: 1, first: ZERO, changed: ZERO, unit_ms: 0, customer };
+    let meter = Meter {
+        monthly: Money(1),
+        quantity: 1,
+        first: ZERO,
+        changed: ZERO,
+        unit_ms: 0,
+        customer,
+        whole: None,
+    };
     billing.meters.insert((ID, ID, FeeItem::FIRST), meter);
     billing.receivables.insert((ID, "1".into()), Receivable { open: Money(1), due: ZERO, attempts: 0 });
     state.privacy.edit().expired_costs.insert(ID, Money(1));
@@ -166,6 +175,7 @@ fn fill_commerce(state: &mut State) {
         reported_refunds: Money(0),
         disputes: Vec::new(),
         saved_card: String::new(),
+        creditor: None,
     };
     let closed = crate::commerce::PortNumber {
         number: "+442".into(),

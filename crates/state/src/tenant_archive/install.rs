@@ -30,7 +30,7 @@ const LATE_TABLES: [u64; 4] = [33, INVENTORY, 81, 84];
 /// account, meters, unpaid invoices, payments and their references, standing, write-offs and inventory.
 const BOOKS: [u64; 8] = [12, 19, 20, 26, 27, 28, 48, INVENTORY];
 /// The rows that a tenant keeps if a restore replaces it: its books, orders, bank transfers and conversations.
-const LIVE_TABLES: [u64; 11] = [12, 19, 20, 23, 25, 27, 28, 40, 41, 50, 60];
+const LIVE_TABLES: [u64; 12] = [12, 19, 20, 23, 25, 27, 28, 40, 41, 50, 60, 64];
 
 /// The state with the import's tenants, or all that prevents it. An import that is not complete gives a dry run.
 pub(super) fn installed(

@@ -154,8 +154,8 @@ pub struct Tenant {
     #[n(122, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub caller_ids: Option<BTreeMap<String, String>>,
-    /// Account codes. Whether outbound calls need an account code, and which are allowed. If omitted, an existing tenant
-    /// keeps its rule; an empty object removes it.
+    /// Account codes. Whether outbound calls need an account code, and which are allowed. If omitted, an existing
+    /// tenant keeps its rule; an empty object removes it.
     #[n(190, since = 5)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub account_codes: Option<Box<AccountCodes>>,
@@ -450,6 +450,12 @@ impl Resource for Tenant {
             excerpt(&self.timezone)
         );
         Err(ValidationError::new("timezone", why))
+    }
+
+    fn check_at(&self, apply_version: u16) -> Result<(), ValidationError> {
+        self.check()?;
+        let id = self.account.as_ref().and_then(|terms| terms.invoices.as_ref()?.peppol_id.as_deref());
+        crate::billing::peppol::check_scheme_at("account", id, apply_version)
     }
 
     fn with_stored_defaults(&self, state: &crate::State) -> Option<Tenant> {

@@ -32,7 +32,8 @@ fn kept(kind: Kind) -> Kept {
         Kind::Token | Kind::Subscription | Kind::Mail | Kind::InstantMessage | Kind::ScheduledCall => {
             Kept::Never
         }
-        // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a routine.
+        // A user who deletes a message or recording wants it gone. Imports replace rate tables and prompts as a
+        // routine.
         Kind::VoicemailMessage | Kind::Recording | Kind::RateTable | Kind::SystemPrompt => Kept::NotAlone,
         // The trash would keep a number that the tenant has taken off its list.
         Kind::SmsOptOut => Kept::NotAlone,
@@ -98,8 +99,8 @@ fn kept(kind: Kind) -> Kept {
 /// a reseller's bank transfers, certificates, and the logins and rotations of ring groups.
 /// No derived table depends on them. A test lists the tenant's other tables, so a new
 /// one must be in one of the lists.
-pub(crate) const KEPT_TABLES: [u64; 18] =
-    [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50, 57, 58, 60, 90];
+pub(crate) const KEPT_TABLES: [u64; 19] =
+    [12, 20, 16, 17, 18, 23, 25, 27, 28, 33, 40, 41, 45, 50, 57, 58, 60, 64, 90];
 
 impl Trash {
     /// Keeps what the changes of a command have removed from `before`. A node's own removals, such as those of

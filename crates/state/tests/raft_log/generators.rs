@@ -114,6 +114,7 @@ pub(super) fn charge() -> impl Strategy<Value = Charge> {
             price_steps,
             free_s: 7,
             reseller_charge: None,
+            jurisdiction: None,
         }
     })
 }
@@ -434,7 +435,8 @@ pub(super) fn command() -> impl Strategy<Value = Command> {
         1 => (tenant_id(), number()).prop_map(|(tenant, number)| Command::LiftBlock { tenant, number }),
         1 => (tenant_id(), time(), time()).prop_map(|(tenant, day_ends, month_ends)| {
             let month_begins = ClusterTime(1);
-            Command::OpenPeriods { periods: vec![PeriodBounds { tenant, day_ends, month_ends, month_begins }] }
+            let bounds = PeriodBounds { tenant, day_ends, month_ends, month_begins, days: None };
+            Command::OpenPeriods { periods: vec![bounds] }
         }),
         6 => (node_epoch(), 0u64..20, prop_oneof![9 => Just(1_800u64), 1 => any::<u64>()], 0u64..5, 0u64..60).prop_map(
             |(node_epoch, attempt, lease_ms, term, position)| {

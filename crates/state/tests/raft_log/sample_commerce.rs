@@ -72,7 +72,13 @@ fn number(number: &str) -> OrderLine {
 fn month(begins: u64, ends: u64) -> Command {
     let (month_begins, month_ends) = (ClusterTime(begins), ClusterTime(ends));
     Command::OpenPeriods {
-        periods: vec![PeriodBounds { tenant: ACME, day_ends: month_ends, month_ends, month_begins }],
+        periods: vec![PeriodBounds {
+            tenant: ACME,
+            day_ends: month_ends,
+            month_ends,
+            month_begins,
+            days: None,
+        }],
     }
 }
 

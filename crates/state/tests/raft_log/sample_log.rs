@@ -323,12 +323,14 @@ pub(crate) fn entries_v2() -> Vec<Batch> {
         day_ends: ClusterTime(90_000),
         month_ends: ClusterTime(95_000),
         month_begins: ClusterTime(1),
+        days: None,
     }];
     let next = vec![PeriodBounds {
         tenant: TenantId(1),
         day_ends: ClusterTime(190_000),
         month_ends: ClusterTime(195_000),
         month_begins: ClusterTime(95_000),
+        days: None,
     }];
     let invoice = Command::Invoice {
         tenant: TenantId(1),

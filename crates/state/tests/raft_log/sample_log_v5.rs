@@ -300,13 +300,18 @@ fn ledger() -> Vec<Command> {
     };
     let (name, category) = ("State".into(), TaxCategory::Standard);
     let taxes =
-        vec![TaxSum { name, percent: Money(10_000_000), category, net: booked, tax, included: Money(0) }];
+        vec![TaxSum { name, percent: Money(10_000_000), category, net: booked, tax, ..TaxSum::default() }];
     let files =
         Some(InvoiceFiles { number: "east00000001".into(), due: until, taxes, ..InvoiceFiles::default() });
     let bill =
         MonthBill { tenant, until, booked, added_tax: tax, total: Some(booked.plus(tax)), files, nth: 1 };
-    let periods =
-        vec![PeriodBounds { tenant, day_ends: until, month_ends: until, month_begins: ClusterTime(1) }];
+    let periods = vec![PeriodBounds {
+        tenant,
+        day_ends: until,
+        month_ends: until,
+        month_begins: ClusterTime(1),
+        days: None,
+    }];
     let write_off =
         LedgerAction::WriteOff { invoice: String::new(), amount: None, reason: "insolvent".into() };
     let bank = |action| Command::from(Action::Bank(TenantId::PROVIDER, action));
@@ -330,7 +335,12 @@ fn ledger() -> Vec<Command> {
         }])
         .into(),
         Action::AcknowledgeInvoiceFault("east00000001".into()).into(),
-        bank(BankAction::Import(vec![NewTransfer { number: 1, credit, parts: Vec::new() }])),
+        bank(BankAction::Import(vec![NewTransfer {
+            number: 1,
+            credit,
+            parts: Vec::new(),
+            is_reversed: false,
+        }])),
         bank(BankAction::Ignore(date(), 1)),
         bank(BankAction::Assign(
             date(),

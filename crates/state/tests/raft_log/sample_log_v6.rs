@@ -5,8 +5,10 @@ use std::sync::Arc;
 use serde_json::json;
 use tandem_state::alerts::log::{AlertAction, AlertRecord, Threshold};
 use tandem_state::alerts::{Alert, AlertKind};
+use tandem_state::billing::Day;
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::Action;
+use tandem_state::commerce::bank::{BankAction, BankCredit, NewTransfer};
 use tandem_state::config::{ConfigChange, Location, Number, NumberTarget, Tenant, Trunk};
 use tandem_state::emergency::registration::{AddressRegistration, RegistrationStage};
 use tandem_state::survival::{EndedCall, Serial, SurvivalAction};
@@ -95,10 +97,25 @@ fn survival() -> impl Iterator<Item = Command> {
     actions.into_iter().map(Command::from)
 }
 
+/// The second closing is refused, because it would open the books again.
+fn books() -> impl Iterator<Item = Command> {
+    let credit = BankCredit {
+        date: "1970-01-01".into(),
+        amount: Money(5_000_000),
+        currency: "GBP".into(),
+        ..BankCredit::default()
+    };
+    let reversed = NewTransfer { number: 1, credit, parts: Vec::new(), is_reversed: true };
+    let close = |until| Action::CloseBooks(TenantId::PROVIDER, String::new(), Day(until));
+    let import = Action::Bank(TenantId::PROVIDER, BankAction::Import(vec![reversed]));
+    [close(1), close(0), import].into_iter().map(Command::from)
+}
+
 pub(crate) fn entries() -> Vec<Batch> {
     let at = |stamp, proposals| Batch { stamp: ClusterTime(stamp), proposals };
     let one = |(command, seq): (Command, u64)| at(2_000 + seq, vec![node_proposal(1, seq, command)]);
     let map = Action::SaveImportMap(TenantId::PROVIDER, "trunk carrier".into(), vec!["to=B".into()]);
-    let commands = emergency().into_iter().chain(alerts()).chain(survival()).chain([map.into()]);
+    let commands =
+        emergency().into_iter().chain(alerts()).chain(survival()).chain([map.into()]).chain(books());
     [genesis(), at(2_000, raise())].into_iter().chain(commands.zip(7..).map(one)).collect()
 }

@@ -12,7 +12,7 @@ use jiff::tz::TimeZone;
 use jiff::{Timestamp, ToSpan};
 use tandem_callflow::step::Schedule;
 use tandem_state::billing::money::{Money, Tariff};
-use tandem_state::billing::origin::CallOrigin;
+use tandem_state::billing::origin::{CallOrigin, Jurisdiction};
 use tandem_state::billing::rates::Rates;
 use tandem_state::config::{AccountSettings, Markup, Rate, RateDeck, Tenant};
 use tandem_state::numbers::dial_plan::ExternalNumber;
@@ -73,6 +73,7 @@ impl Price {
             price_steps: price_changes,
             free_s: 0,
             reseller_charge: None,
+            jurisdiction: None,
         }
     }
 }
@@ -105,14 +106,10 @@ pub(crate) fn charge(
         Ok(resold(ctx, by, price, class))
     };
     let resold = ctx.view.reseller(tenant).map(wholesale).transpose()?;
-    Ok(Some(first_reservation(
-        ctx,
-        tenant,
-        ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, caller),
-        price,
-        class,
-        resold,
-    )))
+    let funds = ctx.view.billing.spendable(&ctx.view.common, &ctx.view.commerce, tenant, caller);
+    let jurisdiction = Some(CallOrigin::of(&ctx.view.common, call.from, call.to).jurisdiction)
+        .filter(|found| *found != Jurisdiction::Indeterminate);
+    Ok(Some(Charge { jurisdiction, ..first_reservation(ctx, tenant, funds, price, class, resold) }))
 }
 
 /// Like [`charge`], on the tenant's own trunk. It is free, but a charge of zero keeps the call subject to the

@@ -4,7 +4,7 @@ use std::ops::Bound;
 
 use jiff::tz::TimeZone;
 use serde::Deserialize;
-use tandem_billing::accounting::journal::Ledger;
+use tandem_billing::accounting::ledger::Ledger;
 use tandem_cluster::archive::{Archive, ArchiveError};
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{Corrected, LedgerAction, legacy};

@@ -1,20 +1,24 @@
 //! The reports with which an accountant closes a month, and the revenue that the traffic report lacks.
 
+mod closings;
 mod journal;
 pub(super) mod scope;
 
 use std::collections::BTreeMap;
 
+use jiff::tz::TimeZone;
 use serde::Deserialize;
-use tandem_billing::accounting::creditors::{first_creditor, seller_before, seller_of_invoice, shares_after};
-use tandem_billing::accounting::journal::{Ledger, currency_of};
+use tandem_billing::accounting::creditors::{first_creditor, seller_before, seller_of_invoice};
+use tandem_billing::accounting::ledger::{Ledger, Position};
+use tandem_billing::accounting::period::Cut;
 use tandem_billing::accounting::reports::{Aged, taxes};
+use tandem_billing::accounting::transaction::currency_of;
 use tandem_state::billing::money::Money;
 use tandem_state::config::Invoice;
-use tandem_state::{EntryKind, LedgerEntry, TenantId};
+use tandem_state::{EntryKind, TenantId};
 use utoipa::IntoParams;
 
-use self::scope::{BooksQuery, PeriodQuery, ZoneQuery, time_of};
+use self::scope::{BooksQuery, PeriodQuery, ZoneQuery, cut_of};
 use crate::freshness::ReadConsistency;
 use crate::lists::{Listed, Listing};
 use crate::page::{List, PageQuery};
@@ -33,20 +37,21 @@ pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(receivables).strict(), Access::RESELLER, BodyLimit::None, ListKind::Paged);
     table.route(handler!(tax).strict(), Access::RESELLER, BodyLimit::None, ListKind::Whole);
     table.route(handler!(sales).strict(), Access::RESELLER, BodyLimit::None, ListKind::Whole);
+    closings::add_to(table);
     journal::add_to(table);
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ClosingQuery {
-    /// The closing time (RFC 3339), or a date for the start of that day. The default is now.
+    /// The first date that does not count, or the closing time (RFC 3339). The default is now.
     #[param(format = DateTime)]
     until: Option<String>,
 }
 
 /// Get the balances at a closing date
 ///
-/// Returns each balance after the last ledger entry before `until`, also those of tenants that are deleted since. A
+/// Returns each balance of the ledger entries before `until`, also those of tenants that are deleted since. A
 /// reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/reports/balances", tag = "money",
     params(ClosingQuery, ZoneQuery, BooksQuery, PageQuery, ReadConsistency),
@@ -58,22 +63,23 @@ pub(crate) async fn balances(
     Query(zone): Query<ZoneQuery>,
     Query(books): Query<BooksQuery>,
 ) -> Listed {
-    let until = time_of("until", closing.until.as_deref(), &zone.zone()?)?.unwrap_or(scope::END);
+    let until = cut_of("until", closing.until.as_deref(), zone.zone()?.as_ref())?.unwrap_or(Cut::END);
     list.read(move |session, page| {
         let (archive, scope, now) = (api.cluster.archive(), books.scope(session)?, api.cluster.now());
         let after = page.after::<TenantId>()?.unwrap_or_default();
         let mut failure = None;
-        let last_of = |tenant| Ledger { source: &archive, tenant, now }.last_before(until);
-        let lasts = scope.tenants(session).filter(|tenant| *tenant > after).map(last_of);
-        let lasts = lasts.map_while(|last| last.map_err(|error| failure = Some(error)).ok()).flatten();
-        let row = |last: LedgerEntry| {
-            let mut shares = shares_after(&session.view, &last);
-            shares.retain(|share| scope.has(session, last.tenant, share.creditor.reseller));
+        let position_of =
+            |tenant| Ledger { source: &archive, tenant, now }.position(until).map(|at| (tenant, at));
+        let positions = scope.tenants(session).filter(|tenant| *tenant > after).map(position_of);
+        let positions = positions.map_while(|one| one.map_err(|error| failure = Some(error)).ok());
+        let row = |(tenant, position): (TenantId, Position)| {
+            let mut shares = position.shares(&session.view);
+            shares.retain(|share| scope.has(session, tenant, share.creditor.reseller));
             let balance: Money = shares.iter().map(|share| share.balance).sum();
             let seller = shares.first()?.creditor.reseller;
-            Some((last.tenant, ClosingBalanceView::of(&session.view, last.tenant, seller, balance)))
+            Some((tenant, ClosingBalanceView::of(&session.view, tenant, seller, balance)))
         };
-        let (found, next_cursor) = page.paginate(lasts.filter_map(row), |(tenant, _)| *tenant)?;
+        let (found, next_cursor) = page.paginate(positions.filter_map(row), |(tenant, _)| *tenant)?;
         let items = found.into_iter().map(|(_, row)| row);
         failure.map_or(Ok(List { items: items.collect(), next_cursor }), |error| {
             Err(Problem::unavailable(error))
@@ -96,29 +102,29 @@ pub(crate) async fn receivables(
     Query(zone): Query<ZoneQuery>,
     Query(books): Query<BooksQuery>,
 ) -> Listed {
-    let until = time_of("until", closing.until.as_deref(), &zone.zone()?)?.unwrap_or(scope::END);
+    let until = cut_of("until", closing.until.as_deref(), zone.zone()?.as_ref())?.unwrap_or(Cut::END);
     let invoices = api.cluster.invoices();
     list.read(move |session, page| {
         let (archive, scope, now) = (api.cluster.archive(), books.scope(session)?, api.cluster.now());
         let (view, after) = (&session.view, page.after::<TenantId>()?.unwrap_or_default());
         let aged_of = |tenant: TenantId| -> Result<Aged, String> {
             let is_shown = |seller: Option<TenantId>| scope.has(session, tenant, seller);
-            if until > now {
+            if until.is_after(now) {
                 return Ok(Aged::of(view, tenant, &is_shown));
             }
-            let last = Ledger { source: &archive, tenant, now }.last_before(until)?;
-            let sealed = Vec::from_iter(view.billing.sealed_unpaid_before(view.time, tenant, until));
+            let position = Ledger { source: &archive, tenant, now }.position(until)?;
+            let sealed = Vec::from_iter(view.billing.sealed_unpaid_before(view.time, tenant, until.time));
             let view = invoices
                 .view_with(view, sealed.iter().map(String::as_str))
                 .map_err(|error| error.to_string())?;
-            Ok(last.map(|last| Aged::before(&view, until, &last, &is_shown)).unwrap_or_default())
+            Ok(Aged::before(&view, tenant, (until, &position), &is_shown))
         };
         let mut failure = None;
         let tenants = scope.tenants(session).filter(|tenant| *tenant > after);
         let rows = tenants
             .map(|tenant| {
                 // A former customer's row names the seller of the report.
-                let seller = seller_before(view, tenant, until);
+                let seller = seller_before(view, tenant, until.time);
                 (tenant, if scope.has(session, tenant, seller) { seller } else { scope.seller })
             })
             .map_while(|(tenant, seller)| {
@@ -135,12 +141,20 @@ pub(crate) async fn receivables(
     .await
 }
 
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct CallsQuery {
+    /// Adds rows with the revenue of interstate, intrastate, international and other calls.
+    #[serde(default)]
+    jurisdictions: bool,
+}
+
 /// Get the tax report
 ///
-/// Sums the invoices and credit notes that were issued in a period, by issuer, currency, tax, rate and category. A
-/// reseller gets those of its customers.
+/// Sums the invoices and credit notes that are dated in a period, by issuer and currency, with a row for each tax and
+/// each surcharge by its name, place and rate. A reseller gets those of its customers.
 #[utoipa::path(get, path = "/v1/reports/tax", tag = "money",
-    params(PeriodQuery, ZoneQuery, BooksQuery, ReadConsistency),
+    params(PeriodQuery, ZoneQuery, BooksQuery, CallsQuery, ReadConsistency),
     responses((status = 200, body = List<TaxReportView>)))]
 pub(crate) async fn tax(
     api: Shared,
@@ -149,19 +163,20 @@ pub(crate) async fn tax(
     Query(period): Query<PeriodQuery>,
     Query(zone): Query<ZoneQuery>,
     Query(books): Query<BooksQuery>,
+    Query(calls): Query<CallsQuery>,
 ) -> Listed {
-    let (period, scope) = (period.range(&zone.zone()?)?, books.scope(&session)?);
+    let (period, scope) = (period.period(zone.zone()?)?, books.scope(&session)?);
     let invoices = api.cluster.invoices();
     let sum = move || {
         let (view, mut sealed) = (&session.view, Vec::new());
         let is_in_scope = |one: &Invoice| scope.has(&session, one.tenant, seller_of_invoice(view, one));
         for tenant in view.billing.sealed().keys() {
-            let own = invoices.sealed_of(view, *tenant, &period).map_err(unreadable)?;
-            sealed.extend(own.into_iter().map(|one| one.invoice).filter(is_in_scope));
+            let own = invoices.sealed_of(view, *tenant, &period.times_of_issue()).map_err(unreadable)?;
+            sealed.extend(own.into_iter().map(|one| one.invoice));
         }
-        let all = view.all_of::<Invoice>(TenantId::PROVIDER);
-        let issued = all.filter(|one| period.contains(&one.made) && is_in_scope(one));
-        Ok::<_, Problem>(taxes(issued.chain(&sealed)).into_iter().map(TaxReportView::of).collect::<Vec<_>>())
+        let all = view.all_of::<Invoice>(TenantId::PROVIDER).chain(&sealed);
+        let rows = taxes(all.filter(|one| is_in_scope(one) && period.has_document(one)), calls.jurisdictions);
+        Ok::<_, Problem>(rows.into_iter().map(TaxReportView::of).collect::<Vec<_>>())
     };
     list.whole(blocking(sum).await??).await
 }
@@ -189,7 +204,8 @@ pub(crate) async fn sales(
     Query(zone): Query<ZoneQuery>,
     Query(step): Query<StepQuery>,
 ) -> Listed {
-    let (zone, archive, seller) = (zone.zone()?, api.cluster.archive(), scope::own_books(&session));
+    let (zone, archive, seller) =
+        (zone.zone()?.unwrap_or(TimeZone::UTC), api.cluster.archive(), scope::own_books(&session));
     let period = period.range(&zone)?;
     let sum = move || {
         let mut days = BTreeMap::<(String, String), SalesView>::new();

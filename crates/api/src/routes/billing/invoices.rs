@@ -52,7 +52,7 @@ pub(super) fn add_to(table: &mut RouteTable) {
 /// List all invoices
 ///
 /// Returns the invoices and credit notes of all tenants, ordered by number. A reseller gets those of its customers.
-/// `since` and `until` select by the time of issue.
+/// As dates, `since` and `until` select by the `date` that a document bears, and as times by its time of issue.
 #[utoipa::path(get, path = "/v1/invoices", tag = "money", params(PageQuery, ReadConsistency),
     responses((status = 200, body = List<InvoiceView>)))]
 pub(crate) async fn list_all(api: Shared, list: Listing) -> Listed {
@@ -95,8 +95,8 @@ fn summary(session: &Session, invoice: &Invoice) -> InvoiceView {
 
 /// Acknowledge an invoice's fault
 ///
-/// Ends `doctor`'s warning about an invoice that an earlier release got wrong. The invoice and the account stay as they
-/// are. For an invoice without a fault, this does nothing.
+/// Ends `doctor`'s warning about an invoice that an earlier release got wrong, or corrected twice. The invoice and the
+/// account stay as they are. For an invoice without a fault, this does nothing.
 #[utoipa::path(post, path = "/v1/invoices/{number}/acknowledge-fault", tag = "money",
     params(("number" = String, Path, description = "The invoice number.")),
     responses((status = 204, description = "The invoice has no open fault")))]

@@ -4,10 +4,10 @@ use jiff::Timestamp;
 use jiff::tz::TimeZone;
 use serde::Serialize;
 use tandem_billing::accounting::creditors::first_creditor;
-use tandem_billing::accounting::journal::{BROUGHT_FORWARD, Item, PlainText, contra_account, currency_of};
-use tandem_billing::accounting::reports::{Aged, TaxKey, TaxTotals};
+use tandem_billing::accounting::reports::{Aged, Levy, TaxKey, TaxTotals};
+use tandem_billing::accounting::transaction::{PlainText, Subject, Transaction, currency_of};
+use tandem_state::billing::TaxCategory;
 use tandem_state::billing::money::Money;
-use tandem_state::billing::{CreditorBalance, TaxCategory};
 use tandem_state::{ClusterTime, State, TenantId};
 use utoipa::ToSchema;
 
@@ -18,13 +18,14 @@ const KIND_BROUGHT_FORWARD: &str = "brought_forward";
 /// The subaccount for a time without invoices. No issuer can have this name.
 const NO_ISSUER: &str = "no issuer";
 
-/// A transaction of the journal. It debits one account and credits another with the same amount.
+/// A row of the journal. It debits one account and credits another with the same amount. In a summary, the transaction
+/// of a document has a row for each account.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 pub(crate) struct JournalEntryView {
     /// ID. The ID of the ledger entry. A balance brought forward has that of the entry before the period, and `-b`.
-    /// Example: `"1-42"`.
+    /// A document has its number. Example: `"1-42"`.
     id: String,
-    /// Date. The day of `time` in the requested time zone. Example: `"2026-01-15"`.
+    /// Date. The accounting date. Example: `"2026-01-15"`.
     date: String,
     /// Time. When the entry was posted.
     #[schema(format = DateTime)]
@@ -48,10 +49,11 @@ pub(crate) struct JournalEntryView {
     amount: Money,
     /// Currency. The ISO 4217 code of the amounts. Example: `"GBP"`.
     currency: String,
-    /// Balance. The tenant's balance with this issuer and reseller after the entry. It is negative for a debt.
-    /// Example: `"31.55"`.
-    #[schema(value_type = String)]
-    balance: Money,
+    /// Balance. The tenant's balance with this issuer and reseller after the entry was booked. It is negative for a
+    /// debt. A summary omits it. Example: `"31.55"`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = String, required = false)]
+    balance: Option<Money>,
     /// Invoice. The document with which the entry was booked. Example: `"00000017"`.
     invoice: Option<String>,
     /// CDR ID. The call that the entry refers to. Example: `"5f0c1d2e3a4b49c8a7d6e5f403122130-1"`.
@@ -60,12 +62,12 @@ pub(crate) struct JournalEntryView {
     reason: String,
 }
 
-/// How a journal is written for its reader.
+/// A transaction of the journal.
 #[derive(Debug, Clone)]
-pub(crate) struct JournalStyle {
-    pub(crate) zone: TimeZone,
-    /// The provider, or a reseller. The accounts of any other seller are below `resellers:NAME`.
-    pub(crate) seller: Option<TenantId>,
+pub(crate) struct TransactionView {
+    pub(crate) rows: Vec<JournalEntryView>,
+    /// The tenant's account, which is one side of each row.
+    receivable: String,
 }
 
 fn timestamp(time: ClusterTime) -> Timestamp {
@@ -105,78 +107,81 @@ impl JournalEntryView {
         "cdr",
         "reason",
     ];
+}
 
-    /// `nth` numbers the creditors' shares of a balance brought forward, from 1.
-    pub(crate) fn of(
-        state: &State,
-        style: &JournalStyle,
-        item: &Item,
-        (CreditorBalance { creditor, balance }, nth): (&CreditorBalance, u32),
-    ) -> JournalEntryView {
-        let (Item::BroughtForward(last) | Item::Entry(last)) = item;
-        let own = matches!(item, Item::Entry(_)).then_some(last);
-        let (tenant, reseller) =
-            (state.billing.account_name(&state.common, last.tenant), reseller_name(state, creditor.reseller));
-        let foreign = reseller.as_ref().filter(|_| creditor.reseller != style.seller);
+impl TransactionView {
+    /// `seller` reads the journal. The accounts of any other are below `resellers:NAME`.
+    pub(crate) fn of(state: &State, seller: Option<TenantId>, one: &Transaction) -> TransactionView {
+        let (tenant, reseller) = (
+            state.billing.account_name(&state.common, one.tenant),
+            reseller_name(state, one.creditor.reseller),
+        );
+        let foreign = reseller.as_ref().filter(|_| one.creditor.reseller != seller);
         let books = foreign.map(|name| format!("resellers:{name}:")).unwrap_or_default();
-        let contra = own.map_or_else(|| BROUGHT_FORWARD.to_owned(), |one| contra_account(one.entry.kind));
-        let issuer = match creditor.issuer.as_str() {
-            issuer if issuer == first_creditor(state, last.tenant).issuer => String::new(),
+        let issuer = match one.creditor.issuer.as_str() {
+            issuer if issuer == first_creditor(state, one.tenant).issuer => String::new(),
             "" => format!(":{NO_ISSUER}"),
             issuer => format!(":{issuer}"),
         };
-        let (customer, contra) =
-            (format!("{books}assets:receivable:{tenant}{issuer}"), format!("{books}{contra}"));
-        let suffix = match (own, nth) {
-            (Some(_), _) => String::new(),
-            (None, 1) => "-b".to_owned(),
-            (None, _) => format!("-b{nth}"),
+        let receivable = format!("{books}assets:receivable:{tenant}{issuer}");
+        let row = |(account, amount): &(String, Money)| {
+            let (customer, contra) = (receivable.clone(), format!("{books}{account}"));
+            let (debit, credit) = if *amount > Money(0) { (contra, customer) } else { (customer, contra) };
+            JournalEntryView {
+                id: one.id.clone(),
+                date: one.date.to_string(),
+                time: rfc3339(one.at),
+                value_date: non_empty(&one.value_date),
+                tenant: tenant.clone(),
+                reseller: reseller.clone(),
+                issuer: non_empty(&one.creditor.issuer),
+                kind: match one.subject {
+                    Subject::BroughtForward => KIND_BROUGHT_FORWARD.to_owned(),
+                    Subject::Entry(kind) => variant_name(kind),
+                },
+                debit,
+                credit,
+                amount: amount.negated().max(*amount),
+                currency: currency_of(state, one.tenant).to_owned(),
+                balance: one.balance,
+                invoice: non_empty(&one.invoice),
+                cdr: non_empty(&one.cdr),
+                reason: one.reason.clone(),
+            }
         };
-        let amount = own.map_or(*balance, |one| one.entry.amount);
-        let (debit, credit) = if amount > Money(0) { (contra, customer) } else { (customer, contra) };
-        let booking = own.and_then(|one| one.booking.as_deref());
-        JournalEntryView {
-            id: format!("{}-{}{suffix}", last.tenant, last.number),
-            date: local_date(last.at, &style.zone),
-            time: rfc3339(last.at),
-            value_date: booking.and_then(|one| non_empty(&one.value_date)),
-            tenant,
-            reseller,
-            issuer: non_empty(&creditor.issuer),
-            kind: own.map_or_else(|| KIND_BROUGHT_FORWARD.to_owned(), |one| variant_name(one.entry.kind)),
-            debit,
-            credit,
-            amount: amount.max(amount.negated()),
-            currency: currency_of(state, last.tenant).to_owned(),
-            balance: *balance,
-            invoice: booking.and_then(|one| non_empty(&one.invoice)),
-            cdr: own.and_then(|one| non_empty(&one.entry.cdr)),
-            reason: own.map(|one| one.entry.reason.clone()).unwrap_or_default(),
-        }
+        TransactionView { rows: one.postings.iter().map(row).collect(), receivable }
     }
 
-    /// The transaction as hledger reads it.
+    /// The transaction as hledger reads it. Debits come first.
     pub(crate) fn plain_text(&self) -> String {
+        let Some(first) = self.rows.first() else { return String::new() };
         let tags = [
-            ("issuer", &self.issuer),
-            ("invoice", &self.invoice),
-            ("cdr", &self.cdr),
-            ("value_date", &self.value_date),
+            ("issuer", &first.issuer),
+            ("invoice", &first.invoice),
+            ("cdr", &first.cdr),
+            ("value_date", &first.value_date),
         ]
         .map(|(name, value)| (name, value.as_deref().unwrap_or_default()));
-        let description = format!("{} | {} {}", self.tenant, self.kind, self.reason);
+        let description = format!("{} | {} {}", first.tenant, first.kind, first.reason);
         let text = PlainText {
-            date: &self.date,
-            code: &self.id,
+            date: &first.date,
+            code: &first.id,
             description: &description,
             tags: &tags,
-            currency: &self.currency,
+            currency: &first.currency,
         };
-        match (self.kind == KIND_BROUGHT_FORWARD, self.balance > Money(0)) {
-            (false, _) => text.transfer(&self.debit, &self.credit, self.amount),
-            (true, true) => text.assignment(&self.credit, &self.debit, self.balance.negated()),
-            (true, false) => text.assignment(&self.debit, &self.credit, self.balance.negated()),
+        let others = self.rows.iter().map(|row| match row.credit == self.receivable {
+            true => (row.debit.as_str(), row.amount),
+            false => (row.credit.as_str(), row.amount.negated()),
+        });
+        let mut postings: Vec<(&str, Money)> = others.collect();
+        let debt = postings.iter().map(|(_, amount)| amount.negated()).sum();
+        if let Some((other, _)) = postings.first().filter(|_| first.kind == KIND_BROUGHT_FORWARD) {
+            return text.assignment(&self.receivable, other, debt);
         }
+        postings.push((&self.receivable, debt));
+        postings.sort_by_key(|(_, amount)| *amount < Money(0));
+        text.postings(postings.into_iter())
     }
 }
 
@@ -259,21 +264,41 @@ impl AgedReceivableView {
     }
 }
 
-/// The sums of one tax at one rate on an issuer's invoices and credit notes.
+/// The subject of a row of the tax report. `calls` is the revenue of one jurisdiction.
+#[derive(Debug, Clone, Copy, Serialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum TaxRowKind {
+    Tax,
+    Surcharge,
+    Calls,
+}
+
+/// The sums of one tax or surcharge at one rate on an issuer's invoices and credit notes.
 #[derive(Debug, Clone, Serialize, ToSchema)]
 pub(crate) struct TaxReportView {
     /// Issuer. Null for older documents whose issuer is not known. Example: `"tandem-ltd"`.
     issuer: Option<String>,
-    /// Tax name. Null for lines without a tax. Example: `"Tax"`.
+    /// Kind. A tax, a surcharge, or the revenue of calls.
+    kind: TaxRowKind,
+    /// Name. That of the tax or surcharge, or the kind of calls. Null for lines without a tax. Example: `"Tax"`.
     name: Option<String>,
-    /// Rate. The percentage. Null for older documents whose taxes are not stored yet, and then `net` is their total.
-    /// Example: `"20.00"`.
+    /// Place. The authority that gets the tax or surcharge, if the settings name one. Example: `"US-TX"`.
+    place: Option<String>,
+    /// Monthly amount. For a surcharge, the amount for one line. Example: `"1.50"`.
+    monthly: Option<String>,
+    /// Lines. For a surcharge, the number of lines. A part of a month counts pro rata. Example: `"120.00"`.
+    lines: Option<String>,
+    /// Amount. The tax or the surcharge, which is owed to its authority. Example: `"200.00"`.
+    amount: String,
+    /// Rate. The percentage. Null for a surcharge, and for older documents whose taxes are not stored yet, and then
+    /// `net` is their total. Example: `"20.00"`.
     percent: Option<String>,
     /// Category. The tax category of the lines.
     category: Option<TaxCategory>,
     /// Documents. The number of invoices and credit notes. Example: `120`.
     documents: u64,
-    /// Net. The amount on which the tax is levied. A line with several taxes counts in each of their rows.
+    /// Net. The amount on which the tax is levied. A line with several taxes counts in each of their rows. A
+    /// surcharge counts in the rows of its taxes, or else in its own.
     /// Example: `"1000.00"`.
     net: String,
     /// Tax. The tax as the documents state it. Example: `"200.00"`.
@@ -290,11 +315,26 @@ pub(crate) struct TaxReportView {
 
 impl TaxReportView {
     pub(crate) fn of((key, totals): (TaxKey<'_>, TaxTotals)) -> TaxReportView {
+        let (kind, name, place, percent, category, monthly) = match key.levy {
+            Levy::Unknown => (TaxRowKind::Tax, None, "", None, None, None),
+            Levy::Tax { name, percent, category, place } => {
+                (TaxRowKind::Tax, non_empty(name), place, Some(percent), Some(category), None)
+            }
+            Levy::Surcharge { name, place, monthly, untaxed } => {
+                (TaxRowKind::Surcharge, non_empty(name), place, None, untaxed, Some(monthly))
+            }
+            Levy::Calls(kind) => (TaxRowKind::Calls, Some(variant_name(kind)), "", None, None, None),
+        };
         TaxReportView {
             issuer: non_empty(key.issuer),
-            name: key.tax.and_then(|(name, ..)| non_empty(name)),
-            percent: key.tax.map(|(_, percent, _)| percent.to_string()),
-            category: key.tax.map(|(.., category)| category),
+            kind,
+            name,
+            place: non_empty(place),
+            monthly: monthly.map(|amount| amount.to_string()),
+            lines: monthly.map(|_| totals.lines.to_string()),
+            amount: totals.owed.in_currency(key.currency),
+            percent: percent.map(|percent| percent.to_string()),
+            category,
             documents: totals.documents,
             net: totals.net.in_currency(key.currency),
             tax: totals.tax.in_currency(key.currency),

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
+use tandem_billing::accounting::period::date_of;
 use tandem_billing::invoice::{Line, Statement, StoredDocument, TaxLine};
 use tandem_state::billing::PaymentStatus;
 use tandem_state::billing::money::Money;
@@ -57,6 +58,10 @@ pub struct InvoiceView {
     /// Issued. When the invoice was created.
     #[schema(format = DateTime)]
     pub made: String,
+    /// Date. The date that the document bears, on which it counts in the books. Example: `"2027-02-01"`.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub date: String,
     /// Kind. An invoice or a credit note.
     #[serde(default)]
     #[schema(required = true)]
@@ -130,6 +135,7 @@ impl InvoiceView {
             total: amount(*total),
             currency: currency.clone(),
             made: rfc3339(invoice.made),
+            date: date_of(invoice).to_string(),
             kind: if is_credit { InvoiceKind::CreditNote } else { InvoiceKind::Invoice },
             status,
             due: unpaid.map(|unpaid| unpaid.due).or(invoice.due).map(rfc3339),
@@ -223,8 +229,40 @@ pub struct CreditNoteBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>)]
     pub amount: Option<Money>,
+    /// Lines. The invoice's lines that the note reverses, each with its own taxes, in place of `amount`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub lines: Vec<CreditedLineBody>,
     /// Reason. It is printed on the credit note. Example: `"Outage on 3 December"`.
     pub reason: String,
+}
+
+/// A line of an invoice that a credit note reverses.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct CreditedLineBody {
+    /// Line. Its position on the invoice, from 1. Example: `2`.
+    pub line: usize,
+    /// Amount. A part of the line's `amount`, so without tax for net prices. If omitted, it is all that is left of the
+    /// line. Example: `"5.00"`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>)]
+    pub amount: Option<Money>,
+}
+
+/// What a credit note would return.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, ToSchema)]
+pub(crate) struct CreditNotePreviewView {
+    /// Total. The credited amount, including tax. Example: `"96.90"`.
+    pub(crate) total: String,
+    /// Taxes. The taxes that it returns, as negative amounts.
+    pub(crate) taxes: Vec<TaxLine>,
+    /// Currency. The ISO 4217 code of the amounts. Example: `"USD"`.
+    pub(crate) currency: String,
+    /// Creditable. The most that credit notes can still return of the invoice, including tax. Example: `"120.00"`.
+    pub(crate) creditable: String,
+    /// Left of each line. The part of each line's `amount` that earlier notes and refunds have left. Example:
+    /// `["20.00", "89.00"]`.
+    pub(crate) left: Vec<String>,
 }
 
 /// The customer's own data on its invoices.

@@ -83,6 +83,10 @@ pub struct InventoryShareView {
     pub monthly_cost: String,
     /// Idle cost. The monthly cost of the available and ageing numbers. Example: `"14.60"`.
     pub idle_cost: String,
+    /// Without a cost. The numbers in `total` whose cost is unknown, such as ported ones. Example: `0`.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub unpriced: u64,
 }
 
 type StateTotals = BTreeMap<NumberState, (u64, Money)>;
@@ -94,11 +98,26 @@ fn held_total(totals: &StateTotals) -> (u64, Money) {
 }
 
 impl InventoryShareView {
-    /// One row for each supplier and currency.
+    /// One row for each supplier and currency. A supplier's numbers without a cost join its first row.
     pub(crate) fn all(state: &State) -> Vec<InventoryShareView> {
-        let totals = state.numbers.inventory_totals(&state.common);
+        let mut totals = state.numbers.inventory_totals(&state.common);
         let whole = totals.values().map(|one| held_total(one).0).fold(0, u64::saturating_add);
-        totals.iter().map(|((supplier, currency), one)| Self::of(supplier, currency, one, whole)).collect()
+        let mut rows = Vec::new();
+        while let Some(((supplier, mut currency), mut own)) = totals.pop_first() {
+            let unpriced = if currency.is_empty() { held_total(&own).0 } else { 0 };
+            let next = totals.first_entry().filter(|next| currency.is_empty() && next.key().0 == supplier);
+            if let Some(((_, known), priced)) =
+                next.filter(|_| !supplier.is_empty()).map(|next| next.remove_entry())
+            {
+                currency = known;
+                for (state, (count, cost)) in priced {
+                    let sum = own.entry(state).or_default();
+                    *sum = (sum.0.saturating_add(count), sum.1.plus(cost));
+                }
+            }
+            rows.push(InventoryShareView { unpriced, ..Self::of(&supplier, &currency, &own, whole) });
+        }
+        rows
     }
 
     fn of(supplier: &str, currency: &str, totals: &StateTotals, whole: u64) -> InventoryShareView {
@@ -117,6 +136,7 @@ impl InventoryShareView {
             porting_out: of(NumberState::PortingOut).0,
             aging: of(NumberState::Aging).0,
             ported_out: of(NumberState::PortedOut).0,
+            unpriced: 0,
             monthly_cost: cost.in_currency(currency),
             idle_cost: of(NumberState::Available).1.plus(of(NumberState::Aging).1).in_currency(currency),
         }

@@ -21,7 +21,8 @@ pub struct PortOrderBody {
     /// Direction. If omitted, it is `in`. Only an operator can create a port-out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub direction: Option<PortDirection>,
-    /// Numbers. The numbers to port, in E.164 or national form. Example: `["+442079460200", "+442079460201"]`.
+    /// Numbers. The numbers to port, in E.164 or national form. A range is its first and its last number, with `..` or
+    /// a dash between them. Example: `["+442079460200", "+442079460210..+442079460219"]`.
     pub numbers: Vec<String>,
     /// Destination. For a port-in: the destination of all numbers that are not in `destinations`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -6,7 +6,7 @@ use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::BankCredit;
 use tandem_state::{State, TenantId};
 
-use super::is_same_payer;
+use super::{Undone, is_same_payer};
 use crate::accounting::invoice_numbers::plain;
 
 /// A shorter text is in unrelated ones by chance.
@@ -49,14 +49,15 @@ impl Reversals {
         Some(debits.remove(debits.iter().position(undoes)?).0)
     }
 
-    /// The debits that take back a booked transfer of an earlier import, each with that one's date and number.
-    pub(super) fn of_booked(mut self, state: &State, owner: TenantId) -> Vec<(BankCredit, (String, u32))> {
+    /// The debits that take back a booked or unassigned transfer of an earlier import.
+    pub(super) fn of_earlier(mut self, state: &State, owner: TenantId) -> Vec<Undone> {
         let newest_first =
             state.commerce.transfers_of(owner).rev().take(if self.0.is_empty() { 0 } else { usize::MAX });
         let found = newest_first.filter_map(|((_, date, number), transfer)| {
-            // A transfer that staff have refunded or left alone uses its debit up too.
+            // A transfer that staff have refunded or ignored uses its debit up too.
             let debit = self.take(&transfer.credit)?;
-            state.commerce.is_booked(transfer).then(|| (debit, (date.clone(), *number)))
+            let is_booked = state.commerce.is_booked(transfer);
+            (is_booked || transfer.is_unassigned()).then(|| (debit, (date.clone(), *number), is_booked))
         });
         found.collect()
     }

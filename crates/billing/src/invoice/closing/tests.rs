@@ -1,12 +1,15 @@
 //! Runs a provider through its months. The books' identities are checked after each command.
 
 mod clock;
+mod corrections;
 mod older;
+mod periods;
 mod settling;
 mod upgrade;
 
 use serde_json::{Value, json};
 use tandem_state::billing::money::Tariff;
+use tandem_state::billing::origin::Jurisdiction;
 use tandem_state::billing::{
     Audit, ChargeKind, Corrected, LedgerAction, LedgerSums, PaymentStatus, Receivable,
 };
@@ -17,7 +20,7 @@ use tandem_state::*;
 
 use super::*;
 use crate::accounting::reports::taxes;
-use crate::invoice::{CoveredEntries, MemoryLedger, StoredDocument, itemised};
+use crate::invoice::{CoveredEntries, CreditNote, MemoryLedger, Remainder, StoredDocument, itemised};
 
 const ACME: TenantId = TenantId(1);
 
@@ -129,6 +132,15 @@ impl Provider {
 
     /// Books a call of one minute. One that costs nothing has used a free minute, and a reseller pays 0.30.
     fn call_since(&mut self, tenant: TenantId, start: ClusterTime, cost: &str) {
+        self.call_in(tenant, (start, None), cost);
+    }
+
+    fn call_in(
+        &mut self,
+        tenant: TenantId,
+        (start, jurisdiction): (ClusterTime, Option<Jurisdiction>),
+        cost: &str,
+    ) {
         let charge = |per_minute: Money| Charge {
             deck: "retail".into(),
             prefix: "+1".into(),
@@ -139,6 +151,7 @@ impl Provider {
             price_steps: Vec::new(),
             free_s: if per_minute.is_zero() { 60 } else { 0 },
             reseller_charge: None,
+            jurisdiction,
         };
         let resold =
             |reseller| Box::new(ResellerCharge { reseller, charge: charge(money("0.30")), cost: None });
@@ -200,6 +213,18 @@ impl Provider {
     fn post(&mut self, kind: EntryKind, amount: &str) {
         let entry = NewEntry { kind, amount: money(amount), cdr: String::new(), reason: "by staff".into() };
         self.run(Command::PostEntry { tenant: ACME, entry });
+    }
+
+    fn remainder(&self, nth: usize) -> Remainder<'_> {
+        let document = StoredDocument::Rounded(Box::new(self.issued[nth].statement.clone()));
+        document.remainder(&self.state, &self.ledger, self.invoice(nth)).unwrap()
+    }
+
+    fn issue(&mut self, nth: usize, CreditNote { statement, facts }: CreditNote) {
+        let files = Box::new(InvoiceFiles { number: self.state.next_number_of("us", 0), ..facts });
+        let (invoice, amount, reason) =
+            (self.issued[nth].number.clone(), statement.total.value().negated(), "outage".to_owned());
+        self.run(Action::Tenant(ACME, TenantAction::IssueCreditNote { invoice, amount, reason, files }));
     }
 
     fn totals(&self) -> Vec<String> {
@@ -409,17 +434,10 @@ fn each_tax_and_surcharge_has_its_own_line_and_a_credit_note_reverses_them() {
     assert_eq!(provider.issued[0].statement.lines[1].description, "E911");
     assert_eq!([provider.balance(), provider.tax_in_ledger()], ["-136.77", "5.27"]);
 
-    let document = StoredDocument::Rounded(Box::new(provider.issued[0].statement.clone()));
     for amount in ["33.33", "103.44"].map(money) {
-        let note = document.credit_note(&provider.state, provider.invoice(0), amount, "outage");
-        assert_eq!(note.total.value(), amount.negated());
-        let number = provider.state.next_number_of("us", 0);
-        let files = InvoiceFiles { number, taxes: note.tax_sums(), ..InvoiceFiles::default() };
-        let (invoice, reason) = (provider.issued[0].number.clone(), "outage".to_owned());
-        provider.run(Action::Tenant(
-            ACME,
-            TenantAction::IssueCreditNote { invoice, amount, reason, files: Box::new(files) },
-        ));
+        let note = provider.remainder(0).credit(amount, "outage");
+        assert_eq!(note.statement.total.value(), amount.negated());
+        provider.issue(0, note);
     }
     assert_eq!([provider.balance(), provider.tax_in_ledger()], ["0.00", "0.00"]);
     assert_eq!(provider.status(0), PaymentStatus::Credited);
@@ -549,7 +567,7 @@ fn an_invoice_in_a_foreign_currency_waits_for_the_rate_of_its_tax() {
     provider.bill();
     let converted = json!(provider.issued[0].statement.converted_tax);
     assert_eq!(converted, json!({"currency": "EUR", "tax": "1.80", "rate": "0.90"}));
-    let row = taxes([provider.invoice(0)].into_iter()).into_values().next().unwrap();
+    let row = taxes([provider.invoice(0)].into_iter(), false).into_values().next().unwrap();
     assert_eq!([row.issuer_net, row.issuer_tax], ["9", "1.80"].map(money));
 }
 

@@ -5,7 +5,7 @@ use tandem_state::billing::currency::minor_unit;
 use tandem_state::billing::{ChargeKind, Fee, FeeItem, FeeKind};
 use tandem_state::config::{AccountSettings, ConfigChange, Plan, RateDeck, Tenant};
 use tandem_state::tables::NEWEST_APPLY_VERSION;
-use tandem_state::{Batch, Command, Incarnation, NodeId, NumberClass, Origin, PeriodBounds};
+use tandem_state::{Batch, ClusterTime, Command, Incarnation, NodeId, NumberClass, Origin, PeriodBounds};
 use tandem_state::{Principal, Proposal};
 
 use super::*;
@@ -54,7 +54,7 @@ fn closed(currency: &str, monthly: Money, settings: InvoiceSettings) -> (State, 
     run(&mut state, FROM, Command::Configure { changes });
     for month_begins in [FROM, UNTIL] {
         let (day_ends, month_ends) = (month_begins.plus_ms(DAY_MS), month_begins.plus_ms(31 * DAY_MS));
-        let periods = vec![PeriodBounds { tenant: ACME, day_ends, month_ends, month_begins }];
+        let periods = vec![PeriodBounds { tenant: ACME, day_ends, month_ends, month_begins, days: None }];
         run(&mut state, month_begins, Command::OpenPeriods { periods });
     }
     let month = state.billing.accounts()[&ACME].closed_months[0].clone();
@@ -171,6 +171,7 @@ fn numbers_of_one_product_and_period_share_a_line() {
         from: ClusterTime(UNTIL.0 - days * DAY_MS),
         until: UNTIL,
         unit_ms: days * DAY_MS,
+        whole: None,
     };
     (month.subscriptions, month.fees) = (Vec::new(), vec![fee("+1", 31), fee("+2", 5), fee("+3", 31)]);
     let lines = Statement::of(&state, ACME, &month, &Charges::default()).unwrap().lines;

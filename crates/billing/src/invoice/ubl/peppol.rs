@@ -1,7 +1,7 @@
 //! The requirements of Peppol BIS Billing 3 beyond EN 16931, with its rules for sellers in some countries.
 
-use tandem_state::billing::check_peppol_id;
 use tandem_state::billing::money::Money;
+use tandem_state::billing::{check_peppol_id, is_retired_peppol_id};
 
 use crate::invoice::{Party, Statement};
 
@@ -41,6 +41,11 @@ pub(super) fn endpoint(party: &Party) -> Option<(&str, String)> {
     if let Some((scheme, id)) = party.peppol_id.split_once(':') {
         return Some((scheme, id.to_owned()));
     }
+    // A Belgian company must be registered under its enterprise number, which is its VAT ID without the prefix.
+    let enterprise = vat_id(party).strip_prefix("BE").map(|digits| format!("{digits:0>10}"));
+    if let Some(id) = enterprise.filter(|id| check_peppol_id("peppol_id", &format!("0208:{id}")).is_ok()) {
+        return Some(("0208", id));
+    }
     let mut schemes = VAT_SCHEMES.split(' ').filter_map(|pair| pair.split_once(':'));
     let (_, scheme) = schemes.find(|(prefix, _)| party.vat_id.starts_with(*prefix))?;
     Some((scheme, vat_id(party)))
@@ -65,6 +70,14 @@ pub(super) fn missing(statement: &Statement) -> Vec<String> {
     let common = [
         (endpoint(seller).is_none(), "the issuer's `peppol_id`"),
         (endpoint(buyer).is_none(), "the customer's `peppol_id`"),
+        (
+            is_retired_peppol_id(&seller.peppol_id),
+            "a `peppol_id` of the issuer in a scheme that Peppol still has",
+        ),
+        (
+            is_retired_peppol_id(&buyer.peppol_id),
+            "a `peppol_id` of the customer in a scheme that Peppol still has",
+        ),
     ];
     let all = common.into_iter().chain(national(statement));
     all.filter(|(is_missing, _)| *is_missing).map(|(_, what)| what.to_owned()).collect()

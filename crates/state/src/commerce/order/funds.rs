@@ -21,20 +21,27 @@ impl Funds<'_> {
     /// Refuses an order unless each payer has credit for its set-up fees and a whole month, with tax. The payer's
     /// other orders of this month count too: they are not debited yet, and the same credit must not cover them all.
     pub(super) fn check(&self, order: &Order) -> Result<(), Refusal> {
-        let items: Vec<&OrderItem> = order.items.iter().filter(|item| self.adds_service(item)).collect();
         for payer in std::iter::once(self.tenant).chain(order.reseller) {
-            let setup = |item: &&OrderItem| {
-                let fee = if payer == self.tenant { item.setup } else { item.reseller_setup };
-                self.billing.with_added_tax(payer, item.setup_kind(), fee)
-            };
-            let setup: Money = items.iter().map(setup).sum();
-            let monthly: Money = items.iter().map(|item| self.monthly(payer, item)).sum();
-            if setup.plus(monthly) > Money(0) {
-                let needed = setup.plus(monthly).plus(self.committed(payer, Some(order.id), &items));
+            let needed = self.for_order(payer, order);
+            if needed > Money(0) {
                 self.commerce.check_funds(self.common, self.billing, self.tenant, payer, needed)?;
             }
         }
         Ok(())
+    }
+
+    /// The credit that a payer needs for an order.
+    pub(super) fn for_order(&self, payer: TenantId, order: &Order) -> Money {
+        let items: Vec<&OrderItem> = order.items.iter().filter(|item| self.adds_service(item)).collect();
+        let own: Money =
+            items.iter().map(|item| self.setup(payer, item).plus(self.monthly(payer, item))).sum();
+        if own > Money(0) { own.plus(self.committed(payer, Some(order.id), &items)) } else { Money(0) }
+    }
+
+    /// The payer's set-up fee, with tax.
+    pub(super) fn setup(&self, payer: TenantId, item: &OrderItem) -> Money {
+        let fee = if payer == self.tenant { item.setup } else { item.reseller_setup };
+        self.billing.with_added_tax(payer, item.setup_kind(), fee)
     }
 
     /// The credit that a payer needs to submit a port-in whose porting fees are `fees`, by the same rule.
@@ -98,7 +105,7 @@ impl Funds<'_> {
     }
 
     /// The payer's price of a whole month of a ported number, with tax.
-    fn ported_monthly(&self, payer: TenantId, one: &PortNumber) -> Money {
+    pub(super) fn ported_monthly(&self, payer: TenantId, one: &PortNumber) -> Money {
         let (common, tenant) = (self.common, self.tenant);
         let product =
             common.tenant(tenant).and_then(|config| common.number_product(&config.currency, &one.number));

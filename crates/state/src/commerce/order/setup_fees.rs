@@ -86,10 +86,11 @@ pub(super) fn refund(
             continue;
         }
         let booked = order.booked.iter().find(|one| (one.payer, one.item) == (fee.payer, fee.index));
-        let unknown = || Corrected { entry: 0, at: order.finished.unwrap_or(order.created), treatment: None };
+        let unknown = || Corrected { at: order.finished.unwrap_or(order.created), ..Corrected::default() };
         let charge = booked.map_or_else(unknown, |one| one.entry.clone());
         let invoice = common.invoice_with(fee.payer, &charge);
-        let amount = invoice.map_or(fee.amount, |invoice| billing.refundable(common, invoice, fee.amount));
+        let amount = invoice
+            .map_or(fee.amount, |invoice| billing.refundable(common, invoice, (&fee.reason, fee.amount)));
         if amount > Money(0) {
             billing.book_charge(
                 common,

@@ -7,11 +7,13 @@ use tandem_callflow::reason;
 use super::start::REFUNDS_MAX;
 use super::*;
 use crate::apply::ApplyStep;
-use crate::billing::{EntryKind, NewEntry};
+use crate::billing::ledger::Receipt;
+use crate::billing::{Day, EntryKind, NewEntry};
 use crate::bounds::{ACTION_MAX, DAY_MS, URL_MAX, check_len, truncate};
 use crate::commerce::order::fulfil::resume_orders;
 use crate::commerce::{Commerce, CommerceEvent, Topic, Work, legacy};
 use crate::config::Common;
+use crate::config::PaymentGateway;
 use crate::outbox::Outbox;
 use crate::outcome::Refusal;
 use crate::tables::State;
@@ -114,13 +116,23 @@ impl State {
         invoice: &str,
         amount: Money,
     ) {
+        self.use_dated_credit(step, tenant, (invoice, amount, None));
+    }
+
+    /// Like [`State::use_credit`], for a credit that can have another date than today.
+    pub(crate) fn use_dated_credit(
+        &mut self,
+        step: &mut ApplyStep<'_>,
+        tenant: TenantId,
+        credit: (&str, Money, Option<Day>),
+    ) {
         self.billing.settle_invoices(
             &self.common,
             &mut self.outbox,
             &mut self.commerce,
             step,
             tenant,
-            (invoice, amount),
+            credit,
         );
         resume_orders(self, step, tenant);
     }
@@ -225,7 +237,7 @@ pub(super) fn store_payment(
         (payment.checkout_url, payment.is_cancelling) = (String::new(), false);
         payment.finished = if is_changed { Some(step.now) } else { payment.finished };
     }
-    let payment = Arc::new(payment);
+    let mut payment = Arc::new(payment);
     state.commerce.payments.insert((tenant, id), Arc::clone(&payment));
     let mut credited = former.map_or(Money(0), |(_, credit)| credit);
     if is_changed {
@@ -237,13 +249,26 @@ pub(super) fn store_payment(
             _ => format!("card payment {id}"),
         };
         let entry = NewEntry::of(EntryKind::TopUp, amount, reason.trim_end().to_owned());
-        let facts = (payment.request.invoice.as_str(), payment.request.value_date.as_str());
-        state.billing.book_payment(&state.common, step, tenant, entry, facts);
+        let receipt = receipt_of(state, tenant, &payment);
+        let date = receipt.date;
+        let creditor = state.billing.book_payment(&state.common, step, tenant, entry, receipt);
+        payment = Arc::new(Payment { creditor, ..Payment::clone(&payment) });
+        state.commerce.payments.insert((tenant, id), Arc::clone(&payment));
         state.commerce.queue_mail(&state.common, &mut state.outbox, step, tenant, Topic::PaymentReceived(id));
-        state.use_credit(step, tenant, &payment.request.invoice, amount);
+        state.use_dated_credit(step, tenant, (&payment.request.invoice, amount, date));
         credited = amount;
     }
     book_reversal(state, step, tenant, &payment, payment.credit().minus(credited));
+}
+
+fn receipt_of<'a>(state: &State, tenant: TenantId, payment: &'a Payment) -> Receipt<'a> {
+    let NewPayment { invoice, value_date, statement, .. } = &payment.request;
+    let (owner, booked) = statement.unzip();
+    let gateway = state.find::<PaymentGateway>(TenantId::PROVIDER, &payment.gateway);
+    let seller =
+        gateway.map(|one| state.tenant_by_name(&one.reseller).map_or(TenantId::PROVIDER, |(id, _)| id));
+    let date = state.billing.date_of_receipt(&state.common, tenant, booked.or(value_date.parse().ok()));
+    Receipt { invoice, value_date, date, payee: owner.or(seller) }
 }
 
 /// Books a refund or chargeback, or with a positive `change` its undoing.
@@ -260,12 +285,13 @@ fn book_reversal(
     let cause = if payment.disputes.is_empty() { "refund" } else { "dispute" };
     let reason =
         format!("{cause} of payment {}{}", payment.id, if change > Money(0) { " undone" } else { "" });
-    state.billing.book(&state.common, step, tenant, EntryKind::PaymentReversal, change, &reason);
+    let entry = NewEntry::of(EntryKind::PaymentReversal, change, reason);
+    state.billing.book_reversal(&state.common, step, tenant, entry, payment.creditor.as_ref());
     step.commerce_event(tenant, CommerceEvent::PaymentReversed { id: payment.id, amount: change.negated() });
     if change > Money(0) {
         state.use_credit(step, tenant, &payment.request.invoice, change);
     } else {
         state.billing.reopen_invoices(&state.common, tenant, change.negated());
-        state.billing.follow_receivables(&state.common, step, tenant);
+        state.billing.follow_receivables(&state.common, step, tenant, None);
     }
 }

@@ -248,6 +248,7 @@ pub(super) fn create_payment(
         reported_refunds: Money(0),
         disputes: Vec::new(),
         saved_card,
+        creditor: None,
     };
     if is_transfer {
         store_payment(state, step, tenant, Payment { state: PaymentState::Succeeded, ..payment });

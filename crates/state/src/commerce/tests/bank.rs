@@ -32,7 +32,8 @@ fn import(
         reference: "4711".into(),
         ..BankCredit::default()
     };
-    shop.run(Action::Bank(owner, BankAction::Import(vec![NewTransfer { number, credit, parts }])).into())
+    let transfer = NewTransfer { number, credit, parts, is_reversed: false };
+    shop.run(Action::Bank(owner, BankAction::Import(vec![transfer])).into())
 }
 
 #[test]

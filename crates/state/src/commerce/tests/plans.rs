@@ -212,7 +212,7 @@ fn a_sign_up_gets_the_free_minutes_of_a_fixed_plan_when_it_has_paid() {
     shop.run(Action::SignUp(Box::new(signup)).into()).unwrap();
     let (tenant, now) = (shop.state.last_tenant, shop.state.time);
     let (day_ends, month_ends) = (now.plus_ms(DAY_MS), now.plus_ms(MONTH_MS));
-    let periods = vec![PeriodBounds { tenant, day_ends, month_ends, month_begins: now }];
+    let periods = vec![PeriodBounds { tenant, day_ends, month_ends, month_begins: now, days: None }];
     shop.run(Command::OpenPeriods { periods }).unwrap();
     for (paid, expected) in [("29", 0), ("1", BIG_S)] {
         shop.act(tenant, pay(PaymentMethod::BankTransfer, paid)).unwrap();

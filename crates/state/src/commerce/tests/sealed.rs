@@ -95,10 +95,11 @@ fn paid_invoices_leave_the_state_and_the_books_and_the_numbers_go_on() {
 
     // The row of the fourth invoice has taken along when it was unpaid.
     let fourth = rows[2].invoice().unwrap();
-    let claims =
-        |state: &State| state.billing.claims_on(ACME).unwrap().unpaid_before(fourth.made.plus_ms(1)).count();
+    let claims = |state: &State| {
+        state.billing.claims_on(ACME).unwrap().unpaid().filter(|(_, all)| all[0].since <= fourth.made).count()
+    };
     assert_eq!((claims(&before), claims(&shop.state)), (1, 0));
-    assert_eq!(fourth.unpaid_before(fourth.made.plus_ms(1)).unwrap().open, money("5"));
+    assert_eq!(fourth.unpaid[0].open, money("5"));
     assert!(view_with(&shop.state, ACME, &rows).billing.sealed().is_empty());
 
     shop.open_month();
@@ -143,7 +144,7 @@ fn a_payment_and_a_correction_find_a_sealed_invoice() {
     let mut shop = shop_with(0);
     let last =
         shop.state.find::<Invoice>(TenantId::PROVIDER, "00000004").unwrap().coverage.clone().unwrap().last;
-    let charge = Corrected { entry: last, at: ClusterTime(0), treatment: None };
+    let charge = Corrected { entry: last, ..Corrected::default() };
     let number = |shop: &Shop| shop.state.billing.number_with(&shop.state, ACME, &charge);
     let before = number(&shop);
     seal(&mut shop);

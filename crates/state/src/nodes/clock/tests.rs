@@ -40,7 +40,7 @@ impl Cluster {
 
     fn open_periods(&mut self, stamp: u64, day_ends: u64, month: std::ops::Range<u64>) {
         let [day_ends, month_begins, month_ends] = [day_ends, month.start, month.end].map(ClusterTime);
-        let periods = vec![PeriodBounds { tenant: ACME, day_ends, month_ends, month_begins }];
+        let periods = vec![PeriodBounds { tenant: ACME, day_ends, month_ends, month_begins, days: None }];
         self.run(stamp, Command::OpenPeriods { periods });
     }
 

@@ -9,6 +9,7 @@ use crate::config::{Common, Kind, NumberRange};
 use crate::ids::TenantId;
 use crate::numbers::Numbers;
 use crate::numbers::range::digits;
+use crate::numbers::supplier::{NumberSupplier, PortedCost};
 
 /// A number of the inventory.
 #[derive(Debug, Clone)]
@@ -19,6 +20,8 @@ pub struct InventoryEntry<'a> {
     pub tenant: Option<TenantId>,
     pub range: Option<&'a NumberRange>,
     pub held: Option<&'a HeldNumber>,
+    /// The supplier's price, for a number that came without an offer.
+    pub ported_cost: Option<&'a PortedCost>,
 }
 
 impl<'a> InventoryEntry<'a> {
@@ -32,7 +35,8 @@ impl<'a> InventoryEntry<'a> {
     pub fn cost(&self) -> (Money, &'a str) {
         let held = self.held.filter(|held| !held.supplier.is_empty());
         let own = self.range.map(|range| (range.monthly_cost, range.currency.as_str()));
-        held.map(|held| (held.monthly_cost, held.currency.as_str())).or(own).unwrap_or_default()
+        let ported = self.ported_cost.map(|cost| (cost.monthly, cost.currency.as_str()));
+        ported.or(held.map(|held| (held.monthly_cost, held.currency.as_str()))).or(own).unwrap_or_default()
     }
 }
 
@@ -102,7 +106,11 @@ impl Numbers {
         let state = held.map(|held| held.state).or(owner.map(|_| NumberState::InService));
         let state = state.or(range.map(|_| NumberState::Available))?;
         let tenant = owner.or(held.map(|held| held.tenant));
-        Some(InventoryEntry { number: number.to_owned(), state, tenant, range, held })
+        let unpriced = held.filter(|held| held.currency.is_empty() && !held.supplier.is_empty());
+        let supplier =
+            unpriced.and_then(|held| common.find::<NumberSupplier>(TenantId::PROVIDER, &held.supplier));
+        let ported_cost = supplier.and_then(|supplier| supplier.ported_cost.as_ref());
+        Some(InventoryEntry { number: number.to_owned(), state, tenant, range, held, ported_cost })
     }
 
     /// The matching numbers in ascending order of their text.

@@ -68,6 +68,16 @@ fn a_queued_message_fails_with_a_refund_after_an_opt_out() {
 }
 
 #[test]
+fn a_recipient_that_the_gateway_blocks_gets_onto_the_list() {
+    for (why, listed) in [("no route", 0), (OPTED_OUT, 1)] {
+        let mut world = World::new();
+        let id = world.claimed(1);
+        world.report(id, 7, Progress::Refused(why.into())).unwrap();
+        assert_eq!(world.opted_out().len(), listed, "{why}");
+    }
+}
+
+#[test]
 fn a_stop_counts_while_the_did_has_no_sms() {
     let mut world = World::new();
     world.put::<Number>("acme", json!({"number": DID, "to": {"extension": "101"}}));

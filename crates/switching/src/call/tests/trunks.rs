@@ -40,6 +40,7 @@ pub(super) fn charged_trunk_line() -> Arc<TrunkLine> {
         price_steps: Vec::new(),
         free_s: 0,
         reseller_charge: None,
+        jurisdiction: None,
     };
     Arc::new(TrunkLine { charge: Some(charge), ..TrunkLine::clone(&trunk_line("first")) })
 }

@@ -1,7 +1,6 @@
 //! The journal of all tenants, as pages of JSON or as a streamed file.
 
 use std::io;
-use std::ops::Range;
 use std::sync::Arc;
 
 use axum::body::Body;
@@ -9,10 +8,10 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use futures_util::{StreamExt as _, stream};
 use serde::Deserialize;
-use tandem_billing::accounting::creditors::shares_after;
-use tandem_billing::accounting::journal::{Item, Journal};
+use tandem_billing::accounting::journal::{Books, Item, Key};
+use tandem_billing::accounting::period::Period;
+use tandem_billing::accounting::transaction::Transaction;
 use tandem_billing::csv;
-use tandem_state::billing::LedgerSource;
 use tandem_state::{ClusterTime, TenantId};
 use utoipa::{IntoParams, ToSchema};
 
@@ -25,7 +24,7 @@ use crate::query::Query;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
 use crate::routes::Shared;
 use crate::session::Session;
-use crate::views::billing::accounting::{JournalEntryView, JournalStyle};
+use crate::views::billing::accounting::{JournalEntryView, TransactionView};
 use crate::workers::{self, Priority};
 
 /// Tells hledger that `1.234` has three decimal places.
@@ -51,13 +50,17 @@ pub(crate) struct FormatQuery {
     /// `json` for pages, or a file with the whole period: `csv`, or `ledger` for the plain text that hledger reads.
     #[param(inline)]
     format: Option<JournalFormat>,
+    /// One transaction for each document and each payment, in the currency's minor unit, and no balances brought
+    /// forward. The rows of a document share its number as their `id`.
+    #[serde(default)]
+    summary: bool,
 }
 
 /// Get the journal
 ///
-/// Returns the ledger entries of all tenants in a period as double-entry transactions, tenant by tenant and oldest
-/// first. Each tenant begins with its balance brought forward. Deleted tenants are included, and amounts of zero are
-/// omitted. A reseller gets the entries of the time in which a tenant was its customer.
+/// Returns the ledger entries of all tenants in a period as double-entry transactions, tenant by tenant and in the
+/// order of their booking. Each tenant begins with its balance brought forward. Deleted tenants are included, and
+/// amounts of zero are omitted. A reseller gets the entries of the time in which a tenant was its customer.
 #[utoipa::path(get, path = "/v1/journal", tag = "money",
     params(PeriodQuery, ZoneQuery, BooksQuery, FormatQuery, PageQuery, ReadConsistency),
     responses((status = 200, body = List<JournalEntryView>)))]
@@ -70,15 +73,19 @@ pub(crate) async fn journal(
     Query(output): Query<FormatQuery>,
     Query(page): Query<PageQuery>,
 ) -> Result<Response, Problem> {
-    let (zone, scope, now) = (zone.zone()?, books.scope(&session)?, api.cluster.now().max(session.view.time));
-    let (period, format) = (period.range(&zone)?, output.format.unwrap_or_default());
     // A file ends at the same time for all tenants, however long it takes to send.
-    let period = period.start..period.end.min(now.plus_ms(1));
-    let style = JournalStyle { zone, seller: scope.seller };
-    let request = Arc::new(Request { api: Api::clone(&api), session, scope, period, now, style, format });
+    let (scope, now) = (books.scope(&session)?, api.cluster.now().max(session.view.time));
+    let (period, format, is_summary) =
+        (period.period(zone.zone()?)?, output.format.unwrap_or_default(), output.summary);
+    let request =
+        Arc::new(Request { api: Api::clone(&api), session, scope, period, now, format, is_summary });
     match format {
         JournalFormat::Json => {
-            let work = move || request.page(&page).map(|list| request.session.respond(list).into_response());
+            let work = move || {
+                let (found, next_cursor) = request.page(&page)?;
+                let items = found.into_iter().flat_map(|one| one.rows).collect();
+                Ok(request.session.respond(List { items, next_cursor }).into_response())
+            };
             workers::run(&api.pools.list_pages, Priority::Normal, work).await?
         }
         JournalFormat::Csv => {
@@ -92,9 +99,9 @@ struct Request {
     api: Api,
     session: Session,
     scope: Scope,
-    period: Range<ClusterTime>,
+    period: Period,
     now: ClusterTime,
-    style: JournalStyle,
+    is_summary: bool,
     format: JournalFormat,
 }
 
@@ -102,48 +109,61 @@ struct Request {
 type Part = (String, Option<String>);
 
 impl Request {
-    fn page(&self, page: &PageQuery) -> Result<List<JournalEntryView>, Problem> {
-        let (archive, after) = (self.api.cluster.archive(), page.after::<(TenantId, u64)>()?);
-        let (tenants, period) = (self.scope.tenants(&self.session), self.period.clone());
-        let source: &dyn LedgerSource = &archive;
+    fn page(&self, page: &PageQuery) -> Result<(Vec<TransactionView>, Option<String>), Problem> {
+        let (archive, after) = (self.api.cluster.archive(), page.after::<Key>()?);
+        let books =
+            Books { state: &self.session.view, source: &archive, period: &self.period, now: self.now };
         // A period that begins in the future has no balances yet.
-        let items = Journal::new(
-            (source, self.now),
-            tenants.filter(|_| period.start <= period.end),
-            period.clone(),
-            after,
-        );
+        let tenants =
+            self.scope.tenants(&self.session).filter(|_| !self.period.since.is_after(self.now.plus_ms(1)));
+        let items: Box<dyn Iterator<Item = Result<Item, String>>> = match self.is_summary {
+            true => Box::new(self.summary(books, tenants, after)),
+            false => Box::new(books.journal(tenants, after)),
+        };
         let mut failure = None;
         let items = items.map_while(|item| item.map_err(|error| failure = Some(error)).ok());
-        let shown =
-            items.map(|item| (item.key(), self.views_of(&item))).filter(|(_, views)| !views.is_empty());
+        let shown = items.map(|(key, all)| (key, self.views_of(&all))).filter(|(_, views)| !views.is_empty());
         let (found, next_cursor) = page.paginate(shown, |(key, _)| *key)?;
-        let items = found.into_iter().flat_map(|(_, views)| views).collect();
-        failure.map_or(Ok(List { items, next_cursor }), |error| Err(Problem::unavailable(error)))
+        let views = found.into_iter().flat_map(|(_, views)| views).collect();
+        failure.map_or(Ok((views, next_cursor)), |error| Err(Problem::unavailable(error)))
     }
 
-    /// An entry, or each creditor's balance brought forward, as far as it is in the requested books.
-    fn views_of(&self, item: &Item) -> Vec<JournalEntryView> {
-        let (Item::BroughtForward(entry) | Item::Entry(entry)) = item;
-        let (state, mut shares) = (&self.session.view, shares_after(&self.session.view, entry));
-        match item {
-            Item::BroughtForward(_) => shares.retain(|share| !share.balance.is_zero()),
-            Item::Entry(_) => shares.truncate(1),
-        }
-        shares.retain(|share| self.scope.has(&self.session, entry.tenant, share.creditor.reseller));
-        shares.iter().zip(1..).map(|share| JournalEntryView::of(state, &self.style, item, share)).collect()
+    /// A tenant has few transactions in a summary, so they are numbered from 1.
+    fn summary(
+        &self,
+        books: Books<'_>,
+        tenants: impl Iterator<Item = TenantId>,
+        after: Option<Key>,
+    ) -> impl Iterator<Item = Result<Item, String>> {
+        let (invoices, times) = (self.api.cluster.invoices(), self.period.times_of_issue());
+        let of_tenant = move |tenant: TenantId| {
+            let sealed =
+                invoices.sealed_of(books.state, tenant, &times).map_err(|error| error.to_string())?;
+            let all = books.summary(tenant, &Vec::from_iter(sealed.into_iter().map(|one| one.invoice)))?;
+            let items = (1..).zip(all).map(|(nth, one)| ((tenant, nth), vec![one]));
+            Ok(items.filter(|(key, _)| Some(*key) > after).map(Ok).collect())
+        };
+        let following = tenants.filter(move |tenant| after.is_none_or(|(first, _)| *tenant >= first));
+        following.flat_map(move |tenant| of_tenant(tenant).unwrap_or_else(|error| vec![Err(error)]))
+    }
+
+    /// The transactions that are in the requested books.
+    fn views_of(&self, all: &[Transaction]) -> Vec<TransactionView> {
+        let shown = all.iter().filter(|one| self.scope.has(&self.session, one.tenant, one.creditor.reseller));
+        shown.map(|one| TransactionView::of(&self.session.view, self.scope.seller, one)).collect()
     }
 
     fn part(&self, cursor: Option<String>) -> Result<Part, Problem> {
-        let List { items, next_cursor } = self.page(&PageQuery::at(cursor, LIMIT_MAX))?;
-        let text = |entry: &JournalEntryView| {
-            if self.format == JournalFormat::Ledger {
-                return entry.plain_text();
-            }
+        let (found, next_cursor) = self.page(&PageQuery::at(cursor, LIMIT_MAX))?;
+        let row = |entry: &JournalEntryView| {
             let fields = serde_json::to_value(entry).unwrap_or_default();
             csv::line(JournalEntryView::COLUMNS.iter().map(|name| fields.get(*name)))
         };
-        Ok((items.iter().map(text).collect(), next_cursor))
+        let text = |one: &TransactionView| match self.format {
+            JournalFormat::Ledger => one.plain_text(),
+            JournalFormat::Csv | JournalFormat::Json => one.rows.iter().map(row).collect(),
+        };
+        Ok((found.iter().map(text).collect(), next_cursor))
     }
 }
 

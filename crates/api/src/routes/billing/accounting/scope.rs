@@ -2,10 +2,11 @@
 
 use std::ops::Range;
 
-use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use serde::Deserialize;
 use tandem_billing::accounting::creditors::was_customer;
+use tandem_billing::accounting::period::{Cut, Period};
+use tandem_state::billing::Day;
 use tandem_state::{ClusterTime, TenantId};
 use utoipa::IntoParams;
 
@@ -20,10 +21,10 @@ pub(crate) const END: ClusterTime = ClusterTime(u64::MAX);
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct PeriodQuery {
-    /// The period's start (RFC 3339), or a date for the start of that day. The default is the first entry.
+    /// The period's first date, or its start as a time (RFC 3339). The default is the first entry.
     #[param(format = DateTime)]
     since: Option<String>,
-    /// The first time after the period (RFC 3339), or a date for the start of that day. The default is now.
+    /// The first date after the period, or its end as a time (RFC 3339). The default is now.
     #[param(format = DateTime)]
     until: Option<String>,
 }
@@ -31,7 +32,8 @@ pub(crate) struct PeriodQuery {
 #[derive(Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct ZoneQuery {
-    /// The IANA time zone of dates. The default is UTC.
+    /// The IANA time zone in which charges are dated. Without one, a charge in the books has its tenant's date, and
+    /// all else goes by UTC. Documents and payments always have their own date.
     timezone: Option<String>,
 }
 
@@ -49,33 +51,39 @@ pub(crate) struct BooksQuery {
 }
 
 impl PeriodQuery {
+    /// The period as instants.
     pub(crate) fn range(&self, zone: &TimeZone) -> Result<Range<ClusterTime>, Problem> {
-        let since = time_of("since", self.since.as_deref(), zone)?.unwrap_or_default();
-        let until = time_of("until", self.until.as_deref(), zone)?.unwrap_or(END);
-        if until < since {
+        self.period(Some(zone.clone())).map(|period| period.since.time..period.until.time)
+    }
+
+    pub(super) fn period(&self, zone: Option<TimeZone>) -> Result<Period, Problem> {
+        let since = cut_of("since", self.since.as_deref(), zone.as_ref())?.unwrap_or(Cut::START);
+        let until = cut_of("until", self.until.as_deref(), zone.as_ref())?.unwrap_or(Cut::END);
+        if until.time < since.time {
             return Err(Problem::bad_parameter("until", "until must not be before since"));
         }
-        Ok(since..until)
+        Ok(Period { since, until, zone })
     }
 }
 
-/// Parses a time, or a date as the start of that day.
-pub(super) fn time_of(
+/// Parses a date or a time.
+pub(super) fn cut_of(
     name: &str,
     text: Option<&str>,
-    zone: &TimeZone,
-) -> Result<Option<ClusterTime>, Problem> {
+    zone: Option<&TimeZone>,
+) -> Result<Option<Cut>, Problem> {
     let text = text.filter(|text| !text.is_empty());
-    let date = text.filter(|text| text.len() == 10).and_then(|text| text.parse::<Date>().ok());
-    match date.and_then(|date| date.to_zoned(zone.clone()).ok()) {
-        Some(start) => Ok(Some(ClusterTime(start.timestamp().as_millisecond().try_into().unwrap_or(0)))),
-        None => parse_time(name, text),
+    match text.and_then(|text| text.parse::<Day>().ok()) {
+        Some(day) => Ok(Some(Cut::before_day(day, zone))),
+        None => Ok(parse_time(name, text)?.map(Cut::at)),
     }
 }
 
 impl ZoneQuery {
-    pub(super) fn zone(&self) -> Result<TimeZone, Problem> {
-        time_zone(self.timezone.as_deref())
+    /// `None` if the request names none.
+    pub(super) fn zone(&self) -> Result<Option<TimeZone>, Problem> {
+        let given = self.timezone.as_deref().filter(|name| !name.is_empty());
+        given.map(|name| time_zone(Some(name))).transpose()
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use tandem_billing::invoice::{StoredDocument, check_printable};
+use tandem_billing::invoice::{CreditNote, NamedLine, StoredDocument, check_printable};
 use tandem_cluster::FoundInvoice;
 use tandem_state::billing::money::Money;
 use tandem_state::billing::{InvoiceFiles, legacy};
@@ -19,21 +19,25 @@ use crate::problem::Problem;
 use crate::query::Path;
 use crate::response::JsonResponse;
 use crate::route_table::{Access, BodyLimit, ListKind, RouteTable, handler};
-use crate::routes::Shared;
+use crate::routes::billing::rerate::await_ledger;
+use crate::routes::commerce::is_repeated;
+use crate::routes::{Shared, blocking};
 use crate::session::Session;
-use crate::views::{CreditNoteBody, InvoiceView};
+use crate::views::{CreditNoteBody, CreditNotePreviewView, CreditedLineBody, InvoiceView};
 
 /// The number is printed before it is committed, so another document can take it first.
 const ATTEMPTS: u32 = 5;
 
 pub(super) fn add_to(table: &mut RouteTable) {
     table.route(handler!(issue_credit_note), Access::RESELLER, BodyLimit::JSON, ListKind::No);
+    table.route(handler!(preview_credit_note), Access::RESELLER, BodyLimit::JSON, ListKind::No);
 }
 
 /// Issue a credit note
 ///
-/// Credits a part or all of an invoice to the tenant's account, and mails the credit note. Only operators and the
-/// tenant's reseller may do this. Send an `Idempotency-Key` header, so that a repeated request is credited only once.
+/// Credits some lines, an amount or all of an invoice to the tenant's account, and mails the credit note. Only
+/// operators and the tenant's reseller may do this. Send an `Idempotency-Key` header, so that a repeated request is
+/// credited only once.
 #[utoipa::path(post, path = "/v1/tenants/{tenant}/invoices/{number}/credit-notes", tag = "money",
     params(("tenant" = String, Path), ("number" = String, Path)), request_body = CreditNoteBody,
     responses((status = 201, body = InvoiceView)))]
@@ -46,7 +50,14 @@ pub(crate) async fn issue_credit_note(
     let (id, config) = session.tenant(&tenant)?;
     session.require_reseller(id)?;
     let (FoundInvoice { invoice, .. }, document) = find(&api, &session, &tenant, &number).await?;
-    check(&invoice, &config.currency, &body)?;
+    check(&session.view, &invoice, &config.currency, &body)?;
+    if body.reason.trim().is_empty() || body.reason.len() > ACTION_MAX {
+        return Err(Problem::invalid("reason", format!("the reason must have 1 to {ACTION_MAX} bytes")));
+    }
+    check_printable("reason", &body.reason)?;
+    // A repeated request gets its first outcome, although its lines are credited by now.
+    let body =
+        if is_repeated(&session, key.as_ref()) { CreditNoteBody { lines: Vec::new(), ..body } } else { body };
     for attempt in 0..ATTEMPTS {
         unseal(&api, &mut session, &tenant, &number).await?;
         let command = prepare(&api, &session, (&invoice, &document), &body).await?;
@@ -66,6 +77,34 @@ pub(crate) async fn issue_credit_note(
     ))
 }
 
+/// Preview a credit note
+///
+/// Returns what a credit note with this request would credit, and what is left of each line. It issues nothing, and
+/// the reason can be empty.
+#[utoipa::path(post, path = "/v1/tenants/{tenant}/invoices/{number}/credit-note-preview", tag = "money",
+    params(("tenant" = String, Path), ("number" = String, Path)), request_body = CreditNoteBody,
+    responses((status = 200, body = CreditNotePreviewView)))]
+pub(crate) async fn preview_credit_note(
+    api: Shared,
+    Path((tenant, number)): Path<(String, String)>,
+    JsonRequest { mut session, body, .. }: JsonRequest<CreditNoteBody>,
+) -> Result<JsonResponse<CreditNotePreviewView>, Problem> {
+    session.view = api.consistent_view().await?;
+    let (id, config) = session.tenant(&tenant)?;
+    session.require_reseller(id)?;
+    let (FoundInvoice { invoice, .. }, document) = find(&api, &session, &tenant, &number).await?;
+    check(&session.view, &invoice, &config.currency, &body)?;
+    let (CreditNote { statement, .. }, left) = draft(&api, &session, (&invoice, &document), &body).await?;
+    let in_currency = |amount: Money| amount.in_currency(&invoice.currency);
+    Ok(session.respond(CreditNotePreviewView {
+        total: in_currency(statement.total.value().negated()),
+        creditable: in_currency(session.view.billing.creditable(&session.view, &invoice)),
+        taxes: statement.taxes,
+        currency: statement.currency,
+        left,
+    }))
+}
+
 /// Returns a sealed invoice to the state. If another change overtakes that, the next attempt repeats it.
 async fn unseal(api: &Api, session: &mut Session, tenant: &str, number: &str) -> Result<(), Problem> {
     let FoundInvoice { invoice, bundle } = find_summary(api, session, tenant, number).await?;
@@ -78,7 +117,7 @@ async fn unseal(api: &Api, session: &mut Session, tenant: &str, number: &str) ->
 }
 
 /// The state machine checks the amount, because the answer depends on earlier credit notes.
-fn check(invoice: &Invoice, currency: &str, body: &CreditNoteBody) -> Result<(), Problem> {
+fn check(view: &State, invoice: &Invoice, currency: &str, body: &CreditNoteBody) -> Result<(), Problem> {
     if !invoice.corrects.is_empty() {
         return Err(Problem::conflict(format!(
             "{} is a credit note, which cannot be credited",
@@ -89,10 +128,13 @@ fn check(invoice: &Invoice, currency: &str, body: &CreditNoteBody) -> Result<(),
         let detail = format!("the invoice is in {}, but the account is now in {currency}", invoice.currency);
         return Err(Problem::conflict(detail));
     }
-    if body.reason.trim().is_empty() || body.reason.len() > ACTION_MAX {
-        return Err(Problem::invalid("reason", format!("the reason must have 1 to {ACTION_MAX} bytes")));
+    match (body.lines.is_empty(), body.amount) {
+        (false, Some(_)) => Err(Problem::invalid("amount", "give either amount or lines")),
+        (false, None) if legacy::predates_dates(view) => {
+            Err(Problem::conflict("a credit note can name lines once all nodes are upgraded"))
+        }
+        _ => Ok(()),
     }
-    Ok(check_printable("reason", &body.reason)?)
 }
 
 /// A key stores a refusal too, so each attempt needs its own. No client can send a key with this first character.
@@ -105,6 +147,42 @@ fn key_of(key: Option<&IdempotencyKey>, attempt: u32) -> Option<IdempotencyKey> 
     Some(IdempotencyKey { key: format!("\u{1}{attempt} {shortened}"), ..key })
 }
 
+/// The credit note, and what is left of each line before it.
+async fn draft(
+    api: &Api,
+    session: &Session,
+    (invoice, document): (&Invoice, &StoredDocument),
+    body: &CreditNoteBody,
+) -> Result<(CreditNote, Vec<String>), Problem> {
+    if session.view.billing.refunded(invoice) > Money(0) {
+        await_ledger(api, &session.view, invoice.tenant).await?;
+    }
+    let (view, archive) = (Arc::clone(&session.view), api.cluster.archive());
+    let (invoice, document, body) = (invoice.clone(), document.clone(), body.clone());
+    let work = move || {
+        let rest = document.remainder(&view, &archive, &invoice).map_err(Problem::unavailable)?;
+        let (most, left) =
+            (view.billing.creditable(&view, &invoice), rest.lines().map(|one| one.to_string()).collect());
+        if body.lines.is_empty() {
+            return Ok((
+                rest.credit(body.amount.unwrap_or(most).min(most).max(Money(0)), &body.reason),
+                left,
+            ));
+        }
+        let named = Vec::from_iter(
+            body.lines.iter().map(|&CreditedLineBody { line, amount }| NamedLine { line, amount }),
+        );
+        let note = rest.credit_lines(&named, &body.reason).map_err(|why| Problem::invalid("lines", why))?;
+        let total = note.statement.total.value().negated();
+        if total > most {
+            let why = format!("the lines come to {total} with tax, but only {most} is left of the invoice");
+            return Err(Problem::invalid("lines", why));
+        }
+        Ok((note, left))
+    };
+    blocking(work).await?
+}
+
 /// Renders and stores the credit note under the next number.
 async fn prepare(
     api: &Api,
@@ -112,25 +190,18 @@ async fn prepare(
     (invoice, document): (&Invoice, &StoredDocument),
     body: &CreditNoteBody,
 ) -> Result<Command, Problem> {
-    let view = &session.view;
-    let left = view.billing.creditable(&view.common, invoice);
-    let amount = body.amount.unwrap_or(left);
-    let note = document.credit_note(view, invoice, amount.min(left).max(Money(0)), &body.reason);
-    let (number, json) = (view.next_number_of(&invoice.issuer, 0), note.to_bytes());
-    let (mut ubl, mut taxes, mut buyer) = (None, Vec::new(), None);
-    if !legacy::predates_books(view) {
-        (taxes, buyer) = (note.tax_sums(), Some(note.buyer.summary()));
-        if let Ok(xml) = note.ubl(&number) {
-            ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
-        }
+    let (view, (CreditNote { statement, facts }, _)) =
+        (&session.view, draft(api, session, (invoice, document), body).await?);
+    let amount = body.amount.unwrap_or(statement.total.value().negated());
+    let (number, json) = (view.next_number_of(&invoice.issuer, 0), statement.to_bytes());
+    let mut ubl = None;
+    if let Some(xml) = statement.ubl(&number).ok().filter(|_| !legacy::predates_books(view)) {
+        ubl = Some(api.cluster.store_file(xml.into_bytes()).await?);
     }
-    let issuer_tax = note.issuer_tax().filter(|_| !legacy::predates_books(view));
-    let pdf = print(Arc::clone(view), invoice.tenant, note, Some(number.clone())).await?;
+    let pdf = print(Arc::clone(view), invoice.tenant, statement, Some(number.clone())).await?;
     let (document, pdf) = (api.cluster.store_file(json).await?, api.cluster.store_file(pdf).await?);
-    let (files, reason) = (
-        InvoiceFiles { number, document, pdf, due: view.time, ubl, taxes, issuer_tax, buyer },
-        body.reason.clone(),
-    );
+    let (files, reason) =
+        (InvoiceFiles { number, document, pdf, due: view.time, ubl, ..facts }, body.reason.clone());
     let action = TenantAction::IssueCreditNote {
         invoice: invoice.number.clone(),
         amount,

@@ -41,7 +41,7 @@ pub(crate) async fn order_lines(
 }
 
 /// Points a refusal of the state machine at its item, which it identifies only by quoting a value.
-pub(super) fn locate(problem: Problem, items: &[OrderItemBody]) -> Problem {
+pub(crate) fn locate(problem: Problem, items: &[OrderItemBody]) -> Problem {
     let is_unlocated = |name: &&str| {
         problem.code == ErrorCode::InvalidValue && !name.starts_with("items") && *name != "delivery_address"
     };

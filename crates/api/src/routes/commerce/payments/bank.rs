@@ -147,14 +147,16 @@ fn plan(
         ));
     }
     let Plan { new, known, undone } = Plan::of(state, owner, credits, Debits { reversals, others: outgoing });
-    notes.extend(undone.iter().take(SHOWN_MAX).map(|(debit, (date, number))| {
+    notes.extend(undone.iter().take(SHOWN_MAX).map(|(debit, (date, number), is_booked)| {
+        let (kind, advice) =
+            if *is_booked { ("booked", "refund its payments") } else { ("unassigned", "ignore it") };
         format!(
-            "the debit of {} {} on {} takes back the booked transfer {date}-{number}; refund its payments",
+            "the debit of {} {} on {} takes back the {kind} transfer {date}-{number}; {advice}",
             debit.amount, debit.currency, debit.date
         )
     }));
     let (mut left_over, mut matched, mut lookalikes) = (Vec::new(), Vec::new(), Lookalikes::default());
-    for (NewTransfer { number, credit, parts }, unmatched) in &new {
+    for (NewTransfer { number, credit, parts, .. }, unmatched) in &new {
         let similar = lookalikes.earlier(state, owner, *number, credit);
         match unmatched {
             Some(why) => {
@@ -189,7 +191,12 @@ impl<'a> Views<'a> {
         }
         let credit = &transfer.credit;
         let similar = self.lookalikes.earlier(self.state, self.owner, number, credit);
-        BankTransferView::unassigned(self.state, (number, credit), self.matcher.parts_of(credit), similar)
+        BankTransferView::unassigned(
+            self.state,
+            (number, credit),
+            self.matcher.parts_of_stored(transfer),
+            similar,
+        )
     }
 }
 

@@ -1,5 +1,6 @@
 //! Reads numbers and prefixes as people type them.
 
+use tandem_state::bounds::PORT_NUMBERS_MAX;
 use tandem_state::config::DialRules;
 use tandem_state::{e164, without_national_prefix};
 
@@ -52,6 +53,20 @@ pub(crate) fn number(typed: &str, rules: Option<&DialRules>) -> String {
     e164(rules, &without_separators(typed)).unwrap_or_else(|| typed.to_owned())
 }
 
+/// The numbers from one whole number to another, with `..`, `to` or a dash between them. It ends just after the most
+/// that a port order takes. `None` for any other text.
+pub(crate) fn range(typed: &str, rules: Option<&DialRules>) -> Option<Vec<String>> {
+    let whole = |text: &str| e164(rules, &without_separators(text))?.strip_prefix('+')?.parse::<u64>().ok();
+    let cuts = ["..", "to", "-", "–"].into_iter().flat_map(|mark| typed.match_indices(mark));
+    let halves =
+        cuts.filter_map(|(at, mark)| Some((whole(typed.get(..at)?)?, whole(typed.get(at + mark.len()..)?)?)));
+    // Both ends of a block have the same beginning, which two parts of one number have not.
+    let mut blocks =
+        halves.filter(|(first, last)| first < last && *first >= 1_000_000 && last - first < 100_000);
+    let (first, last) = blocks.next()?;
+    Some((first..=last).take(PORT_NUMBERS_MAX + 1).map(|digits| format!("+{digits}")).collect())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -65,6 +80,20 @@ mod tests {
             emergency: Vec::new(),
             service_numbers: None,
         }
+    }
+
+    #[test]
+    fn a_range_has_two_whole_numbers() {
+        let count = |typed| range(typed, Some(&rules("44", "0"))).map(|all| (all.len(), all[0].clone()));
+        for typed in
+            ["+441134960100-+441134960109", "0113 496 0100 to 0113 496 0109", "0113-496-0100 - 0113-496-0109"]
+        {
+            assert_eq!(count(typed), Some((10, "+441134960100".to_owned())), "{typed}");
+        }
+        assert_eq!(
+            ["0113-496-0100", "0113 496-0100", "+441134960109..+441134960100"].map(count),
+            [None, None, None]
+        );
     }
 
     #[test]

@@ -65,13 +65,23 @@ fn routes(tenant: &Tenant, body: &PortOrderBody) -> Result<Routes, Problem> {
     let e164 = |number: &String| typed::number(number, tenant.dial_rules.as_ref());
     let own: BTreeMap<String, &NumberTarget> =
         body.destinations.iter().map(|(number, to)| (e164(number), to)).collect();
-    let numbers: Vec<String> = body.numbers.iter().map(e164).collect();
+    let listed =
+        |text: &String| typed::range(text, tenant.dial_rules.as_ref()).unwrap_or_else(|| vec![e164(text)]);
+    let numbers: Vec<String> = body.numbers.iter().flat_map(listed).take(PORT_NUMBERS_MAX + 1).collect();
     if let Some(stray) = own.keys().find(|number| !numbers.contains(number)) {
         let why = format!("destinations has {}, which is not one of the numbers", truncate(stray, 32));
         return Err(Problem::invalid("destinations", why));
     }
     let to = |number: &String| own.get(number).copied().or(body.to.as_ref()).cloned();
     Ok(numbers.iter().map(|number| (number.clone(), to(number))).collect())
+}
+
+/// Whether no carrier can have the number. The shortest have 10 digits after +1, 7 after +44, and 7 in all elsewhere.
+fn is_too_short(number: &str) -> bool {
+    let digits = number.len().saturating_sub(1);
+    [("+1", 11), ("+44", 9), ("+", 7)]
+        .iter()
+        .any(|(prefix, least)| number.starts_with(prefix) && digits < *least)
 }
 
 /// Names all entries that cannot be ported, where the state machine would stop at the first.
@@ -82,22 +92,29 @@ fn check_numbers(
     routes: &Routes,
 ) -> Result<(), Problem> {
     let (mut malformed, mut repeated, mut refused) = (Vec::new(), Vec::new(), Vec::new());
-    let mut seen = BTreeSet::new();
+    let (mut short, mut seen) = (Vec::new(), BTreeSet::new());
     for (number, _) in routes.iter().take(PORT_NUMBERS_MAX) {
         if check_e164("numbers", number).is_err() {
             malformed.push(format!("{:?}", truncate(number, 32)));
+        } else if direction == PortDirection::In && is_too_short(number) {
+            short.push(number.clone());
         } else if !seen.insert(number) {
             repeated.push(number.clone());
         } else if check_portable(&state.common, &state.numbers, tenant, direction, number).is_err() {
             refused.push(number.clone());
         }
     }
-    let is_conflict = malformed.is_empty() && repeated.is_empty();
+    let is_conflict = malformed.is_empty() && short.is_empty() && repeated.is_empty();
     let refusal = match direction {
         PortDirection::In => "already with this provider, or being ported",
         PortDirection::Out => "not in service at this tenant",
     };
-    let groups = [("not in E.164 form", malformed), ("listed twice", repeated), (refusal, refused)];
+    let groups = [
+        ("not in E.164 form", malformed),
+        ("too short", short),
+        ("listed twice", repeated),
+        (refusal, refused),
+    ];
     let bad = groups.iter().filter(|(_, numbers)| !numbers.is_empty());
     let parts: Vec<String> = bad.map(|(why, numbers)| format!("{why}: {}", numbers.join(", "))).collect();
     if parts.is_empty() {

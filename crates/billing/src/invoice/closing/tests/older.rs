@@ -20,7 +20,8 @@ impl Provider {
     /// Starts a month in another time zone.
     fn open_month_at(&mut self, now: &str, month_begins: &str, month_ends: &str) {
         let (month_begins, month_ends) = (hour(month_begins), hour(month_ends));
-        let periods = vec![PeriodBounds { tenant: ACME, day_ends: month_ends, month_ends, month_begins }];
+        let periods =
+            vec![PeriodBounds { tenant: ACME, day_ends: month_ends, month_ends, month_begins, days: None }];
         self.try_at(hour(now), Command::OpenPeriods { periods }).unwrap();
     }
 

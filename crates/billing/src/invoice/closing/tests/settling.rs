@@ -1,7 +1,8 @@
 //! Payments, refunds and write-offs, and what they leave unpaid.
 
 use super::*;
-use crate::accounting::journal::Ledger;
+use crate::accounting::ledger::Ledger;
+use crate::accounting::period::Cut;
 use crate::accounting::reports::Aged;
 
 #[test]
@@ -61,8 +62,8 @@ fn receivables_are_aged_as_they_were_at_a_closing_date() {
     provider.post(EntryKind::TopUp, "40");
     let aged = |time: &str| {
         let ledger = Ledger { source: &provider.ledger, tenant: ACME, now: provider.state.time };
-        let last = ledger.last_before(hour(time)).unwrap().unwrap();
-        let aged = Aged::before(&provider.state, hour(time), &last, &|_| true);
+        let cut = Cut::at(hour(time));
+        let aged = Aged::before(&provider.state, ACME, (cut, &ledger.position(cut).unwrap()), &|_| true);
         [aged.not_due, aged.overdue[0], aged.total()].map(|sum| sum.to_string())
     };
     assert_eq!(aged("03-01T00"), ["0.00", "31.00", "31.00"]);
@@ -80,12 +81,12 @@ fn an_unpaid_invoice_ages_with_its_own_seller_after_the_tenant_has_left() {
     provider.put("acme", by("them"), json!({"reseller": "partner"}));
     provider.bill_at("02-01T00");
     provider.travel(hour("02-03T00"));
-    let (state, closing) = (&provider.state, hour("02-02T00"));
+    let (state, closing) = (&provider.state, Cut::at(hour("02-02T00")));
     let ledger = Ledger { source: &provider.ledger, tenant: ACME, now: state.time };
-    let last = ledger.last_before(closing).unwrap().unwrap();
+    let last = ledger.position(closing).unwrap();
     for (seller, owed) in [(None, "10.00"), (Some(TenantId(2)), "21.00")] {
         let is_own = |one: Option<TenantId>| one == seller;
-        let both = [Aged::of(state, ACME, &is_own), Aged::before(state, closing, &last, &is_own)];
+        let both = [Aged::of(state, ACME, &is_own), Aged::before(state, ACME, (closing, &last), &is_own)];
         assert_eq!(both.map(|aged| aged.total()), [money(owed); 2]);
     }
 }
