@@ -1,5 +1,6 @@
 import { keepPreviousData, useQuery } from "@tanstack/react-query";
 import { apiUrl, fetchAll, load } from "./client";
+import { send } from "./transport";
 import type { Input, ListPath, PathOf, Result, RowOf } from "./types";
 
 /** Some changes cause no event, and some roles receive no events, so live data is also polled. */
@@ -42,6 +43,17 @@ export function useCurrent<Row>(template: string, path: Record<string, string | 
 /** Reads from the API, and keeps the result current. */
 export function useGet<P extends PathOf<"get">>(template: P, input: Input<"get", P> & ReadOptions = {}) {
   return useUrl<Result<"get", P>>(apiUrl(template, input), input);
+}
+
+/** Reads the answer to a POST that changes nothing, such as a quote. Only a write reloads it. */
+export function usePreview<P extends PathOf<"post">>(template: P, input: Input<"post", P> & ReadOptions) {
+  const [url, body] = [apiUrl(template, input), input.body];
+  return useQuery<Result<"post", P>>({
+    queryKey: [url, body],
+    queryFn: async () => (await send(url, { method: "POST", body })).json(),
+    gcTime: 0,
+    ...queryOptions({ live: false, ...input }),
+  });
 }
 
 /** Reads all items of a list, and keeps them current. */

@@ -2,7 +2,7 @@ export { queryClient, refresh } from "./cache";
 export { api, apiUrl, createAt, download, fetchAll, fetchBlob, request, saveFile, unchangedSinceNow } from "./client";
 export { ApiError, errorText, isNotFound } from "./error";
 export { useServerEvents } from "./events";
-export { type ReadOptions, useAll, useCurrent, useGet, useUrl } from "./hooks";
+export { type ReadOptions, useAll, useCurrent, useGet, usePreview, useUrl } from "./hooks";
 export { isProvider, reloadAtLiveNode, useIsFrozen, useMay, useSession, useTenant } from "./session";
 export { activeNode, connection, leaveNode, randomHex } from "./transport";
 export type { Input, ListPage, ListPath, Operation, Query, Result, Role, RowOf, Schemas, Session } from "./types";

@@ -2,6 +2,7 @@
 
 import type { Page } from "@playwright/test";
 import { expect, openPage, test, unique } from "../fixtures.ts";
+import { api, makeTenant } from "../support/cluster.ts";
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const button = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).last();
@@ -13,6 +14,14 @@ async function preview(page: Page, rows: string[], header = "Ext.;Name;E-mail"):
   await button(page, "Preview").click();
 }
 
+/** A tenant whose two extensions use up its plan, so that each further one costs £3. */
+async function makePayingTenant(): Promise<string> {
+  const [name, currency] = [unique("team"), "GBP"];
+  await api.put(`/v1/rate-decks/${name}`, { currency });
+  await api.put(`/v1/plans/${name}`, { currency, monthly: "20", included_extensions: 2, per_extension: "3" });
+  return makeTenant({ currency, account: { rate_deck: name, plans: [name] } });
+}
+
 test("one form adds a person with extension, voicemail and login", async ({ page, api, makeTenant, logIn }) => {
   const [tenant, email] = [await makeTenant(), `${unique("priya")}@example.com`];
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
@@ -20,9 +29,34 @@ test("one form adds a person with extension, voicemail and login", async ({ page
   await field(page, "Name").fill("Priya Shah");
   await field(page, "Extension number").fill("231");
   await field(page, "E-mail address").fill(email);
+  await expect(page.getByRole("group", { name: "Price" })).toHaveCount(0);
   await page.getByRole("dialog").getByRole("button", { name: "Add person" }).click();
   await expect(page.getByText("Extension 231 is ready, with voicemail.")).toBeVisible();
   expect(await api.get(`/v1/tenants/${tenant}/users/${email}`)).toMatchObject({ extension: "231" });
+});
+
+test("the form and the import show the new monthly total first", async ({ page, logIn }) => {
+  const [tenant, price] = [await makePayingTenant(), page.getByRole("group", { name: "Price" })];
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+  await button(page, "Add person").click();
+  await expect(price).toContainText(/Monthly total now£20\.00New monthly total£23\.00/);
+  await button(page, "Cancel").click();
+
+  await page.getByRole("link", { name: "Import people" }).click();
+  await preview(page, ["101;Ann;", "301;Kitchen;", "302;Hall;"]);
+  await expect(price).toContainText("New monthly total£26.00");
+});
+
+test("a quote that fails does not block adding a person", async ({ page, logIn }) => {
+  const tenant = await makePayingTenant();
+  await page.route("**/quote", (route) => route.fulfill({ status: 503, json: {} }));
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/extensions` });
+  await button(page, "Add person").click();
+  await expect(page.getByText("The price could not be loaded.")).toBeVisible();
+  await field(page, "Name").fill("Priya Shah");
+  await field(page, "E-mail address").fill(`${unique("priya")}@example.com`);
+  await page.getByRole("dialog").getByRole("button", { name: "Add person" }).click();
+  await expect(page.getByText("is ready, with voicemail.")).toBeVisible();
 });
 
 test("an import names each bad row, and shows a preview", async ({ page, api, makeTenant, logIn }) => {

@@ -4,6 +4,7 @@ import { type Schemas, choose, expect, phoneText, test, unique } from "../fixtur
 
 const field = (page: Page, name: string) => page.getByRole("textbox", { name, exact: true });
 const press = (page: Page, name: string) => page.getByRole("button", { name, exact: true }).click();
+const price = (page: Page) => page.getByRole("group", { name: "Price" });
 /** The start of ten numbers that no other test uses. */
 const uniqueBlock = () => `+44113${String(Math.random()).slice(2, 8)}`;
 
@@ -15,9 +16,9 @@ async function attach(page: Page, label: string, name: string, content: string) 
 
 test("an administrator buys a number from the provider's range", async ({ page, api, makeTenant, logIn }) => {
   const [name, block] = [unique("leeds"), uniqueBlock()];
-  const price = { currency: "GBP", setup: "2.00", monthly: "1.50" };
+  const fees = { currency: "GBP", setup: "2.00", monthly: "1.50" };
   await api.put(`/v1/number-ranges/${name}`, { first: `${block}0`, last: `${block}9` });
-  await api.put(`/v1/products/${name}`, { kind: "number", title: "Leeds number", prefixes: [block], ...price });
+  await api.put(`/v1/products/${name}`, { kind: "number", title: "Leeds number", prefixes: [block], ...fees });
   await api.put(`/v1/rate-decks/${name}`, { currency: "GBP" });
   const tenant = await makeTenant({ currency: "GBP", account: { balance: "10", rate_deck: name } });
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/numbers` });
@@ -26,6 +27,7 @@ test("an administrator buys a number from the provider's range", async ({ page, 
   await page.getByRole("searchbox", { name: "Search numbers" }).fill(block);
   await page.getByRole("radio", { name: phoneText(`${block}3`) }).click();
   await choose(page, "Destination", "Extension 102");
+  await expect(price(page)).toContainText("New monthly total£1.50One-time fees£2.00Credit needed£3.50");
   await press(page, "Buy number");
   await expect(page.getByText("£2.00 was charged to your balance.")).toBeVisible();
   const account = await api.get<Schemas["AccountView"]>(`/v1/tenants/${tenant}/account`);
@@ -35,7 +37,7 @@ test("an administrator buys a number from the provider's range", async ({ page, 
   await expect(page.getByRole("row", { name: phoneText(`${block}3`) })).toContainText(/Extension 102.*£1\.50/);
 });
 
-test("an administrator ports two numbers, and replaces a refused document", async ({
+test("an administrator ports a number and a range, and replaces a refused document", async ({
   page,
   api,
   makeTenant,
@@ -43,10 +45,13 @@ test("an administrator ports two numbers, and replaces a refused document", asyn
 }) => {
   const [deck, block] = [unique("retail"), uniqueBlock()];
   await api.put(`/v1/rate-decks/${deck}`, { currency: "GBP" });
+  const fees = { currency: "GBP", porting: "10", monthly: "1.50" };
+  await api.put(`/v1/products/${deck}`, { kind: "number", prefixes: [block], ...fees });
   const tenant = await makeTenant({ currency: "GBP", account: { balance: "100", rate_deck: deck } });
   await logIn("tenant_admin", { tenant, path: `/t/${tenant}/port-orders/new` });
 
-  await field(page, "Numbers to port").fill(`${block}1\n${block} 2`);
+  await field(page, "Numbers to port").fill(`${block}1\n${block} 2 - ${block}4`);
+  await expect(page.getByText("4 numbers recognised.")).toBeVisible();
   await choose(page, "Destination", "Extension 101");
   await field(page, "Legal name").fill("Acme Ltd");
   await field(page, "Street").fill("2 Main Street");
@@ -59,14 +64,16 @@ test("an administrator ports two numbers, and replaces a refused document", asyn
   for (const text of ["Acme Ltd, 2 Main Street", phoneText(`${block}2`), "Ann Baker"]) expect(letter).toContain(text);
   await attach(page, "Signed LOA", "loa.pdf", "%PDF-1.4 letter");
   await attach(page, "Recent bill", "notes.pdf", "plain text");
-  await press(page, "Submit port order");
+  await press(page, "Continue to the price");
   await expect(page.getByText("A document must be a PDF, PNG or JPEG file.")).toBeVisible();
   await attach(page, "Recent bill", "bill.pdf", "%PDF-1.4 bill");
+  await press(page, "Continue to the price");
+  await expect(price(page)).toContainText("New monthly total£6.00One-time fees£40.00");
   await press(page, "Submit port order");
 
   await expect(page.getByRole("row", { name: phoneText(`${block}2`) })).toContainText("Submitted");
   const { items } = await api.get<{ items: Schemas["PortOrderView"][] }>(`/v1/tenants/${tenant}/port-orders`);
-  const numbers = [1, 2].map((last) => ({ number: `${block}${last}`, to: { extension: "101" } }));
+  const numbers = [1, 2, 3, 4].map((last) => ({ number: `${block}${last}`, to: { extension: "101" } }));
   expect(items).toMatchObject([{ numbers, documents: [{ name: "loa.pdf" }, { name: "bill.pdf" }] }]);
 });
 
@@ -85,6 +92,7 @@ test("an administrator orders a cheaper plan, and then keeps the present one", a
 
   await press(page, `Choose plan: ${small}`);
   await expect(page.getByRole("dialog")).toContainText(`${small} starts with the next month.`);
+  await expect(price(page)).toContainText(/Monthly total now\D*300\.00New monthly total\D*10\.00/);
   await press(page, "Change plan");
   await expect(page.getByRole("group", { name: small })).toContainText("From next month");
   await expect(page.getByRole("dialog")).toBeHidden();

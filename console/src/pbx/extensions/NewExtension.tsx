@@ -5,6 +5,7 @@ import { api, useTenant } from "../../api";
 import { LocationField } from "../../emergency/fields";
 import { t } from "../../i18n";
 import { FieldRow, FormDialog, SwitchField, TextField, tenantPath, useForm } from "../../kit";
+import { Quote } from "../../shop/Quote";
 import { digitsError, toNumber } from "../names";
 import { refuseUsedNumber, useNumbers } from "../routing/numbers";
 import { useExtensionNames } from "../useExtensionLabel";
@@ -61,6 +62,7 @@ function Details({ onCreated, onClose }: { onCreated: (credentials: Credentials)
         placeholder={t("The default location")}
       />
       <SwitchField name="voicemail" label={t("Send missed calls to voicemail")} />
+      <Quote change={{ extensions: 1 }} />
     </FormDialog>
   );
 }

@@ -8,6 +8,7 @@ import { DidField, LocationField } from "../../emergency/fields";
 import { t } from "../../i18n";
 import { FieldRow, FormDialog, ROLE_LABELS, SelectField, SwitchField, TextField } from "../../kit";
 import { tenantPath, useForm } from "../../kit";
+import { Quote } from "../../shop/Quote";
 import { useFreeNumber } from "../extensions/NewExtension";
 import { digitsError, toNumber } from "../names";
 import { ModelFields } from "../phones/ModelFields";
@@ -54,6 +55,7 @@ function Details({ onAdded, onClose }: { onAdded: (person: Added) => void; onClo
       <Divider label={t("Desk phone")} labelPosition="left" />
       <TextField name="mac" label={t("MAC address")} placeholder={t("None")} />
       {form.values.mac && <ModelFields />}
+      <Quote change={{ extensions: 1 }} />
     </FormDialog>
   );
 }

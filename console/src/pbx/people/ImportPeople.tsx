@@ -7,6 +7,7 @@ import { Link } from "wouter";
 import { ApiError, type Schemas, api, errorText, useTenant } from "../../api";
 import { t } from "../../i18n";
 import { Form, Page, Section, SwitchField, tenantPath, useField, useForm, useNavigate } from "../../kit";
+import { Quote } from "../../shop/Quote";
 import { ReadingHelp, TABLE_FILES } from "../phones/ImportPage";
 import { ColumnMapping } from "../phones/ImportPreview";
 import { type ImportOptions, mapping, withoutFlags } from "../phones/importing";
@@ -94,6 +95,7 @@ function ImportForm({ onImported }: { onImported: (report: Report) => void }): R
     form.set("file", file ?? undefined);
   };
   const current = previewOf(form.values);
+  const extensions = current?.people.filter((person) => person.new_extension).length ?? 0;
   const submitLabel = current
     ? t("Import {count, plural, one {# person} other {# people}}", { count: current.people.length })
     : t("Preview");
@@ -118,6 +120,7 @@ function ImportForm({ onImported }: { onImported: (report: Report) => void }): R
           <PeopleTable report={current} />
         </Section>
       )}
+      {extensions > 0 && <Quote change={{ extensions }} title={t("Price")} />}
     </Form>
   );
 }

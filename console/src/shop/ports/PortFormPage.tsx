@@ -2,69 +2,17 @@ import { Text } from "@mantine/core";
 import { useState } from "react";
 import { ApiError, api, errorText, useGet, useSession, useTenant } from "../../api";
 import type { Customer } from "../../customers/account";
-import { rich, t } from "../../i18n";
-import { Form, Loaded, Page, Section, SwitchField, formatAmount, tenantPath, toast } from "../../kit";
+import { t } from "../../i18n";
+import { Form, Loaded, Page, Section, SwitchField, tenantPath, toast } from "../../kit";
 import { useForm, useNavigate, useParam, useUrlState } from "../../kit";
-import { saveDraft } from "../../kit/form/drafts";
 import { PayDialog } from "../billing/PayDialog";
 import { PaymentResult } from "../billing/PaymentResult";
-import { type Catalog, productsOf, useCatalog } from "../catalog";
-import { CreditNotice, OrderBlocker } from "../store/Charges";
+import { sellsNumbers, useCatalog } from "../catalog";
+import { Quote } from "../Quote";
+import { OrderBlocker } from "../store/OrderBlocker";
 import { Objections } from "./Progress";
-import {
-  PORT,
-  type Port,
-  type Values,
-  isE164,
-  numbersError,
-  parseNumbers,
-  submit,
-  toBody,
-  toValues,
-  upload,
-} from "./portForm";
+import { PORT, type Port, type Values, numbersError, parseNumbers, submit, toBody, toValues, upload } from "./portForm";
 import { CarrierSection, DocumentsSection, HolderSection, NumbersSection, RequirementsSection } from "./sections";
-
-/** The product with the longest prefix that matches the number. */
-function productOf(catalog: Catalog, number: string) {
-  const matches = productsOf(catalog, "number").flatMap((product) =>
-    (product.prefixes.length > 0 ? product.prefixes : [""])
-      .filter((prefix) => number.startsWith(prefix))
-      .map(({ length }) => ({ product, length })),
-  );
-  return matches.sort((a, b) => b.length - a.length)[0]?.product;
-}
-
-interface FeesProps {
-  catalog: Catalog;
-  numbers: string[];
-  /** Offers a top-up if the credit does not cover the fees. */
-  onTopUp?: (missing: number) => void;
-}
-
-function Fees({ catalog, numbers, onTopUp }: FeesProps) {
-  const products = numbers.filter(isE164).map((number) => productOf(catalog, number));
-  const total = (fee: "porting" | "monthly") => products.reduce((all, one) => all + Number(one?.[fee] ?? 0), 0);
-  const sum = (fee: "porting" | "monthly") => formatAmount(total(fee), catalog.currency);
-  const price = { setup: total("porting"), monthly: total("monthly") };
-  return (
-    <>
-      <Text size="sm">
-        {t("Nothing is charged until a number has moved.")}{" "}
-        {products.some(Boolean) && (
-          <>
-            {rich("The port then costs {once} once, and {monthly} a month", {
-              once: <b>{sum("porting")}</b>,
-              monthly: <b>{sum("monthly")}</b>,
-            })}
-            {catalog.tax_is_added && t(", plus tax")}.
-          </>
-        )}
-      </Text>
-      {onTopUp && <CreditNotice {...{ catalog, price, onTopUp }} />}
-    </>
-  );
-}
 
 async function uploadAll(path: { tenant: string; id: string }, values: Values) {
   for (const kind of ["loa", "bill"] as const) {
@@ -89,6 +37,9 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
   const [topUp, setTopUp] = useState<number>();
   const draft = `port-orders/${tenant}/${port?.id ?? (isIn ? "in" : "out")}`;
   const rules = customer.dial_rules;
+  const isFixed = port !== undefined && port.state !== "draft";
+  // Only a saved port order has a quote, so its own page shows the price and submits it.
+  const isQuotedFirst = isIn && !isFixed && sellsNumbers(catalog);
   const save = async (values: Values) => {
     const body = toBody(values, rules, isIn ? "in" : "out", port?.requirements);
     const { id } = await (savedId
@@ -96,7 +47,7 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
       : api.post("/v1/tenants/{tenant}/port-orders", { path: { tenant }, body }));
     setSavedId(id);
     await uploadAll({ tenant, id }, values);
-    if (!values.isDraft) await submit({ tenant, id });
+    if (!values.isDraft && !isQuotedFirst) await submit({ tenant, id });
     return id;
   };
   const form = useForm<Values, string>({
@@ -106,20 +57,14 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
     validate: (values) => ({ numbers: numbersError(parseNumbers(values.numbers, rules)) }),
     onSubmit: save,
     onSuccess: (id, { isDraft }) => {
-      toast.success(isDraft ? t("Port order saved") : t("Port order submitted"));
+      toast.success(isDraft || isQuotedFirst ? t("Port order saved") : t("Port order submitted"));
       navigate(tenantPath(tenant, "port-orders", id));
     },
   });
   const { values } = form;
   const numbers = parseNumbers(values.numbers, rules);
-  const isFixed = port !== undefined && port.state !== "draft";
-  const submitLabel = values.isDraft ? t("Save") : isFixed ? t("Submit again") : t("Submit port order");
-  const lacksCredit = form.error instanceof ApiError && form.error.status === 402;
-  const onTopUp = (missing: number) => {
-    // The refused submission has saved the port order with its documents, and the payment returns to it.
-    saveDraft(draft, [], () => false);
-    setTopUp(missing);
-  };
+  const firstLabel = isQuotedFirst ? t("Continue to the price") : t("Submit port order");
+  const submitLabel = values.isDraft ? t("Save") : isFixed ? t("Submit again") : firstLabel;
   const back = () => navigate(tenantPath(tenant, "port-orders", ...(port ? [port.id] : [])));
   return (
     <>
@@ -134,7 +79,8 @@ function PortForm({ customer, port, isIn }: { customer: Customer; port?: Port; i
             <HolderSection />
             <DocumentsSection {...{ port, values, numbers }} />
             <Section title={t("5. Submission")}>
-              {catalog && <Fees catalog={catalog} numbers={numbers} onTopUp={lacksCredit ? onTopUp : undefined} />}
+              <Text size="sm">{t("Nothing is charged until a number has moved.")}</Text>
+              {isFixed && <Quote change={{ port: port.id }} onTopUp={setTopUp} />}
               <SwitchField
                 name="isDraft"
                 label={t("Submit later")}

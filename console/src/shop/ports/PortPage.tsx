@@ -6,8 +6,11 @@ import { ConfirmButton, DescriptionList, Loaded, Page, Section, SimpleTable, for
 import { formatDate, formatDateTime, formatPhone, tenantPath, useParam } from "../../kit";
 import { addressLine } from "../../kit/form/AddressFields";
 import { DestinationLink } from "../../pbx/numbers/fields";
+import { PayDialog } from "../billing/PayDialog";
+import { PaymentResult } from "../billing/PaymentResult";
 import { Detail } from "../Detail";
 import { isPositive } from "../money";
+import { Quote } from "../Quote";
 import { PORT_STATES, StateBadge } from "../states";
 import { Comments } from "./Comments";
 import { Documents } from "./Documents";
@@ -71,6 +74,19 @@ function Details({ port }: { port: Port }) {
   );
 }
 
+function Price({ port: { tenant, id } }: { port: Port }) {
+  const [topUp, setTopUp] = useState<number>();
+  return (
+    <>
+      <PaymentResult />
+      <Quote change={{ port: id }} title={t("Price")} onTopUp={setTopUp} />
+      {topUp !== undefined && (
+        <PayDialog tenant={tenant} atLeast={topUp} returnTo={location.pathname} onClose={() => setTopUp(undefined)} />
+      )}
+    </>
+  );
+}
+
 function Actions({ port, mayEdit, isOperator }: { port: Port; mayEdit: boolean; isOperator: boolean }) {
   const { tenant, id, cancelling } = port;
   const [isRecording, setRecording] = useState(false);
@@ -116,6 +132,7 @@ export default function PortPage() {
       <Loaded query={query}>
         {(data) => (
           <>
+            {data.direction === "in" && data.state === "draft" && <Price port={data} />}
             <Progress port={data} mayEdit={mayEdit} />
             <Numbers port={data} />
             <Details port={data} />

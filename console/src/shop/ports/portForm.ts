@@ -34,15 +34,29 @@ export interface Values {
   isDraft?: boolean;
 }
 
-/** The different numbers of a list. Spaces within a number are allowed, so a space separates only before a plus. */
-export function parseNumbers(text: string | undefined, rules: Rules): string[] {
-  const parts = (text ?? "").split(/[\n\t,;]|\s(?=\+)/).filter((part) => part.trim());
-  return [...new Set(parts.map((part) => toE164(part.trim(), rules)))];
-}
-
 export const isE164 = (number: string) => /^\+[1-9]\d{6,14}$/.test(number);
 
+const NUMBERS_MAX = 1_000;
+
+/** The numbers of a range such as "+442079460210..+442079460219". It ends just after the most that an order takes. */
+function parseRange(text: string, rules: Rules): string[] | undefined {
+  for (const { 0: mark, index } of text.matchAll(/\.\.|to|[-–]/g)) {
+    const ends = [text.slice(0, index), text.slice(index + mark.length)].map((end) => toE164(end, rules));
+    const [first = 0, last = 0] = ends.map(Number);
+    if (!ends.every(isE164) || first >= last) continue;
+    return Array.from({ length: Math.min(last - first, NUMBERS_MAX) + 1 }, (_, at) => `+${first + at}`);
+  }
+  return undefined;
+}
+
+/** The different numbers of a list. Spaces within a number are allowed, so a space separates only before a plus. */
+export function parseNumbers(text: string | undefined, rules: Rules): string[] {
+  const parts = (text ?? "").split(/[\n\t,;]|(?<=\d)\s+(?=\+)/).filter((part) => part.trim());
+  return [...new Set(parts.flatMap((part) => parseRange(part, rules) ?? toE164(part.trim(), rules)))];
+}
+
 export function numbersError(numbers: string[]): string | false {
+  if (numbers.length > NUMBERS_MAX) return t("A port order has at most {count} numbers.", { count: NUMBERS_MAX });
   const bad = numbers.filter((number) => !isE164(number));
   if (bad.length === 0) return false;
   return t("Write one phone number per line, such as +442079460000. Correct these entries: {entries}", {

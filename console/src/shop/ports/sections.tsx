@@ -35,7 +35,7 @@ export function NumbersSection({ values, numbers, isIn, isFixed }: NumbersProps)
   const help =
     valid.length > 0
       ? t("{count, plural, one {# number} other {# numbers}} recognised.", { count: valid.length })
-      : t("Type or paste them, one per line.");
+      : t("Type or paste them, one per line. Write a range as its first and last number, with a dash between them.");
   return (
     <Section
       title={t("1. Numbers")}

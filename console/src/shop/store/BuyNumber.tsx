@@ -12,8 +12,9 @@ import { type Catalog, productsOf, useCatalog } from "../catalog";
 import { EMERGENCY_HELP, EmergencyFields } from "../EmergencyFields";
 import { FileField } from "../ports/FileField";
 import { answerKey } from "../ports/portForm";
-import { Charges, OrderBlocker } from "./Charges";
+import { Quote } from "../Quote";
 import { NumberSearch, type Offer } from "./NumberSearch";
+import { OrderBlocker } from "./OrderBlocker";
 import { placeOrder } from "./placeOrder";
 
 type Requirement = Schemas["Requirement"];
@@ -80,7 +81,7 @@ function Questions({ requirements }: { requirements: Requirement[] }) {
   );
 }
 
-function BuyForm({ catalog }: { catalog: Catalog }) {
+function BuyForm() {
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const [topUp, setTopUp] = useState<number>();
   const [search] = useUrlState("search");
@@ -93,7 +94,7 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
     onSubmit: (values) => order(values),
     onSuccess: ({ id }) => navigate(tenantPath(tenant, "orders", id)),
   });
-  const { offer } = form.values;
+  const { offer, to } = form.values;
   const asked = useGet("/v1/tenants/{tenant}/number-requirements", {
     path: { tenant },
     query: { number: offer?.number ?? "" },
@@ -133,7 +134,7 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
             <ErrorAlert error={asked.error} title={t("The number's requirements are unknown")} retry={asked.refetch} />
             <Questions requirements={requirements} />
             <Section title={t("Your order: {number}", { number: formatPhone(offer.number) })} description={offer.title}>
-              <Charges catalog={catalog} price={offer} onTopUp={setTopUp} />
+              {to && <Quote change={{ items: [{ number: offer.number, to }] }} onTopUp={setTopUp} />}
               <Group justify="space-between">
                 <Text size="sm">
                   {offer.in_stock
@@ -163,7 +164,7 @@ function BuyForm({ catalog }: { catalog: Catalog }) {
 function Content({ catalog }: { catalog: Catalog }) {
   const isOperator = useSession().role === "operator";
   if (!catalog.can_order) return <OrderBlocker catalog={catalog} />;
-  if (productsOf(catalog, "number").length > 0) return <BuyForm catalog={catalog} />;
+  if (productsOf(catalog, "number").length > 0) return <BuyForm />;
   const advice = isOperator ? (
     <TextLink href="/products">{t("Add a number product in {currency}", { currency: catalog.currency })}</TextLink>
   ) : (

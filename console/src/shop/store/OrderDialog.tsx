@@ -4,8 +4,7 @@ import { t } from "../../i18n";
 import { FormDialog, PickerField, tenantPath, useForm, useNavigate } from "../../kit";
 import { AddressFields } from "../../kit/form/AddressFields";
 import { PaymentResult } from "../billing/PaymentResult";
-import type { Catalog } from "../catalog";
-import { Charges, type Price } from "./Charges";
+import { Quote } from "../Quote";
 import { placeOrder } from "./placeOrder";
 
 /** A plan, add-on or handset that the user is about to order. */
@@ -13,7 +12,6 @@ export interface Choice {
   kind: "plan" | "downgrade" | "addon" | "hardware";
   name: string;
   title: string;
-  price: Price;
   /** The order's consequences. */
   note: string;
 }
@@ -28,20 +26,20 @@ const WORDING = {
 type Values = Schemas["OrderItemBody"] & { delivery_address?: Schemas["PostalAddress"] };
 
 interface Props {
-  catalog: Catalog;
   choice: Choice;
   onTopUp: (missing: number) => void;
   onClose: () => void;
 }
 
-export function OrderDialog({ catalog, choice: { kind, name, title, price, note }, onTopUp, onClose }: Props) {
+export function OrderDialog({ choice: { kind, name, title, note }, onTopUp, onClose }: Props) {
   const [tenant, navigate] = [useTenant(), useNavigate()];
   const { verb, submit, success } = WORDING[kind];
   const isHandset = kind === "hardware";
   const billed = useGet("/v1/tenants/{tenant}/billing-details", { path: { tenant }, enabled: isHandset, live: false });
   const address = (isHandset && billed.data?.postal_address) || undefined;
+  const ordered = isHandset || kind === "addon" ? { product: name } : { plan: name };
   const form = useForm<Values, Schemas["OrderView"]>({
-    initial: isHandset || kind === "addon" ? { product: name, delivery_address: address } : { plan: name },
+    initial: { ...ordered, delivery_address: address },
     onSubmit: ({ delivery_address: to, ...item }) => placeOrder(tenant, item, to),
     success,
     onSuccess: ({ id }) => (isHandset ? navigate(tenantPath(tenant, "orders", id)) : onClose()),
@@ -62,7 +60,7 @@ export function OrderDialog({ catalog, choice: { kind, name, title, price, note 
         </>
       )}
       <PaymentResult />
-      <Charges catalog={catalog} price={price} onTopUp={kind === "downgrade" ? undefined : onTopUp} />
+      <Quote change={{ items: [ordered] }} onTopUp={onTopUp} />
     </FormDialog>
   );
 }

@@ -10,7 +10,7 @@ import { PaymentResult } from "../billing/PaymentResult";
 import { type Catalog, productsOf, sellsNumbers, useCatalog } from "../catalog";
 import { NextPlan } from "../NextPlan";
 import { AddonCard, HandsetCard, PlanCard } from "./cards";
-import { OrderBlocker } from "./Charges";
+import { OrderBlocker } from "./OrderBlocker";
 import { type Choice, OrderDialog } from "./OrderDialog";
 
 function Shelf({ title, children }: { title: string; children: ReactNode[] }) {
@@ -69,7 +69,7 @@ function Shelves({ catalog }: { catalog: Catalog }) {
           <HandsetCard key={item.name} {...{ catalog, item, onChoose }} />
         ))}
       </Shelf>
-      {choice && <OrderDialog {...{ catalog, choice }} onTopUp={setTopUp} onClose={() => onChoose(undefined)} />}
+      {choice && <OrderDialog choice={choice} onTopUp={setTopUp} onClose={() => onChoose(undefined)} />}
       {topUp !== undefined && (
         <PayDialog tenant={tenant} atLeast={topUp} returnTo={location.pathname} onClose={() => setTopUp(undefined)} />
       )}

@@ -92,8 +92,6 @@ function freeMinutes({ free_minutes, free_classes }: Schemas["CatalogPlanView"])
 
 export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["CatalogPlanView"]>) {
   const { name, title, description, included_extensions: included, per_extension, subscribed } = plan;
-  const further = Math.max(0, catalog.extensions - included);
-  const price = { setup: 0, monthly: Number(plan.monthly) + further * Number(per_extension) };
   const current = catalog.plans.find((one) => one.subscribed);
   const lost = current?.features.filter((feature) => !plan.features.includes(feature)).map(featureLabel) ?? [];
   const isContracted = ({ kind, name: own, customer }: Schemas["SubscriptionView"]) =>
@@ -117,7 +115,6 @@ export function PlanCard({ catalog, item: plan, onChoose }: Props<Schemas["Catal
     kind: isLater ? "downgrade" : "plan",
     name,
     title,
-    price,
     note: note.filter(Boolean).join(" "),
   };
   return (
@@ -158,12 +155,11 @@ export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
   const { name, title, description, setup, per_extension, subscribed } = item;
   const tenant = useTenant();
   const own = useSubscriptions().data?.items.find((one) => one.kind === "addon" && one.name === name && !one.customer);
-  const monthly = Number(item.monthly) * (per_extension ? catalog.extensions : 1);
   const scope = per_extension
     ? ` ${t("The fee is for your {count, plural, one {# extension} other {# extensions}}.", { count: catalog.extensions })}`
     : "";
   const note = t("The add-on works at once, and you can cancel it at any time.{scope}", { scope });
-  const choice: Choice = { kind: "addon", name, title, price: { setup, monthly }, note };
+  const choice: Choice = { kind: "addon", name, title, note };
   const add = (
     <ChooseButton item={choice} onChoose={onChoose} disabled={!catalog.can_order}>
       {t("Add")}
@@ -185,7 +181,7 @@ export function AddonCard({ catalog, item, onChoose }: Props<Product>) {
 export function HandsetCard({ catalog, item, onChoose }: Props<Product>) {
   const { name, title, description, in_stock } = item;
   const note = t("The phone is added to your desk phones, with the settings for its extension.");
-  const choice: Choice = { kind: "hardware", name, title, price: item, note };
+  const choice: Choice = { kind: "hardware", name, title, note };
   return (
     <OfferCard
       {...{ title, description }}
