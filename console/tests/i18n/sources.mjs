@@ -15,7 +15,8 @@ export const STAFF_ONLY = `
   customers/settings/DeleteCustomer customers/standing/StandingCard customers/standing/dialogs
   dashboard/Alert dashboard/Dashboard dashboard/GettingStarted dashboard/TopAlerts dashboard/alerts dashboard/rankings
   pbx/phones/overrides/
-  privacy/Retention quality-reports/Deny shop/billing/staffDialogs shop/ports/ProgressDialog
+  privacy/Retention quality-reports/Deny shop/billing/CreditNoteDialog shop/billing/staffDialogs
+  shop/ports/ProgressDialog
   sms/Gateway sms/SmsPrices speech/PromptSet speech/Service stir/Profiles stir/fields stir/routes
   system/access/ system/cluster/ system/demo/ system/resourceTexts system/routes system/settings/ trash/AllTrash
 `

@@ -282,6 +282,58 @@ test("an operator downloads an invoice", async ({ page, logIn }) => {
   expect(await readFile(await (await download).path(), "latin1")).toMatch(/^%PDF-/);
 });
 
+test("an operator credits a part of one line of an invoice", async ({ page, logIn }) => {
+  const [invoice] = (await api.get<Schemas["List_InvoiceView"]>("/v1/tenants/acme/invoices")).items;
+  const dialog = page.getByRole("dialog");
+  const plan = dialog.getByRole("group", { name: "Plan Business" });
+  const openLines = async () => {
+    await press(page, `More actions: invoice ${invoice?.number}`);
+    await page.getByRole("menuitem", { name: "Issue credit note" }).click();
+    await dialog.getByText("Single lines").click();
+  };
+  await logIn("operator", { path: "/invoices" });
+
+  await openLines();
+  await plan.getByRole("checkbox").check();
+  await expect(dialog.getByRole("group", { name: "Preview" })).toContainText("Total, with tax£49.00");
+  await field(page, "Only a part").fill("12");
+  await expect(dialog.getByRole("group", { name: "Preview" })).toContainText("20 %£2.00Total, with tax£12.00");
+  await field(page, "Reason").fill("Outage");
+  await press(dialog, "Issue credit note");
+  await expect(page.getByRole("row", { name: `Credit note for ${invoice?.number}` })).toContainText("-£12.00");
+
+  await openLines();
+  await expect(plan).toContainText("£37.00 left of £49.00");
+});
+
+test("missing credit for an order is paid, the second time with the saved card", async ({
+  page,
+  makeTenant,
+  logIn,
+}) => {
+  const tenant = await makeTenant({ currency: "GBP", account: { rate_deck: await makeDeck() } });
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/shop` });
+  await press(page, "Add: Call recording");
+  await expect(page.getByText("Add at least £5.00")).toBeVisible();
+  await press(page, "Top up");
+  await page.getByRole("switch", { name: "Save the card" }).check();
+  await press(page, "Continue to payment");
+  await press(page, "Pay");
+  await expect(page.getByText("Payment received")).toBeVisible();
+  await press(page, "Add: Call recording");
+  await press(page, "Add to account");
+  await expect(page.getByText("Add-on added")).toBeVisible();
+
+  // The credit of £5 is still there, but this month's first order counts too.
+  await press(page, "Choose plan: Team");
+  await expect(page.getByRole("group", { name: "Price" })).toContainText("Credit needed£29.00Your credit£5.00");
+  await press(page, "Pay with the saved card");
+  await press(page, "Pay £24.00");
+  await expect(page.getByRole("group", { name: "Price" })).toContainText("Your credit£29.00");
+  await press(page, "Change plan");
+  await expect(page.getByText("Plan changed")).toBeVisible();
+});
+
 test("a token needs the password of an administrator who has one", async ({ page, makeTenant, logIn }) => {
   const [tenant, password] = [await makeTenant(), "pl\u00fcm-kettle-4711"];
   await logIn("tenant_admin", { tenant, user: { password } });

@@ -1,7 +1,8 @@
 import { WriteOffDialog } from "../../customers/page/chargeDialogs";
+import { CreditNoteDialog } from "./CreditNoteDialog";
 import { PayDialog } from "./PayDialog";
 import type { Invoice } from "./payment";
-import { CreditNoteDialog, TransferDialog } from "./staffDialogs";
+import { TransferDialog } from "./staffDialogs";
 
 export type InvoiceTask = "pay" | "transfer" | "credit" | "write-off";
 

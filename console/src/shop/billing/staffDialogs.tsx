@@ -1,8 +1,8 @@
-// The dialogs with which staff book money: bank transfers, refunds and credit notes.
+// The dialogs with which staff book money: bank transfers and refunds.
 
 import { Text } from "@mantine/core";
 import { type Schemas, api } from "../../api";
-import { FormDialog, MoneyField, TextField, decimalsOf, formatAmount, useForm } from "../../kit";
+import { FormDialog, MoneyField, TextField, formatAmount, useForm } from "../../kit";
 import { useName } from "../../kit/names";
 import { amountError } from "../money";
 import type { Invoice, Payment } from "./payment";
@@ -72,33 +72,6 @@ export function RefundDialog({ payment, onClose }: { payment: Payment; onClose: 
         required
       />
       <TextField name="reason" label="Reason" description="The customer sees it." required data-autofocus />
-    </FormDialog>
-  );
-}
-
-export function CreditNoteDialog({ invoice, onClose }: { invoice: Invoice; onClose: () => void }) {
-  const { tenant, number, currency, total, credited } = invoice;
-  const who = useName("tenant", tenant);
-  const left = (Number(total) - Number(credited)).toFixed(decimalsOf(currency));
-  const form = useForm({
-    initial: { amount: left, reason: "" },
-    validate: ({ amount }) => ({ amount: amountError(amount, currency, { max: left }) }),
-    onSubmit: (body) =>
-      api.post("/v1/tenants/{tenant}/invoices/{number}/credit-notes", { path: { tenant, number }, body }),
-    success: "Credit note issued",
-    onSuccess: onClose,
-  });
-  return (
-    <FormDialog form={form} title={`Credit invoice ${number}`} submitLabel="Issue credit note" onClose={onClose}>
-      <Text size="sm">The amount is added to the balance of {who}. An issued credit note cannot be changed.</Text>
-      <MoneyField
-        name="amount"
-        label="Amount"
-        currency={currency}
-        description={`Including tax, up to ${formatAmount(left, currency)}.`}
-        required
-      />
-      <TextField name="reason" label="Reason" description="It is printed on the credit note." required data-autofocus />
     </FormDialog>
   );
 }
