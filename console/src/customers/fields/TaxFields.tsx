@@ -1,11 +1,11 @@
 // The taxes and surcharges in `account.invoices` of the surrounding form.
 
-import { ActionIcon, Button, Divider, Group } from "@mantine/core";
+import { ActionIcon, Button, Divider, Group, Stack } from "@mantine/core";
 import { Plus, Trash2 } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Schemas } from "../../api";
 import { t } from "../../i18n";
-import { FieldRow, MoneyField, MultiSelectField, SelectField, TextField, useField } from "../../kit";
+import { FieldRow, MoneyField, MultiSelectField, SelectField, SwitchField, TextField, useField } from "../../kit";
 
 const ROWS_MAX = 16;
 
@@ -15,6 +15,9 @@ export const CHARGE_KINDS = [
   { value: "number", label: t("Numbers") },
   { value: "addon", label: t("Add-ons") },
   { value: "calls", label: t("Calls") },
+  { value: "interstate_calls", label: t("Interstate calls") },
+  { value: "intrastate_calls", label: t("Intrastate calls") },
+  { value: "international_calls", label: t("International calls") },
   { value: "sms", label: "SMS" },
   { value: "one_time", label: t("One-time fees") },
   { value: "hardware", label: t("Hardware") },
@@ -76,10 +79,13 @@ function Rows({ name, label, addLabel, blank, fields }: RowsProps) {
   );
 }
 
+const placeField = (path: string) => <TextField name={`${path}.place`} label={t("Place")} w={100} />;
+
 const taxFields = (path: string) => (
   <>
     <TextField name={`${path}.name`} label={t("Name of the tax")} required />
     <TextField name={`${path}.percent`} label={t("Percent")} rightSection="%" required w={110} />
+    {placeField(path)}
     <div style={{ flex: 1, minWidth: 180 }}>
       <MultiSelectField name={`${path}.on`} label={t("Only on")} options={CHARGE_KINDS} />
     </div>
@@ -89,8 +95,14 @@ const taxFields = (path: string) => (
 const surchargeFields = (path: string) => (
   <>
     <TextField name={`${path}.name`} label={t("Name of the surcharge")} required />
-    <MoneyField name={`${path}.monthly`} label={t("Monthly amount")} required />
-    <SelectField name={`${path}.per`} label={t("Charged for")} options={UNITS} required />
+    <div style={{ width: 130 }}>
+      <MoneyField name={`${path}.monthly`} label={t("Monthly amount")} required />
+    </div>
+    {placeField(path)}
+    <Stack gap="xs" flex={1} miw={180}>
+      <SelectField name={`${path}.per`} label={t("Charged for")} options={UNITS} required />
+      <SwitchField name={`${path}.whole_months`} label={t("Whole months, not pro rata")} />
+    </Stack>
   </>
 );
 
