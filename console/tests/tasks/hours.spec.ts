@@ -62,6 +62,23 @@ test("gives a schedule a holiday list and a night mode", async ({ page, api, mak
     });
 });
 
+test("a state's own holidays are open until they are ticked", async ({ page, api, makeTenant, logIn }) => {
+  const [tenant, dialog] = [await makeTenant(), page.getByRole("dialog")];
+  await logIn("tenant_admin", { tenant, path: `/t/${tenant}/hours` });
+  await page.getByRole("link", { name: "Add schedule" }).click();
+  await click(page, "New holiday list");
+  await field(dialog, "Name").fill("Texas");
+  await choose(dialog, "Public holidays of", "United States");
+  await choose(dialog, "Region", "Texas");
+  await expect(dialog.getByRole("checkbox", { name: "Texas Independence Day" })).not.toBeChecked();
+  await expect(dialog.getByRole("checkbox", { name: "Labor Day" })).toBeChecked();
+  await dialog.getByRole("checkbox", { name: "Friday After Thanksgiving" }).check();
+  await click(dialog, "Save");
+  await expect(dialog).toBeHidden();
+  const saved = await api.get<Schemas["HolidayList"]>(`/v1/tenants/${tenant}/holiday-lists/texas`);
+  expect([saved.include, saved.except ?? []]).toEqual([["Friday After Thanksgiving"], []]);
+});
+
 test("switches a night mode on Reception, with an end", async ({ page, api, makeTenant, logIn }) => {
   const tenant = await makeTenant();
   const url = `/v1/tenants/${tenant}/night-modes/main`;

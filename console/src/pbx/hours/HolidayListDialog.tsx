@@ -20,6 +20,8 @@ interface Place {
   country?: string;
   region?: string;
   except?: string[];
+  /** The optional holidays on which the business closes. */
+  include?: string[];
 }
 
 interface Values {
@@ -33,28 +35,39 @@ const NATIONWIDE = "@all";
 
 /** A checkbox for each public holiday, with its next date. It also stands for the holiday's substitute days. */
 function PublicHolidays({ place, onChange }: { place: Place; onChange: (place: Place) => void }) {
-  const { country = "", region, except = [] } = place;
+  const { country = "", region, except = [], include = [] } = place;
   const input = { path: { country }, query: { region }, live: false };
   const holidays = useGet("/v1/public-holidays/{country}", input).data?.holidays ?? [];
   const today = new Date(useNow(HOUR_MS)).toISOString().slice(0, 10);
   const next = new Map<string, string>();
-  for (const { name, date } of holidays) {
+  const optional = new Set<string>();
+  for (const { name, date, optional: isOptional } of holidays) {
     const plain = name.replace(/ \((?:observed|estimated)[^()]*\)$/, "");
-    if (date >= today && !next.has(plain)) next.set(plain, date);
+    if (date < today || next.has(plain)) continue;
+    next.set(plain, date);
+    if (isOptional) optional.add(plain);
   }
   const names = [...next.keys()];
+  const isClosed = (name: string) => !except.includes(name) && (!optional.has(name) || include.includes(name));
+  const unlisted = (entries: string[]) => entries.filter((name) => !next.has(name));
   const choose = (closed: string[]) =>
-    onChange({ ...place, except: [...new Set([...except, ...names])].filter((name) => !closed.includes(name)) });
+    onChange({
+      ...place,
+      except: [...unlisted(except), ...names.filter((name) => !optional.has(name) && !closed.includes(name))],
+      include: [...unlisted(include), ...names.filter((name) => optional.has(name) && closed.includes(name))],
+    });
+  const describe = (name: string, date: string) =>
+    optional.has(name) ? t("{date}, optional", { date: formatDate(date, "UTC") }) : formatDate(date, "UTC");
   return (
     <Checkbox.Group
       label={t("Closed on")}
       description={t("Clear the holidays on which you are open. Substitute days are included.")}
-      value={names.filter((name) => !except.includes(name))}
+      value={names.filter(isClosed)}
       onChange={choose}
     >
       <SimpleGrid cols={{ base: 1, sm: 2 }} spacing="xs" mt="xs">
         {[...next].map(([name, date]) => (
-          <Checkbox key={name} value={name} label={name} description={formatDate(date, "UTC")} />
+          <Checkbox key={name} value={name} label={name} description={describe(name, date)} />
         ))}
       </SimpleGrid>
     </Checkbox.Group>
@@ -116,9 +129,13 @@ interface Props {
 export function HolidayListDialog({ list, onSaved, onClose }: Props) {
   const tenant = useTenant();
   const saved = useCurrent(HOLIDAY_LIST, { tenant, key: list?.name }, list);
-  const { country, region, except, days = [] } = saved ?? {};
+  const { country, region, except, include, days = [] } = saved ?? {};
   const form = useForm<Values, string>({
-    initial: { display_name: saved && labelOf(saved), place: { country, region, except }, days: days.map(toRow) },
+    initial: {
+      display_name: saved && labelOf(saved),
+      place: { country, region, except, include },
+      days: days.map(toRow),
+    },
     validate: ({ display_name, days: rows }) => ({
       display_name: !saved && nameError(toKey(display_name)),
       ...Object.fromEntries(rows.map((row, index) => [`days.${index}.last`, lastDayError(row)] as const)),
