@@ -4,7 +4,7 @@ import { Group, Progress } from "@mantine/core";
 import { ChartPie } from "lucide-react";
 import { type Schemas, useAll } from "../../api";
 import { Amounts } from "../../dashboard/Amounts";
-import { DataTable, Stat, StatGrid, formatAmount, formatNumber, formatPercent } from "../../kit";
+import { DataTable, Stat, StatGrid, formatAmount, formatNumber, formatPercent, plural } from "../../kit";
 
 type Row = Schemas["InventoryShareView"];
 
@@ -17,11 +17,13 @@ function Figures({ rows }: { rows: Row[] }) {
   };
   const [total, inService] = [sum((row) => row.total), sum((row) => row.in_service)];
   const share = total > 0 && `${formatPercent((100 * inService) / total)} of all numbers`;
+  const unpriced = sum((row) => row.unpriced);
+  const omitted = unpriced > 0 && `Without ${plural(unpriced, "number")} of unknown cost`;
   return (
     <StatGrid>
       <Stat label="Numbers held" value={formatNumber(total)} />
       <Stat label="In service" value={formatNumber(inService)} hint={share} />
-      <Stat label="Monthly cost" value={costs("monthly_cost")} />
+      <Stat label="Monthly cost" value={costs("monthly_cost")} hint={omitted} />
       <Stat label="Idle cost" value={costs("idle_cost")} hint="Available and ageing numbers" />
     </StatGrid>
   );
@@ -34,7 +36,7 @@ const shareOf = ({ share_percent: share }: Row) => (
   </Group>
 );
 
-const count = (header: string, field: "total" | "in_service" | "available" | "aging") => ({
+const count = (header: string, field: "total" | "in_service" | "available" | "aging" | "unpriced") => ({
   header,
   sort: field,
   align: "right" as const,
@@ -69,6 +71,7 @@ export function InventoryReport() {
           count("In service", "in_service"),
           count("Available", "available"),
           count("Ageing", "aging"),
+          count("Cost unknown", "unpriced"),
           cost("Monthly cost", "monthly_cost"),
           cost("Idle cost", "idle_cost"),
         ]}

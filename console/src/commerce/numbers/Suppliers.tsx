@@ -53,8 +53,8 @@ function ApiFields({ isTwilio, isNew }: { isTwilio: boolean; isNew: boolean }) {
 }
 
 function Fields({ form, isNew }: { form: FormState<Supplier>; isNew: boolean }) {
-  const { name, kind, trunk, prefixes, aging_days } = form.values;
-  const setKind = (next: string) => form.set("", { name, kind: next, trunk, prefixes, aging_days });
+  const { name, kind, trunk, prefixes, aging_days, ported_cost } = form.values;
+  const setKind = (next: string) => form.set("", { name, kind: next, trunk, prefixes, aging_days, ported_cost });
   return (
     <>
       {isNew && <KindControl label="Supplier" labels={KINDS} value={kind} onChange={setKind} />}
@@ -78,6 +78,21 @@ function Fields({ form, isNew }: { form: FormState<Supplier>; isNew: boolean }) 
           label="Ageing period in days"
           description="A released number then goes back to the supplier."
         />
+        <MoneyField
+          name="ported_cost.monthly"
+          label="Monthly cost of a ported number"
+          placeholder="Not known"
+          description="The inventory's report counts it."
+        />
+        {ported_cost?.monthly && (
+          <PickerField
+            name="ported_cost.currency"
+            kind="currency"
+            label="Currency"
+            description="The supplier charges that cost in it."
+            required
+          />
+        )}
       </FieldRow>
     </>
   );
@@ -105,9 +120,12 @@ export default function Suppliers() {
         name: !saved && nameError(supplier.name),
         prefixes: prefixesError(supplier.prefixes),
         aging_days: agingError(supplier.aging_days),
-        ...amountErrors(supplier, "max_monthly_cost", "max_setup_cost"),
+        ...amountErrors(supplier, "max_monthly_cost", "max_setup_cost", "ported_cost.monthly"),
       })}
-      save={(body, isNew) => (isNew ? api.create : api.put)(PATH, { path: { key: body.name ?? "" }, body })}
+      save={(supplier, isNew) => {
+        const body = { ...supplier, ported_cost: supplier.ported_cost?.monthly ? supplier.ported_cost : undefined };
+        return (isNew ? api.create : api.put)(PATH, { path: { key: body.name ?? "" }, body });
+      }}
       remove={(key) => api.delete(PATH, { path: { key } })}
       absence="With a Telnyx or Twilio account, customers can order numbers that you do not hold yet."
       removal="A supplier can be deleted only while none of your numbers and ranges comes from it."
