@@ -66,7 +66,7 @@ const customer = ({ tenant, issuer }: Invoice) => (
 interface InvoiceTableProps {
   tenant?: string;
   whyEmpty: ReactNode;
-  /** Bounds on the time of issue. */
+  /** Bounds on the date that a document bears. */
   period?: { since?: string; until?: string };
 }
 
@@ -91,7 +91,7 @@ export function InvoiceTable({ tenant, whyEmpty, period }: InvoiceTableProps) {
           sort: "status",
           cell: ({ status }) => <StateBadge of={INVOICE_STATES} state={status} />,
         },
-        { header: t("Issued"), sort: "made", secondary: true, cell: (invoice) => formatDate(invoice.made) },
+        { header: t("Date"), sort: "made", secondary: true, cell: ({ date }) => formatDate(date, "UTC") },
         { header: t("Due"), sort: "due", cell: ({ due, corrects }) => formatDate(corrects ? null : due) },
         !tenant && { header: t("Tax"), sort: "tax", align: "right", secondary: true, cell: taxes },
         { header: t("Total"), sort: "total", align: "right", cell: amounts },

@@ -5,32 +5,32 @@ import { InvoiceTable } from "./InvoiceTable";
 
 const DAY_MS = 86_400_000;
 
-/** The start of a day in UTC, some days later. It is undefined while the date is incomplete. */
-function startOf(day: string, later = 0) {
+/** The date some days later. It is undefined while the date is incomplete. */
+function dateOf(day: string, later = 0) {
   const time = Date.parse(day) + later * DAY_MS;
-  return time >= 0 ? new Date(time).toISOString() : undefined;
+  return time >= 0 ? new Date(time).toISOString().split("T")[0] : undefined;
 }
 
 export default function Invoices() {
   const [first, setFirst] = useState("");
   const [last, setLast] = useState("");
-  const period = { since: startOf(first), until: startOf(last, 1) };
+  const period = { since: dateOf(first), until: dateOf(last, 1) };
   const whyEmpty =
     period.since || period.until
-      ? "None was issued in this period."
+      ? "None is dated in this period."
       : "After each month, every customer with charges and an invoice issuer gets one.";
   return (
     <Page title="Invoices" description="Your customers' monthly invoices and credit notes, and whether they are paid.">
       <Group>
         <TextInput
           type="date"
-          label="Issued from (UTC)"
+          label="Dated from"
           value={first}
           onChange={({ currentTarget }) => setFirst(currentTarget.value)}
         />
         <TextInput
           type="date"
-          label="Issued up to (UTC)"
+          label="Dated up to"
           value={last}
           onChange={({ currentTarget }) => setLast(currentTarget.value)}
         />

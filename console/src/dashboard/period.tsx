@@ -33,7 +33,9 @@ const ALL = [
 export const startOf = (key: string) => new Date(key.includes("T") ? key : `${key}T00:00`);
 
 const addDays = (day: Date, days: number) => new Date(day.getFullYear(), day.getMonth(), day.getDate() + days);
-const dateText = (day: Date) => new Date(day.getTime() - day.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
+/** The browser's day of a moment, such as "2030-01-31". */
+export const dateText = (day: Date) =>
+  new Date(day.getTime() - day.getTimezoneOffset() * 60_000).toISOString().slice(0, 10);
 
 function between(since: Date, until: Date): Period {
   return { since, until, step: until.getTime() - since.getTime() > 2.5 * DAY_MS ? "day" : "hour" };

@@ -108,3 +108,26 @@ test("an operator imports a statement, assigns a transfer, and finds it in the j
   await page.getByRole("searchbox", { name: "Search closing balances" }).fill(tenant);
   await expect(page.getByRole("row", { name: tenant })).toContainText("£12.34");
 });
+
+test("an operator closes an issuer's books, which cannot be opened again", async ({ page, api, logIn }) => {
+  const [issuer, dialog] = [unique("issuer"), page.getByRole("dialog")];
+  await api.put(`/v1/issuers/${issuer}`, { address: ["Provider Ltd"] });
+  const report = page.waitForRequest(/\/v1\/journal\?/);
+  await logIn("operator", { path: "/accounting?period=custom&first=2024-01-01&last=2024-01-31" });
+  const query = Object.fromEntries(new URL((await report).url()).searchParams);
+  expect(query).toMatchObject({ since: "2024-01-01", until: "2024-02-01" });
+  expect(query).not.toHaveProperty("timezone");
+
+  const close = async (firstOpenDay: string) => {
+    await press(page, "Close a period");
+    await choose(dialog, "Issuer", issuer);
+    await dialog.getByLabel("First open day").fill(firstOpenDay);
+    await expect(dialog).toContainText("This cannot be undone");
+    await press(dialog, "Close period");
+  };
+  await close("2024-02-01");
+  await expect(page.getByRole("row", { name: issuer })).toContainText("Jan 31, 2024");
+  await close("2024-01-01");
+  await expect(dialog.locator("[data-error], [aria-invalid=true]")).toBeVisible();
+  expect(await api.get(`/v1/closed-periods?q=${issuer}`)).toMatchObject({ items: [{ until: "2024-02-01" }] });
+});

@@ -1,7 +1,8 @@
 import { Button, Group, Switch, Text } from "@mantine/core";
-import { BookOpen, Download, Percent, ReceiptText, Scale } from "lucide-react";
+import { BookOpen, Download, Lock, ReceiptText, Scale } from "lucide-react";
+import { useState } from "react";
 import { type Query, type Schemas, apiUrl, download, useSession } from "../../api";
-import { PeriodPicker, usePeriod } from "../../dashboard/period";
+import { PeriodPicker, dateText, usePeriod } from "../../dashboard/period";
 import {
   type Column,
   DataTable,
@@ -11,10 +12,13 @@ import {
   formatDate,
   formatMoney,
   humanize,
+  setUrlParams,
   useAction,
   useUrlState,
 } from "../../kit";
 import { tenantName } from "../../kit/names";
+import { CloseDialog, ClosedPeriods } from "./ClosedPeriods";
+import { TaxReport } from "./TaxReport";
 
 type Aged = Schemas["AgedReceivableView"];
 
@@ -30,7 +34,9 @@ const AGES = [
   ["total", "Total"],
 ] as const;
 
-function Journal({ query }: { query: Query }) {
+function Journal({ period }: { period: Query }) {
+  const [summary, setSummary] = useUrlState("summary");
+  const query = { ...period, summary: Boolean(summary) };
   const url = apiUrl("/v1/journal", { query: { ...query, format: "ledger" } });
   const saving = useAction(() => download(url, "tandem.journal"));
   return (
@@ -42,20 +48,29 @@ function Journal({ query }: { query: Query }) {
       search={false}
       live={false}
       toolbar={
-        <Button
-          variant="default"
-          leftSection={<Download size={15} />}
-          loading={saving.isPending}
-          onClick={() => saving.run()}
-        >
-          Export for hledger
-        </Button>
+        <>
+          <Button
+            variant="default"
+            leftSection={<Download size={15} />}
+            loading={saving.isPending}
+            onClick={() => saving.run()}
+          >
+            Export for hledger
+          </Button>
+          <Switch
+            label="Summary by document and payment"
+            m={8}
+            checked={query.summary}
+            onChange={(event) => setSummary(event.currentTarget.checked ? "yes" : null)}
+          />
+        </>
       }
-      rowKey={(entry) => entry.id}
+      rowKey={({ id, debit, credit }) => `${id}/${debit}/${credit}`}
       columns={[
         { header: "Customer", cell: (entry) => tenantName(entry.tenant) },
-        { header: "Date", cell: (entry) => formatDate(entry.time) },
+        { header: "Date", cell: (entry) => <span className="no-wrap">{formatDate(entry.date, "UTC")}</span> },
         { header: "Kind", cell: (entry) => humanize(entry.kind) },
+        query.summary && { header: "Document", cell: (entry) => entry.invoice },
         { header: "Debit", secondary: true, cell: (entry) => entry.debit },
         { header: "Credit", secondary: true, cell: (entry) => entry.credit },
         { header: "Amount", align: "right", cell: (one) => formatMoney(one.amount, one.currency, LEDGER_DECIMALS) },
@@ -119,50 +134,29 @@ function Receivables({ query }: { query: Query }) {
   );
 }
 
-function Tax({ query }: { query: Query }) {
-  return (
-    <DataTable
-      id="tax"
-      list="/v1/reports/tax"
-      label="Tax report"
-      query={query}
-      search={false}
-      live={false}
-      rowKey={(row) => [row.issuer, row.currency, row.name, row.percent, row.category, row.issuer_currency].join("/")}
-      columns={[
-        { header: "Issuer", cell: (row) => row.issuer },
-        { header: "Name", secondary: true, cell: (row) => row.name },
-        { header: "Rate", cell: (row) => (row.percent ? `${Number(row.percent)} %` : "Not known yet") },
-        { header: "Category", secondary: true, cell: (row) => row.category && humanize(row.category) },
-        { header: "Documents", secondary: true, align: "right", cell: (row) => row.documents },
-        { header: "Net", align: "right", cell: (row) => formatAmount(row.net, row.currency) },
-        { header: "Tax", align: "right", cell: (row) => formatAmount(row.tax, row.currency) },
-        {
-          header: "Tax in the issuer's currency",
-          secondary: true,
-          align: "right",
-          cell: (row) => row.issuer_tax && row.issuer_currency && formatAmount(row.issuer_tax, row.issuer_currency),
-        },
-      ]}
-      empty={{
-        icon: Percent,
-        title: "No invoices were issued in this period",
-        description: "A month's invoices are issued on the first day of the next.",
-      }}
-    />
-  );
-}
-
 export default function Accounting() {
   const isOperator = useSession().role === "operator";
   const [resold, setResold] = useUrlState("resold");
   const period = usePeriod();
   const own = !resold;
-  const closing = { own, until: period.until.toISOString() };
-  const timezone = Intl.DateTimeFormat().resolvedOptions().timeZone;
-  const query = { ...closing, since: period.since.toISOString(), timezone };
+  const [isClosing, setClosing] = useState(false);
+  // Plain dates select by the accounting date. A time or a `timezone` would cut the period elsewhere.
+  const closing = { own, until: dateText(period.until) };
+  const query = { ...closing, since: dateText(period.since) };
+  const showClosed = () => {
+    setClosing(false);
+    setUrlParams({ tab: "closed" });
+  };
   return (
-    <Page title="Accounting" description="The figures that close a period. Days are in your browser's time zone.">
+    <Page
+      title="Accounting"
+      description="Documents and payments count on their date in the issuer's time zone, and charges in the customer's."
+      actions={
+        <Button variant="default" leftSection={<Lock size={16} />} onClick={() => setClosing(true)}>
+          Close a period
+        </Button>
+      }
+    >
       <Group gap="sm" align="flex-end">
         <PeriodPicker />
         {isOperator && (
@@ -176,12 +170,14 @@ export default function Accounting() {
       </Group>
       <PageTabs
         tabs={[
-          { value: "journal", label: "Journal", content: <Journal query={query} /> },
+          { value: "journal", label: "Journal", content: <Journal period={query} /> },
           { value: "balances", label: "Balances", content: <Balances query={closing} /> },
           { value: "receivables", label: "Receivables", content: <Receivables query={closing} /> },
-          { value: "tax", label: "Tax", content: <Tax query={query} /> },
+          { value: "tax", label: "Tax", content: <TaxReport query={query} /> },
+          { value: "closed", label: "Closed periods", content: <ClosedPeriods /> },
         ]}
       />
+      {isClosing && <CloseDialog onClosed={showClosed} onCancel={() => setClosing(false)} />}
     </Page>
   );
 }

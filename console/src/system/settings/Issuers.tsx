@@ -7,7 +7,7 @@ import { LogoField } from "../../customers/brand/LogoField";
 import { PeppolIdField } from "../../customers/fields/PeppolIdField";
 import { useOwnPrefix } from "../../customers/ownPrefix";
 import { t } from "../../i18n";
-import { FieldRow, NumberField, TextField, useField } from "../../kit";
+import { FieldRow, NumberField, PickerField, TextField, useField } from "../../kit";
 import { AddressFields, addressLine } from "../../kit/form/AddressFields";
 import { ResourceTable } from "../ResourceTable";
 
@@ -56,6 +56,13 @@ function Fields({ issuer, isNew }: { issuer: Schemas["Issuer"]; isNew: boolean }
           description={t("An invoice in another currency also states its tax in this one.")}
           placeholder="EUR"
         />
+        <PickerField
+          name="timezone"
+          kind="timeZone"
+          label="Time zone"
+          description="Invoices, credit notes and payments are dated in it."
+          placeholder="That of each customer"
+        />
       </FieldRow>
       <TextField name="email" label="E-mail address for questions" type="email" />
       <TextField name="telephone" label="Telephone for questions" description="Peppol requires it within Germany." />
@@ -89,9 +96,10 @@ export function Issuers() {
       save={(issuer, isNew) => {
         const name = `${isNew ? prefix : ""}${issuer.name ?? ""}`;
         const address = issuer.address?.filter((line) => line.trim());
-        // The server keeps a series, a currency or a telephone that is omitted.
+        // The server keeps a series, a currency, a time zone or a telephone that is omitted.
         const series = issuer.series?.prefix ? issuer.series : {};
-        const cleared = { currency: issuer.currency ?? "", telephone: issuer.telephone ?? "" };
+        const { currency, timezone, telephone } = issuer;
+        const cleared = { currency: currency ?? "", timezone: timezone ?? "", telephone: telephone ?? "" };
         const body = { ...issuer, name, address, series, ...cleared };
         return (isNew ? api.create : api.put)(PATH, { path: { key: name }, body });
       }}

@@ -1,0 +1,65 @@
+import { Alert, Text } from "@mantine/core";
+import { Lock } from "lucide-react";
+import type { ReactNode } from "react";
+import { type Schemas, api, useAll } from "../../api";
+import { dateText } from "../../dashboard/period";
+import { DataTable, FormDialog, NO_VALUE, SelectField, TextField, formatDate, useForm, useNow } from "../../kit";
+import { tenantName } from "../../kit/names";
+
+const DAY_MS = 86_400_000;
+
+const dayBefore = (date: string) => formatDate(Date.parse(date) - DAY_MS, "UTC");
+
+export function CloseDialog({ onClosed, onCancel }: { onClosed: () => void; onCancel: () => void }): ReactNode {
+  const issuers = useAll("/v1/issuers", { live: false }).data ?? [];
+  const month = dateText(new Date(useNow(DAY_MS))).slice(0, 7);
+  const form = useForm<Schemas["ClosingBody"]>({
+    initial: { until: `${month}-01` },
+    onSubmit: (body) => api.post("/v1/closed-periods", { body }),
+    success: "Period closed",
+    onSuccess: onClosed,
+  });
+  const lastDay = dayBefore(form.values.until);
+  return (
+    <FormDialog form={form} title="Close a period" submitLabel="Close period" danger onClose={onCancel}>
+      <Text size="sm">
+        First wait for the period's invoices, import the bank statement, and assign its transfers. Whatever arrives
+        later counts on the first open day.
+      </Text>
+      <SelectField
+        name="issuer"
+        label="Issuer"
+        placeholder="All books of your own customers"
+        options={issuers.map(({ name = "" }) => ({ value: name, label: name }))}
+        clearable
+      />
+      <TextField name="until" type="date" label="First open day" max="9999-12-31" required />
+      <Alert color="yellow" role="status" title="This cannot be undone">
+        {lastDay !== NO_VALUE && `The reports up to and including ${lastDay} will never change again.`}
+      </Alert>
+    </FormDialog>
+  );
+}
+
+export function ClosedPeriods(): ReactNode {
+  return (
+    <DataTable
+      id="closed"
+      list="/v1/closed-periods"
+      label="Closed periods"
+      search={false}
+      rowKey={({ issuer, reseller }) => `${reseller}/${issuer}`}
+      columns={[
+        { header: "Issuer", cell: ({ issuer }) => issuer ?? "All issuers" },
+        { header: "Closed by", cell: ({ reseller }) => (reseller ? tenantName(reseller) : "The provider") },
+        { header: "Last closed day", sort: "until", cell: ({ until }) => dayBefore(until) },
+        { header: "First open day", cell: ({ until }) => formatDate(until, "UTC") },
+      ]}
+      empty={{
+        icon: Lock,
+        title: "No period is closed",
+        description: "Until a period is closed, a late transfer or invoice changes its reports.",
+      }}
+    />
+  );
+}
