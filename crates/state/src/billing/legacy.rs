@@ -65,6 +65,11 @@ crate::before_version! { 6:
     pub(super) fn predates_kinds_of_calls;
 }
 
+/// Before 6, the address schemes of Peppol are those of BIS 3.0.19.
+pub(super) fn lacks_added_peppol_schemes(version: u16) -> bool {
+    version < 6
+}
+
 impl CarrierCost {
     /// The cost as a CDR of this state machine version has it. Before 5, it does not say how it came about.
     pub(crate) fn in_version(self, version: u16) -> CarrierCost {

@@ -2,6 +2,7 @@
 
 use tandem_callflow::reason;
 
+use super::legacy;
 use crate::config::ValidationError;
 
 /// The codes of the Electronic Address Scheme list that Peppol BIS Billing 3.0.19 and 3.0.21 both accept.
@@ -40,7 +41,7 @@ pub(crate) fn check_scheme_at(
     id: Option<&str>,
     apply_version: u16,
 ) -> Result<(), ValidationError> {
-    if apply_version < 6 && id.is_some_and(|id| has_scheme(ADDED, id)) {
+    if legacy::lacks_added_peppol_schemes(apply_version) && id.is_some_and(|id| has_scheme(ADDED, id)) {
         Err(unknown_scheme(field))
     } else {
         Ok(())
