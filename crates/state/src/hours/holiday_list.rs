@@ -170,8 +170,9 @@ impl HolidayList {
         for year in from.year()..=to.year() {
             for (day, name) in self.public_holidays(year) {
                 let names = |entries: &[String]| entries.iter().any(|entry| is_named(entry, name));
-                let is_optional =
-                    || Country::find(&self.country).is_some_and(|one| one.is_optional(&self.region, day));
+                let is_optional = || {
+                    Country::find(&self.country).is_some_and(|one| one.is_optional(&self.region, day, name))
+                };
                 if (from..=to).contains(&day)
                     && !names(&self.except)
                     && (names(&self.include) || !is_optional())

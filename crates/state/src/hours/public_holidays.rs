@@ -46,10 +46,14 @@ impl Country {
 
     /// Whether businesses usually stay open on a region's holiday. A US state's own days are mostly days of
     /// remembrance.
-    pub fn is_optional(self, region: &str, day: Date) -> bool {
-        self.code == "US"
-            && !US_TERRITORIES.contains(&region)
-            && self.holidays("", day.year()).iter().all(|(nationwide, _)| *nationwide != day)
+    pub fn is_optional(self, region: &str, day: Date, name: &str) -> bool {
+        if self.code != "US" || US_TERRITORIES.contains(&region) {
+            return false;
+        }
+        let nationwide = self.holidays("", day.year());
+        // A state may have a name of its own for a federal day.
+        let is_renamed = |federal| !self.holidays(region, day.year()).contains(federal);
+        !nationwide.iter().any(|federal| federal.0 == day && (federal.1 == name || is_renamed(federal)))
     }
 
     /// The date and name of each holiday in a year. An empty or unknown region has the nationwide ones.

@@ -99,6 +99,8 @@ fn a_us_states_own_days_close_an_office_only_if_it_includes_them() {
     assert_eq!(closed(json!({"country": "US", "region": "AL"}), 1), [1, 18], "under the state's own name");
     assert_eq!(closed(json!({"country": "US", "region": "TX", "include": ["Good Friday"]}), 3), [26]);
     assert_eq!(closed(json!({"country": "US", "region": "VI"}), 1), [1, 6, 18]);
+    let open = json!({"country": "US", "region": "TX", "except": ["Juneteenth National Independence Day"]});
+    assert_eq!(closed(open, 6), [0; 0], "the state has a day of its own on that date");
 }
 
 #[test]

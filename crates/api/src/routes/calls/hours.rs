@@ -114,7 +114,7 @@ async fn holidays(
         .map(|(day, name)| PublicHolidayView {
             date: day.to_string(),
             name: name.to_owned(),
-            optional: country.is_optional(&region, day),
+            optional: country.is_optional(&region, day, name),
         })
         .collect();
     Ok(session.respond(PublicHolidaysView { holidays }))
