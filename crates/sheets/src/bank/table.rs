@@ -1,5 +1,7 @@
 //! A statement as a table: one row for each transaction, with a signed amount or columns for credit and debit.
 
+use std::collections::BTreeMap;
+
 use tandem_state::billing::money::Money;
 use tandem_state::commerce::bank::BankCredit;
 
@@ -55,13 +57,12 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
         last: None,
     };
     let (mut errors, mut notes) = (RowErrors::default(), RowNotes::default());
-    let mut is_in_pending_section = false;
+    let sections = sections(&sheet);
     for row in sheet.rows.iter().copied() {
         let line = || format!("line {}", row.line());
         if let Some(note) = reason_to_omit(&sheet, row) {
             notes.add(note, line);
-            is_in_pending_section = heads_pending_rows(row).unwrap_or(is_in_pending_section);
-        } else if is_in_pending_section {
+        } else if sections.range(..row.line()).next_back().is_some_and(|(_, is_pending)| *is_pending) {
             notes.add("rows under a heading for pending transactions are left out", line);
             reader.statement.pending += 1;
         } else if let Err((field, cause)) = reader.add(row) {
@@ -72,6 +73,13 @@ pub(super) fn read(bytes: &[u8], mapping: &Mapping, currency: &str) -> Result<St
     let mut report = sheet.report();
     report.notes.extend(notes.texts().chain(format.note(&sheet)));
     Ok(Statement { report, ..reader.statement })
+}
+
+/// The lines of the headings below the header, and whether each heads pending transactions.
+fn sections(sheet: &Sheet<'_>) -> BTreeMap<usize, bool> {
+    let is_below = |row: &&Row<'_>| sheet.header.is_some_and(|header| header.line() < row.line());
+    let rows = sheet.remarks.iter().chain(&sheet.rows).filter(is_below);
+    rows.filter_map(|row| Some((row.line(), heads_pending_rows(*row)?))).collect()
 }
 
 /// `None` unless the row is a heading: one cell, without digits.
