@@ -73,14 +73,17 @@ async fn quote(
     let quote = quote.map_err(|refusal| lines::locate(refusal.into(), &body.items))?;
     let (currency, available) =
         (&config.currency, view.billing.available_credit(view, &view.commerce, tenant));
-    let missing = if quote.credit_needed.is_zero() { Money(0) } else { quote.credit_needed.minus(available) };
+    // The printed amounts add up, and paying the missing one is enough.
+    let (needed, available) =
+        (quote.credit_needed.rounded_up(currency), available.negated().rounded_up(currency).negated());
+    let missing = if needed.is_zero() { Money(0) } else { needed.minus(available) };
     Ok(session.respond(QuoteView {
         monthly_before: quote.monthly_before.in_currency(currency),
         monthly_after: quote.monthly_after.in_currency(currency),
         one_time: quote.one_time.in_currency(currency),
-        credit_needed: quote.credit_needed.rounded_up(currency).in_currency(currency),
+        credit_needed: needed.in_currency(currency),
         credit_available: available.in_currency(currency),
-        credit_missing: missing.max(Money(0)).rounded_up(currency).in_currency(currency),
+        credit_missing: missing.max(Money(0)).in_currency(currency),
         currency: currency.clone(),
     }))
 }

@@ -96,9 +96,13 @@ pub(crate) async fn preview_credit_note(
     check(&session.view, &invoice, &config.currency, &body)?;
     let (CreditNote { statement, .. }, left) = draft(&api, &session, (&invoice, &document), &body).await?;
     let in_currency = |amount: Money| amount.in_currency(&invoice.currency);
+    let creditable = session.view.billing.creditable(&session.view, &invoice);
+    if body.amount.is_some_and(|amount| amount > creditable) {
+        return Err(Problem::invalid("amount", format!("only {creditable} is left of the invoice")));
+    }
     Ok(session.respond(CreditNotePreviewView {
         total: in_currency(statement.total.value().negated()),
-        creditable: in_currency(session.view.billing.creditable(&session.view, &invoice)),
+        creditable: in_currency(creditable),
         taxes: statement.taxes,
         currency: statement.currency,
         left,
