@@ -63,7 +63,7 @@ fn close_and_correct(demo: &Demo, first: &str, invoice: &Value) {
     let closed = || demo.json(1, &["accounting", "journal", "--until", first]);
     demo.json(1, &["accounting", "close", "--issuer", "us", "--until", first]);
     let (before, earlier) = (closed(), Timestamp::now().strftime("%F").to_string());
-    demo.json(1, &["payments", "transfer", "gross", "2.00", "--value-date", &earlier]);
+    demo.json(1, &["payments", "transfer", "gross", "2.00", "--reference", "late", "--value-date", &earlier]);
     let note =
         demo.json(1, &["invoice", "credit", text(&invoice["number"]), "--line", "1", "--reason", "Outage"]);
     assert_eq!(money(&note["total"]), money(&invoice["total"]).negated());

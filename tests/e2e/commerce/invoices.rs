@@ -115,7 +115,7 @@ fn a_month_has_one_invoice_with_its_calls_and_plans() {
         "Domestic calls",
         &format!("0 min {seconds} s"),
         "Refunds",
-        "Included tax, 20 %",
+        "Included VAT, 20 %",
     ] {
         assert!(text.contains(expected), "{expected} in {text}");
     }

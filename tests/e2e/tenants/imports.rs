@@ -116,11 +116,11 @@ fn a_second_load_follows_a_mailbox_that_asterisk_has_renumbered() {
     let second = load(&[1, 2]);
     assert!(changes(&second).is_empty(), "{second}");
     assert!(second.contains("2023-11-14T22:13:20") && second.contains("deleted at the source"), "{second}");
-    assert_eq!(heard(), [false, false, true]);
+    assert_eq!(heard(), [true, false, false]);
     let third = load(&[1, 2, 3]);
     assert!(changes(&third).len() == 1 && !third.contains("deleted at the source"), "{third}");
     assert!(load(&[]).contains("lacks voicemail that an earlier one had"));
-    assert_eq!(heard(), [false, false, false, true]);
+    assert_eq!(heard(), [true, false, false, false]);
 }
 
 #[test]

@@ -204,7 +204,7 @@ fn lines_outside_the_scope_of_vat_are_exempt_beside_taxed_ones() {
     let expected = ["10.00|1.90|S|19|VAT", "5.00|0.00|E|0|Not subject to VAT: Article 44.|VAT"];
     assert_eq!(groups(&statement, "cac:TaxSubtotal"), expected);
     let text = printed(&statement);
-    assert!(text.contains("Tax, 19 % of 10.00 1.90") && text.contains("This applies to EUR 5.00."), "{text}");
+    assert!(text.contains("VAT, 19 % of 10.00 1.90") && text.contains("This applies to EUR 5.00."), "{text}");
 }
 
 #[test]
