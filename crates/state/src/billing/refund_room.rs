@@ -151,7 +151,8 @@ impl Billing {
             share = share.min(creditable.share(total.minus(added_tax(invoice)), total));
         }
         // Beside a negative line, a fee's share can be more than the whole rest.
-        let tax = added_tax(invoice).plus(common.credit_notes_of(&invoice.number).map(added_tax).sum());
+        let tax_left = invoice.tax().plus(common.credit_notes_of(&invoice.number).map(Invoice::tax).sum());
+        let tax = added_tax(invoice).share(tax_left, invoice.tax());
         let most = creditable.share(rest.minus(tax), rest).max(Money(0));
         if share > most.plus(minor_unit(&invoice.currency)) && !legacy::refunds_cancelled_calls(common) {
             share = most;
